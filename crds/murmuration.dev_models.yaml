@@ -1902,6 +1902,9 @@ spec:
                 - rule: "!has(self.code) || !(has(self.learning) && has(self.learning.epochs))"
                   message: "learning.epochs cannot be used with code: remove it, and set code.rounds."
                   fieldPath: .learning.epochs
+                - rule: "!has(self.code) || !(has(self.learning) && has(self.learning.compression) && has(self.learning.compression.partitions))"
+                  message: "learning.compression.partitions cannot be used with code, whose rounds merge all weights: remove it."
+                  fieldPath: .learning.compression.partitions
                 - rule: "!has(self.code) || !(has(self.learning) && has(self.learning.tokens))"
                   message: "learning.tokens cannot be used with code, whose weights are sent once in each round: remove it."
                   fieldPath: .learning.tokens

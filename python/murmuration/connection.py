@@ -135,9 +135,11 @@ def _read(response: http.client.HTTPResponse) -> Answer | None:
     if response.status != 200 or task is None:
         text = response.read(300).decode(errors="replace")
         raise RefusedError(f"The validator answered with the status {response.status} instead of a task: {text}")
-    body = bytearray()
-    while piece := response.read(1 << 20):
-        body += piece
-    if response.length:
-        raise _UnavailableError("the connection ended within the weights")
+    body = bytearray(response.length or 0)
+    rest = memoryview(body)
+    while rest:
+        filled = response.readinto(rest)
+        if not filled:
+            raise _UnavailableError("the connection ended within the weights")
+        rest = rest[filled:]
     return Answer(json.loads(task), body)

@@ -43,6 +43,7 @@ class Session:
         self._connection = Connection()
         self._id: object = None
         self._max_weights: int | None = None
+        self._weight_count = 0
         self._shapes: dict[str, tuple[int, ...]] = {}
         self._first: tuple[dict[str, Any], Sequence[memoryview]] | None = None
         self.start = Start()
@@ -65,20 +66,15 @@ class Session:
         if rounds is not None and (int(rounds) != rounds or rounds < 1):
             raise CodeError(f"The code asks for {rounds!r} rounds. Ask for a whole number of at least 1.")
         converted = as_float32(weights)
-        count = sum(tensor.size for tensor in converted.values())
-        if self._max_weights is not None and count > self._max_weights:
-            raise CodeError(
-                f"The model has {count:,} weights to exchange, and the limit is {self._max_weights:,}. "
-                "Use a smaller model, or freeze most of it and train adapters."
-            )
+        self._weight_count = sum(tensor.size for tensor in converted.values())
         self._shapes = shapes_of(converted)
         fields = {"rounds": None if rounds is None else int(rounds), "frozen": frozen}
-        self._first = (_without_none(fields), [memoryview(bytes(piece)) for piece in encode(converted)])
+        self._first = (_without_none(fields), encode(converted))
+        self._copy_first_if_they_fit()
 
     def answer_start(self) -> None:
-        """Sends the first weights."""
-        assert self._first is not None, "set_first_weights comes first"
-        self._exchange(*self._first)
+        """Sends the first weights. If they are too many, it sends their number, and the validator names the fix."""
+        self._exchange(*(self._copy_first_if_they_fit() or ({"weights": self._weight_count}, ())))
 
     def answer_train(
         self, weights: Mapping[str, Any], rows: int | None = None, loss: float | None = None, finished: bool = False
@@ -114,6 +110,15 @@ class Session:
             self._connection.send_last(_without_none({"id": self._id, "error": describe(error)}))
         except RefusedError as refusal:
             log(f"The error could not be reported. {refusal}")
+
+    def _copy_first_if_they_fit(self) -> tuple[dict[str, Any], Sequence[memoryview]] | None:
+        """Weights that are refused are not trained, so they stay as they are without a copy."""
+        assert self._first is not None, "set_first_weights comes first"
+        if self._max_weights is not None and self._weight_count > self._max_weights:
+            return None
+        fields, pieces = self._first
+        self._first = (fields, [piece if isinstance(piece.obj, bytes) else memoryview(bytes(piece)) for piece in pieces])
+        return self._first
 
     def _exchange(self, result: Mapping[str, Any], body: Sequence[memoryview] = ()) -> None:
         # The old weights are released before the new ones arrive.

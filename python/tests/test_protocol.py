@@ -104,8 +104,10 @@ def test_an_error_of_a_round_ends_the_process(validator: ScriptedValidator, trai
 def test_too_many_weights_are_not_sent(validator: ScriptedValidator) -> None:
     validator.run(script(validator.folder))
     result = validator.start(maxWeights=1)
-    assert "has 2 weights to exchange, and the limit is 1" in result.fields["error"]
+    assert result.fields["weights"] == 2
     assert result.weights == {}
+    # The process stays, so it joins once the validator has more room.
+    assert validator.start().weights != {}
 
 
 def test_weights_of_another_model_are_refused(validator: ScriptedValidator) -> None:

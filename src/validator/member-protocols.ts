@@ -13,8 +13,6 @@ const learn = z.object({
   frame: bytesUpTo(MAX_LEARN_BYTES),
   rows: count.exactOptional(),
   run: z.string().max(64).exactOptional(),
-  /** With `code`: the age of the weights, so that they can be kept for their round without being decoded. */
-  round: count.exactOptional(),
 });
 const learned = z.object({ v: z.literal(1), age: count });
 
@@ -36,6 +34,36 @@ export const LEARN_PROTOCOL = declareProtocol({
   timeoutMs: 30_000,
   waitMs: LEARN_WAIT_MS,
   maxConcurrentPerPeer: 2,
+  isFrequent: true,
+});
+
+/** All parts of a frame have this size, except the last. */
+export const ROUND_PART_BYTES = 2 * mib;
+const roundPart = z.object({
+  v: z.literal(1),
+  model: uidText,
+  /** The age of the weights, so that they can be kept for their round without being decoded. */
+  round: count,
+  rows: count.exactOptional(),
+  run: z.string().max(64).exactOptional(),
+  /** Drawn at random for each frame. */
+  id: z.string().max(32),
+  /** The size of the whole frame. */
+  bytes: count,
+  offset: count,
+  part: bytesUpTo(ROUND_PART_BYTES),
+});
+export type RoundPart = Omit<z.output<typeof roundPart>, 'v'>;
+const nextPart = z.object({ v: z.literal(1), next: count });
+
+/** Sends a part of the weights of a round of a Model with `code`. The reply has the offset of the part that the receiver needs next. */
+export const ROUND_PROTOCOL = declareProtocol({
+  id: '/murmuration/round/1.0.0',
+  callers: only(['validator', 'seat'], 'only validators may send models'),
+  request: versioned(checkedCborCodec(roundPart, { what: 'a part of a model', maxBytes: ROUND_PART_BYTES + 1024 })),
+  reply: versioned(checkedCborCodec(nextPart, { what: 'an answer to a part of a model', maxBytes: 256 })),
+  timeoutMs: 30_000,
+  maxConcurrentPerPeer: 4,
   isFrequent: true,
 });
 

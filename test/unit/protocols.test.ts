@@ -47,6 +47,7 @@ const REQUESTS: Readonly<Record<string, RequestRow>> = {
   piece: [256, 4 * KIB, 300, 300, 4],
   predict: [16 * MIB, 16 * MIB, 60, 60, 128],
   result: [256, BLOCK_REPLY, 30, 30, 8],
+  round: [2 * MIB + KIB, 256, 30, 30, 4],
   settlement: [257 * KIB, 4 * MIB, 20, 20, 2],
   stage: [192 * MIB, 192 * MIB, 3600, 300, 128],
   statements: [0, 7 * 512 * KIB + KIB, 20, 20, 2],
@@ -73,7 +74,7 @@ const CALLERS = {
   'validator, server, operator': ['report', 'statements'],
   'validator, server, seat': ['accusations'],
   'validator, server': ['adapters', 'base-chunk', 'base-share', 'predict', 'predict-stream', 'stage'],
-  'validator, seat': ['audit', 'learn', 'settlement'],
+  'validator, seat': ['audit', 'learn', 'round', 'settlement'],
   validator: ['data', 'embeddings', 'forgeries'],
   'operator, seat': ['agreements'],
   operator: ['payroll', 'piece'],
@@ -99,6 +100,7 @@ const REFUSALS = {
   payroll: 'not-allowed: only the operator may set the pay of workers',
   piece: 'not-allowed: only the operator may ask for pieces',
   predict: 'not-allowed: only validators may forward requests',
+  round: 'not-allowed: only validators may send models',
   settlement: 'not-allowed: only voters may ask for messages about statements',
   stage: 'not-allowed: Only validators can call a stage.',
   statements: 'not-allowed: users may not ask for statements',
@@ -174,7 +176,7 @@ describe('the declared protocols', () => {
       failsOnMalformed: requests.filter(({ failsOnMalformed }) => failsOnMalformed).map(nameOf),
       isCheckedLast: declared.filter(({ callers }) => callers.isCheckedLast).map(nameOf),
     }).toEqual({
-      isFrequent: ['base-chunk', 'learn', 'predict', 'stage'],
+      isFrequent: ['base-chunk', 'learn', 'predict', 'round', 'stage'],
       failsOnMalformed: ['line', 'stage', 'versions', 'voting-set'],
       isCheckedLast: ['accusations', 'adapters', 'agreements', 'forgeries'],
     });

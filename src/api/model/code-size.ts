@@ -1,18 +1,51 @@
 /** How large a Model with code may be, and what each validator needs for it. See ADR 103. */
-import { DEFAULT_HISTORY, historyLengthOf } from './history.ts';
+import { CODE_DEFAULTS } from './code-defaults.ts';
+import { DEFAULT_HISTORY } from './history.ts';
 
 const MIB = 1024 * 1024;
 
 /** The most weights that code may exchange. Frozen ones are not sent, and do not count. */
 export const MAX_CODE_WEIGHTS = 128 * MIB;
 
-/** Weights are exchanged and stored with 32 bits each. */
+/** What a validator needs before it has any weights, with room for the parts of transfers. */
+const PROCESS_BYTES = 320 * MIB;
+/** A validator holds up to six copies of the weights. The seventh is for garbage, and for a request to evaluate a version. */
+const COPIES_IN_MEMORY = 7;
+
+/** The two newest checkpoints, and the one that is being written. */
+const CHECKPOINTS = 3;
+/** The best version if it is not among the newest, the own proposal, and that of another validator. */
+const FURTHER_VERSIONS = 3;
+const DEFAULT_KEEP = 3;
+/** The last round goes to all validators, up to this many. */
+const MAX_PARTNERS = 16;
+/** Chunks leave a twentieth of a volume free, and at least this much. */
+const MIN_RESERVE_BYTES = 64 * MIB;
+
+/** The fields of a spec that decide how many copies of the weights are stored. */
+interface StoringSpec {
+  readonly versions: { readonly keep?: number | undefined; readonly history?: number | undefined };
+  readonly learning?: { readonly fanout?: number | undefined } | undefined;
+}
+
+/** Weights are kept with 32 bits each. */
 const bytesOf = (weights: number): number => 4 * weights;
 
 /** The memory in bytes that a validator needs for one Model with code. That includes the process itself. */
-export const codeMemoryBytes = (weights: number): number => 384 * MIB + 7 * bytesOf(weights);
+export const codeMemoryBytes = (weights: number): number => PROCESS_BYTES + COPIES_IN_MEMORY * bytesOf(weights);
 
-/** The size in bytes of a validator's volume that holds one Model with code, with the earlier versions that `spec` keeps. */
-export function codeVolumeBytes(weights: number, spec?: Parameters<typeof historyLengthOf>[0]): number {
-  return (12 + (spec === undefined ? DEFAULT_HISTORY : historyLengthOf(spec))) * bytesOf(weights);
+/**
+ * The size in bytes of a validator's volume that holds one Model with code: its checkpoints, its versions with their history, and the
+ * weights of rounds that wait to be sent or merged.
+ * @param validators the number that train it. Default: one more than the fanout
+ */
+export function codeVolumeBytes(weights: number, spec?: StoringSpec, validators?: number): number {
+  const { keep = DEFAULT_KEEP, history = DEFAULT_HISTORY } = spec?.versions ?? {};
+  const fanout = spec?.learning?.fanout ?? CODE_DEFAULTS.fanout;
+  const others = validators === undefined ? fanout : validators - 1;
+  // The partners of this round, and those of the next, which may be the last one.
+  const received = Math.min(others, fanout) + Math.min(others, MAX_PARTNERS);
+  const sent = Math.min(others, 1);
+  const content = (CHECKPOINTS + keep + FURTHER_VERSIONS + history + received + sent) * bytesOf(weights);
+  return Math.ceil(content + Math.max(content / 16, Math.min(content, MIN_RESERVE_BYTES)));
 }

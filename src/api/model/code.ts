@@ -94,6 +94,7 @@ export const codeRules: readonly Rule[] = [
     ', which has its own model and rows: remove it.',
   ),
   ...refuse(['learning.epochs'], WITH_CODE, ': remove it, and set code.rounds.'),
+  ...refuse(['learning.compression.partitions'], WITH_CODE, ', whose rounds merge all weights: remove it.'),
   ...refuse(['learning.tokens'], WITH_CODE, ', whose weights are sent once in each round: remove it.'),
   ...refuse(
     ['serving.validatorSelector', 'serving.prefixCache', 'serving.service'],

@@ -259,7 +259,7 @@ export const PAIRS: readonly Pair[] = [
   { of: ['lora', 'pipeline'], is: 'limited', says: 'The task must be generation.' },
   { of: ['compression', 'privacy'], is: 'limited', says: GOSSIP_ONLY },
   { of: ['compression', 'workers'], is: 'limited', says: GOSSIP_ONLY },
-  { of: ['compression', 'code'], is: 'limited', says: GOSSIP_ONLY },
+  { of: ['compression', 'code'], is: 'limited', says: 'Only bits can be set, since each round merges all weights.' },
   { of: ['compression', 'agreement'], is: 'limited', says: GOSSIP_ONLY },
   { of: ['compression', 'job'], is: 'limited', says: GOSSIP_ONLY },
   { of: ['receipts', 'agreement'], is: 'limited', says: LOCAL },

@@ -3,7 +3,7 @@ import type { NamedTensor } from '../../lib/codec/index.ts';
 import type { PartitionSlot } from '../data/index.ts';
 
 export interface CodeStarted {
-  /** The first weights, sorted by name. */
+  /** The first weights, sorted by name. They follow one another in shared memory, in which later calls pass their weights without a copy. */
   readonly tensors: readonly NamedTensor[];
   /** Undefined if the code trains until it says that it has finished. */
   readonly rounds: number | undefined;
@@ -32,7 +32,7 @@ export interface CodeEvaluated {
  */
 export interface TrainingCode {
   start(slot: PartitionSlot): Promise<CodeStarted>;
-  /** @param round counted from 1 */
+  /** @param tensors are overwritten by the trained ones, also if it rejects @param round counted from 1 */
   train(tensors: readonly NamedTensor[], round: number, slot: PartitionSlot): Promise<CodeTrained>;
   /** An error of the code is a result here, since the weights of a peer may have caused it. @param round the number of finished rounds */
   evaluate(tensors: readonly NamedTensor[], round: number): Promise<CodeEvaluated | { readonly error: string }>;

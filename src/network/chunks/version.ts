@@ -1,3 +1,4 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { CID } from 'multiformats/cid';
 import { elementsOf, fromLittleEndian, littleEndian, MalformedError, type NamedTensor } from '../../lib/codec/index.ts';
 import { cidOf, matches } from './cid.ts';
@@ -12,6 +13,9 @@ import {
   type Provenance,
 } from './manifest.ts';
 import { merkleRoot } from './merkle.ts';
+
+/** After hashing this much, other work gets a turn of the event loop. */
+const HASHED_AT_ONCE = 16 * 1024 * 1024;
 
 /** A block and its CID. */
 export interface Block {
@@ -42,14 +46,29 @@ export interface BuiltVersion {
 
 /** Splits weights into chunks. The same weights give the same CIDs on every machine. Throws MalformedError when a limit is exceeded. */
 export function buildVersion(input: VersionInput): BuiltVersion {
+  return versionOf(input, [...chunksOf(input)]);
+}
+
+/** Like {@link buildVersion}, but large weights do not block the event loop. They must not change meanwhile. */
+export async function buildVersionInSteps(input: VersionInput): Promise<BuiltVersion> {
+  const chunks: Block[] = [];
+  const atOnce = Math.ceil(HASHED_AT_ONCE / (input.chunkBytes ?? DEFAULT_CHUNK_BYTES));
+  for (const chunk of chunksOf(input)) if (chunks.push(chunk) % atOnce === 0) await nextTurn();
+  return versionOf(input, chunks);
+}
+
+function* chunksOf(input: VersionInput): Iterable<Block> {
   for (const { name, shape, data } of input.tensors)
     if (elementsOf(shape) !== data.length)
       throw new RangeError(
         `tensor ${name} has ${data.length} values, its shape [${shape.join(', ')}] needs ${elementsOf(shape)}`,
       );
-  const chunkBytes = input.chunkBytes ?? DEFAULT_CHUNK_BYTES;
   const stream = input.tensors.map(({ data }) => littleEndian(data));
-  const chunks = [...cut(stream, chunkBytes)].map((bytes) => ({ cid: cidOf(bytes), bytes }));
+  for (const bytes of cut(stream, input.chunkBytes ?? DEFAULT_CHUNK_BYTES)) yield { cid: cidOf(bytes), bytes };
+}
+
+function versionOf(input: VersionInput, chunks: readonly Block[]): BuiltVersion {
+  const chunkBytes = input.chunkBytes ?? DEFAULT_CHUNK_BYTES;
   const cids = chunks.map((chunk) => chunk.cid);
   const { provenance } = input;
   const manifestBlock = encodeManifest({
@@ -64,7 +83,7 @@ export function buildVersion(input: VersionInput): BuiltVersion {
       bytes: data.byteLength,
     })),
     chunkBytes,
-    bytes: stream.reduce((sum, { length }) => sum + length, 0),
+    bytes: input.tensors.reduce((sum, { data }) => sum + data.byteLength, 0),
     chunks: cids,
     ...(input.parent === undefined ? {} : { parent: input.parent }),
   });

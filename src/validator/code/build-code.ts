@@ -12,6 +12,7 @@ import type { Service } from '../service.ts';
 import type { Versions } from '../versions/versions.ts';
 import { Wakeup } from '../wakeup.ts';
 import { codeOverLink } from './code-over-link.ts';
+import { codeRooms } from './code-room.ts';
 import { type Caller, codeAddress, createCodeServer } from './server.ts';
 import { TrainingPod } from './training-pod.ts';
 
@@ -45,6 +46,7 @@ export function buildCode(components: CodeComponents): Service {
   const pods = new Map<string, { readonly pod: TrainingPod; program: unknown }>();
   const modelOf = (uid: string) => charter()?.models.find((one) => one.uid === uid);
   const isFinished = (uid: string): boolean => modelOf(uid)?.code?.isFinished === true;
+  const rooms = codeRooms({ world, volume: state.volume, modelOf, isFinished });
   const otherMetric = codeMetric(components.metrics.registry);
 
   const callerOf = (tokenDigest: string): Caller | undefined => {
@@ -116,7 +118,7 @@ export function buildCode(components: CodeComponents): Service {
         // A Model that has just left the charter gets a pod that nobody can reach, until its task is stopped.
         const link = (pods.get(init.model.uid)?.pod ?? new TrainingPod(systemClock)).connect();
         stopped.addEventListener('abort', link.close, { signal: link.broken });
-        return next({ ...init, code: codeOverLink(link, init.model, code) });
+        return next({ ...init, code: codeOverLink(link, init.model, code, rooms.of(init.model)) });
       },
       async loaded({ spec }) {
         // The others send their weights again once they know that the code has joined.

@@ -8,13 +8,16 @@ import type { OpenUpload } from '../../ml/data/index.ts';
 import { createServer, refuse } from '../json-server.ts';
 import { asciiJson, MAX_BODY_BYTES, resultOf } from './messages.ts';
 import type { TrainingPod } from './training-pod.ts';
+import { bodyOf } from './weights-body.ts';
 
 const BYTES = 'application/octet-stream';
 const SESSION = /^[A-Za-z0-9]{1,64}$/;
-/** For each Model. A process has one open request, and each can fill much memory. */
+/** For each Model. A process has one open request. */
 const MAX_REQUESTS = 4;
 /** How long a request waits for the rest of an upload. */
 const UPLOAD_MS = 2_000;
+/** A connection that is silent for this long is closed. A request waits half as long for a task. */
+const SILENCE_MS = 60_000;
 const BAD_RESULT = 'The header Murmuration-Result is not JSON of at most 8 KiB with the fields of the protocol.';
 
 /** The Model that a token belongs to. */
@@ -39,6 +42,9 @@ export function codeAddress(listen: string): ListenAddress {
 
 export function createCodeServer({ callerOf, uploads }: CodeServerOptions): FastifyInstance {
   const http = createServer();
+  // Large weights may take long, and their task has a deadline of its own.
+  http.server.requestTimeout = 0;
+  http.server.timeout = SILENCE_MS;
   const identify = ({ headers }: FastifyRequest): Caller | undefined => {
     const [, token] = /^Bearer (\S+)$/.exec(headers.authorization ?? '') ?? [];
     return token === undefined ? undefined : callerOf(createHash('sha256').update(token).digest('hex'));
@@ -55,7 +61,8 @@ export function createCodeServer({ callerOf, uploads }: CodeServerOptions): Fast
     reply.raw.once('close', () => count(-1));
   });
   http.removeAllContentTypeParsers();
-  http.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body));
+  // The route reads the body itself.
+  http.addContentTypeParser('*', (_request, _body, done) => done(null));
 
   http.get('/v1/code', async (request, reply) => {
     const upload = identify(request)?.upload;
@@ -74,12 +81,17 @@ export function createCodeServer({ callerOf, uploads }: CodeServerOptions): Fast
     }
   });
 
-  http.post('/v1/next', { bodyLimit: MAX_BODY_BYTES }, async (request, reply) => {
+  http.post('/v1/next', async (request, reply) => {
     const caller = identify(request);
     if (caller === undefined) return refuse(reply, 401, unknown);
     const { 'murmuration-session': session, 'murmuration-result': header = '{}' } = request.headers;
     if (typeof session !== 'string' || !SESSION.test(session))
       return refuse(reply, 400, 'The header Murmuration-Session must have 1 to 64 letters and digits.');
+    if (request.headers['transfer-encoding'] !== undefined)
+      return refuse(reply, 411, 'The request must have the header Content-Length.');
+    const bytes = Number(request.headers['content-length'] ?? 0);
+    if (bytes > MAX_BODY_BYTES)
+      return refuse(reply, 413, `The body has ${bytes} bytes, but the limit is ${MAX_BODY_BYTES}.`);
     if (caller.isFinished) return reply.header('murmuration-task', asciiJson({ id: 'finished', do: 'stop' })).send();
     const result = resultOf(String(header));
     if (result === undefined) {
@@ -88,11 +100,12 @@ export function createCodeServer({ callerOf, uploads }: CodeServerOptions): Fast
     }
     const left = new AbortController();
     reply.raw.once('close', () => left.abort());
-    const body = Buffer.isBuffer(request.body) ? request.body : Buffer.alloc(0);
-    const task = await caller.pod.next(session, { result, body }, left.signal);
+    const task = await caller.pod.next(session, { result, body: bodyOf(request.raw, bytes) }, left.signal);
     if (task === undefined) return reply.code(204).send();
     reply.header('murmuration-task', asciiJson(task.fields));
-    return task.body === undefined ? reply.send() : reply.type(BYTES).send(task.body);
+    if (task.body === undefined) return reply.send();
+    const length = task.body.reduce((sum, part) => sum + part.length, 0);
+    return reply.type(BYTES).header('content-length', length).send(Readable.from(task.body));
   });
   return http;
 }

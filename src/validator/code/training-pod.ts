@@ -1,7 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { aborted, type Clock, deadline, dropOldest, untilAborted } from '../../lib/base/index.ts';
+import type { NamedTensor } from '../../lib/codec/index.ts';
 import { CodeFailedError, CodeGoneError } from '../../ml/learning/index.ts';
 import type { Result } from './messages.ts';
+import { type Body, type Place, readTensors } from './weights-body.ts';
 
 /** A request without a task is answered after this time. */
 const POLL_MS = 30_000;
@@ -11,12 +13,22 @@ const MAX_DISMISSED = 64;
 
 export interface Task {
   readonly fields: { readonly do: 'start' | 'train' | 'evaluate' | 'stop'; readonly [field: string]: unknown };
-  readonly body?: Uint8Array;
+  /** In parts, which must not change while the task is open. */
+  readonly body?: readonly Uint8Array[];
+  /** Present if the result has weights. They may take the place of those in `body`. */
+  readonly place?: Place;
 }
 
 export interface Answer {
   readonly result: Result;
-  readonly body: Buffer;
+  /** Absent if the task asks for no weights, or the code has sent none. */
+  readonly tensors?: readonly NamedTensor[];
+}
+
+/** What a request brings. */
+export interface Delivery {
+  readonly result: Result;
+  readonly body: Body;
 }
 
 /** The way of one learner to the code. It breaks for good when the code that has answered `start` fails or goes. */
@@ -35,6 +47,8 @@ interface OpenTask {
   readonly resolve: (answer: Answer) => void;
   /** Present while the code has the task. */
   cancelTimeout?: (() => void) | undefined;
+  /** The last request that has begun to deliver the weights of its result. */
+  reading?: Body;
 }
 
 /** The code of one Model, which asks this validator for tasks. It outlives learners, and processes of the code. */
@@ -80,15 +94,21 @@ export class TrainingPod {
   }
 
   /** Takes a result, and waits for the next task; undefined if there is none in time. @param left aborted when the request ends */
-  async next(session: string, answer: Answer, left: AbortSignal): Promise<Task | undefined> {
+  async next(session: string, delivery: Delivery, left: AbortSignal): Promise<Task | undefined> {
     if (this.#dismissed.has(session)) return stop();
-    const { id, error } = answer.result;
+    const { id, error } = delivery.result;
     if (error !== undefined && id === undefined) this.fail(`The code has failed: ${error}`);
     if (session !== this.#session) this.dismiss();
     this.#session = session;
     this.#endPoll?.();
     this.#cancelGone?.();
+    const answer = await this.#read(delivery);
+    // Code whose request has broken off sends its result again.
+    if (answer === undefined)
+      return session === this.#session && this.#open === undefined ? this.#withoutTask() : undefined;
     const isNew = this.#take(answer) || id === undefined;
+    if (this.#open?.reading !== undefined && this.#open.task.body !== undefined)
+      this.#break(new CodeGoneError('The code has sent only a part of its weights, and then asked for a task.'));
     // Code that has failed may want to end, and is not kept waiting.
     if (error !== undefined && isNew) return this.#withoutTask();
     if (this.#open === undefined) {
@@ -125,13 +145,36 @@ export class TrainingPod {
     this.#endPoll = undefined;
   }
 
+  /** Reads the weights of the open task, and skips any other body. @returns undefined if that has failed, or is no longer wanted */
+  async #read({ result, body }: Delivery): Promise<Answer | undefined> {
+    const open = this.#open;
+    const isWanted = open?.cancelTimeout !== undefined && open.id === result.id && result.error === undefined;
+    const place = isWanted && body.bytes > 0 ? open.task.place : undefined;
+    if (open === undefined || place === undefined) {
+      body.skip();
+      return { result };
+    }
+    open.reading = body;
+    // The training thread uses the memory as soon as the task has ended.
+    const isCurrent = (): boolean => this.#open === open && open.reading === body && open.cancelTimeout !== undefined;
+    try {
+      const tensors = await readTensors(body, place, isCurrent);
+      return isCurrent() ? { result, tensors } : undefined;
+    } catch (error) {
+      if (error instanceof CodeFailedError && isCurrent()) this.fail(error.message);
+      return undefined;
+    } finally {
+      body.skip();
+    }
+  }
+
   /** @returns whether it is the result of the open task */
   #take(answer: Answer): boolean {
     const open = this.#open;
     if (open?.cancelTimeout === undefined || open.id !== answer.result.id) return false;
     open.cancelTimeout();
     this.#open = undefined;
-    if (open.task.fields.do === 'start' && answer.result.error === undefined) this.#hasJoined = true;
+    if (open.task.fields.do === 'start' && answer.tensors !== undefined) this.#hasJoined = true;
     open.resolve(answer);
     return true;
   }

@@ -1,3 +1,4 @@
+import path from 'node:path';
 import type { OnDataProgress, OpenUpload } from '../../ml/data/index.ts';
 import { CheckpointStore, type TrainingSlot } from '../../ml/learning/index.ts';
 import type { Charter, CharterModel } from '../../network/membership/index.ts';
@@ -22,6 +23,8 @@ import type { ModelTasks } from './model-tasks.ts';
 import { ownFilesOf } from './own/own-files.ts';
 import { buildPace } from './pace/build-pace.ts';
 import { TrainingPause } from './pause-training.ts';
+import { RoundFiles } from './rounds/round-files.ts';
+import { sendRound } from './rounds/round-transfer.ts';
 import { buildRuns } from './run/build-runs.ts';
 import { runTagOf } from './run/plan-run.ts';
 import { buildSplits } from './split/build-splits.ts';
@@ -154,6 +157,11 @@ function modelTaskOptions(components: LearningComponents): Omit<ModelTaskOptions
     const reach = reachOf(charter(), model.uid, limits);
     return loadFiles(model, { ...files, onProgress, limits, reach }, signal);
   };
+  /** What a message says about its weights. */
+  const headOf = (uid: string, rows: number | undefined) => {
+    const digests = components.tasks.get(uid)?.run?.sha256;
+    return { model: uid, ...(rows !== undefined && { rows }), ...(digests && { run: runTagOf(digests) }) };
+  };
   return {
     loadData: async (model, signal, onProgress) => {
       // The code reads its rows itself.
@@ -214,18 +222,14 @@ function modelTaskOptions(components: LearningComponents): Omit<ModelTaskOptions
     certifiedAge: (uid) => versions.latest(uid)?.age ?? 0,
     trust: (peer) => trustInModels(reputation, peer, topology().peers()),
     isConvicted: (peer) => reputation.isConvicted(peer),
-    send: async (peer, { uid }, frame, signal, rows, round) => {
-      const digests = components.tasks.get(uid)?.run?.sha256;
-      const request = {
-        model: uid,
-        frame,
-        ...(rows !== undefined && { rows }),
-        ...(round !== undefined && { round }),
-        ...(digests && { run: runTagOf(digests) }),
-      };
+    send: async (peer, { uid }, frame, signal, rows) => {
+      const request = { ...headOf(uid, rows), frame };
       const timeoutMs = LEARN_WAIT_MS + transferMs(frame.byteLength);
       await askWithoutDecoding(overlay, peer, LEARN_PROTOCOL, request, { signal, timeoutMs });
     },
+    sendRound: (peer, { uid }, { frame, round, rows }, signal) =>
+      sendRound(overlay, peer, { ...headOf(uid, rows), round, frame }, signal),
+    roundFiles: ({ uid }) => new RoundFiles(path.join(state.checkpoints(uid), 'rounds'), world.disk),
     judged: (peer, gain) => reputation.mergeEffect(peer, gain),
     random: world.random,
     sleep: world.sleep,

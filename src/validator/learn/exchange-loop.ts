@@ -39,7 +39,7 @@ export interface ExchangeLoopOptions extends Pick<World, 'random' | 'sleep' | 'm
       }
     | undefined;
   /** Sends a compressed model; resolves when the neighbour has taken it, rejects when it could not. */
-  readonly send: (peer: string, message: Uint8Array, signal: AbortSignal, round?: number) => Promise<void>;
+  readonly send: (peer: string, message: Uint8Array, signal: AbortSignal) => Promise<void>;
   /** While this is true nothing is trained or sent, but received models are merged. Default: never. */
   readonly isPaused?: (() => boolean) | undefined;
   readonly on: {

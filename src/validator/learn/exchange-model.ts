@@ -16,6 +16,8 @@ import type { TrainingGate } from '../training-gate.ts';
 import type { World } from '../world.ts';
 import type { Deliveries } from './deliveries.ts';
 import { ExchangeLoop, type ExchangeLoopOptions } from './exchange-loop.ts';
+import type { Frame, RoundFiles } from './rounds/round-files.ts';
+import { roundLearner } from './rounds/round-learner.ts';
 import { RoundLoop, type RoundLoopOptions } from './rounds/round-loop.ts';
 import { RowWeights } from './row-weights.ts';
 
@@ -39,7 +41,13 @@ export interface NeighbourOptions
     message: Uint8Array,
     signal: AbortSignal,
     rows?: number,
-    round?: number,
+  ) => Promise<void>;
+  /** For Models with `code`: the same for the weights of a round. */
+  readonly sendRound?: (
+    peer: string,
+    model: TrainingModel,
+    sent: { readonly frame: Frame; readonly round: number; readonly rows: number | undefined },
+    signal: AbortSignal,
   ) => Promise<void>;
   /** A neighbour's model was scored on the reference set. */
   readonly judged: (peer: string, gain: number) => void;
@@ -81,11 +89,16 @@ export function roundLoopOf(
   learner: Learner,
   options: NeighbourOptions,
   events: ExchangeEvents & Pick<RoundLoopOptions, 'firstAge' | 'onSettled'>,
+  files: RoundFiles | undefined,
 ): RoundLoop {
   // Other owners open heights by the age in reports. It must grow only once a round has settled.
   const merged: ExchangeEvents['merged'] = ({ distance }) => events.merged({ distance });
+  const common = loopOptionsOf(model, learner, options, { ...events, merged });
   return new RoundLoop({
-    ...loopOptionsOf(model, learner, options, { ...events, merged }),
+    ...common,
+    learner: roundLearner(learner, common.learner, files, events.log),
+    send: async (peer, frame, signal, round) =>
+      options.sendRound?.(peer, model, { frame, round, rows: common.rowWeights?.claimTo(peer) }, signal),
     joint: () => options.joint?.(),
     provenAge: () => options.seat?.provenAge(model.uid) ?? 0,
     model,
@@ -132,7 +145,7 @@ function loopOptionsOf(
       ownerOf: seat.ownerOf,
       provenAge: () => seat.provenAge(uid),
     },
-    send: (peer, message, signal, round) => send(peer, model, message, signal, rowWeights?.claimTo(peer), round),
+    send: (peer, message, signal) => send(peer, model, message, signal, rowWeights?.claimTo(peer)),
     on: {
       sent: (peer, bytes, error) => {
         if (error === undefined) deliveries.taken();

@@ -23,7 +23,9 @@ import { lastWeightsOf } from './last-weights.ts';
 import { progressLogger } from './log-progress.ts';
 import { movedDivergence, reportedLoss } from './measurements.ts';
 import { OwnData } from './own/own-data.ts';
+import type { RoundFiles } from './rounds/round-files.ts';
 import { RoundLoop } from './rounds/round-loop.ts';
+import { RoundArrivals } from './rounds/round-transfer.ts';
 import type { RunKeeper } from './run/run-keeper.ts';
 import { SameData } from './same-data.ts';
 import { CheckpointSaver } from './save-checkpoints.ts';
@@ -86,6 +88,10 @@ export class ModelTask {
   #keepsWeights = true;
   #run: TrainingRun | undefined;
   #loop: Loop | undefined;
+  /** These three are for a Model with `code`. The weights that are saved change only when a round settles. */
+  readonly #roundFiles: RoundFiles | undefined;
+  #arrivals: RoundArrivals | undefined;
+  #settles = 0;
   #running: Promise<void> = Promise.resolve();
 
   constructor(model: TrainingModel, partition: TrainingSlot, options: ModelTaskOptions) {
@@ -102,6 +108,7 @@ export class ModelTask {
     this.split = readsRows ? options.split?.(model) : undefined;
     this.runs = options.runs?.(() => this.#model);
     this.#options = options;
+    this.#roundFiles = readsRows ? undefined : options.roundFiles?.(model);
     this.#log = options.log.child({ model: model.name });
     if (readsRows && model.spec.data.partition === 'own')
       this.ownData = new OwnData({ ...options, files: options.ownFiles?.(model), log: this.#log });
@@ -146,6 +153,11 @@ export class ModelTask {
     return this.#loop instanceof RoundLoop && this.#loop.isOver;
   }
 
+  /** With `code`: takes the weights of partners, while the model is loaded. */
+  get rounds(): Pick<RoundArrivals, 'receivePart'> | undefined {
+    return this.#loop && this.#arrivals;
+  }
+
   get origin(): Origin | undefined {
     return this.#origin;
   }
@@ -187,8 +199,9 @@ export class ModelTask {
   }
 
   /** Takes a neighbour's model, which is merged in the next round. @param run see RunKeeper.admits */
-  receive(from: string, message: Uint8Array, rows?: number, run?: string, round?: number): void {
-    if (this.runs?.admits(run) !== false) this.#loop?.receive(from, message, rows, round);
+  receive(from: string, message: Uint8Array, rows?: number, run?: string): void {
+    if (this.#loop instanceof RoundLoop) return;
+    if (this.runs?.admits(run) !== false) this.#loop?.receive(from, message, rows);
   }
 
   /** Stops learning and saves what was learned. With `keepsWeights`, they stay in {@link ModelTask.last}. */
@@ -217,6 +230,7 @@ export class ModelTask {
   async #learn(signal: AbortSignal): Promise<void> {
     const options = this.#options;
     const onProgress = progressLogger(this.#log, options.monotonic, (data) => this.#progress.set({ data }));
+    await this.#roundFiles?.clear();
     await this.sameData.begin(signal);
     await this.ownData?.begin();
     const loaded = await options.loadData(this.#model, signal, onProgress);
@@ -304,12 +318,15 @@ export class ModelTask {
       if (!signal.aborted) this.#progress.set(UNMEASURED);
       else if (hasBegun) await checkpoints.save(learner).catch((error: unknown) => this.#progress.report(error));
       await learner.close();
+      await this.#arrivals?.close();
+      await this.#roundFiles?.clear();
     }
   }
 
   /** Trains, exchanges, evaluates and saves until `end` or new own data; rejects when one of these fails. */
   async #work(learner: Learner, loop: Loop, end: AbortSignal): Promise<void> {
     const saveEvery = this.model.spec.learning.checkpointSeconds * second;
+    const save = () => this.#checkpoints.saveIfChanged(learner, learner.code && this.#settles);
     await Promise.race([
       loop.run(end).catch(async (error: unknown) => {
         for (const hooks of this.#options.hooks ?? []) await hooks.failed?.(this.model, error);
@@ -320,9 +337,7 @@ export class ModelTask {
       ...(this.ownData
         ? [this.ownData.untilReplaced(end).then(() => end.aborted || this.#checkpoints.save(learner))]
         : []),
-      this.#every(saveEvery, end, async () =>
-        (await this.#checkpoints.save(learner)) ? saveEvery : Math.min(saveEvery, SAVE_RETRY_MS),
-      ),
+      this.#every(saveEvery, end, async () => ((await save()) ? saveEvery : Math.min(saveEvery, SAVE_RETRY_MS))),
     ]);
   }
 
@@ -358,14 +373,23 @@ export class ModelTask {
       updated,
     };
     if (learner.code === undefined) return exchangeLoopOf(this.model, learner, this.#options, events);
-    return roundLoopOf(this.model, learner, this.#options, {
+    const ofRounds: Parameters<typeof roundLoopOf>[3] = {
       ...events,
       firstAge: () => this.runs?.epochsFrom?.age ?? 0,
       onSettled: ({ age, rounds }) => {
+        this.#settles++;
         this.#progress.set({ rounds });
         updated(age);
       },
-    });
+    };
+    const files = this.#roundFiles;
+    const loop = roundLoopOf(this.model, learner, this.#options, ofRounds, files);
+    this.#arrivals =
+      files &&
+      new RoundArrivals(files, learner.maxMessageBytes, (peer, frame, { rows, round }) =>
+        loop.receive(peer, frame, rows, round),
+      );
+    return loop;
   }
 
   /** Calls `act` after each wait; the first wait is given, and each call returns the next. */

@@ -12,6 +12,7 @@ import {
 import type { TrainingModel } from '../../network/membership/index.ts';
 import type { ValidatorMetrics } from '../context/metrics.ts';
 import type { Problems } from '../problems.ts';
+import { withOneCopy } from './one-copy.ts';
 
 export interface CheckpointSaverOptions {
   readonly store: Pick<CheckpointStore, 'save' | 'load'>;
@@ -32,6 +33,7 @@ export class CheckpointSaver {
   readonly #problemKey: string;
   /** Saves that failed in a row. */
   #failed = 0;
+  #savedChanges: number | undefined;
 
   constructor(model: TrainingModel, options: CheckpointSaverOptions) {
     this.#model = model;
@@ -53,7 +55,31 @@ export class CheckpointSaver {
   }
 
   /** Returns whether the checkpoint was saved. Rejects only when the learner has stopped. */
-  async save(learner: Learner): Promise<boolean> {
+  save(learner: Learner): Promise<boolean> {
+    return withOneCopy(learner, () => this.#save(learner));
+  }
+
+  /**
+   * Like `save`, but does not write the same weights again.
+   * @param changes counts how often the weights of snapshots have changed, in all learners; undefined if that is not known
+   */
+  async saveIfChanged(learner: Learner, changes: number | undefined): Promise<boolean> {
+    if (changes === undefined || changes !== this.#savedChanges) {
+      const isSaved = await this.save(learner);
+      if (isSaved) this.#savedChanges = changes;
+      return isSaved;
+    }
+    try {
+      await this.#options.after?.();
+      return true;
+    } catch {
+      // A whole save tries it again, and reports why it fails.
+      this.#savedChanges = undefined;
+      return false;
+    }
+  }
+
+  async #save(learner: Learner): Promise<boolean> {
     const { store, before, after, metrics } = this.#options;
     const snapshot = await learner.snapshot();
     let saved = false;

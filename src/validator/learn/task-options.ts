@@ -6,6 +6,7 @@ import type { Problems } from '../problems.ts';
 import type { DataWatch } from './data-watch.ts';
 import type { NeighbourOptions } from './exchange-model.ts';
 import type { OwnFiles } from './own/own-files.ts';
+import type { RoundFiles } from './rounds/round-files.ts';
 import type { RunKeeper } from './run/run-keeper.ts';
 import type { SplitKeeper } from './split/split-keeper.ts';
 import type { LoadedData, StartLearnerOptions } from './start-learner.ts';
@@ -17,6 +18,8 @@ export interface ModelTaskOptions
     NeighbourOptions {
   /** Where checkpoints of the model are kept; asked for once. */
   readonly checkpoints: (model: TrainingModel) => Pick<CheckpointStore, 'save' | 'load'>;
+  /** Where the weights of rounds wait, for a Model with `code`; asked for once. */
+  readonly roundFiles?: (model: TrainingModel) => RoundFiles;
   readonly loadData: (model: TrainingModel, signal: AbortSignal, onProgress: OnDataProgress) => Promise<LoadedData>;
   /** Notices changes of the data; absent: they are read only at the start. */
   readonly watchData?: (model: TrainingModel) => DataWatch;

@@ -2,7 +2,7 @@ import type { CID } from 'multiformats/cid';
 import { answerChallenge, BLOCK_PROTOCOL, CHALLENGE_PROTOCOL, type ChunkStore } from '../../network/chunks/index.ts';
 import { type ProtocolServer, Refusal, serve } from '../../network/overlay/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
-import { LEARN_PROTOCOL } from '../member-protocols.ts';
+import { LEARN_PROTOCOL, ROUND_PROTOCOL } from '../member-protocols.ts';
 import type { World } from '../world.ts';
 
 const second = 1000;
@@ -29,15 +29,28 @@ export function answerMembers(overlay: ProtocolServer, options: AnswerMembersOpt
   serve(overlay, CHALLENGE_PROTOCOL, (request) => answerChallenge(store, self, request));
   /** Peers with a waiting model. Only one per peer may wait, so that its other models are still accepted. */
   const waiting = new Set<string>();
-  serve(overlay, LEARN_PROTOCOL, async ({ model, ...sent }, from, signal) => {
+  const taskFor = async (model: string, from: string, signal: AbortSignal): Promise<ModelTask | undefined> => {
     if (options.isLeftOut?.(from, model)) throw new Refusal('not-allowed', 'the model selects other trainers');
     if (options.task(model)?.learner === undefined && !waiting.has(from)) {
       waiting.add(from);
       await untilStarted(model, options, signal).finally(() => waiting.delete(from));
     }
-    return { age: takeModel(options.task(model), from, sent) };
+    return options.task(model);
+  };
+  serve(overlay, LEARN_PROTOCOL, async ({ model, ...sent }, from, signal) => ({
+    age: takeModel(await taskFor(model, from, signal), from, sent),
+  }));
+  serve(overlay, ROUND_PROTOCOL, async (part, from, signal) => {
+    const task = await taskFor(part.model, from, signal);
+    if (task?.rounds === undefined) throw notTraining();
+    // The weights of a round are sent until they are taken.
+    if (task.runs?.admits(part.run) === false)
+      throw new Refusal('not-here', 'this validator is training another run of the model');
+    return { next: await task.rounds.receivePart(from, part) };
   });
 }
+
+const notTraining = (): Refusal => new Refusal('not-here', 'this validator is not training the model, or not yet');
 
 /** Resolves when the model is trained here, or after {@link START_MS}. */
 async function untilStarted(model: string, { task, sleep }: AnswerMembersOptions, signal: AbortSignal): Promise<void> {
@@ -50,22 +63,17 @@ interface SentModel {
   readonly frame: Uint8Array;
   readonly rows?: number;
   readonly run?: string;
-  readonly round?: number;
 }
 
 /** @returns the age of the own model */
-function takeModel(task: ModelTask | undefined, from: string, { frame, rows, run, round }: SentModel): number {
-  if (task?.learner === undefined)
-    throw new Refusal('not-here', 'this validator is not training the model, or not yet');
+function takeModel(task: ModelTask | undefined, from: string, { frame, rows, run }: SentModel): number {
+  if (task?.learner === undefined) throw notTraining();
   if (frame.byteLength > task.learner.maxMessageBytes) {
     throw new Refusal(
       'malformed',
       `the message has ${frame.byteLength} bytes, the limit for this model is ${task.learner.maxMessageBytes}`,
     );
   }
-  // The weights of a round are sent until they are taken.
-  if (round !== undefined && task.runs?.admits(run) === false)
-    throw new Refusal('not-here', 'this validator is training another run of the model');
-  task.receive(from, frame, rows, run, round);
+  task.receive(from, frame, rows, run);
   return task.progress.age;
 }

@@ -8,6 +8,7 @@ import { type BestVersion, FetchStalledError, type Manifest, WrongBytesError } f
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { Proposal, Verdict } from '../../network/trust/index.ts';
 import type { Judged, WeightsCheck } from '../hooks.ts';
+import { withOneCopy } from '../learn/one-copy.ts';
 import { agreedEpochsStart, type CertifiedRun } from '../learn/run/plan-run.ts';
 import { hasSameBase, heldOutOf } from '../learn/training-run.ts';
 import { canDescribe, type VersionContext } from './propose-version.ts';
@@ -77,7 +78,7 @@ export async function judge(proposal: Proposal, options: JudgeOptions): Promise<
       checkClaims(manifest, model.spec) ??
       checkManifest(manifest, context) ??
       checkEpochsStart(manifest, context, model.spec) ??
-      (await checkWeights(opened, learner, context, model.spec, options.checks));
+      (await withOneCopy(learner, () => checkWeights(opened, learner, context, model.spec, options.checks)));
     if (objection === undefined) return 'accept';
     const { why, ...numbers } = objection;
     const { age, proposer } = proposal;

@@ -1,9 +1,11 @@
 import type { CID } from 'multiformats/cid';
 import { hasOwnProbe } from '../../api/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
-import { assemble, buildVersion, type Manifest, parseBlockCid } from '../../network/chunks/index.ts';
+import type { Learner } from '../../ml/learning/index.ts';
+import { assemble, buildVersionInSteps, type Manifest, parseBlockCid } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { Certificate, Proposal, Verdict, VotingSet } from '../../network/trust/index.ts';
+import { withOneCopy } from '../learn/one-copy.ts';
 import { transferMs } from '../member-protocols.ts';
 import { BestOffers } from './best-offers.ts';
 import { JUDGE_MS, judge, type OpenedVersion, type VoterContext } from './judge-version.ts';
@@ -40,18 +42,28 @@ export class Proposals {
 
   /** Builds a version from the local weights and stores it. Returns its CID; undefined if there is nothing to propose. */
   async propose(uid: string, height: number): Promise<string | undefined> {
-    const { store, holdings, problems, network, metrics, world, log } = this.#options;
     const model = this.#links.model(uid);
     const context = await this.#context(uid);
     const learner = this.#options.task(uid)?.learner;
     if (model === undefined || context === undefined || learner === undefined) return undefined;
+    return withOneCopy(learner, () => this.#build(model, height, learner, context));
+  }
+
+  async #build(
+    model: CharterModel,
+    height: number,
+    learner: Learner,
+    context: VoterContext,
+  ): Promise<string | undefined> {
+    const { store, holdings, problems, network, metrics, world, log } = this.#options;
+    const { uid } = model;
     const offer = () => this.#offers.next(learner, this.#links.lossOfBest(uid));
     const rules = { ...context, minDelta: model.spec.learning.earlyStopping?.minDelta };
     const content = await contentOf(height, learner, rules, hasOwnProbe(model.spec.data) ? offer : undefined);
     // The data may have been read again meanwhile.
     if (this.#options.task(uid)?.run !== context.run) return undefined;
     const parent = parseBlockCid(this.#links.latest(uid)?.version ?? '');
-    const built = buildVersion({
+    const built = await buildVersionInSteps({
       model: uid,
       network,
       age: height,

@@ -99,13 +99,11 @@ export class VersionReports {
     const { stored } = this.#options;
     const manifest = await stored.manifest(cid, signal);
     const isMeasurable = manifest.v === 2 && isComparable(manifest, run);
-    const tensors = isMeasurable ? (await stored.read(cid, signal)).tensors : undefined;
-    if (tensors !== undefined && !this.#baselines.has(run)) {
-      // A learner takes over the memory of the weights that it is given.
-      const { baseline } = await learner.analyze({ age: manifest.age, tensors: structuredClone(tensors) });
-      this.#baselines.set(run, baseline.metrics);
-    }
-    const evaluation = tensors && (await learner.evaluate({ age: manifest.age, tensors }));
+    // A learner takes over the memory of the weights that it is given. Reading them again needs less of it than a copy.
+    const read = async () => ({ age: manifest.age, tensors: (await stored.read(cid, signal)).tensors });
+    if (isMeasurable && !this.#baselines.has(run))
+      this.#baselines.set(run, (await learner.analyze(await read())).baseline.metrics);
+    const evaluation = isMeasurable ? await learner.evaluate(await read()) : undefined;
     this.#metrics.set(cid.toString(), { run, metrics: evaluation?.metrics });
     dropOldest(this.#metrics, MAX_MEASURED);
   }

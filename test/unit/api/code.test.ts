@@ -126,6 +126,7 @@ describe('a field without effect on code', () => {
     ['data.missing', 'drop'],
     ['data.split.validationRows', 10],
     ['learning.epochs', 2],
+    ['learning.compression.partitions', 2],
     ['learning.tokens', {}],
     ['serving.validatorSelector', { pool: 'web' }],
     ['serving.service', {}],

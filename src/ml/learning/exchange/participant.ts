@@ -3,7 +3,7 @@ import { mergeInto } from '../model/weight-layout.ts';
 import type { BlendTerms, MergeOutcome, Sender } from '../types.ts';
 import { ageAmongOwners, believableAge } from './believable-age.ts';
 import { ErrorFeedback } from './compression.ts';
-import { decodeFrame, encodeFrame, type FramePacking, maxFrameBytes } from './frame.ts';
+import { decodeFrame, encodeFrame, type FramePacking, type Framing, maxFrameBytes } from './frame.ts';
 import { growthLimit } from './growth-limit.ts';
 import { FAR, type Judge } from './guard.ts';
 import { mergeShare } from './merge.ts';
@@ -24,6 +24,8 @@ export interface ParticipantOptions {
   readonly start: Float32Array;
   readonly strategy: Strategy;
   readonly packing: FramePacking;
+  /** Replaces the format of frame.ts, and `packing` with it. */
+  readonly framing?: Framing;
   /** Judges received models. */
   readonly guard: Judge;
   /** Set with audits; see growth-limit.ts. */
@@ -48,7 +50,7 @@ export class Participant {
   readonly own: LocalModel;
   readonly #options: Omit<ParticipantOptions, 'start'>;
   readonly #errorFeedback = new ErrorFeedback();
-  #average: RunningAverage;
+  readonly #average: RunningAverage;
   #loss = Number.NaN;
   /** When the local weights were last merged with another model; `just`: since they were trained. Loaded weights count as merged earlier. */
   #merged: 'never' | 'just' | 'earlier' = 'never';
@@ -76,7 +78,7 @@ export class Participant {
   load(flat: Float32Array, age: number): void {
     this.own.flat.set(flat);
     this.own.age = age;
-    this.#average = new RunningAverage(flat, age > 0);
+    this.#average.reset(flat, age > 0);
     this.#merged = age > 0 ? 'earlier' : 'never';
     this.#isAsTrained = false;
     this.#errorFeedback.clear();
@@ -108,18 +110,18 @@ export class Participant {
 
   /** See Learner.message. */
   message(way: Way = 'peer'): Uint8Array | undefined {
-    const { uid, strategy, trainee, packing } = this.#options;
+    const { strategy } = this.#options;
     const payload = strategy.outgoing(this.own, way);
     if (payload === undefined) return undefined;
     const { change } = payload;
     if (change === undefined) {
-      const frame = encodeFrame(uid, payload, trainee.layout, packing);
+      const frame = this.#encode(payload);
       if (this.#isAsTrained && payload.weights?.buffer === this.own.flat.buffer)
         this.#options.sentTrained?.(payload, frame);
       return frame;
     }
     const wanted = this.#errorFeedback.add(change);
-    const bytes = encodeFrame(uid, { ...payload, change: wanted }, trainee.layout, packing);
+    const bytes = this.#encode({ ...payload, change: wanted });
     const sent = this.#decode(bytes);
     if (typeof sent !== 'string' && sent.change !== undefined) this.#errorFeedback.keep(wanted, sent.change);
     return bytes;
@@ -168,9 +170,8 @@ export class Participant {
 
   /** See Learner.frame. */
   frame(): Uint8Array {
-    const { uid, trainee, packing } = this.#options;
     const { flat, age } = this.own;
-    return encodeFrame(uid, { way: 'peer', age, weights: flat }, trainee.layout, packing);
+    return this.#encode({ way: 'peer', age, weights: flat });
   }
 
   /** See Learner.blend. */
@@ -213,9 +214,14 @@ export class Participant {
     return { flat: weights, age };
   }
 
+  #encode(payload: Payload): Uint8Array {
+    const { uid, trainee, packing, framing } = this.#options;
+    return framing?.encode(payload) ?? encodeFrame(uid, payload, trainee.layout, packing);
+  }
+
   #decode(bytes: Uint8Array): Payload | string {
-    const { uid, trainee, strategy } = this.#options;
-    const decoded = decodeFrame(bytes, uid, trainee.layout, strategy.models);
+    const { uid, trainee, strategy, framing } = this.#options;
+    const decoded = framing?.decode(bytes) ?? decodeFrame(bytes, uid, trainee.layout, strategy.models);
     return decoded.isValid ? decoded.payload : decoded.reason;
   }
 

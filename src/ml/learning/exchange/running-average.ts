@@ -51,6 +51,13 @@ export class RunningAverage {
     this.#loss = loss;
   }
 
+  /** Forgets all that it has seen, as if it were constructed again, but keeps its memory. */
+  reset(start: Float32Array, isTrained: boolean): void {
+    this.restart(start);
+    this.#observed = isTrained ? Number.POSITIVE_INFINITY : 0;
+    this.#offered = 0;
+  }
+
   /** Starts again from these weights: the model was replaced. */
   restart(weights: Float32Array): void {
     this.flat.set(weights);

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import path from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { z } from 'zod';
 import { errorMessage, oneAtATime } from '../../../lib/base/index.ts';
 import { decodeChecked, encodeInParts } from '../../../lib/codec/index.ts';
@@ -15,6 +16,8 @@ const DIGEST_BYTES = 32;
 /** The newest checkpoint and the one before it. */
 const KEPT = 2;
 const MAX_BYTES = 1024 * 1024 * 1024;
+/** After hashing this much, other work gets a turn of the event loop. */
+const HASHED_AT_ONCE = 16 * 1024 * 1024;
 const NAME = /^checkpoint-([0-9]{12})$/;
 
 const checkpointSchema = z.strictObject({
@@ -79,7 +82,7 @@ export class CheckpointStore {
     for (const number of numbers.toReversed()) {
       const file = this.#file(number);
       try {
-        const snapshot = read(await this.#bytes(file));
+        const snapshot = await read(await this.#bytes(file));
         // Frees the content of the file, and what was decoded from it.
         collectGarbage(memoryOf(snapshot)[0]?.byteLength ?? 0);
         return snapshot;
@@ -108,7 +111,7 @@ export class CheckpointStore {
         data: new Uint8Array(data.buffer as ArrayBuffer, data.byteOffset, data.byteLength),
       })),
     } satisfies z.output<typeof checkpointSchema>);
-    await replaceFile(this.#fs, file, [digestOf(body), ...body]);
+    await replaceFile(this.#fs, file, [await digestOf(body), ...body]);
     await this.#prune(numbers);
   }
 
@@ -143,10 +146,10 @@ export class CheckpointStore {
   }
 }
 
-function read(bytes: Uint8Array): Snapshot {
+async function read(bytes: Uint8Array): Promise<Snapshot> {
   const body = bytes.subarray(DIGEST_BYTES);
   const isWhole =
-    bytes.length > DIGEST_BYTES && Buffer.compare(bytes.subarray(0, DIGEST_BYTES), digestOf([body])) === 0;
+    bytes.length > DIGEST_BYTES && Buffer.compare(bytes.subarray(0, DIGEST_BYTES), await digestOf([body])) === 0;
   if (!isWhole) throw new Error('its digest does not match: it is incomplete or was changed');
   const { age, tensors } = decodeChecked(body, checkpointSchema, { what: 'a checkpoint', maxBytes: MAX_BYTES });
   // In one array, which can be moved to the training worker and used there as it is.
@@ -165,8 +168,18 @@ function read(bytes: Uint8Array): Snapshot {
   };
 }
 
-function digestOf(parts: readonly Uint8Array[]): Uint8Array {
+async function digestOf(parts: readonly Uint8Array[]): Promise<Uint8Array> {
   const digest = createHash('sha256');
-  for (const part of parts) digest.update(part);
+  let hashed = 0;
+  for (const part of parts) {
+    for (let at = 0; at < part.length; at += HASHED_AT_ONCE) {
+      const piece = part.subarray(at, at + HASHED_AT_ONCE);
+      digest.update(piece);
+      hashed += piece.length;
+      if (hashed < HASHED_AT_ONCE) continue;
+      hashed = 0;
+      await nextTurn();
+    }
+  }
   return digest.digest();
 }

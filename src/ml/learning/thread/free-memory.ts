@@ -22,7 +22,12 @@ export function collectGarbage(weightBytes = LARGE_BYTES): void {
 
 /** Frees the memory of a snapshot at once. Its weights are empty afterwards. */
 export function freeSnapshot(snapshot: Snapshot): void {
-  for (const memory of memoryOf(snapshot)) memory.transfer(0);
+  freeMemoryOf(snapshot);
+}
+
+/** The same for a snapshot or a message. Other values stay as they are. */
+export function freeMemoryOf(value: unknown): void {
+  for (const memory of memoryOf(value)) memory.transfer(0);
 }
 
 /** Frees the weights of a restored version once a learner has copied them. Whatever still refers to the version keeps only its description. */

@@ -6,10 +6,10 @@ import type { DataProgress, OnDataProgress } from '../../data/index.ts';
 import { type Backend, loadBackend } from '../runtime/tensorflow/backend.ts';
 import type { LearnerLog } from '../types.ts';
 import { type CodeEngine, createCodeEngine } from './code/code-engine.ts';
-import { remoteCode } from './code/remote-code.ts';
+import { type CallCode, remoteCode } from './code/remote-code.ts';
 import { cpuSeconds } from './cpu-time.ts';
 import { createEngine, type Engine } from './engine.ts';
-import { collectGarbage, freeStart } from './free-memory.ts';
+import { collectGarbage, freeMemoryOf, freeStart } from './free-memory.ts';
 import {
   type Answer,
   type Command,
@@ -49,7 +49,7 @@ async function handle(command: Command): Promise<Started | Answer[]> {
 }
 
 async function start(learner: number, init: WorkerOptions): Promise<Started> {
-  if (init.codePort !== undefined) return startCode(learner, createCodeEngine(remoteCode(init.codePort), init));
+  if (init.codePort !== undefined) return startCode(learner, remoteCode(init.codePort), init);
   const { name: model, spec } = init.model;
   const log: LearnerLog = (...entry) => notify<Notice>({ learner, log: entry });
   let isLarge = false;
@@ -92,7 +92,9 @@ async function start(learner: number, init: WorkerOptions): Promise<Started> {
   return { backend: engine.backend, maxMessageBytes, input, misfits, audit, split, maxStateBytes };
 }
 
-function startCode(learner: number, engine: CodeEngine): Started {
+function startCode(learner: number, call: CallCode, init: WorkerOptions): Started {
+  const engine = createCodeEngine(call, init);
+  freeMemoryOf(init.resume);
   engines.set(learner, engine);
   const { backend, maxMessageBytes, input, audit, maxStateBytes, code } = engine;
   return { backend, maxMessageBytes, input, audit, maxStateBytes, code };
@@ -106,6 +108,9 @@ function answer(engine: Running, request: Request): Answer {
     exitIfTrapped(error, engines.size - 1);
     return { error: toWire(error), cpuSeconds: cpuSeconds() - before };
   } finally {
+    // The request is still in use, so the collector would keep its weights until the next call has brought its own.
+    if (engine.code !== undefined && OPERATIONS[request.operation].movesFirstArgument)
+      freeMemoryOf(request.arguments[0]);
     collectGarbage(engine.maxMessageBytes);
   }
 }

@@ -7,5 +7,6 @@ export {
   parseSafetensorsHeader,
   readSafetensorsHeader,
   type SafetensorsEntry,
+  safetensorsParts,
 } from './safetensors.ts';
 export type { Tokenizer } from './tokenizer.ts';

@@ -86,6 +86,14 @@ export function encodeSafetensors(
   tensors: readonly NamedTensor[],
   metadata: Readonly<Record<string, string>> = {},
 ): Uint8Array {
+  return Buffer.concat(safetensorsParts(tensors, metadata));
+}
+
+/** The same in parts, which share the memory of the tensors. */
+export function safetensorsParts(
+  tensors: readonly NamedTensor[],
+  metadata: Readonly<Record<string, string>> = {},
+): readonly Uint8Array[] {
   let end = 0;
   const entries = tensors.map(({ name, shape, data }) => {
     end += data.byteLength;
@@ -98,7 +106,7 @@ export function encodeSafetensors(
   const header = Buffer.alloc(LENGTH_BYTES + Math.ceil(json.length / 8) * 8, ' ');
   header.writeBigUInt64LE(BigInt(header.length - LENGTH_BYTES));
   json.copy(header, LENGTH_BYTES);
-  return Buffer.concat([header, ...tensors.map(({ data }) => littleEndian(data))]);
+  return [header, ...tensors.map(({ data }) => littleEndian(data))];
 }
 
 function parseObject(text: string): Readonly<Record<string, unknown>> | undefined {

@@ -4,17 +4,21 @@ import { Wakeup } from '../../wakeup.ts';
 import type { ExchangeLoopOptions } from '../exchange-loop.ts';
 import { type Circle, Circles, type CirclesOptions, type Round } from './circles.ts';
 import { Patience, type PatienceOptions } from './patience.ts';
-import { RoundMail } from './round-mail.ts';
+import { discardFrame, type Frame } from './round-files.ts';
+import type { RoundLearner } from './round-learner.ts';
+import { RoundMail, type RoundMailOptions } from './round-mail.ts';
 import { RoundMerger, type RoundMergerOptions } from './round-merger.ts';
 
 /** How soon a wait notices the report or the certificate that ends it. */
 const RECHECK_MS = 100;
 
 export interface RoundLoopOptions
-  extends Omit<ExchangeLoopOptions, 'routing' | 'sendPolicy' | 'pace' | 'seat' | 'random' | 'now' | 'neighbours'>,
+  extends Omit<ExchangeLoopOptions, 'learner' | 'send' | 'routing' | 'sendPolicy' | 'pace' | 'seat' | 'random' | 'now' | 'neighbours'>,
+    Pick<RoundMailOptions, 'send'>,
     Pick<PatienceOptions, 'reportOf' | 'firstAge'>,
     Pick<RoundMergerOptions, 'provenAge'>,
     Pick<CirclesOptions, 'model' | 'self' | 'joint'> {
+  readonly learner: RoundLearner;
   /** As the spec or the start of the code has named them. */
   readonly plannedRounds: number | undefined;
   /** 0 before the first version. */
@@ -62,15 +66,16 @@ export class RoundLoop {
     return this.#overAt === this.#age;
   }
 
-  /** Takes the weights that a peer had at an age. */
-  receive(peer: string, bytes: Uint8Array, rows?: number, age?: number): void {
+  /** Takes the weights that a peer had at an age. @returns whether they are kept */
+  receive(peer: string, bytes: Frame, rows?: number, age?: number): boolean {
     const { isConvicted, rowWeights } = this.#options;
     const circle = this.#circles.of(peer);
-    if (age === undefined || circle === undefined || isConvicted?.(peer)) return;
-    if (!this.#mails[circle].receive(peer, { age, bytes }, this.#age)) return;
+    if (age === undefined || circle === undefined || isConvicted?.(peer)) return false;
+    if (!this.#mails[circle].receive(peer, { age, bytes }, this.#age)) return false;
     rowWeights?.heard(peer, rows);
     this.#patience.delivered(peer);
     this.#wakeup.wake();
+    return true;
   }
 
   /** Runs until aborted. Rejects when the learner stops, or the code fails. */
@@ -128,16 +133,18 @@ export class RoundLoop {
     const before = this.#age;
     const last = this.#circles.steps().at(-1) ?? [];
     await this.#merge(last, () => true);
-    for (const mail of this.#mailsBesides(last)) mail.take(this.#age, () => true);
+    for (const mail of this.#mailsBesides(last))
+      for (const { message } of mail.take(this.#age, () => true)) discardFrame(message.bytes);
     return this.#settleAndPassOn(before);
   }
 
   /** Merges the newest due message of each party. */
   async #merge(step: readonly Circle[], isDue: (circle: Circle, age: number) => boolean): Promise<void> {
-    const due = step
-      .flatMap((circle) => this.#mails[circle].take(this.#age, ({ age }) => isDue(circle, age)))
-      .filter(({ peer }) => !this.#options.isConvicted?.(peer));
+    const taken = step.flatMap((circle) => this.#mails[circle].take(this.#age, ({ age }) => isDue(circle, age)));
+    const due = taken.filter(({ peer }) => !this.#options.isConvicted?.(peer));
     const outcomes = await this.#merger.merge(due, this.#age);
+    // Some may have been left out.
+    for (const { message } of taken) discardFrame(message.bytes);
     const { senders } = this.#circles.partners('fleet', this.#present());
     // A single peer with other tensors must not stop those that agree. Among owners, each checks its tensors against the agreement.
     if (step.includes('fleet') && 2 * outcomes.length > senders.length && outcomes.every(isUnjudged))

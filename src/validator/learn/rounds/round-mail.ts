@@ -1,18 +1,21 @@
 import { REASONS } from '../../../api/index.ts';
 import type { ExchangeLoopOptions } from '../exchange-loop.ts';
 import type { PatienceOptions } from './patience.ts';
+import { discardFrame, type Frame, holdFrame } from './round-files.ts';
 
 const RESEND_MS = 500;
 
-export type RoundMailOptions = Pick<ExchangeLoopOptions, 'send' | 'sleep' | 'on'> & Pick<PatienceOptions, 'reportOf'>;
+export interface RoundMailOptions extends Pick<ExchangeLoopOptions, 'sleep' | 'on'>, Pick<PatienceOptions, 'reportOf'> {
+  readonly send: (peer: string, frame: Frame, signal: AbortSignal, round: number) => Promise<void>;
+}
 
 /** The weights that a validator had at an age. */
 export interface Message {
   readonly age: number;
-  readonly bytes: Uint8Array;
+  readonly bytes: Frame;
 }
 
-/** Keeps the weights of partners until their round, and offers the own ones until each partner has taken them. */
+/** Keeps the weights of partners until their round, and offers the own ones until each partner has taken them. It discards the frames that it drops. */
 export class RoundMail {
   readonly #options: RoundMailOptions;
   /** At most two for each peer, oldest first. */
@@ -50,7 +53,9 @@ export class RoundMail {
     }
     this.#heard.set(peer, message.age);
     if (message.age < ownAge) return false;
-    this.#inbox.set(peer, [...(this.#inbox.get(peer) ?? []), message].slice(-2));
+    const messages = [...(this.#inbox.get(peer) ?? []), message];
+    for (const dropped of messages.splice(0, messages.length - 2)) discardFrame(dropped.bytes);
+    this.#inbox.set(peer, messages);
     return true;
   }
 
@@ -62,6 +67,7 @@ export class RoundMail {
     return [...this.#inbox].flatMap(([peer, messages]) => {
       const message = messages.findLast((one) => one.age >= ownAge && isDue(one));
       const later = messages.filter(({ age }) => age > (message?.age ?? ownAge));
+      for (const one of messages) if (one !== message && !later.includes(one)) discardFrame(one.bytes);
       if (later.length === 0) this.#inbox.delete(peer);
       else this.#inbox.set(peer, later);
       return message === undefined ? [] : [{ peer, message }];
@@ -70,6 +76,8 @@ export class RoundMail {
 
   /** Sends a message in the background. Earlier ones that have not been taken are given up. */
   post(message: Message | undefined, receivers: readonly string[]): void {
+    holdFrame(message?.bytes);
+    discardFrame(this.#sent?.bytes);
     this.#sent = message && { ...message, owed: new Set(receivers), repeated: new Set() };
     for (const peer of receivers) void this.#deliver(peer);
   }

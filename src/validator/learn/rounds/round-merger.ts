@@ -3,10 +3,12 @@ import type { TrainingModel } from '../../../network/membership/index.ts';
 import type { ExchangeLoopOptions } from '../exchange-loop.ts';
 import type { Circle, Circles } from './circles.ts';
 import { RoundAverage } from './round-average.ts';
+import type { RoundLearner } from './round-learner.ts';
 import type { Message } from './round-mail.ts';
 
 export interface RoundMergerOptions
-  extends Pick<ExchangeLoopOptions, 'learner' | 'trust' | 'rowWeights' | 'ages' | 'on'> {
+  extends Pick<ExchangeLoopOptions, 'trust' | 'rowWeights' | 'ages' | 'on'> {
+  readonly learner: Pick<RoundLearner, 'merge'>;
   readonly model: TrainingModel;
   readonly circles: Pick<Circles, 'of' | 'partyOf'>;
   /** The highest age that is certified, or that more owners report than can be lying. */

@@ -1,8 +1,9 @@
 import { randomBytes } from 'node:crypto';
+import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NamedTensor } from '../../../../src/lib/codec/index.ts';
 import { encodeSafetensors } from '../../../../src/ml/pretrained/index.ts';
-import { tensorsOf } from '../../../../src/validator/code/messages.ts';
+import { bodyOf, inSharedMemory, readTensors } from '../../../../src/validator/code/weights-body.ts';
 
 export const TOKEN = 'token-of-the-test';
 
@@ -11,6 +12,7 @@ export interface ScriptedTask {
   readonly do: 'start' | 'train' | 'evaluate' | 'stop';
   readonly round?: number;
   readonly index?: number;
+  readonly maxWeights?: number;
 }
 
 export interface Reply {
@@ -23,6 +25,14 @@ export type Script = (task: ScriptedTask, weights: readonly NamedTensor[]) => Re
 export const vector = (...values: number[]): NamedTensor[] => [
   { name: 'w', shape: [values.length], data: Float32Array.from(values) },
 ];
+
+/** @param partBytes the body arrives in parts of this size */
+export function tensorsOf(body: Uint8Array, partBytes = 65_536): Promise<readonly NamedTensor[]> {
+  const parts = Array.from({ length: Math.ceil(body.length / partBytes) }, (_, at) =>
+    body.subarray(at * partBytes, (at + 1) * partBytes),
+  );
+  return readTensors(bodyOf(Readable.from(parts), body.length), inSharedMemory);
+}
 
 /** One process of the code, which follows docs/reference/code-protocol.md until it gets `stop` or is killed. */
 export function runPod(url: string, script: Script): { readonly ended: Promise<string>; kill(): Promise<string> } {
@@ -47,7 +57,7 @@ export function runPod(url: string, script: Script): { readonly ended: Promise<s
       }
       const task: ScriptedTask = JSON.parse(answer.response.headers.get('murmuration-task')!);
       if (task.do === 'stop') return 'stopped';
-      const { result, tensors } = await script(task, answer.body.length ? await tensorsOf(answer.body, 1e6) : []);
+      const { result, tensors } = await script(task, answer.body.length ? await tensorsOf(answer.body) : []);
       reply = { result: { ...result, id: task.id }, ...(tensors && { tensors }) };
     }
     return 'killed';

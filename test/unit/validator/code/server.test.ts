@@ -1,13 +1,14 @@
 import { createHash } from 'node:crypto';
-import { Readable } from 'node:stream';
+import { PassThrough, Readable } from 'node:stream';
 import { describe, expect, it } from 'vitest';
 import type { Clock } from '../../../../src/lib/base/index.ts';
 import { CodeFailedError, CodeGoneError } from '../../../../src/ml/learning/index.ts';
 import { encodeSafetensors } from '../../../../src/ml/pretrained/index.ts';
-import { evaluationOf, maxWeightsOf, tensorsOf } from '../../../../src/validator/code/messages.ts';
+import { evaluationOf } from '../../../../src/validator/code/messages.ts';
 import { codeAddress, createCodeServer } from '../../../../src/validator/code/server.ts';
 import { TrainingPod } from '../../../../src/validator/code/training-pod.ts';
-import { TOKEN, vector } from './scripted-pod.ts';
+import { bodyOf, inSharedMemory } from '../../../../src/validator/code/weights-body.ts';
+import { TOKEN, tensorsOf, vector } from './scripted-pod.ts';
 
 function setUp() {
   const timers = new Set<{ readonly ms: number; readonly run: () => void }>();
@@ -33,26 +34,27 @@ function setUp() {
         : undefined,
     uploads: async () => ({ size: 3, parts: Readable.from([Buffer.from('zip')]) }),
   });
-  const next = async (session: string, result: object | string = {}, token = TOKEN) => {
+  const next = async (session: string, result: object | string = {}, token = TOKEN, payload?: Buffer) => {
     const headers = {
       authorization: `Bearer ${token}`,
+      'content-type': 'application/octet-stream',
       'murmuration-session': session,
       'murmuration-result': typeof result === 'string' ? result : JSON.stringify(result),
     };
-    const response = await http.inject({ method: 'POST', url: '/v1/next', headers });
+    const response = await http.inject({ method: 'POST', url: '/v1/next', headers, ...(payload && { payload }) });
     const header = String(response.headers['murmuration-task'] ?? '{}');
     return { status: response.statusCode, header, task: JSON.parse(header) };
   };
   const link = pod.connect();
-  const start = () => link.ask({ fields: { do: 'start', config: { town: 'Zürich' } } }, 5000);
+  const start = () => link.ask({ fields: { do: 'start', config: { town: 'Zürich' } }, place: inSharedMemory }, 5000);
   /** Lets session `a` answer `start`. Its request then waits. */
   const join = async () => {
     const started = start();
-    const waiting = next('a', { id: (await next('a')).task.id });
+    const waiting = next('a', { id: (await next('a')).task.id }, TOKEN, Buffer.from(encodeSafetensors(vector(1))));
     await started;
     return { waiting };
   };
-  return { http, link, next, start, join, runOut };
+  return { http, pod, link, next, start, join, runOut };
 }
 
 describe('the server for training pods', () => {
@@ -128,6 +130,47 @@ describe('the server for training pods', () => {
     expect((await next('a', failure)).task.do).toBe('start');
   });
 
+  it.each([
+    [{ 'transfer-encoding': 'chunked' }, 411],
+    [{ 'content-length': String(2 ** 30) }, 413],
+  ])('reads no body of unknown or excessive length %#', async (length, status) => {
+    const headers = { authorization: `Bearer ${TOKEN}`, 'murmuration-session': 'a', 'content-type': 'x/y', ...length };
+    expect((await setUp().http.inject({ method: 'POST', url: '/v1/next', headers })).statusCode).toBe(status);
+  });
+
+  describe('after a result has broken off within its weights', () => {
+    async function halfTrained() {
+      const setup = setUp();
+      const { waiting } = await setup.join();
+      const weights = vector(1, 2);
+      const trained = setup.link.ask({ fields: { do: 'train' }, body: [], place: () => weights }, 5000);
+      const { id } = (await waiting).task;
+      const [slow, bytes] = [new PassThrough(), encodeSafetensors(vector(7, 8))];
+      const first = setup.pod.next(
+        'a',
+        { result: { id }, body: bodyOf(slow, bytes.length) },
+        new AbortController().signal,
+      );
+      slow.write(bytes.subarray(0, -4));
+      await expect.poll(() => weights[0]!.data[0], { interval: 1 }).toBe(7);
+      return { ...setup, id, weights, trained, finishFirst: () => slow.end(bytes.subarray(-4)) && first };
+    }
+
+    it('takes it when it comes again, and lets the first request write no more', async () => {
+      const { next, id, weights, trained, finishFirst } = await halfTrained();
+      void next('a', { id }, TOKEN, Buffer.from(encodeSafetensors(vector(3, 4))));
+      await trained;
+      await finishFirst();
+      expect(weights).toEqual(vector(3, 4));
+    });
+
+    it('does not hand out the overwritten weights again', async () => {
+      const { next, trained } = await halfTrained();
+      void next('a');
+      await expect(trained).rejects.toThrow(CodeGoneError);
+    });
+  });
+
   it('listens four ports after that for peers', () => {
     expect(codeAddress('/ip4/0.0.0.0/tcp/4001')).toEqual({ host: '', port: 4005 });
     expect(codeAddress('/ip4/127.0.0.1/tcp/20000')).toEqual({ host: '127.0.0.1', port: 20_004 });
@@ -137,7 +180,7 @@ describe('the server for training pods', () => {
 describe('what the code sends', () => {
   const body = Buffer.from(encodeSafetensors([...vector(1, 2), { name: 'b', shape: [], data: Float32Array.of(3) }]));
 
-  it('has its tensors sorted by name', async () => {
+  it('has its tensors sorted by name, however the body is cut', async () => {
     const tensors = await tensorsOf(body, 3);
     expect(tensors.map(({ name, data }) => [name, ...data])).toEqual([
       ['b', 3],
@@ -146,17 +189,12 @@ describe('what the code sends', () => {
   });
 
   it.each([
-    [body, 2, 'has sent 3 weights, but the limit is 2'],
-    [body.subarray(0, -1), 3, 'not a valid safetensors file'],
-    [Buffer.alloc(0), 3, 'not a valid safetensors file'],
-    [Buffer.from(body.toString('latin1').replace('F32', 'I32'), 'latin1'), 3, 'tensor "w" as I32'],
-  ])('is refused if it cannot be used %#', async (bytes, maxWeights, message) => {
-    await expect(tensorsOf(bytes, maxWeights)).rejects.toThrow(CodeFailedError);
-    await expect(tensorsOf(bytes, maxWeights)).rejects.toThrow(message);
-  });
-
-  it('may have more weights with 8 bits', () => {
-    expect([maxWeightsOf({ bits: 32 }), maxWeightsOf({ bits: 8 })]).toEqual([16e6, 48 * 2 ** 20]);
+    [body.subarray(0, -1), 'not a valid safetensors file'],
+    [Buffer.alloc(3), 'not a valid safetensors file'],
+    [Buffer.from(body.toString('latin1').replace('F32', 'I32'), 'latin1'), 'tensor "w" as I32'],
+  ])('is refused if it cannot be used %#', async (bytes, message) => {
+    await expect(tensorsOf(bytes)).rejects.toThrow(CodeFailedError);
+    await expect(tensorsOf(bytes)).rejects.toThrow(message);
   });
 
   it('has only known metrics in their range reported, and a limited number of others', () => {

@@ -4,12 +4,14 @@ import { allFinite, type NamedTensor } from '../../../../lib/codec/index.ts';
 import type { CodeFacts, CodeStarted } from '../../code-types.ts';
 import { CodeFailedError } from '../../errors.ts';
 import type { Trainee } from '../../exchange/trainee.ts';
-import { describe, fromTensors, type Layout, layoutOf, sameTensor } from '../../model/weight-layout.ts';
+import { describe, fromTensors, type Layout, layoutOf, mergeInto } from '../../model/weight-layout.ts';
 import type { Evaluation, ModelInit, TrainingSlot } from '../../types.ts';
 import { BestWeights } from '../core/best-weights.ts';
 import type { Exchange, StepPolicy, Trainable } from '../core/trainable.ts';
 import type { CallCode } from './remote-code.ts';
+import { roundFraming } from './round-frame.ts';
 import { RoundGuard } from './round-guard.ts';
+import { checkSameTensors } from './same-tensors.ts';
 
 /** The evaluations of this many weights are remembered. */
 const MAX_EVALUATIONS = 128;
@@ -32,6 +34,8 @@ export class CodeModel implements Trainable {
   /** The number of rows of the last round, if the code has told it. */
   rows: number | undefined;
   readonly #call: CallCode;
+  /** The memory that this thread shares with the main thread. All weights go to the code and come back through it. */
+  readonly #shared: Float32Array;
   /** By the digest of the weights. */
   readonly #evaluations = new Map<string, Evaluation>();
   #slot: TrainingSlot;
@@ -39,7 +43,7 @@ export class CodeModel implements Trainable {
   #finishedAfter: number | undefined;
 
   /**
-   * @param start the flat weights of `started`
+   * @param start the flat weights of `started`. Later calls overwrite them
    * @param settled the weights that the last round has left
    * @throws CodeFailedError, CodeGoneError
    */
@@ -57,6 +61,7 @@ export class CodeModel implements Trainable {
       frozen === undefined ? init : { ...init, uid: `${init.uid} with frozen tensors ${frozen.slice(0, 16)}` };
     this.layout = layoutOf(tensors);
     this.#call = call;
+    this.#shared = start;
     this.#slot = slot;
     this.steps = { train: (weights, age) => this.#train(weights, age), update: (run) => run() };
     // Weights are validated only when a round has settled, never by their age.
@@ -67,6 +72,10 @@ export class CodeModel implements Trainable {
     const trainee = {
       baselineLoss: this.baseline.loss,
       referenceLoss: (weights: Float32Array) => this.score(weights).loss,
+      mergedReferenceLoss: (weights: Float32Array, received: Float32Array, share: number) => {
+        mergeInto(this.#share(weights), received, share);
+        return this.score(this.#shared).loss;
+      },
     };
     this.guard = new RoundGuard({ trainee, settled, clips: init.spec.learning.clip !== 'none' });
   }
@@ -81,14 +90,16 @@ export class CodeModel implements Trainable {
   }
 
   exchange(train: Trainee['train']): Exchange {
+    const { uid, spec } = this.init;
     const trainee: Trainee = {
       layout: this.layout,
       baselineLoss: this.baseline.loss,
       train,
       referenceLoss: (weights) => this.score(weights).loss,
     };
+    const framing = roundFraming(uid, this.layout, spec.learning.compression.bits === 8 ? 'int8' : 'f32');
     // The running average is replaced after each round, so it needs no evaluations to protect it from drift.
-    return { trainee, guard: this.guard, isDrifting: () => false };
+    return { trainee, guard: this.guard, framing, isDrifting: () => false };
   }
 
   /** The code has only one set of rows to evaluate on. */
@@ -145,23 +156,26 @@ export class CodeModel implements Trainable {
     return Math.max(0, age - (this.#slot.epochsFrom?.age ?? 0));
   }
 
+  /** Copies weights into the shared memory, unless they are there. */
+  #share(weights: Float32Array): Float32Array {
+    if (weights.buffer !== this.#shared.buffer) this.#shared.set(weights);
+    return this.#shared;
+  }
+
   #tensorsOf(weights: Float32Array): readonly NamedTensor[] {
+    const shared = this.#share(weights);
     return this.layout.slots.map(({ name, shape, offset, length }) => ({
       name,
       shape,
-      data: weights.subarray(offset, offset + length),
+      data: shared.subarray(offset, offset + length),
     }));
   }
 }
 
 /** @throws CodeFailedError that names the first tensor that differs from the layout, or is not finite */
 export function flatWeightsOf(tensors: readonly NamedTensor[], layout: Layout, what: string): Float32Array {
-  for (let at = 0; at < Math.max(tensors.length, layout.slots.length); at++) {
-    const [tensor, slot] = [tensors[at], layout.slots[at]];
-    if (tensor === undefined || slot === undefined || !sameTensor(tensor, slot))
-      throw new CodeFailedError(
-        `In ${what}, tensor ${at} is ${describe(tensor)}, but in the first weights it is ${describe(slot)}. Return the same tensors each time.`,
-      );
+  checkSameTensors(tensors, layout.slots, what);
+  for (const tensor of tensors) {
     if (!allFinite(tensor.data))
       throw new CodeFailedError(
         `In ${what}, tensor ${describe(tensor)} has a number that is NaN or infinite, so they are discarded. Lower the learning rate.`,

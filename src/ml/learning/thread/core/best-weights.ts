@@ -53,8 +53,7 @@ export class BestWeights {
   /** The validation loss. That of the best weights is known, which saves their proposer an evaluation when it votes on them. */
   lossOf(weights: Float32Array): number {
     const best = this.#best;
-    const isBest = best?.flat.length === weights.length && best.flat.every((value, at) => value === weights[at]);
-    return isBest ? best.loss : this.#lossOf(weights);
+    return best !== undefined && isEqual(best.flat, weights) ? best.loss : this.#lossOf(weights);
   }
 
   get isFinal(): boolean {
@@ -80,4 +79,9 @@ export class BestWeights {
     flat.set(calibrated?.flat ?? weights);
     this.#best = { flat, age, loss };
   }
+}
+
+function isEqual(a: Float32Array, b: Float32Array): boolean {
+  for (let at = 0; at < a.length; at++) if (a[at] !== b[at]) return false;
+  return a.length === b.length;
 }
