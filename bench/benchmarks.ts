@@ -31,6 +31,10 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     summary: 'Calibration error and log loss of the preset tabular',
     command: script('calibration/main.ts'),
   },
+  'code-size': {
+    summary: 'Memory of validators that train all of BERT-base with a PyTorch loop',
+    command: script('code-size/main.ts'),
+  },
   flower: {
     summary: "Accuracy of Flower's quickstarts, compared with Flower",
     command: ['/usr/bin/env', 'python3', join(import.meta.dirname, 'flower/main.py')],

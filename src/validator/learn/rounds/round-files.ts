@@ -23,7 +23,8 @@ export function holdFrame(frame: Frame | undefined): void {
 
 /** Deletes the file in the background. One that cannot be deleted now is left to {@link RoundFiles.clear}. */
 export function discardFrame(frame: Frame | undefined): void {
-  if (frame !== undefined && 'file' in frame && --frame.holders <= 0) frame.disk.unlink(frame.file).catch(() => undefined);
+  if (frame !== undefined && 'file' in frame && --frame.holders <= 0)
+    frame.disk.unlink(frame.file).catch(() => undefined);
 }
 
 /** Reads a frame into memory of its own, and deletes its file. @throws the disk's error */

@@ -13,7 +13,10 @@ import { RoundMerger, type RoundMergerOptions } from './round-merger.ts';
 const RECHECK_MS = 100;
 
 export interface RoundLoopOptions
-  extends Omit<ExchangeLoopOptions, 'learner' | 'send' | 'routing' | 'sendPolicy' | 'pace' | 'seat' | 'random' | 'now' | 'neighbours'>,
+  extends Omit<
+      ExchangeLoopOptions,
+      'learner' | 'send' | 'routing' | 'sendPolicy' | 'pace' | 'seat' | 'random' | 'now' | 'neighbours'
+    >,
     Pick<RoundMailOptions, 'send'>,
     Pick<PatienceOptions, 'reportOf' | 'firstAge'>,
     Pick<RoundMergerOptions, 'provenAge'>,

@@ -6,8 +6,7 @@ import { RoundAverage } from './round-average.ts';
 import type { RoundLearner } from './round-learner.ts';
 import type { Message } from './round-mail.ts';
 
-export interface RoundMergerOptions
-  extends Pick<ExchangeLoopOptions, 'trust' | 'rowWeights' | 'ages' | 'on'> {
+export interface RoundMergerOptions extends Pick<ExchangeLoopOptions, 'trust' | 'rowWeights' | 'ages' | 'on'> {
   readonly learner: Pick<RoundLearner, 'merge'>;
   readonly model: TrainingModel;
   readonly circles: Pick<Circles, 'of' | 'partyOf'>;

@@ -1,0 +1,67 @@
+import { describe, expect, it } from 'vitest';
+import { codeMemoryBytes, MAX_CODE_WEIGHTS, TrainingSpec } from '../../../../src/api/index.ts';
+import { parseQuantity } from '../../../../src/lib/base/index.ts';
+import { codeOverLink } from '../../../../src/validator/code/code-over-link.ts';
+import { type CodeRoom, codeRooms, maxWeightsOf, refusalOfWeights } from '../../../../src/validator/code/code-room.ts';
+import type { Link } from '../../../../src/validator/code/training-pod.ts';
+
+const BERT = 109_483_778;
+const spec = TrainingSpec.parse({ network: 'default', data: { partition: 'own' }, code: { runtime: 'local' } });
+const DEFAULT: CodeRoom = { spec, validators: 2, others: [], memoryLimit: 768 * 2 ** 20, volumeSize: 2 ** 30 };
+const LARGE: CodeRoom = { ...DEFAULT, memoryLimit: 1e12, volumeSize: Number.POSITIVE_INFINITY };
+
+describe('the room for the weights of code', () => {
+  it('is at most eight times the bytes of BERT-base in memory', () => {
+    expect(codeMemoryBytes(BERT)).toBeLessThan(8 * 4 * BERT);
+  });
+
+  it('is there once the advice is followed', () => {
+    const advice = /limits\.memory .* at least (\w+) and storage\.size .* at least (\w+),/;
+    const [, memory, volume] = advice.exec(refusalOfWeights(BERT, DEFAULT)!)!;
+    const room = { ...DEFAULT, memoryLimit: parseQuantity(memory!), volumeSize: parseQuantity(volume!) };
+    expect(refusalOfWeights(BERT, room)).toBeUndefined();
+  });
+
+  it('is limited by the chunks that a manifest can list', () => {
+    const withChunks = (chunkBytes: number) => ({
+      ...LARGE,
+      spec: { ...spec, shards: { ...spec.shards, chunkBytes } },
+    });
+    expect(refusalOfWeights(BERT, withChunks(1024))).toContain('shards.chunkBytes to at least 6684');
+    expect(refusalOfWeights(BERT, withChunks(6684))).toBeUndefined();
+  });
+
+  it('ends at the limit on any validator', () => {
+    expect(maxWeightsOf(LARGE)).toBe(MAX_CODE_WEIGHTS);
+    expect(refusalOfWeights(MAX_CODE_WEIGHTS + 1, LARGE)).toContain('the limit is 134,217,728');
+  });
+
+  const roomsOf = (finished: readonly string[] = []) =>
+    codeRooms({
+      world: DEFAULT,
+      volume: { size: Number.POSITIVE_INFINITY },
+      modelOf: () => ({}),
+      isFinished: (uid) => finished.includes(uid),
+    });
+
+  it('is shared with other Models until they have finished', () => {
+    const finished: string[] = [];
+    const rooms = roomsOf(finished);
+    const [first, second] = [rooms.of({ uid: 'first', spec }), rooms.of({ uid: 'second', spec })];
+    first.take(1e7, 2);
+    expect(refusalOfWeights(1e7, first.now(2))).toBeUndefined();
+    expect(refusalOfWeights(1e7, second.now(2))).toContain('beside the other Models');
+    finished.push('first');
+    expect(refusalOfWeights(1e7, second.now(2))).toBeUndefined();
+  });
+
+  it.each<[string, Link['ask']]>([
+    ['names their number', async () => ({ result: { weights: BERT } })],
+    ['sends them all the same', async ({ place }) => ({ result: {}, tensors: place!([], BERT) })],
+  ])('refuses too many weights of code that %s', async (_, ask) => {
+    const link = { ask, broken: new AbortController().signal, close: () => undefined };
+    const model = { uid: 'uid', name: 'bert', spec, probeSeed: 1 };
+    const code = codeOverLink(link, model, spec.code!, roomsOf().of(model));
+    await expect(code.start({ index: 0, of: 2 })).rejects.toThrow('Set resources.limits.memory');
+  });
+});
