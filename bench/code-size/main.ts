@@ -31,5 +31,10 @@ const { weightBytes, peaks, progress } = await measure({
 });
 console.error(progress);
 const megabytes = (bytes: number): string => (bytes / 1e6).toFixed(0);
-const rows = peaks.map((peak, at) => [String(at), megabytes(weightBytes), megabytes(peak), (peak / weightBytes).toFixed(2)]);
+const rows = peaks.map((peak, at) => [
+  String(at),
+  megabytes(weightBytes),
+  megabytes(peak),
+  (peak / weightBytes).toFixed(2),
+]);
 console.log(grid(['validator', 'weights, MB', 'peak memory, MB', 'times the weights'], rows));

@@ -40,7 +40,9 @@ export async function measure({ weights, validators, rounds }: Trial): Promise<M
   const home = await Home.make();
   try {
     await startFleet(home, validators);
-    const settings = isBert ? ['--config', `base=${base[0]}`, '--local-steps', '2'] : ['--config', `weights=${weights}`];
+    const settings = isBert
+      ? ['--config', `base=${base[0]}`, '--local-steps', '2']
+      : ['--config', `weights=${weights}`];
     const flags = ['--name', NAME, '--python', python, '--rounds', String(rounds), ...settings];
     const { err: progress } = await home.done('train', script, ...flags);
     const folder = join(home.folder, 'pulled');
@@ -57,7 +59,7 @@ async function startFleet(home: Home, replicas: number): Promise<void> {
   const needs = { memoryBytes: codeMemoryBytes(MAX_CODE_WEIGHTS), storageBytes: codeVolumeBytes(MAX_CODE_WEIGHTS) };
   const manifest = join(home.folder, 'fleet.json');
   await writeFile(manifest, JSON.stringify(newFleet({ name: 'flock', network: 'default', replicas, needs })));
-  await home.done('up', '--embedded', '--manifest', manifest);
+  await home.done('up', '--cluster', 'embedded', '--manifest', manifest);
 }
 
 async function peaksOf(home: Home): Promise<readonly number[]> {

@@ -117,7 +117,10 @@ class Session:
         if self._max_weights is not None and self._weight_count > self._max_weights:
             return None
         fields, pieces = self._first
-        self._first = (fields, [piece if isinstance(piece.obj, bytes) else memoryview(bytes(piece)) for piece in pieces])
+        self._first = (
+            fields,
+            [piece if isinstance(piece.obj, bytes) else memoryview(bytes(piece)) for piece in pieces],
+        )
         return self._first
 
     def _exchange(self, result: Mapping[str, Any], body: Sequence[memoryview] = ()) -> None:
