@@ -4243,6 +4243,9 @@ spec:
                 - rule: "!has(self.code) || !(has(self.serving) && has(self.serving.service))"
                   message: "serving.service cannot be used with code, since such a Model answers no requests: remove it."
                   fieldPath: .serving.service
+                - rule: "!has(self.code) || !(has(self.serving) && has(self.serving.apiKeySecretRef))"
+                  message: "serving.apiKeySecretRef cannot be used with code, since such a Model answers no requests: remove it."
+                  fieldPath: .serving.apiKeySecretRef
                 - rule: "!(has(self.learning) && has(self.learning.target)) || !((!has(self.task) || self.task == 'classification') && !has(self.code)) || (self.learning.target.metric == 'accuracy' || self.learning.target.metric == 'loss' || self.learning.target.metric == 'balancedAccuracy' || self.learning.target.metric == 'f1' || self.learning.target.metric == 'auc')"
                   message: "learning.target.metric does not fit task: classification: set it to one of accuracy, loss, balancedAccuracy, f1, auc, or set task: regression."
                   fieldPath: .learning.target.metric
@@ -4558,9 +4561,6 @@ spec:
                 - rule: "!((has(self.pipeline)) && (has(self.code)))"
                   message: "pipeline cannot be used with code, which has its own model: remove it."
                   fieldPath: .pipeline
-                - rule: "!((has(self.architecture) && has(self.architecture.from)) && (has(self.code)))"
-                  message: "architecture.from cannot be used with code: load the first weights in the code."
-                  fieldPath: .architecture.from
                 - rule: "!((has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora)) && (has(self.code)))"
                   message: "architecture.pretrained.lora cannot be used with code: remove it, and add the adapters in the code."
                   fieldPath: .architecture.pretrained.lora
@@ -5366,6 +5366,13 @@ spec:
                       description: Digest of the spec whose last version is certified. While it is the present one, no training pods run.
                       type: string
                       maxLength: 64
+                    leftOut:
+                      description: Validators without working code when the others finished the run.
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 253
                 lostVersion:
                   description: A certified version that no validator has any more. Absent once a version with as many updates is certified.
                   type: object

@@ -14,6 +14,7 @@ from typing import Any
 from urllib.parse import urlsplit
 
 from .errors import CodeError, log
+from .presence import Presence
 
 URL_VARIABLE = "MURMURATION_URL"
 TOKEN_VARIABLE = "MURMURATION_TOKEN_FILE"
@@ -63,6 +64,7 @@ class Connection:
             )
         self._token_file = Path(token_file).absolute()
         self._session = secrets.token_hex(16)
+        self._presence = Presence()
 
     def exchange(self, result: Mapping[str, Any], body: Sequence[memoryview] = ()) -> Answer:
         """Delivers a result and waits for the next task, however long the validator is away."""
@@ -101,9 +103,10 @@ class Connection:
             # Kubernetes replaces the file when its Secret changes.
             "Authorization": f"Bearer {self._token_file.read_text().strip()}",
             "Murmuration-Session": self._session,
-            "Murmuration-Result": json.dumps(result, separators=(",", ":"), allow_nan=False),
-            "Content-Length": str(sum(len(piece) for piece in body)),
         }
+        self._presence.renew(self._url, headers, _CONNECT_SECONDS)
+        headers["Murmuration-Result"] = json.dumps(result, separators=(",", ":"), allow_nan=False)
+        headers["Content-Length"] = str(sum(len(piece) for piece in body))
         if body:
             headers["Content-Type"] = "application/octet-stream"
         with contextlib.closing(http.client.HTTPConnection(self._url.netloc, timeout=_CONNECT_SECONDS)) as client:

@@ -24,6 +24,7 @@ def test_an_address_at_which_nothing_answers_is_given_up_soon(tmp_path: Path, mo
         return client
 
     monkeypatch.setattr(socket, "create_connection", connect)
+    monkeypatch.setattr("murmuration.presence.Presence.renew", lambda *_: None)
     # A socket pair has no options of TCP.
     monkeypatch.setattr(socket.socket, "setsockopt", lambda *_: None)
     with server:

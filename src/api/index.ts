@@ -15,7 +15,7 @@ export { type Architecture, type ArchitectureSource, LAYERS, Layers, PRESETS } f
 export { Unaudited, unauditedBySpec, WorkStatus, whyUnaudited } from './model/audit.ts';
 export { BackupReport, backupFolderOf, MAX_BACKUP_MESSAGE, SavedVersion } from './model/backup.ts';
 export type { ClassWeights } from './model/class-weights.ts';
-export { DEFAULT_CODE_TIMEOUT_SECONDS, type ModelCode } from './model/code.ts';
+export { DEFAULT_CODE_TIMEOUT_SECONDS, MAX_LEFT_OUT, type ModelCode } from './model/code.ts';
 export { MAX_EARLIER_RUNS, roundOfVersion } from './model/code-rounds.ts';
 export { codeMemoryBytes, codeVolumeBytes, MAX_CODE_WEIGHTS } from './model/code-size.ts';
 export * from './model/complete-spec.ts';

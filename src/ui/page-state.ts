@@ -124,7 +124,16 @@ export interface ShownModel extends VersionsOfModel {
   /** Set if it has no data, so that it is only stored and served. */
   readonly isServingOnly?: true;
   /** Set if it trains with its own code. Its updates are rounds then, and it answers no requests. */
-  readonly code?: { readonly isCompleted: boolean; readonly pullCommand: string };
+  readonly code?: {
+    readonly isCompleted: boolean;
+    /** Absent while there is no version to pull. */
+    readonly pullCommand?: string;
+    /** The finished rounds of the present run, and all that it has. */
+    readonly round?: number;
+    readonly rounds?: number;
+    /** By the number of a version: the round of its run after which it was certified, if that is known. */
+    readonly roundsOfVersions: Readonly<Record<number, number>>;
+  };
   /** What validators are doing with data before they train, such as `embedding train.csv, 40 %`. */
   readonly loading?: string;
   /** The metric that is shown first. */

@@ -76,8 +76,10 @@ export function verdictOf(networks: readonly ShownNetwork[], problems: readonly 
   return { mood: 'busy', title, text };
 }
 
-const stillAnswersText = ({ name, isOnlyHeldBack, servedVersion }: ShownModel): readonly string[] =>
-  isOnlyHeldBack && servedVersion !== undefined ? [`${name} still answers with version ${servedVersion.age}.`] : [];
+const stillAnswersText = ({ name, isOnlyHeldBack, servedVersion, code }: ShownModel): readonly string[] =>
+  isOnlyHeldBack && servedVersion !== undefined
+    ? [`${name} ${code === undefined ? 'still answers with' : 'is still pulled as'} version ${servedVersion.age}.`]
+    : [];
 
 /** `Version 500 has accuracy 0.874 of 0.95, about 40 s left.` Empty if nothing was measured. */
 function progressOf({ mainMetric, headline, target, taken, left, isConverged, passedOver }: ShownModel): string {

@@ -13,6 +13,7 @@ import {
   type Network,
   NODE_CONDITIONS,
   REASONS,
+  roundOfVersion,
   trainingMetricsOf,
   type ValidatorFleet,
   type ValidatorNode,
@@ -210,10 +211,20 @@ function modelOf(
 
 function codeOf(model: Model): ShownModel['code'] {
   if (model.spec.code === undefined) return undefined;
-  return {
+  const { code, version, versions = [] } = model.status ?? {};
+  const canPull = version !== undefined && findCondition(model, 'Ready')?.reason !== REASONS.VersionLost;
+  return defined({
     isCompleted: findCondition(model, MODEL_CONDITIONS.Learning)?.reason === REASONS.RoundsCompleted,
-    pullCommand: `murmur pull ${model.metadata.name} --namespace ${model.metadata.namespace}`,
-  };
+    pullCommand: canPull ? `murmur pull ${model.metadata.name} --namespace ${model.metadata.namespace}` : undefined,
+    round: code?.round,
+    rounds: code?.rounds,
+    roundsOfVersions: Object.fromEntries(
+      versions.flatMap(({ age }) => {
+        const round = roundOfVersion(code, age);
+        return round === undefined ? [] : [[age, round] as const];
+      }),
+    ),
+  });
 }
 
 function rollbackCommandOf({ metadata }: Model, { versions, servedVersion }: VersionsOfModel): string | undefined {

@@ -197,7 +197,7 @@ groups:
           runbook: docs/runbooks.md#murmurationquorumlost
       - alert: MurmurationNoNewVersion
         expr: >-
-          time() - max by (namespace, network, model) (murmuration_version_timestamp_seconds) > 3600 and max by (namespace, network, model) (delta(murmuration_model_updates[1h])) > 0 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
+          time() - max by (namespace, network, model) (murmuration_version_timestamp_seconds) > 3600 and max by (namespace, network, model) (delta(murmuration_model_updates[1h])) > 0 unless max by (namespace, network, model) (murmuration_model_code_version_overdue_bool) == 0 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
         for: 5m
         labels:
           severity: warning
@@ -207,7 +207,7 @@ groups:
           runbook: docs/runbooks.md#murmurationnonewversion
       - alert: MurmurationCertificationSlow
         expr: >-
-          histogram_quantile(0.9, sum by (namespace, model, le) (rate(murmuration_certification_seconds_bucket[30m]))) > 120
+          histogram_quantile(0.9, sum by (namespace, model, le) (rate(murmuration_certification_seconds_bucket[30m]))) > 120 unless max by (namespace, model) (murmuration_model_code_version_overdue_bool) == 0
         for: 15m
         labels:
           severity: warning
@@ -229,7 +229,7 @@ groups:
     rules:
       - alert: MurmurationModelNotLearning
         expr: >-
-          max by (namespace, network, model) (delta(murmuration_model_updates[15m])) <= 0 unless max by (namespace, network, model) (murmuration_model_converged_bool) == 1 unless max by (namespace, network, model) (murmuration_model_early_stopped_bool) == 1 unless max by (namespace, network, model) (murmuration_model_privacy_budget_spent_bool) == 1 unless max by (namespace, network, model) (murmuration_model_unmet_condition{reason="JobPaused"}) == 1 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
+          max by (namespace, network, model) (delta(murmuration_model_updates[15m])) <= 0 unless max by (namespace, network, model) (murmuration_model_converged_bool) == 1 unless max by (namespace, network, model) (murmuration_model_early_stopped_bool) == 1 unless max by (namespace, network, model) (murmuration_model_code_training_bool) == 1 unless max by (namespace, network, model) (murmuration_model_privacy_budget_spent_bool) == 1 unless max by (namespace, network, model) (murmuration_model_unmet_condition{reason="JobPaused"}) == 1 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
         for: 15m
         labels:
           severity: warning

@@ -47,6 +47,9 @@ export const code = z.object({
 });
 export type ModelCode = z.output<typeof code>;
 
+/** How many names `status.code.leftOut` has at most. */
+export const MAX_LEFT_OUT = 16;
+
 export const codeStatus = z.object({
   rounds: z.int().min(0).optional().describe('Number of rounds of the run.'),
   round: z.int().min(0).optional().describe('Number of finished rounds of the run. Absent until its code has joined.'),
@@ -67,6 +70,11 @@ export const codeStatus = z.object({
     .max(64)
     .optional()
     .describe('Digest of the spec whose last version is certified. While it is the present one, no training pods run.'),
+  leftOut: z
+    .array(z.string().max(253))
+    .max(MAX_LEFT_OUT)
+    .optional()
+    .describe('Validators without working code when the others finished the run.'),
 });
 
 const WITH_CODE = { cel: 'has(self.code)', words: 'with code' };
@@ -97,7 +105,7 @@ export const codeRules: readonly Rule[] = [
   ...refuse(['learning.compression.partitions'], WITH_CODE, ', whose rounds merge all weights: remove it.'),
   ...refuse(['learning.tokens'], WITH_CODE, ', whose weights are sent once in each round: remove it.'),
   ...refuse(
-    ['serving.validatorSelector', 'serving.prefixCache', 'serving.service'],
+    ['serving.validatorSelector', 'serving.prefixCache', 'serving.service', 'serving.apiKeySecretRef'],
     WITH_CODE,
     ', since such a Model answers no requests: remove it.',
   ),

@@ -212,8 +212,8 @@ export const PAIRS: readonly Pair[] = [
   },
   {
     of: ['restore', 'code'],
-    is: 'refused',
-    says: 'architecture.from cannot be used with code: load the first weights in the code.',
+    is: 'limited',
+    says: 'It must name the manifest.cbor of a version that code has trained, with the same tensors. All rounds are trained from its weights.',
   },
   {
     of: ['lora', 'code'],

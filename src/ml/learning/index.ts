@@ -32,7 +32,7 @@ export { graphOf } from './model/graph.ts';
 export { layersModelOf } from './model/layers-model.ts';
 export { MANIFEST_FILE, pulledField, weightFilesOf } from './model/pulled-files.ts';
 export { sha256OfJson, specSha256Of } from './model/spec-digest.ts';
-export { loadStart } from './model/start-files.ts';
+export { loadCodeStart, loadStart } from './model/start-files.ts';
 export { vocabularyOf } from './model/topology.ts';
 export { isSameTraining, readTaskSetup } from './rounds/setup.ts';
 export { isFiniteResult, maxStartBytesOf, rowsOfTask } from './rounds/task-format.ts';
@@ -54,6 +54,7 @@ export type {
   BackendName,
   BaseModel,
   BlendTerms,
+  CodeVersion,
   Evaluation,
   LearnerInit,
   LearnerLog,

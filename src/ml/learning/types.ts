@@ -27,9 +27,9 @@ import type { Relation } from './exchange/strategy.ts';
 import type { EmbeddingKeeper } from './head/embedding-keeper.ts';
 import type { LearnableModelSpec } from './spec.ts';
 import type { TargetScaling } from './task/task-options.ts';
-import type { PulledModel } from './version-types.ts';
+import type { CodeVersion, PulledModel } from './version-types.ts';
 
-export type { NamedTensor, PulledModel, TargetScaling };
+export type { CodeVersion, NamedTensor, PulledModel, TargetScaling };
 
 /** A model's weights and their age. All learners of one model have tensors of the same names, shapes and order. */
 export interface Snapshot {
@@ -204,6 +204,8 @@ export interface LearnerInit {
   readonly ownReading?: OwnReading | undefined;
   /** If the architecture is `from`: the files of that model, as `loadStart` returns them. */
   readonly start?: StartModel | PulledModel | undefined;
+  /** The same with `spec.code`, as `loadCodeStart` returns it. It is for the maker of `code`, which answers `start` with it. */
+  readonly codeStart?: CodeVersion | undefined;
   /** Whether the Model has neither a checkpoint nor a certified version, so that refusing its `start` loses nothing. */
   readonly isUntrained?: boolean | undefined;
   /** If the architecture is `pretrained`. */

@@ -23,6 +23,13 @@ export interface ModelDescription {
   readonly text?: readonly string[];
 }
 
+/** A saved version of a Model with `code`. */
+export interface CodeVersion {
+  readonly tensors: readonly NamedTensor[];
+  /** Digest of the tensors that were not exchanged. */
+  readonly frozen: string | undefined;
+}
+
 /** A version that `murmur pull` has saved. */
 export interface PulledModel {
   /** Its CID in the Model that it was pulled from. */

@@ -149,7 +149,13 @@ export const modelsSchema = z
       voting: votingEntries.exactOptional(),
       isLost: z.literal(true).exactOptional(),
       lostAt: count.exactOptional(),
-      code: z.object({ tokenDigest: keyDigest, isFinished: z.literal(true).exactOptional() }).exactOptional(),
+      code: z
+        .object({
+          tokenDigest: keyDigest,
+          isFinished: z.literal(true).exactOptional(),
+          best: z.object({ version: cidText, age: count }).exactOptional(),
+        })
+        .exactOptional(),
       trained: TrainedRows.exactOptional(),
       factorsFrom: count.exactOptional(),
       workers: z.array(worker).max(MAX_WORKERS).readonly().exactOptional(),

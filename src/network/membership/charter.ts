@@ -104,6 +104,8 @@ export interface CharterModel {
     readonly tokenDigest: string;
     /** The last version of the present spec is certified, so no training pod will come. */
     readonly isFinished?: true;
+    /** The best version of the finished run. Validators that join later have no code to compare versions with. */
+    readonly best?: { readonly version: string; readonly age: number };
   };
   /** Present if the spec has `learning.epochs`. */
   readonly trained?: TrainedRows;

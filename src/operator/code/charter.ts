@@ -13,7 +13,14 @@ export function codeCharterPart(
     const model = entry.spec.code && models.find((one) => modelUid(one) === entry.uid);
     const tokenDigest = model && tokenDigestOf(model);
     if (model === undefined || tokenDigest === undefined) return entry;
-    return { ...entry, code: { tokenDigest, ...(isFinished(model) && { isFinished: true }) } };
+    return { ...entry, code: { tokenDigest, ...charteredEnd(model) } };
   };
   return { content: (content) => ({ ...content, models: content.models.map(withCode) }) };
+}
+
+/** What the charter says about the end of a Model's run. */
+export function charteredEnd(model: Model): Omit<NonNullable<CharterModel['code']>, 'tokenDigest'> {
+  if (!isFinished(model)) return {};
+  const best = model.status?.bestVersion;
+  return { isFinished: true, ...(best && { best: { version: best.cid, age: best.age } }) };
 }

@@ -21,10 +21,10 @@ import { checkUnchanged } from '../reconcile/check-unchanged.ts';
 import { perform } from '../reconcile/perform.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { lookup, watched } from '../watch/watched.ts';
-import { codeCharterPart } from './charter.ts';
+import { charteredEnd, codeCharterPart } from './charter.ts';
+import { codeMetrics } from './metrics.ts';
 import { observeCode, tokenSecretOf, trainedModel, watchedPods } from './observe.ts';
 import { planPods, untilNextPod } from './plan.ts';
-import { isFinished } from './run.ts';
 import { codePart } from './status.ts';
 import { planToken, tokenDigestOf, tokenNameTaken, tokenSecretName } from './token.ts';
 
@@ -33,7 +33,8 @@ const CHARTER_POLL_MS = 1_000;
 
 /** Training with a team's own code: gives each validator a training pod until the last version is certified. */
 export function codeFeature(deps: Dependencies): Feature {
-  const whenFinished = { ...watched.models, on: (model: Model) => model.spec.code && isFinished(model) };
+  const whenFinished = { ...watched.models, on: (model: Model) => model.spec.code && charteredEnd(model) };
+  deps.metrics.addModelSeries(codeMetrics(deps.metrics.gauges));
   return {
     register(_, { model, network }) {
       model
@@ -75,7 +76,8 @@ async function reconcileCode(
   const tokenRefusals = isEnding ? [] : await reconcileToken(context, model);
   const nodes = lookup.nodesOf(stores, key.namespace, model.spec.network);
   const received = (node: string) => deps.reports.received(networkIdOf(model), node);
-  const reported = { model, now: deps.now(), ...learnersOf(model.spec, nodes, received) };
+  const listening = deps.reports.isListening(networkIdOf(model));
+  const reported = { model, now: deps.now(), listening, ...learnersOf(model.spec, nodes, received) };
   const world = observeCode(stores, deps, reported, code);
   const actions = isEnding ? [] : planPods(world);
   if (actions.length > 0) await checkUnchanged(context, Model, model);

@@ -1,27 +1,26 @@
 /** What the status of a Model says about its code. Pure. */
 import { REASONS } from '../../api/index.ts';
 import type { Findings } from '../model/findings.ts';
-import { isEarlyStopped, ROUNDS_COMPLETED } from '../model/improving.ts';
+import { whyNothingToPull } from '../model/lost-conditions.ts';
 import type { ModelPart } from '../model/part.ts';
-import { isTrainingStopped } from '../model/target-progress.ts';
-import { counts, type RecentReport, type Reported } from '../model/world.ts';
+import { counts, type RecentReport } from '../model/world.ts';
 import { longestRoundMs } from '../objects/effective-spec.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
+import { endCondition } from './end-condition.ts';
 import { type Obstacle, obstacleOf } from './obstacles.ts';
-import { codeStatus } from './run.ts';
+import { codeStatus, type RunWorld } from './run.ts';
 import type { CodeWorld } from './world.ts';
 
 /** Those that need a user come first. */
 const ORDER: readonly Obstacle['reason'][] = [REASONS.RuntimeRefused, REASONS.CodeFailed, REASONS.WaitingForCode];
 
-export function codePart(world: CodeWorld, reported: Reported): ModelPart {
+export function codePart(world: CodeWorld, reported: RunWorld): ModelPart {
   const code = codeStatus(reported);
   const isOver = code.finished !== undefined;
   return {
     status: { code },
-    whyNotReady: (found) => (isOver && found.versions.version !== undefined ? undefined : whyNotReady(world, found)),
-    learning: (found) =>
-      isOver ? falseCondition('Learning', REASONS.RoundsCompleted, ROUNDS_COMPLETED) : learningCondition(world, found),
+    whyNotReady: (found) => whyNotReady(world, found, isOver),
+    learning: (found) => (isOver ? endCondition(code, found) : learningCondition(world, found)),
   };
 }
 
@@ -50,32 +49,46 @@ function progressOf(world: CodeWorld, { learners, reports }: Findings): Progress
 }
 
 /** A Model is ready if it trains or has a version to pull. As for other Models, an error that needs a user goes before both. */
-function whyNotReady(world: CodeWorld, found: Findings): DesiredCondition | undefined {
+function whyNotReady(world: CodeWorld, found: Findings, isOver: boolean): DesiredCondition | undefined {
+  const lost = whyNothingToPull(found);
+  const canPull = found.versions.version !== undefined && lost === undefined;
+  const withoutVersion = lost === undefined ? undefined : falseCondition('Ready', REASONS.VersionLost, lost);
+  if (isOver) return withoutVersion;
   const { obstacle, working } = progressOf(world, found);
   const blocked = obstacle && falseCondition('Ready', obstacle.reason, obstacle.message);
   if (obstacle !== undefined && obstacle.reason !== REASONS.WaitingForCode) return blocked;
-  if (found.versions.version !== undefined || working.some(hasBegun)) return undefined;
-  return blocked ?? falseCondition('Ready', REASONS.InProgress, 'No validator has evaluated the first weights yet.');
+  if (canPull || working.some(isTraining)) return undefined;
+  const waiting = falseCondition('Ready', REASONS.InProgress, 'No validator has evaluated the first weights yet.');
+  return withoutVersion ?? blocked ?? waiting;
 }
 
-const hasBegun = ({ report }: RecentReport): boolean => report.loss !== null || report.age > 0;
+const isTraining = ({ report }: RecentReport): boolean =>
+  report.hasEnded !== true && (report.loss !== null || report.age > 0);
 
-/** Undefined if the target, early stopping or a stuck validator explains the state, as for any Model. */
-function learningCondition(world: CodeWorld, found: Findings): DesiredCondition | undefined {
+/** While the run is not finished. */
+function learningCondition(world: CodeWorld, found: Findings): DesiredCondition {
   const { model, now, reports, learners } = found;
   const { obstacle, working } = progressOf(world, found);
-  const running = working.filter(({ report }) => report.hasEnded !== true);
-  if (obstacle !== undefined && (running.length === 0 || obstacle.reason !== REASONS.WaitingForCode))
+  const validators = learners.filter(counts).length;
+  const begun = working.filter(isTraining);
+  // The others wait for good if half of all have no working code.
+  const goesOn = begun.length > 0 && 2 * working.length > validators;
+  if (obstacle !== undefined && (!goesOn || obstacle.reason !== REASONS.WaitingForCode))
     return falseCondition('Learning', obstacle.reason, obstacle.message);
-  if (reports.every(({ report }) => report.hasEnded)) {
-    const message = `${reports.length} of ${learners.filter(counts).length} validators have trained all rounds. The run ends when all have, and its version is stored. If this lasts, see kubectl get vn.`;
-    return falseCondition('Learning', REASONS.Pending, message);
+  const training = begun.filter(({ trainedAt = now }) => now - trainedAt < longestRoundMs(model.spec)).length;
+  if (training > 0) {
+    const message = `${training} of ${reports.length} validators are training this model.`;
+    return trueCondition('Learning', REASONS.Reconciled, obstacle ? `${message} ${obstacle.message}` : message);
   }
-  if (isTrainingStopped(model, found.goal) || isEarlyStopped(model, found.improving)) return undefined;
-  const training = running
-    .filter(hasBegun)
-    .filter(({ trainedAt = now }) => now - trainedAt < longestRoundMs(model.spec));
-  if (training.length === 0) return obstacle && falseCondition('Learning', obstacle.reason, obstacle.message);
-  const message = `${training.length} of ${reports.length} validators are training this model.`;
-  return trueCondition('Learning', REASONS.Reconciled, obstacle ? `${message} ${obstacle.message}` : message);
+  if (begun.length > 0) {
+    const message =
+      'No round has ended within three times code.timeoutSeconds. See kubectl get vn and the logs of the pods.';
+    return falseCondition('Learning', REASONS.Stuck, message);
+  }
+  const ended = reports.filter(({ report }) => report.hasEnded).length;
+  const message =
+    ended === 0
+      ? 'No validator has trained this model yet.'
+      : `${ended} of ${validators} validators have ended the run. It is finished when a quorum has, and its version is stored. If this lasts, see kubectl get vn.`;
+  return falseCondition('Learning', REASONS.Pending, message);
 }

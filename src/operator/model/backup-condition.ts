@@ -93,12 +93,16 @@ function restoring(
   const pinning = `serving.version: "${cidOf(version)}" until it has a status.bestVersion, which has these weights, and then pin that`;
   // The gate of a new Model has no earlier version to compare with, so it would let the same bad data pass.
   const mayBeHeld = serving?.gate !== undefined && (version.state === 'taken' || model.status?.heldBack !== undefined);
+  const aboutPin =
+    policy.kind === 'pinned'
+      ? `Give it ${pinning}`
+      : mayBeHeld && `If it gets data that the gate has held back, give it ${pinning}`;
   const sentences = [
     `replace this Model with one that has architecture.from: {url: "${folder}/manifest.cbor", sha256: "${version.sha256}"}${base}`,
     obsolete.length > 0 && `Leave out ${obsolete.join(', ')}`,
-    policy.kind === 'pinned'
-      ? `Give it ${pinning}`
-      : mayBeHeld && `If it gets data that the gate has held back, give it ${pinning}`,
+    model.spec.code === undefined
+      ? aboutPin
+      : `${policy.kind === 'pinned' ? 'Remove serving.version. ' : ''}Its code trains all rounds, starting from these weights.`,
   ];
   return sentences.filter((sentence) => sentence !== false).join('. ');
 }

@@ -171,8 +171,8 @@ function learningCondition(found: Findings, parts: readonly ModelPart[]): Desire
   }
   const unknown = unknownResumeFrom(found);
   if (unknown !== undefined) return unknown;
-  const [ended] = parts.flatMap((part) => part.learning?.(found) ?? part.whyEnded?.(found) ?? []);
-  if (ended !== undefined) return ended;
+  const [ofFeature] = parts.flatMap((part) => part.learning?.(found) ?? []);
+  if (ofFeature !== undefined) return ofFeature;
   if (reports.every(({ report }) => report.hasEnded))
     return falseCondition('Learning', REASONS.EpochsCompleted, EPOCHS_COMPLETED);
   const growing = reports.filter(({ trainedAt }) => trainedAt !== undefined && now - trainedAt < STUCK_MS).length;

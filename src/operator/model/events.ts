@@ -1,4 +1,4 @@
-import { findVersion, MODEL_CONDITIONS, type ModelStatus } from '../../api/index.ts';
+import { findVersion, MODEL_CONDITIONS, type ModelStatus, roundOfVersion } from '../../api/index.ts';
 import type { EventNote } from '../../lib/kube/index.ts';
 import { lastServedFirst } from '../objects/version-history.ts';
 import { allBut, conditionEvents } from '../reconcile/condition-events.ts';
@@ -40,15 +40,26 @@ function stored(before: ModelStatus | undefined, { pretrained }: ModelStatus): r
   return [{ type: 'Normal', reason: 'Stored', action: 'Store', note }];
 }
 
-function certified(before: ModelStatus | undefined, { version }: ModelStatus): readonly EventNote[] {
+/** `800 updates`, or `6 rounds` for a Model with code. */
+function trainingText({ code }: ModelStatus, age: number, updates: number): string {
+  const round = roundOfVersion(code, age);
+  return round === undefined ? `${updates} updates` : `${round} rounds`;
+}
+
+function certified(before: ModelStatus | undefined, next: ModelStatus): readonly EventNote[] {
+  const { version } = next;
   if (version === undefined || before?.version?.cid === version.cid) return [];
-  const note = `Version ${version.short} with ${version.age} updates was certified by ${version.certifiedBy ?? 'a quorum of'} validators.`;
+  const note = `Version ${version.short} with ${trainingText(next, version.age, version.age)} was certified by ${version.certifiedBy ?? 'a quorum of'} validators.`;
   return [{ type: 'Normal', reason: 'Certified', action: 'Certify', note }];
 }
 
 /** The note has the whole CID, so that users can pin the version later. */
-function served(before: ModelStatus | undefined, { servedVersion }: ModelStatus): readonly EventNote[] {
+function served(before: ModelStatus | undefined, { servedVersion, code }: ModelStatus): readonly EventNote[] {
   if (before?.servedVersion?.cid === servedVersion?.cid) return [];
+  if (code !== undefined) {
+    const note = servedVersion && `murmur pull gives version ${servedVersion.age}: ${servedVersion.cid}.`;
+    return note === undefined ? [] : [{ type: 'Normal', reason: 'ServedVersionChanged', action: 'Serve', note }];
+  }
   const note =
     servedVersion === undefined
       ? 'Predictions no longer come from a certified version.'

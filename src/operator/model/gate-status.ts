@@ -10,6 +10,7 @@ import {
 import { defined } from '../../lib/base/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { Model } from '../kinds.ts';
+import { isServed } from '../objects/effective-spec.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { formatMeasurement } from '../reconcile/numbers.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
@@ -111,14 +112,15 @@ function heldCondition(
     majority(({ heldBack }) => (heldBack && heldBack.state !== 'measuring') || undefined) !== undefined;
   const approvedAge = majority(({ heldBack }) => heldBack?.approved.age)?.claim ?? servedVersion?.age;
   const approved = approvedAge === undefined ? 'the served version' : `version ${approvedAge}`;
-  const answers = servedVersion === undefined ? '' : ` Version ${servedVersion.age} still answers.`;
+  const [still, changed] = isServed(model.spec) ? ['still answers', 'data'] : ['is still pulled', 'code'];
+  const answers = servedVersion === undefined ? '' : ` Version ${servedVersion.age} ${still}.`;
   if (!isMeasured) return undecided(`Trainers are measuring version ${age}.${answers}`);
   if (state === 'passed') return undecided(`Version ${age} has passed the gate, and is about to answer.`);
 
   const figures = comparison === undefined ? '' : `: ${figuresOf(comparison, approved)}`;
   const rest = `${answers}${aboutFutureNumber(model, newest) || aboutPastNumber(model)}`;
   const promote = `murmur promote ${model.metadata.name} -n ${model.metadata.namespace}`;
-  const anyway = `Check the new data, or serve it anyway: ${promote}`;
+  const anyway = `Check the new ${changed}, or serve it anyway: ${promote}`;
   if (state === 'worse')
     return falseCondition('Promoted', REASONS.HeldBack, `Version ${age} is held back${figures}.${rest} ${anyway}`);
   if (state === 'incomparable') {

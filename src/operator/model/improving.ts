@@ -22,8 +22,7 @@ export const BUDGET_SPENT =
 
 export const EPOCHS_COMPLETED = 'Training has ended after learning.epochs. To train on, raise it, or change the data.';
 
-export const ROUNDS_COMPLETED =
-  'The code has trained all its rounds. Get the weights with murmur pull. To train on, raise code.rounds.';
+export const ROUNDS_COMPLETED = 'The code has finished its run. Condition Learning of the Model says how to train on.';
 
 export const JOB_PAUSED =
   'Jobs are trained only while the work is paid. See status.chain.jobs of the Network, and condition Audited of the Model.';
@@ -84,7 +83,9 @@ export function whyPaused(
 ): 'TargetReached' | 'EarlyStopped' | 'EpochsCompleted' | 'RoundsCompleted' | 'PrivacyBudgetSpent' | undefined {
   const reason = findCondition(model, 'Learning')?.reason;
   if (reason === REASONS.PrivacyBudgetSpent || reason === REASONS.EpochsCompleted) return reason;
-  if (reason === REASONS.RoundsCompleted) return reason;
+  // Code rests only once its run is finished, whatever has ended that.
+  if (model.spec.code !== undefined)
+    return model.status?.code?.finished === undefined ? undefined : REASONS.RoundsCompleted;
   if (isTrainingStopped(model, model.status ?? {})) return REASONS.TargetReached;
   return isEarlyStopped(model, findCondition(model, 'Improving')) ? REASONS.EarlyStopped : undefined;
 }

@@ -17,7 +17,14 @@ import { type DesiredCondition, falseCondition } from '../reconcile/conditions.t
 import { isFresh, STALE_MS } from '../reports/received-report.ts';
 import type { Findings } from './findings.ts';
 import { amongServing, isAnswered } from './working-condition.ts';
-import { currentReports, keepsNothing, type RecentReport, recentReports } from './world.ts';
+import {
+  currentReports,
+  keepsNothing,
+  type ModelWorld,
+  type RecentReport,
+  type Reported,
+  recentReports,
+} from './world.ts';
 
 /** What validators advise if an upload is missing. They do not know the namespace. */
 const GENERAL_TRAIN_COMMAND = 'murmur train FILE --name MODEL';
@@ -50,6 +57,14 @@ export const withTrainCommand = (message: string, model: Model): string =>
 /** The command that lets the best version answer instead of a pinned one. */
 export const unpinCommand = (model: Model): string =>
   `kubectl patch mdl ${nameOf(model)} --type merge -p '{"spec":{"serving":{"version":"best"}}}'`;
+
+/** Why `murmur pull` gets nothing although the Model has had a version; undefined if it gets one, or there has never been any. */
+export function whyNothingToPull(found: Findings): string | undefined {
+  const { policy, served, versions } = found;
+  const pulled = policy.kind === 'pinned' ? policy : (served.servedVersion ?? served.bestVersion ?? versions.version);
+  const lost = incompleteVersions(found).find(({ cid }) => cid === pulled?.cid);
+  return allLostText(found) ?? (lost && incompleteText(found, lost));
+}
 
 function whyNoAnswer(found: Findings): string | undefined {
   const { model, policy, versions, served } = found;
@@ -146,7 +161,7 @@ function incompleteText(found: Findings, { cid, age }: Version): string {
 
 /** Those of the served, the best and the newest version of which a chunk is on no volume. */
 function incompleteVersions(found: Findings): readonly Version[] {
-  const { model, learners, others = [], now, policy, served } = found;
+  const { model, now, policy, served } = found;
   const { version } = found.versions;
   if (version === undefined || !isTrained(model.spec) || model.status?.agreedUid !== undefined) return [];
   const reports = currentReports(found).map(({ report }) => report);
@@ -158,12 +173,16 @@ function incompleteVersions(found: Findings): readonly Version[] {
     );
   const isSettled = now - Date.parse(version.certifiedAt) > STALE_MS;
   const withRole = [served.servedVersion, served.bestVersion, version].filter((one) => one !== undefined);
-  const keepers = [...learners, ...others.filter(({ stopped }) => stopped !== true)]
-    .filter((one) => !keepsNothing(found, one))
-    .map(({ received }) => (isFresh(received, now) ? received.report : undefined));
-  return [...pinned, ...(isSettled ? withRole.filter(isNamed) : [])].filter(
-    ({ cid }) => completenessOf(keepers.map((report) => stockOf(report, modelUid(model), cid))) === 'incomplete',
-  );
+  return [...pinned, ...(isSettled ? withRole.filter(isNamed) : [])].filter(({ cid }) => lacksChunks(found, cid));
+}
+
+/** Whether the reports show that a chunk of a version is on no volume. Those about a new version can be behind. */
+export function lacksChunks(world: Reported & Pick<ModelWorld, 'others'>, cid: string): boolean {
+  const { model, learners, others = [], now } = world;
+  const stocks = [...learners, ...others.filter(({ stopped }) => stopped !== true)]
+    .filter((one) => !keepsNothing(world, one))
+    .map(({ received }) => stockOf(isFresh(received, now) ? received.report : undefined, modelUid(model), cid));
+  return completenessOf(stocks) === 'incomplete';
 }
 
 const nameOf = ({ metadata }: Model): string => `${metadata.name} -n ${metadata.namespace}`;

@@ -90,7 +90,7 @@ export function modelMetrics(gauges: Gauges) {
   );
   const earlyStopped = ofAll(
     'murmuration_model_early_stopped_bool',
-    '1 if training is paused by learning.earlyStopping or learning.epochs, else 0.',
+    '1 if training is paused by learning.earlyStopping or learning.epochs, or its code has finished, else 0.',
   );
   const unmet = gauges.facts({ name: 'murmuration_model_unmet_condition', help: `Models' ${UNMET_HELP}` }, OF_MODEL, [
     'condition',

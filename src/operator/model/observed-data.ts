@@ -20,7 +20,9 @@ export function dataInUse(world: Reported): DataInUse {
   const spec = effectiveSpec(world.model);
   // Who may send rows does not change what is measured. Regression reads the same labels as quantities.
   const task = spec.task === 'regression' ? spec.task : undefined;
-  const specDigest = digestOf({ ...spec.data, users: undefined, probe: undefined, task });
+  // The code chooses the rows, so other code counts as other data.
+  const code = spec.code && { ...spec.code, rounds: undefined, timeoutSeconds: undefined };
+  const specDigest = digestOf({ ...spec.data, users: undefined, probe: undefined, task, code });
   const before = status?.observedData;
   // Within one generation only new defaults can change the digest. Earlier releases recorded none.
   const isOtherSpec =

@@ -14,7 +14,7 @@ export function privacyPart({ spec, status }: Model, leasedSteps = 0): ModelPart
   const steps = Math.max(leasedSteps, status?.privacy?.spentSteps ?? 0);
   return {
     status: privacyStatus(privacy, steps),
-    whyEnded: ({ reports }) => (steps < privacy.steps ? undefined : budgetSpent(privacy, reports)),
+    learning: ({ reports }) => (steps < privacy.steps ? undefined : budgetSpent(privacy, reports)),
     whyIdle: ({ reports }) => waitsForLease(reports),
   };
 }

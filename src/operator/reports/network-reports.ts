@@ -254,13 +254,18 @@ const withoutNumbers = ({ backend, peers, models, held, problems }: Report): unk
   problems,
 ];
 
-/** When the age of each model last grew. In a first report, an age above zero counts as growth. */
+/** When the age of each model last grew, or its code joined. In a first report, an age above zero counts as growth. */
 function growth(report: Report, before: StoredReport | undefined, now: number): ReadonlyMap<string, number> {
   return new Map(
-    report.models.flatMap(({ uid, age }) => {
-      const ageBefore = before?.report.models.find((model) => model.uid === uid)?.age ?? 0;
-      const at = age > ageBefore ? now : before?.trainedAt.get(uid);
+    report.models.flatMap((model) => {
+      const { uid, age } = model;
+      const earlier = before?.report.models.find((one) => one.uid === uid);
+      const hasJoined = hasWorkingCode(model) && !hasWorkingCode(earlier);
+      const at = hasJoined || age > (earlier?.age ?? 0) ? now : before?.trainedAt.get(uid);
       return at === undefined ? [] : [[uid, at] as const];
     }),
   );
 }
+
+const hasWorkingCode = (model: Report['models'][number] | undefined): boolean =>
+  model?.firstAge !== undefined && model.problem === undefined;

@@ -122,7 +122,9 @@ function factsOf({
     ...metricNames
       .filter((metric) => metric !== mainMetric && metrics[metric] !== undefined)
       .map((metric) => ({ name: metricTitle(metric), text: metricValue(metric, metrics[metric]) })),
-    { name: code === undefined ? 'Updates' : 'Rounds', text: count(version?.updates ?? updates) },
+    code === undefined
+      ? { name: 'Updates', text: count(version?.updates ?? updates) }
+      : { name: 'Rounds', text: `${count(code.round ?? 0)}${code.rounds ? ` of ${count(code.rounds)}` : ''}` },
   ];
 }
 
@@ -136,30 +138,33 @@ function versionsOf(model: ShownModel): readonly Fact[] {
     ...(isServingOnly ? [] : servingFactsOf(model)),
     { name: isServingOnly ? 'Version' : 'Newest', text: versionText(model), title: version?.cid },
     ...(url === undefined ? [] : [{ name: 'URL', text: url }]),
-    ...(code === undefined || version === undefined ? [] : [{ name: 'Download', text: code.pullCommand }]),
+    ...(code?.pullCommand === undefined ? [] : [{ name: 'Download', text: code.pullCommand }]),
   ];
 }
 
 /** What answers, and the weights that do not. */
 function servingFactsOf(model: ShownModel): readonly Fact[] {
-  const { servedVersion, passedOver, heldBack, lostVersion, headline, policy, metrics, updates } = model;
+  const { servedVersion, passedOver, heldBack, lostVersion, headline, policy, metrics, updates, code } = model;
   const facts: Fact[] = [];
   if (policy !== undefined) facts.push({ name: 'Serving', text: servedText(model), title: servedVersion?.cid });
+  if (code?.pullCommand !== undefined && servedVersion !== undefined)
+    facts.push({ name: 'To pull', text: figuresText(servedVersion, code), title: servedVersion.cid });
   if (passedOver !== undefined) {
-    const text = `instead of the ${passedOver.role} ${figuresText(passedOver)}`;
+    const text = `instead of the ${passedOver.role} ${figuresText(passedOver, code)}`;
     facts.push({ name: 'Pinned', text, title: passedOver.cid });
   }
-  if (heldBack !== undefined) facts.push({ name: 'Held back', text: figuresText(heldBack), title: heldBack.cid });
+  if (heldBack !== undefined) facts.push({ name: 'Held back', text: figuresText(heldBack, code), title: heldBack.cid });
   if (lostVersion !== undefined)
     facts.push({ name: 'Lost', text: `version ${lostVersion.age} (${lostVersion.short})`, title: lostVersion.cid });
+  const trained = code === undefined ? plural(updates, 'update') : plural(code.round ?? 0, 'round');
   if (headline.version !== undefined && Object.keys(metrics).length > 0)
-    facts.push({ name: 'Training', text: `after ${plural(updates, 'update')}: ${metricsText(metrics)}` });
+    facts.push({ name: 'Training', text: `after ${trained}: ${metricsText(metrics)}` });
   return facts;
 }
 
 function standingOf(model: ShownModel): string {
   const { health, isConverged, taken, left, updates, plateau, pretrained, loading } = model;
-  if (model.isOnlyHeldBack) return 'answers, but a new version is held back';
+  if (model.isOnlyHeldBack) return `${model.code ? 'can be pulled' : 'answers'}, but a new version is held back`;
   if (health === 'troubled') return 'has a problem, see above';
   if (model.passedOver !== undefined) return `is pinned to version ${model.servedVersion?.age}`;
   if (pretrained?.download !== undefined) return `is being downloaded, ${unbroken(pretrained.download)}`;

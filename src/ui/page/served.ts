@@ -4,9 +4,11 @@ import { plural } from './format.ts';
 import { metricsText } from './metrics.ts';
 
 /** `version 1000 (bafy…q3e, 800 updates): accuracy 0.961, loss 0.130`. The number is written as commands take it. */
-export function figuresText({ age, short, updates, metrics }: VersionFigures): string {
+export function figuresText({ age, short, updates, metrics }: VersionFigures, code?: ShownModel['code']): string {
   const measured = metricsText(metrics);
-  return `version ${age} (${short}, ${plural(updates, 'update')})${measured === '' ? '' : `: ${measured}`}`;
+  const round = code?.roundsOfVersions[age];
+  const trained = code === undefined ? `, ${plural(updates, 'update')}` : round && `, round ${round}`;
+  return `version ${age} (${short}${trained ?? ''})${measured === '' ? '' : `: ${measured}`}`;
 }
 
 /** What answers requests. */

@@ -16,12 +16,13 @@ const ROLE_NAMES: Readonly<Record<ListedVersion['roles'][number], string>> = {
 };
 
 /** @param isOpen whether the table is shown unasked */
-export function makeVersions({ name, mainMetric }: ShownModel, isOpen: boolean): Panel {
+export function makeVersions({ name, mainMetric, code }: ShownModel, isOpen: boolean): Panel {
   const summary = el('summary');
   // On a narrow screen the table scrolls, also with the keyboard.
   const region = el('div', { class: 'scrolls', role: 'region', 'aria-label': `Versions of ${name}`, tabindex: 0 });
   const command = el('code');
-  const advice = el('p', { class: 'rollback' }, 'To let an earlier version answer again:', command);
+  const purpose = code === undefined ? 'To let an earlier version answer again:' : 'To go back to an earlier version:';
+  const advice = el('p', { class: 'rollback' }, purpose, command);
   const element = el('details', { class: 'history', open: isOpen, hidden: true }, summary, region, advice);
   const showTable = whenChanged((versions: readonly ListedVersion[]) => {
     setText(summary, `Stored versions: ${versions.length}`);

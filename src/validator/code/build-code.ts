@@ -13,6 +13,7 @@ import type { Versions } from '../versions/versions.ts';
 import { Wakeup } from '../wakeup.ts';
 import { codeOverLink } from './code-over-link.ts';
 import { codeRooms } from './code-room.ts';
+import { withFirstWeights } from './first-weights.ts';
 import { type Caller, codeAddress, createCodeServer } from './server.ts';
 import { TrainingPod } from './training-pod.ts';
 
@@ -79,7 +80,8 @@ export function buildCode(components: CodeComponents): Service {
     const { best } = versions.reports.of(model);
     const { approved } = state.history.of(model.uid);
     const metrics = best?.metrics ?? (approved?.cid === best?.cid ? approved?.metrics : undefined);
-    return { age: age || lastAge, hasEnded: true, ...(best && metrics && { best: { ...best, metrics } }) };
+    const ended = { age: age || lastAge, hasEnded: true, divergence: null } as const;
+    return { ...ended, ...(best && metrics && { best: { ...best, metrics } }) };
   };
   const describe = (model: CharterModel): Partial<ModelReport> => {
     const [task, pod] = [tasks.get(model.uid), pods.get(model.uid)?.pod];
@@ -112,13 +114,16 @@ export function buildCode(components: CodeComponents): Service {
     },
     gate: { state: (uid) => (isFinished(uid) ? 'paused' : 'train'), isOver: isFinished },
     learnerHooks: {
-      create(init, next, stopped) {
-        const code = tasks.get(init.model.uid)?.model.spec.code;
+      create({ codeStart, ...init }, next, stopped) {
+        const task = tasks.get(init.model.uid);
+        const code = task?.model.spec.code;
         if (code === undefined) return next(init);
         // A Model that has just left the charter gets a pod that nobody can reach, until its task is stopped.
-        const link = (pods.get(init.model.uid)?.pod ?? new TrainingPod(systemClock)).connect();
+        const pod = pods.get(init.model.uid)?.pod ?? new TrainingPod(systemClock);
+        const link = pod.connect(task?.progress.problem?.message);
         stopped.addEventListener('abort', link.close, { signal: link.broken });
-        return next({ ...init, code: codeOverLink(link, init.model, code, rooms.of(init.model)) });
+        const linked = codeOverLink(link, init.model, code, rooms.of(init.model));
+        return next({ ...init, code: withFirstWeights(linked, codeStart) });
       },
       async loaded({ spec }) {
         // The others send their weights again once they know that the code has joined.

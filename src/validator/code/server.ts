@@ -7,13 +7,14 @@ import { errorMessage } from '../../lib/base/index.ts';
 import type { OpenUpload } from '../../ml/data/index.ts';
 import { createServer, refuse } from '../json-server.ts';
 import { asciiJson, MAX_BODY_BYTES, resultOf } from './messages.ts';
+import { servePresence } from './presence.ts';
 import type { TrainingPod } from './training-pod.ts';
 import { bodyOf } from './weights-body.ts';
 
 const BYTES = 'application/octet-stream';
 const SESSION = /^[A-Za-z0-9]{1,64}$/;
-/** For each Model. A process has one open request. */
-const MAX_REQUESTS = 4;
+/** For each Model. A process has one open request, and one for its presence. */
+const MAX_REQUESTS = 5;
 /** How long a request waits for the rest of an upload. */
 const UPLOAD_MS = 2_000;
 /** A connection that is silent for this long is closed. A request waits half as long for a task. */
@@ -63,6 +64,8 @@ export function createCodeServer({ callerOf, uploads }: CodeServerOptions): Fast
   http.removeAllContentTypeParsers();
   // The route reads the body itself.
   http.addContentTypeParser('*', (_request, _body, done) => done(null));
+
+  servePresence(http, (request) => identify(request)?.pod);
 
   http.get('/v1/code', async (request, reply) => {
     const upload = identify(request)?.upload;

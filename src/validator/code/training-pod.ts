@@ -10,6 +10,8 @@ const POLL_MS = 30_000;
 /** Code that has no task and does not ask for one for this time has gone. */
 const GONE_MS = 15_000;
 const MAX_DISMISSED = 64;
+/** Code is stopped after this many learners in a row have ended with the same problem. Its GPU is free until its pod is replaced. */
+const MAX_ATTEMPTS = 5;
 
 export interface Task {
   readonly fields: { readonly do: 'start' | 'train' | 'evaluate' | 'stop'; readonly [field: string]: unknown };
@@ -59,6 +61,9 @@ export class TrainingPod {
   readonly #dismissed = new Set<string>();
   #link: AbortController | undefined;
   #hasJoined = false;
+  /** The connection that shows the presence of the session has ended, and the session has not asked since. */
+  #isMissing = false;
+  #failed: { readonly problem: string; readonly attempts: number } | undefined;
   #open: OpenTask | undefined;
   /** Ends the request that waits for a task. */
   #endPoll: (() => void) | undefined;
@@ -70,12 +75,13 @@ export class TrainingPod {
 
   /** Whether running code has answered `start` for the present learner. */
   get hasJoined(): boolean {
-    return this.#hasJoined;
+    return this.#hasJoined && !this.#isMissing;
   }
 
-  /** Takes the place of the earlier link. */
-  connect(): Link {
+  /** Takes the place of the earlier link. @param problem with which the earlier learner has ended */
+  connect(problem?: string): Link {
     this.#break(new CodeGoneError('Another learner has taken the code.'));
+    this.#countAttempt(problem);
     const link = new AbortController();
     this.#link = link;
     return {
@@ -100,6 +106,7 @@ export class TrainingPod {
     if (error !== undefined && id === undefined) this.fail(`The code has failed: ${error}`);
     if (session !== this.#session) this.dismiss();
     this.#session = session;
+    this.#isMissing = false;
     this.#endPoll?.();
     this.#cancelGone?.();
     const answer = await this.#read(delivery);
@@ -123,6 +130,11 @@ export class TrainingPod {
     }
     this.#endPoll = undefined;
     return this.#open === undefined || left.aborted ? this.#withoutTask() : this.#handOut(this.#open);
+  }
+
+  /** A process seems to have gone, so partners need not wait for it. Its task stays open: a proxy may only have cut the idle connection. */
+  miss(session: string): void {
+    if (session === this.#session) this.#isMissing = true;
   }
 
   /** Ends the present learner with this message. */
@@ -168,6 +180,12 @@ export class TrainingPod {
     }
   }
 
+  #countAttempt(problem: string | undefined): void {
+    const attempts = 1 + (this.#failed !== undefined && this.#failed.problem === problem ? this.#failed.attempts : 0);
+    this.#failed = problem === undefined ? undefined : { problem, attempts };
+    if (attempts >= MAX_ATTEMPTS) this.dismiss();
+  }
+
   /** @returns whether it is the result of the open task */
   #take(answer: Answer): boolean {
     const open = this.#open;
@@ -183,9 +201,8 @@ export class TrainingPod {
   #handOut(open: OpenTask): Task {
     const { id, task, timeoutMs } = open;
     open.cancelTimeout ??= this.#clock.after(timeoutMs, () => {
-      this.fail(
-        `The code has not finished the task ${task.fields.do} within ${timeoutMs / 1000} s. See its log, or raise code.timeoutSeconds.`,
-      );
+      const message = `The code has not finished the task ${task.fields.do} within ${timeoutMs / 1000} s. See its log, or raise code.timeoutSeconds.`;
+      if (!this.#isMissing) this.fail(message);
       this.dismiss();
     });
     return { ...task, fields: { id, timeoutSeconds: timeoutMs / 1000, ...task.fields } };
@@ -199,6 +216,7 @@ export class TrainingPod {
 
   #lose(): void {
     this.#session = undefined;
+    this.#failed = undefined;
     this.#cancelGone?.();
     if (this.#hasJoined) this.#break(new CodeGoneError('The training pod has gone. Waiting for the next one.'));
     // An open `start` waits for the next process.

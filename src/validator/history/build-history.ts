@@ -55,10 +55,9 @@ export function buildHistory(components: HistoryComponents): Service {
   };
 
   /** What a trainer needs before the gate can judge its present data; see ModelReport.awaits. */
-  const awaitedBy = (uid: string, candidate: CID | undefined): ModelReport['awaits'] => {
+  const awaitedBy = ({ uid, code }: CharterModel, candidate: CID | undefined): ModelReport['awaits'] => {
     const run = tasks.get(uid)?.run;
-    const isFinished = components.charter()?.models.some((one) => one.uid === uid && one.code?.isFinished);
-    if (run === undefined) return isFinished ? undefined : 'data';
+    if (run === undefined) return code?.isFinished ? undefined : 'data';
     const manifest = candidate && holdings.get(candidate)?.manifest;
     return manifest?.v === 2 && manifest.sha256.data !== run.sha256.data ? 'version' : undefined;
   };
@@ -87,7 +86,7 @@ export function buildHistory(components: HistoryComponents): Service {
       gate: spec.serving?.gate,
       length: historyLengthOf(spec),
       candidate: candidate && candidateOf(uid, candidate.cid),
-      isOfPresentData: task?.model.generation === model.generation && awaitedBy(uid, candidate?.cid) === undefined,
+      isOfPresentData: task?.model.generation === model.generation && awaitedBy(model, candidate?.cid) === undefined,
       pinned: pinned && describeVersion(uid, pinned.cid, sources),
       newestAge: stored.newest(uid)?.manifest.age ?? 0,
       ownDataAge: task?.ownData?.findings.age,
@@ -151,7 +150,7 @@ export function buildHistory(components: HistoryComponents): Service {
       // The operator would forget the versions that such a list lacks.
       const isPartial = !stored.hasReadManifests(uid);
       const opinion = observed.ownWeight > 0n ? opinionOf(history.of(uid), observed) : {};
-      const awaits = awaitedBy(uid, stored.candidate(uid)?.cid);
+      const awaits = awaitedBy(model, stored.candidate(uid)?.cid);
       return {
         ...(versions.length > 0 && !isPartial && { versions }),
         ...opinion,

@@ -17,7 +17,7 @@ import { earlyStopping } from './early-stopping.ts';
 import type { EmbeddingKeepers } from './embeddings/build-embeddings.ts';
 import { epochsGate, withTrainedAge } from './epochs.ts';
 import { LearningCurves } from './learning-curves.ts';
-import { loadFiles, watchFiles } from './load-files.ts';
+import { loadFiles, loadFilesOfCode, watchFiles } from './load-files.ts';
 import { ModelTask } from './model-task.ts';
 import type { ModelTasks } from './model-tasks.ts';
 import { ownFilesOf } from './own/own-files.ts';
@@ -80,12 +80,19 @@ export function buildLearning(components: LearningComponents): Learning {
       .trainers(uid)
       .map(({ peerId }) => peerId)
       .filter((peer) => peer === overlay.peerId || !state.reputation.isConvicted(peer));
+  // Weights that have met the target before the code was changed need a version of the new code too.
+  const isOfOtherCode = (uid: string): boolean => {
+    const [task, manifest] = [tasks.get(uid), versions.stored.newest(uid)?.manifest];
+    if (task?.model.spec.code === undefined || task.run === undefined) return false;
+    return manifest?.v !== 2 || manifest.sha256.data !== task.run.sha256.data;
+  };
   const pause: TrainingPause = new TrainingPause({
     self: overlay.peerId,
     members: trainers,
     report: (peer) => topology().report(peer),
     tasks: () => tasks.list(),
-    certifiedAge: (uid) => (versions.stored.needsNewVersion(uid) ? undefined : versions.latest(uid)?.age),
+    certifiedAge: (uid) =>
+      versions.stored.needsNewVersion(uid) || isOfOtherCode(uid) ? undefined : versions.latest(uid)?.age,
     best: (model) => versions.reports.of(model).best,
     monotonic: world.monotonic,
     log,
@@ -98,8 +105,12 @@ export function buildLearning(components: LearningComponents): Learning {
     certifyAt: (uid, height) => versions.certifyLast(uid, height),
   });
   // The operator then deletes the training pods, without which nothing can be measured.
-  const hasEnded = (model: CharterModel): boolean =>
-    epochs.hasEnded(model.uid) && (model.spec.code === undefined || versions.reports.isComplete(model));
+  const hasEnded = (model: CharterModel): boolean => {
+    const { uid, spec } = model;
+    if (spec.code === undefined) return epochs.hasEnded(uid);
+    const hasStopped = epochs.hasEnded(uid) || [pause, plateau].some((one) => one.state(uid) === 'paused');
+    return hasStopped && versions.reports.isComplete(model);
+  };
   const describe: Service['modelReport'] = (model) => (hasEnded(model) ? { hasEnded: true } : {});
   const gate = allGates(() => [epochs, pause, plateau, ...services().flatMap((service) => service.gate ?? [])]);
   const pace = buildPace({ ...components, gate, trainers, isAtPlateau: plateau.isAtPlateau });
@@ -164,8 +175,8 @@ function modelTaskOptions(components: LearningComponents): Omit<ModelTaskOptions
   };
   return {
     loadData: async (model, signal, onProgress) => {
-      // The code reads its rows itself.
-      if (model.spec.code !== undefined) return { data: new Uint8Array() };
+      if (model.spec.code !== undefined)
+        return loadFilesOfCode(model, { ...files, reach: reachOf(charter(), model.uid, undefined) }, signal);
       const base = model.spec.architecture.pretrained && (await bases.ready(model, signal));
       return { ...(await filesOf(model, signal, onProgress)), base, embeddings: embeddings(model, signal) };
     },

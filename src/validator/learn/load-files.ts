@@ -12,7 +12,7 @@ import {
   type SourceContext,
 } from '../../ml/data/index.ts';
 import { dataFetcher, type Reach } from '../../ml/downloads/index.ts';
-import { freeStart, loadStart } from '../../ml/learning/index.ts';
+import { freeStart, loadCodeStart, loadStart } from '../../ml/learning/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
 import type { ValidatorOptions } from '../context/options.ts';
 import type { ModelLimits } from '../model-limits.ts';
@@ -50,6 +50,24 @@ export async function loadFiles(
     await loaded.release?.();
   };
   return { ...loaded, release };
+}
+
+/** The code reads its rows itself, so there is only the version that it starts from. @throws DataError, ModelError */
+export async function loadFilesOfCode(
+  {
+    spec: {
+      architecture: { from },
+    },
+  }: TrainingModel,
+  options: LoadFilesOptions,
+  signal: AbortSignal,
+): Promise<LoadedData> {
+  const data = new Uint8Array();
+  if (from === undefined) return { data };
+  await using fetcher = dataFetcher(options);
+  const claim = from.claim && path.join(options.mounts, 'claim', from.claim.claimName);
+  const codeStart = await loadCodeStart(from, { ...fetcher, signal, claim });
+  return { data, codeStart, release: async () => freeStart(codeStart) };
 }
 
 /** Notices when the shared data of a model change. */

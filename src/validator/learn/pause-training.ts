@@ -72,7 +72,7 @@ export class TrainingPause implements TrainingGate {
       }
       const named = `${target.metric} ${target.value}`;
       const last = this.#standings.get(model.uid);
-      const data = JSON.stringify([model.spec.data, sameData?.digest]);
+      const data = JSON.stringify([model.spec.data, model.spec.code, sameData?.digest]);
       const onSameData = last?.data === data ? last : undefined;
       const before = onSameData?.target === named ? onSameData : undefined;
       const standing = judgeTarget(

@@ -22,6 +22,7 @@ export interface LoadedData {
   readonly ownData?: DataFile | undefined;
   readonly ownReading?: LearnerInit['ownReading'];
   readonly start?: LearnerInit['start'];
+  readonly codeStart?: LearnerInit['codeStart'];
   readonly base?: BaseModel | undefined;
   readonly embeddings?: EmbeddingKeeper | undefined;
   /** Closes the files, once the learner has read them. */
@@ -69,6 +70,7 @@ export async function startLearner(
     ownData: loaded.ownData,
     ownReading: loaded.ownReading,
     start: loaded.start,
+    codeStart: loaded.codeStart,
     base: loaded.base,
     embeddings: loaded.embeddings,
     scratch: options.scratch,

@@ -63,10 +63,14 @@ export class OwnBest {
   }
 
   /** Measures what is new, and chooses again. Never rejects; what fails is tried again in the next call. */
-  async update({ uid, spec }: CharterModel, signal: AbortSignal): Promise<void> {
+  async update({ uid, spec, code }: CharterModel, signal: AbortSignal): Promise<void> {
     const { stored, task, log } = this.#options;
     if (spec.data === undefined || !hasOwnProbe(spec.data) || !hasValidationRows(spec, servingPolicyOf(spec))) {
       stored.choose(uid, undefined);
+      return;
+    }
+    if (code?.best !== undefined) {
+      stored.choose(uid, { cid: code.best.version, age: code.best.age });
       return;
     }
     const { learner, run } = task(uid) ?? {};

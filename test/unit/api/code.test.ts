@@ -130,6 +130,7 @@ describe('a field without effect on code', () => {
     ['learning.tokens', {}],
     ['serving.validatorSelector', { pool: 'web' }],
     ['serving.service', {}],
+    ['serving.apiKeySecretRef', { name: 'key' }],
   ])('is refused: %s', (path, value) => {
     const { error } = ModelSpec.safeParse(withValue(WITH_DATA, path, value));
     expect(error?.issues.map(({ message }) => message).join()).toContain(`${path} cannot be used with code`);

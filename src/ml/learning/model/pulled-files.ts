@@ -1,5 +1,6 @@
 /** Reads the version in a folder of `murmur pull`, for `architecture.from`; see docs/adr/0040. */
 import { z } from 'zod';
+import { MAX_CODE_WEIGHTS } from '../../../api/index.ts';
 import { elementsOf, fromLittleEndian, MalformedError } from '../../../lib/codec/index.ts';
 import {
   assemble,
@@ -9,13 +10,15 @@ import {
   WrongBytesError,
 } from '../../../network/chunks/index.ts';
 import { DataError, ModelError } from '../../data/index.ts';
-import type { PulledModel } from '../types.ts';
+import type { CodeVersion, PulledModel } from '../types.ts';
 import { descriptionOf, type ModelDescription } from './description.ts';
 import { sha256OfJson } from './spec-digest.ts';
 
 /** The manifest, which describes the model and lists the chunks. The version's CID has its sha2-256. */
 export const MANIFEST_FILE = 'manifest.cbor';
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
+
+type ReadFile = (file: string, maxBytes: number) => Promise<Uint8Array>;
 
 /** The files with the weights of a version, and the size of each but the last. They are cut at chunk boundaries. */
 export function weightFilesOf(manifest: Manifest): { readonly names: readonly string[]; readonly bytes: number } {
@@ -30,11 +33,31 @@ export function weightFilesOf(manifest: Manifest): { readonly names: readonly st
  * @param maxWeights the most that the Model can have
  * @throws DataError, ModelError
  */
-export async function pulledByManifest(
+export function pulledByManifest(block: Uint8Array, read: ReadFile, maxWeights: number): Promise<PulledModel> {
+  return readVersion(block, read, maxWeights, restorable);
+}
+
+/** The same for a Model with `code`. @throws DataError, ModelError */
+export async function codeByManifest(block: Uint8Array, read: ReadFile): Promise<CodeVersion> {
+  const { tensors, description } = await readVersion(block, read, MAX_CODE_WEIGHTS, (given) => {
+    const { data } = codeDescription.safeParse(given);
+    if (data !== undefined) return data.code;
+    throw new ModelError(
+      'architecture.from names a version that no code has trained. Create a new Model without code.',
+    );
+  });
+  return { tensors, frozen: description.frozen };
+}
+
+const codeDescription = z.object({ code: z.object({ frozen: z.string().optional() }) });
+
+/** @param describe checks the description, before any weights are read */
+async function readVersion<Description>(
   block: Uint8Array,
-  read: (file: string, maxBytes: number) => Promise<Uint8Array>,
+  read: ReadFile,
   maxWeights: number,
-): Promise<PulledModel> {
+  describe: (given: Readonly<Record<string, unknown>>) => Description,
+): Promise<Omit<PulledModel, 'description'> & { readonly description: Description }> {
   try {
     const manifest = decodeManifest(block);
     if (manifest.v === 1) {
@@ -43,7 +66,7 @@ export async function pulledByManifest(
           'Model with the model.json beside it.',
       );
     }
-    const description = restorable(manifest.description);
+    const description = describe(manifest.description);
     if (manifest.bytes > maxWeights * Float32Array.BYTES_PER_ELEMENT)
       throw new MalformedError('a version', `it has more than ${maxWeights} weights`);
     const { names, bytes } = weightFilesOf(manifest);
@@ -100,6 +123,8 @@ const floatsIn = (bytes: Uint8Array): Float32Array =>
   fromLittleEndian(new Uint8Array(bytes.subarray(0, bytes.length - (bytes.length % 4))).buffer);
 
 function restorable(given: Readonly<Record<string, unknown>>): ModelDescription {
+  if (given.code !== undefined)
+    throw new ModelError('architecture.from names a version that code has trained. Create a new Model with that code.');
   const description = given.task === undefined ? undefined : descriptionOf({ v: 2, description: given });
   if (description === undefined)
     throw new ModelError(

@@ -13,9 +13,9 @@ import {
   type SourceContext,
   urlSource,
 } from '../../data/index.ts';
-import type { PulledModel, StartModel } from '../types.ts';
+import type { CodeVersion, PulledModel, StartModel } from '../types.ts';
 import { MAX_WEIGHTS } from './layer-sizes.ts';
-import { MANIFEST_FILE, pulledByJson, pulledByManifest } from './pulled-files.ts';
+import { codeByManifest, MANIFEST_FILE, pulledByJson, pulledByManifest } from './pulled-files.ts';
 import { jsonOf } from './start-json.ts';
 
 const MAX_JSON_BYTES = 4 * 1024 * 1024;
@@ -41,10 +41,7 @@ export type StartContext = Pick<SourceContext, 'fetch' | 'list' | 'signal' | 'de
  * @throws DataError: DataUnreachable, DataTooLarge or DataDigestMismatch; ModelError if the named file is invalid
  */
 export async function loadStart(from: ArchitectureSource, context: StartContext): Promise<StartModel | PulledModel> {
-  const source = sourceOf(from, context);
-  const read = (file: string | undefined, maxBytes: number): Promise<Uint8Array> =>
-    loadWhole(file === undefined ? source : source.sibling(file), maxBytes, context);
-  const name = path.posix.basename(from.claim?.path ?? URL.parse(from.url ?? '')?.pathname ?? '');
+  const { name, read } = folderOf(from, context);
   checkFormat(name);
   const named = await read(undefined, MAX_JSON_BYTES);
   const digest = createHash('sha256').update(named);
@@ -64,6 +61,29 @@ export async function loadStart(from: ArchitectureSource, context: StartContext)
   checkDigest(from, digest.digest('hex'), 'model.json and its weights have', 'cat model.json WEIGHTS | sha256sum');
   const weights = Buffer.concat(parts);
   return pulledByJson(json, weights) ?? { json: named, weights };
+}
+
+/** The same for a Model with `code`, which starts only from a manifest. @throws as {@link loadStart} */
+export async function loadCodeStart(from: ArchitectureSource, context: StartContext): Promise<CodeVersion> {
+  const { name, read } = folderOf(from, context);
+  if (!name.endsWith('.cbor')) {
+    throw new ModelError(
+      `With code, architecture.from must name the ${MANIFEST_FILE} of a backup or a pulled folder. Create a new Model with that, or load the weights in the code.`,
+    );
+  }
+  const block = await read(undefined, MAX_JSON_BYTES);
+  checkDigest(from, createHash('sha256').update(block).digest('hex'), `${name} has`, `sha256sum ${name}`);
+  return codeByManifest(block, read);
+}
+
+/** The name of the file that `from` names, and what reads it (`file` undefined) or a file beside it. */
+function folderOf(from: ArchitectureSource, context: StartContext) {
+  const source = sourceOf(from, context);
+  return {
+    name: path.posix.basename(from.claim?.path ?? URL.parse(from.url ?? '')?.pathname ?? ''),
+    read: (file: string | undefined, maxBytes: number): Promise<Uint8Array> =>
+      loadWhole(file === undefined ? source : source.sibling(file), maxBytes, context),
+  };
 }
 
 function filesOf(json: unknown): readonly string[] {

@@ -31,6 +31,6 @@ export function freeMemoryOf(value: unknown): void {
 }
 
 /** Frees the weights of a restored version once a learner has copied them. Whatever still refers to the version keeps only its description. */
-export function freeStart(start: LearnerInit['start']): void {
+export function freeStart(start: LearnerInit['start' | 'codeStart']): void {
   if (start !== undefined && 'tensors' in start) freeSnapshot({ age: 0, tensors: start.tensors });
 }

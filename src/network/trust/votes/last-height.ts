@@ -11,7 +11,15 @@ import type { ModelState } from './heights.ts';
 /** A run uses at most this many heights above its last one, which limits what a faulty peer can add to the number of its version. */
 const SPARE_HEIGHTS = 8;
 
-/** The age that the last weights count as having. @param first the height at which the run has ended */
+/**
+ * The age that the last weights count as having. A validator may propose heights up to its age, and vote on one more.
+ *
+ * For example, `everyAge` is 100, the run has ended at the height 100, and our vote there has given no certificate.
+ * - The votes were split: we take the age 200, and propose that height in our turn.
+ * - Votes are only missing: we keep the age 100, and wait for them.
+ * - A peer proposes at 300: we take the age 200. We may vote on 300, but not propose it.
+ * @param first the height at which the run has ended
+ */
 export function finalAge(state: ModelState, first: number, voter: string, { everyAge }: ModelRules): number {
   const { votedAge, latest, heights } = state;
   const hasFailed = votedAge >= first && first > (latest?.age ?? 0) && !heights.has(votedAge);

@@ -29,6 +29,15 @@ const SILENT_AT_ZERO = new Set(
   ].map((name) => `Murmuration${name}`),
 );
 
+/** The model of the cases has code, whose round takes hours. */
+const SLOW_CODE = {
+  'murmuration_model_code_training_bool{namespace="d",network="n",model="m"}': '1x120',
+  'murmuration_model_code_version_overdue_bool{namespace="d",network="n",model="m"}': '0x120',
+};
+const SILENT_WITH_SLOW_CODE = new Set(
+  ['ModelNotLearning', 'NoNewVersion', 'CertificationSlow'].map((name) => `Murmuration${name}`),
+);
+
 /** A test of one alert, in the format of `promtool test rules`. */
 function ruleTest(name: string, series: AlertCase['fires'], expected: readonly object[]): object {
   return {
@@ -56,6 +65,7 @@ describe.runIf('folder' in programs)('the alerts', () => {
         ruleTest(alert, fires, [{ exp_labels: { ...labels, severity: given.severity } }]),
         ruleTest(alert, silent, []),
         ...(SILENT_AT_ZERO.has(alert) ? [ruleTest(alert, { ...fires, ...AT_ZERO }, [])] : []),
+        ...(SILENT_WITH_SLOW_CODE.has(alert) ? [ruleTest(alert, { ...fires, ...SLOW_CODE }, [])] : []),
       ];
       writeFileSync(join(folder, `${alert}.json`), JSON.stringify({ groups: [{ name: alert, rules: [rule] }] }));
       const file = join(folder, `${alert}.test.json`);

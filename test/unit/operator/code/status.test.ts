@@ -9,7 +9,16 @@ import { modelEvents } from '../../../../src/operator/model/events.ts';
 import { type Learner, modelStatus } from '../../../../src/operator/model/status.ts';
 import { uploadHandovers } from '../../../../src/operator/node/upload-handover.ts';
 import { NOW } from '../cluster.ts';
-import { edited, four, type Judged, keeping, messageOf, stateOf, version } from '../model/reporting-fleet.ts';
+import {
+  edited,
+  four,
+  type Judged,
+  keeping,
+  messageOf,
+  modelWith,
+  stateOf,
+  version,
+} from '../model/reporting-fleet.ts';
 import { codeModel, codeSpec, exited, started, trainer, UPLOAD, verbs, worldOf } from './objects.ts';
 
 const trainers = ['a', 'b', 'c', 'd'].map((name) => trainer(name));
@@ -75,6 +84,11 @@ describe('a Model with code', () => {
     expect(states(waiting)).toEqual(['True Reconciled', 'False WaitingForCode']);
   });
 
+  it('is not learning while half of its validators wait for their pods', () => {
+    const learners = [...four({ age: 1 }).slice(0, 2), ...four(WAITING).slice(2)];
+    expect(stateOf(judged(codeModel(), learners), 'Learning')).toBe('False WaitingForCode');
+  });
+
   it('has failed if its code says so, or if two pods in a row have ended', () => {
     const failed = judged(codeModel(), four({ problem: { reason: 'CodeFailed', message: 'KeyError: x' } }));
     expect(states(failed)).toEqual(['False CodeFailed', 'False CodeFailed']);
@@ -106,15 +120,58 @@ describe('the end of a run', () => {
     const model = finished();
     expect(states(model)).toEqual(['True Reconciled', 'False RoundsCompleted']);
     expect(model.status.code).toEqual({ rounds: 20, finished: expect.any(String) });
-    expect(charterCode(model)).toEqual({ tokenDigest: 'digest', isFinished: true });
+    expect(charterCode(model)).toEqual({
+      tokenDigest: 'digest',
+      isFinished: true,
+      best: { version: version(20).cid, age: 20 },
+    });
     expect(verbs({ ...started(fleet(codeModel())), model })).toEqual(['delete', 'delete', 'delete', 'delete']);
   });
 
-  it('waits for a validator that is silent', () => {
-    const learners = four(ENDED).map((one) => (one.node === 'd' ? { ...one, received: undefined } : one));
-    const model = judged(judged(codeModel(), learners), learners);
-    expect(model.status.code?.finished).toBeUndefined();
-    expect(stateOf(model, 'Learning')).toBe('False Pending');
+  const twice = (learners: readonly Learner[], model = codeModel()): Judged =>
+    judged(judged(model, learners), learners);
+  const silent = (...names: string[]) =>
+    four(ENDED).map((one) => (names.includes(one.node) ? { ...one, received: undefined } : one));
+  const lastWith = (report: Partial<ModelReport>) => four(ENDED, { ...STORED, ...report });
+
+  it.each([
+    ['is silent', silent('a'), 'a'],
+    ['has no pod', lastWith(WAITING), 'd'],
+    ['has code that fails', lastWith({ problem: { reason: 'CodeFailed', message: 'KeyError: x' } }), 'd'],
+  ])('comes without a validator that %s, and names it', (_, learners, name) => {
+    const model = judged(twice(learners), four(ENDED));
+    expect(model.status.code?.leftOut).toEqual([name]);
+    expect(states(twice(learners))).toEqual(['True Reconciled', 'False RoundsCompleted']);
+    expect(messageOf(model, 'Learning')).toContain(`has ended without ${name},`);
+    expect(verbs({ ...started(fleet(codeModel())), model })).toEqual(['delete', 'delete', 'delete', 'delete']);
+  });
+
+  it.each([
+    ['a validator that still works', lastWith({ age: 19 })],
+    ['a quorum', silent('a', 'b')],
+  ])('waits for %s', (_, learners) => {
+    expect(twice(learners).status.code?.finished).toBeUndefined();
+  });
+
+  it.each([
+    ['TargetReached', { target: { metric: 'loss', value: '0.3' }, stopAtTarget: true }],
+    ['EarlyStopped', { earlyStopping: {} }],
+  ])('has the reason %s only once it is recorded, and until the spec changes', (reason, learning) => {
+    const stopping = modelWith({ ...codeSpec(), learning });
+    const early = { ...ENDED, age: 20, firstAge: 0, rounds: 50 };
+    expect(stateOf(judged(stopping, four(early)), 'Learning')).toBe('False Pending');
+    const model = twice(four(early), stopping);
+    expect([stateOf(model, 'Learning'), verbs(fleet(model))]).toEqual([`False ${reason}`, []]);
+    expect(verbs(fleet(edited(model, codeSpec())))).toHaveLength(4);
+  });
+
+  it('is undone, and the Model is not ready, as soon as no volume has the chunks of the version', () => {
+    const { status, ...rest } = finished();
+    const old = { ...status.version!, certifiedAt: new Date(NOW - 60_000).toISOString() };
+    const learners = four({ ...ENDED, inventory: [] });
+    const model = judged({ ...rest, status: { ...status, version: old } }, learners);
+    expect([stateOf(model, 'Replicated'), stateOf(model, 'Ready')]).toEqual(['False VersionLost', 'False VersionLost']);
+    expect(verbs(fleet(judged(model, learners)))).toHaveLength(4);
   });
 
   it('outlasts a restart of the validators, and so do the metrics', () => {

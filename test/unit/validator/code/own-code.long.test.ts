@@ -83,7 +83,9 @@ test('pods train in step, survive a replacement, and leave a best version that o
   const crashing = startPod(2, (task, weights) => {
     if (task.do !== 'train' || task.round !== 3) return learns(rounds[2])(task, weights);
     void crashing.kill();
-    startPod(2, learns(rounds[2]));
+    const isMissed = async () => ((await fleet.states())[2].problem?.reason === 'WaitingForCode' ? true : undefined);
+    // The successor comes only once the loss is noticed.
+    void eventually('the pod to be missed', 10, isMissed).then(() => startPod(2, learns(rounds[2])));
     return {};
   });
   const ended = await until('the end', ({ hasEnded }) => hasEnded === true);

@@ -38,13 +38,13 @@ export function tensorsOf(body: Uint8Array, partBytes = 65_536): Promise<readonl
 export function runPod(url: string, script: Script): { readonly ended: Promise<string>; kill(): Promise<string> } {
   const killed = new AbortController();
   const { signal } = killed;
-  const session = randomBytes(8).toString('hex');
+  const caller = { authorization: `Bearer ${TOKEN}`, 'murmuration-session': randomBytes(8).toString('hex') };
+  void fetch(`${url}/v1/presence`, { headers: caller, signal }).catch(() => undefined);
   const run = async (): Promise<string> => {
     for (let reply: Reply = {}; !signal.aborted; ) {
       const headers = {
-        authorization: `Bearer ${TOKEN}`,
+        ...caller,
         'content-type': 'application/octet-stream',
-        'murmuration-session': session,
         'murmuration-result': JSON.stringify(reply.result ?? {}),
       };
       const sent: Buffer<ArrayBuffer> = Buffer.from(reply.tensors ? encodeSafetensors(reply.tensors) : []);
@@ -62,7 +62,7 @@ export function runPod(url: string, script: Script): { readonly ended: Promise<s
     }
     return 'killed';
   };
-  const ended = run();
+  const ended = run().finally(() => killed.abort());
   return {
     ended,
     kill() {

@@ -1,6 +1,9 @@
 import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { get } from 'node:http';
 import { PassThrough, Readable } from 'node:stream';
-import { describe, expect, it } from 'vitest';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import type { Clock } from '../../../../src/lib/base/index.ts';
 import { CodeFailedError, CodeGoneError } from '../../../../src/ml/learning/index.ts';
 import { encodeSafetensors } from '../../../../src/ml/pretrained/index.ts';
@@ -169,6 +172,44 @@ describe('the server for training pods', () => {
       void next('a');
       await expect(trained).rejects.toThrow(CodeGoneError);
     });
+  });
+
+  it('misses code whose connection ends during a task, and does not blame it for the time', async () => {
+    const { http, pod, link, join, runOut } = setUp();
+    const { waiting } = await join();
+    const failure = link.ask({ fields: { do: 'train' } }, 7000).catch((error: unknown) => error);
+    await waiting;
+    http.server.timeout = 20;
+    const url = await http.listen({ host: '127.0.0.1', port: 0 });
+    onTestFinished(() => http.close());
+    const headers = { authorization: `Bearer ${TOKEN}`, 'murmuration-session': 'a' };
+    const presence = get(`${url}/v1/presence`, { headers }).on('error', () => undefined);
+    await once(presence, 'finish');
+    await sleep(3 * http.server.timeout);
+    expect(pod.hasJoined).toBe(true);
+    presence.socket?.end();
+    await expect.poll(() => pod.hasJoined, { interval: 5 }).toBe(false);
+    await runOut(7000);
+    expect(await failure).toBeInstanceOf(CodeGoneError);
+  });
+
+  it('takes the result of code that was missed', async () => {
+    const { pod, link, next, join } = setUp();
+    const { waiting } = await join();
+    const trained = link.ask({ fields: { do: 'train' } }, 7000);
+    const { id } = (await waiting).task;
+    pod.miss('a');
+    void next('a', { id, rows: 3 });
+    expect([(await trained).result.rows, pod.hasJoined]).toEqual([3, true]);
+  });
+
+  it('stops code after five attempts with the same problem, which frees its GPU', async () => {
+    const { pod, next, join } = setUp();
+    const { waiting } = await join();
+    for (const problem of ['other', 'NaN', 'NaN', 'NaN', 'NaN']) pod.connect(problem);
+    void pod.connect('NaN').ask({ fields: { do: 'start' } }, 5000);
+    expect((await waiting).task.do).toBe('stop');
+    expect((await next('b')).task.do).toBe('start');
   });
 
   it('listens four ports after that for peers', () => {
