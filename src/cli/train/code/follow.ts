@@ -25,6 +25,8 @@ import { readTraceback } from './traceback.ts';
 
 /** A failure may be that of the earlier code, or of one pod that is replaced. It counts once no round has followed for so long. */
 const RETRY_MS = 30_000;
+/** How the lines begin that the Python package logs. */
+const OF_PACKAGE = 'murmuration: ';
 
 export interface CodeFollowOptions {
   /** How long to wait without a round, in milliseconds. */
@@ -83,9 +85,12 @@ const faultOf = ({ status }: Model): Condition | undefined =>
   status?.conditions?.find(({ reason }) => reason === REASONS.VolumeFull || UNTRAINABLE.some((one) => one === reason));
 
 function failureOf(name: string, { reason, message }: Condition, traceback: readonly string[]): Untrainable {
-  const log = traceback.length === 0 ? [] : ['The log of the code ends with:', ...traceback.map((line) => `  ${line}`)];
+  // The pod will soon be gone, so its log is shown in place of the advice to read it. The package logs the message too.
+  const said = printable(traceback.length === 0 ? message : message.replace(/\sSee kubectl logs [^\n]*$/, ''));
+  const lines = traceback.filter((line) => !(line.startsWith(OF_PACKAGE) && said.includes(line.slice(OF_PACKAGE.length))));
+  const log = lines.length === 0 ? [] : ['The log of the code ends with:', ...lines.map((line) => `  ${line}`)];
   const fix = reason === REASONS.CodeFailed ? 'Correct the code, and run this again.' : 'Then run this again.';
-  return new Untrainable('failed', [`Model ${name}: ${reason}: ${printable(message)}`, ...log].join('\n'), fix);
+  return new Untrainable('failed', [`Model ${name}: ${reason}: ${said}`, ...log].join('\n'), fix);
 }
 
 /** `round 20/20   accuracy 0.960, loss 0.140   certified by 4 of 4` */

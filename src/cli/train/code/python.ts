@@ -11,6 +11,7 @@ import type { Io } from '../../io.ts';
 import { tryTool } from '../../up/run-program.ts';
 import type { CodeFlags } from './new-model.ts';
 import type { CodeSource } from './source.ts';
+import { withoutLauncher } from './traceback.ts';
 
 const SHOWN_LINES = 20;
 
@@ -86,7 +87,7 @@ export async function checkCode(python: string, source: CodeSource, flags: CodeF
   const { data: checked } = checkSchema.safeParse(parseJson(Buffer.from(result.split('\n').at(-1) ?? '')));
   // The package logs its error too.
   const logged = stderr.filter((line) => line !== `murmuration: ${checked?.error}`);
-  const output = logged.slice(-SHOWN_LINES).map((line) => `\n  ${printable(line)}`);
+  const output = withoutLauncher(logged).slice(-SHOWN_LINES).map((line) => `\n  ${printable(line)}`);
   if (checked?.error)
     throw failed(
       `${source.file} cannot be trained: ${printable(checked.error)}${output.join('')}`,

@@ -14,11 +14,23 @@ const TIMEOUT_MS = 10_000;
 
 const startsTraceback = (line: string): boolean => line.includes('Traceback (most recent call last):');
 
+const LAUNCHER_FRAME = /^ {2}File "(<frozen runpy>|[^"]*\/(runpy|murmuration\/__main__)\.py)"/;
+const FOLDER_IN_POD = /(?<=^ {2}File ")[^"]*\/murmuration\/code\//;
+
+/** Makes a traceback look as if the user had run the script: without the frames that start it, and with paths within its folder. Pure. */
+export function withoutLauncher(lines: readonly string[]): readonly string[] {
+  let isOfLauncher = false;
+  return lines.flatMap((line) => {
+    // The lines of source below a frame are indented further.
+    if (!line.startsWith('    ')) isOfLauncher = LAUNCHER_FRAME.test(line);
+    return isOfLauncher ? [] : line.replace(FOLDER_IN_POD, '');
+  });
+}
+
 /** The last traceback in one of these logs, or else the end of the first that is not empty. Pure. */
 export function tracebackIn(logs: readonly (readonly string[])[]): readonly string[] {
   const lines = logs.find((log) => log.some(startsTraceback)) ?? logs.find((log) => log.length > 0) ?? [];
-  return lines
-    .slice(Math.max(0, lines.findLastIndex(startsTraceback)))
+  return withoutLauncher(lines.slice(Math.max(0, lines.findLastIndex(startsTraceback))))
     .slice(-SHOWN_LINES)
     .map((line) => cut(printable(line), MAX_LINE_LENGTH));
 }
