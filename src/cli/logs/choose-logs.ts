@@ -34,6 +34,12 @@ export async function chooseLogs(
   const models = names.length === 0 ? withCode : names.filter(isModel);
   const others = names.filter((name) => !isModel(name));
   if (names.length > 0 && others.length === 0) return { validators: [], training: { models, validators: [] } };
+  const unknown = others.find((name) => !isOfNodes(name));
+  if (unknown !== undefined && withCode.length > 0)
+    throw usageError(
+      `Namespace ${namespace} has no validator, fleet or Model with code "${unknown}".`,
+      `Name a validator or a fleet, or one of: ${withCode.join(', ')}.`,
+    );
   const nodes = chooseNodes(items, others, connection);
   if (nodes.length === 0) throw failed(`Namespace ${namespace} has no validators.`, 'Choose another --namespace.');
   if (nodes.length > MAX_VALIDATORS) {

@@ -1,5 +1,14 @@
 /** Decides which panels `murmur plot` draws. Pure. */
-import { isTrained, type MetricName, type Model, metricOf, TASK_METRICS, type TaskName } from '../../api/index.ts';
+import {
+  isTrained,
+  METRIC_NAMES,
+  type MetricName,
+  type Model,
+  metricOf,
+  TASK_METRICS,
+  type TaskName,
+  trainingMetricsOf,
+} from '../../api/index.ts';
 import { usageError } from '../../client/errors.ts';
 import type { Sample } from './fetch-curves.ts';
 
@@ -17,8 +26,10 @@ export const DEFAULT_METRICS: Readonly<Record<TaskName, readonly PlotMetric[]>> 
  * @param requested names separated by commas
  * @throws CommandError (usage) if the model's task has no such metric
  */
-export function chooseMetrics({ metadata, spec }: Model, requested: string | undefined): readonly PlotMetric[] {
+export function chooseMetrics(model: Model, requested: string | undefined): readonly PlotMetric[] {
+  const { metadata, spec } = model;
   const { task = 'classification', learning } = spec;
+  const ofCode = spec.code && metricsOfCode(model);
   if (!isTrained(spec)) {
     throw usageError(
       `Model ${metadata.name} has no learning curves: it has no data, so it is not trained.`,
@@ -26,19 +37,25 @@ export function chooseMetrics({ metadata, spec }: Model, requested: string | und
     );
   }
   if (requested === undefined) {
-    const [defaults, target] = [DEFAULT_METRICS[task], learning.target?.metric];
+    const [defaults, target] = [ofCode ?? DEFAULT_METRICS[task], learning.target?.metric];
     return target === undefined || defaults.includes(target) ? defaults : [target, ...defaults];
   }
-  const known: readonly PlotMetric[] = [...TASK_METRICS[task], 'divergence'];
+  const known: readonly PlotMetric[] = ofCode ?? [...TASK_METRICS[task], 'divergence'];
   const chosen = requested.split(',').map((name) => {
     const metric = known.find((one) => one.toLowerCase() === name.trim().toLowerCase());
     if (metric !== undefined) return metric;
     throw usageError(
-      `Model ${metadata.name} has no metric "${name}": its task is ${task}.`,
+      `Model ${metadata.name} has no metric "${name}": ${ofCode === undefined ? `its task is ${task}` : 'its code does not report it'}.`,
       `Set --metric to one or more of: ${known.join(',')}`,
     );
   });
   return [...new Set(chosen)];
+}
+
+/** Code has no task, and reports the metrics that it likes. */
+function metricsOfCode(model: Model): readonly PlotMetric[] {
+  const reported = trainingMetricsOf(model);
+  return [...METRIC_NAMES.filter((name) => name === 'loss' || reported[name] !== undefined), 'divergence'];
 }
 
 /** The value of a metric at one point; undefined if it was not measured. */

@@ -54,11 +54,12 @@ export function pullSteps(options: PullOptions, context: PullContext): PullRun {
         report.begin();
         const { version: cid, manifest, certificate, signers, isVouchedFor, namedBy } = await known();
         const { quorum } = model.spec.versions;
+        const age = model.spec.code === undefined ? plural(manifest.age, 'update') : `version ${manifest.age}`;
         if (certificate === undefined)
-          return `${shortCid(cid)} at ${plural(manifest.age, 'update')}: confirmed by the charter; no validator has its certificate any more`;
+          return `${shortCid(cid)} at ${age}: confirmed by the charter; no validator has its certificate any more`;
         const votes = `${signedText(signers, quorum)}${isVouchedFor ? '; confirmed by the charter' : ''}`;
         const link = namedBy === undefined ? '' : `, the best according to ${shortCid(certificate.version)}`;
-        return `${shortCid(cid)} at ${plural(manifest.age, 'update')}${link}: ${votes}`;
+        return `${shortCid(cid)} at ${age}${link}: ${votes}`;
       },
     },
     {

@@ -41,8 +41,7 @@ function answeringText(model: ModelLine): string | undefined {
   const { servedVersion, serving, pretrained, version, lostVersion, updates = 0 } = model;
   if (model.servingOnly) return undefined;
   if (model.code !== undefined) {
-    const pulled = servedVersion ?? model.versions?.find(({ roles }) => roles.includes('best'));
-    return pulled && figuresText(model, pulled, 'version');
+    return servedVersion && figuresText(model, servedVersion, 'version');
   }
   if (servedVersion !== undefined) {
     if (servedVersion.cid === pretrained?.base) return 'the base';
@@ -57,7 +56,7 @@ function answeringText(model: ModelLine): string | undefined {
 /** `best version 500: accuracy 0.975, loss 0.102  (bafy…lju, 450 updates)` */
 function figuresText({ code }: ModelLine, { age, short, updates, metrics }: VersionFigures, name: string): string {
   const measured = metricsText(metrics);
-  const round = roundOfVersion(code, updates);
-  const trained = code === undefined ? plural(updates, 'update') : round && `round ${round}`;
+  const round = roundOfVersion(code, age);
+  const trained = code === undefined ? plural(updates, 'update') : round && `after round ${round}`;
   return `${name} ${age}${measured === '' ? '' : `: ${measured}`}  (${[short, trained].filter(Boolean).join(', ')})`;
 }

@@ -61,7 +61,7 @@ export function versionsTable(model: Model, { now, isWide = false }: TableOption
   const isCode = model.spec.code !== undefined;
   const round: Column<StoredVersionStatus> = {
     head: 'ROUND',
-    cell: ({ updates }) => count(roundOfVersion(model.status?.code, updates)),
+    cell: ({ age }) => count(roundOfVersion(model.status?.code, age)),
   };
   const columns: readonly Column<StoredVersionStatus>[] = [
     { head: 'VERSION', cell: ({ age }) => String(age) },
@@ -172,7 +172,7 @@ export function versionsJson(model: Model): object {
       cid,
       age,
       updates,
-      round: roundOfVersion(model.status?.code, updates),
+      round: roundOfVersion(model.status?.code, age),
       roles,
       certifiedAt: known.certifiedAt,
       servedUntil: known.servedUntil,

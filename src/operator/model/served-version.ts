@@ -1,5 +1,6 @@
 /** Which weights answer, as the validators and servers that are to answer say themselves. Pure. */
 import { type ModelStatus, modelUid, type ServingPolicy, type StoredVersionStatus } from '../../api/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
 import { cappedWeights, weightOf } from '../../network/trust/index.ts';
 import { isFresh, modelReport } from '../reports/received-report.ts';
 import { counts, currentReports, type Learner, type ModelWorld } from './world.ts';
@@ -18,11 +19,18 @@ export function answerOf({ model, now }: ModelWorld, { received }: Learner): str
   if (!isFresh(received, now)) return undefined;
   const report = modelReport(received, modelUid(model));
   if (report === undefined) return undefined;
+  if (model.spec.code !== undefined) return pulledBy(report);
   // Validators up to release 0.2.0 do not say what they serve. They answer once they have measured their weights.
   if (report.serves === undefined)
     return received.report.manifests === undefined && report.loss !== null ? UNCERTIFIED : undefined;
   const isBareBase = model.spec.data !== undefined && report.serves === model.status?.pretrained?.base?.cid;
   return isBareBase ? UNCERTIFIED : report.serves;
+}
+
+/** No validator loads a version of code. The one that `murmur pull` downloads takes its place, and is kept as a served one is. */
+function pulledBy({ pinned, heldBack, approves, versions, best, certified }: ModelReport): string | undefined {
+  const approved = heldBack?.approved ?? versions?.find(({ age }) => age === approves);
+  return (pinned ?? approved ?? best ?? certified)?.cid;
 }
 
 /**

@@ -29,7 +29,7 @@ export function printCodeResult({ settings, source, cluster, earlier }: CodeRun,
   const { name, namespace } = model.metadata;
   const command = commandIn(cluster, settings, io);
   const best = candidateOf(model);
-  const round = best && roundOfVersion(model.status?.code, best.updates);
+  const round = best && roundOfVersion(model.status?.code, best.age);
   const metrics = parseMetrics(best?.metrics ?? model.status?.bestVersion?.metrics);
   const warnings = warningsOf(earlier, model, command);
   if (settings.output === 'json')
@@ -53,7 +53,7 @@ export function printCodeResult({ settings, source, cluster, earlier }: CodeRun,
   ];
   if (cluster.isNew) next.push([`${murmurCommand(isCheckout(), io.env)} down`, 'remove the cluster with its models']);
   const figures = metricsText(metrics);
-  const from = round === undefined ? '' : `, from round ${round}`;
+  const from = round === undefined ? '' : `, certified after round ${round}`;
   const lines = [
     ...(best === undefined ? [] : [`The best version is ${best.age}${from}${figures === '' ? '.' : `: ${figures}`}`]),
     ...warnings.map((warning) => `! ${warning}`),
@@ -70,6 +70,11 @@ function warningsOf(earlier: Model | undefined, model: Model, command: (words: s
     warnings.push(
       'Nothing was trained: the Model had finished these rounds already. Raise --rounds, or choose another --name.',
     );
+  const [before, best] = [earlier && candidateOf(earlier), candidateOf(model)];
+  const [lossBefore, loss] = [before, best].map((one) => parseMetrics(one?.metrics).loss);
+  // A run begins with the present weights, which stay the best ones if it only does harm.
+  if (warnings.length === 0 && loss !== undefined && loss === lossBefore)
+    warnings.push(`These rounds have not lowered the loss: version ${before?.age} had the same.`);
   const pin = pinOf(model);
   if (pin !== undefined)
     warnings.push(

@@ -1,6 +1,6 @@
 /** Finds the user's Python, and lets it check the code before anything is created. */
 import { access, constants, stat } from 'node:fs/promises';
-import { delimiter, join, resolve } from 'node:path';
+import { basename, delimiter, dirname, join, resolve } from 'node:path';
 import { z } from 'zod';
 import { MAX_CODE_WEIGHTS } from '../../../api/index.ts';
 import { pythonPackageFolder } from '../../../client/code/index.ts';
@@ -26,25 +26,34 @@ const checkSchema = z.object({
 /** What `python -m murmuration check` has found. Of a script, it knows only that it compiles. */
 export type CheckedCode = z.output<typeof checkSchema>;
 
+type PythonIo = Pick<Io, 'env' | 'folder' | 'signal'>;
+
 /**
  * The absolute path of the active Python. Links stay as they are, since the place of the link selects the virtual environment.
  * @param given a path, or the name of a program on PATH
  * @throws CommandError
  */
-export async function findPython(given: string | undefined, { env, folder }: Pick<Io, 'env' | 'folder'>) {
+export async function findPython(given: string | undefined, io: PythonIo): Promise<string> {
+  const { env, folder } = io;
   const onPath = (...names: readonly string[]): readonly string[] =>
     (env.PATH ?? '').split(delimiter).flatMap((place) => (place === '' ? [] : names.map((name) => join(place, name))));
   const active = env.VIRTUAL_ENV ? [join(env.VIRTUAL_ENV, 'bin', 'python')] : onPath('python3', 'python');
   const candidates = given === undefined ? active : given.includes('/') ? [given] : onPath(given);
   for (const candidate of candidates) {
     const path = resolve(folder, candidate);
-    if (await isProgram(path)) return path;
+    if (await isProgram(path)) return basename(dirname(path)) === 'shims' ? behindShim(path, io) : path;
   }
   const place = env.VIRTUAL_ENV ? `in the virtual environment ${env.VIRTUAL_ENV}` : 'on PATH';
   throw usageError(
     given === undefined ? `There is no Python ${place}.` : `--python ${given} is not a program.`,
     'Activate the virtual environment of your code, or name its Python with --python.',
   );
+}
+
+/** A shim of pyenv, asdf or mise chooses its Python by the working folder and the environment, and a pod has others. */
+async function behindShim(shim: string, { env, folder, signal }: PythonIo): Promise<string> {
+  const { code, result } = await tryTool([shim, '-c', 'import sys; print(sys.executable)'], { env, folder, signal });
+  return code === 0 && (await isProgram(result)) ? result : shim;
 }
 
 /**
@@ -55,7 +64,7 @@ export async function findPython(given: string | undefined, { env, folder }: Pic
 export async function choosePython(
   given: string | undefined,
   earlier: string | undefined,
-  io: Pick<Io, 'env' | 'folder'>,
+  io: PythonIo,
 ): Promise<{ readonly python: string; readonly isKept: boolean }> {
   if (given !== undefined || earlier === undefined || !(await isProgram(earlier)))
     return { python: await findPython(given, io), isKept: false };
@@ -87,7 +96,9 @@ export async function checkCode(python: string, source: CodeSource, flags: CodeF
   const { data: checked } = checkSchema.safeParse(parseJson(Buffer.from(result.split('\n').at(-1) ?? '')));
   // The package logs its error too.
   const logged = stderr.filter((line) => line !== `murmuration: ${checked?.error}`);
-  const output = withoutLauncher(logged).slice(-SHOWN_LINES).map((line) => `\n  ${printable(line)}`);
+  const output = withoutLauncher(logged)
+    .slice(-SHOWN_LINES)
+    .map((line) => `\n  ${printable(line)}`);
   if (checked?.error)
     throw failed(
       `${source.file} cannot be trained: ${printable(checked.error)}${output.join('')}`,

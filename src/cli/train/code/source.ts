@@ -1,8 +1,9 @@
 /** Tells code from data, and refuses the flags that do not fit what was given. */
-import { readFile, stat } from 'node:fs/promises';
+import { readdir, readFile, stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { failed, fileReason, usageError } from '../../../client/errors.ts';
+import { CommandError, failed, fileReason, usageError } from '../../../client/errors.ts';
 import { printable } from '../../../client/pod/exchange.ts';
+import { quoted } from '../../../client/repeated-flags.ts';
 import { errorCode } from '../../../lib/disk/index.ts';
 
 /** A Python script or a Flower app on this machine. */
@@ -88,4 +89,17 @@ export function checkArgumentsFit(source: CodeSource | undefined, words: readonl
       ? 'Name one file or folder. Put a name with spaces in quotes.'
       : 'To change the run config of the app, use --config NAME=VALUE.',
   );
+}
+
+/**
+ * A folder is read as data, since one of images may hold a script too. If that is refused, the user has probably meant the script.
+ * @throws the error, with that advice if the folder has a script
+ */
+export async function pointToScript(error: unknown, folder: string, workingFolder: string): Promise<never> {
+  if (!(error instanceof CommandError) || error.kind !== 'misused') throw error;
+  const names = await readdir(resolve(workingFolder, folder)).catch((): string[] => []);
+  const script = names.includes('train.py') ? 'train.py' : names.find((name) => name.endsWith('.py'));
+  if (script === undefined) throw error;
+  const advice = `To train with a script instead, name it: murmur train ${printable(quoted(join(folder, script)))}`;
+  throw usageError(error.message, error.fix === undefined ? advice : `${error.fix}\n     ${advice}`);
 }

@@ -12,12 +12,14 @@ import {
 import { checkModels } from '../../../../src/cli/doctor/check-models.ts';
 import { GRACE_PERIOD_MS } from '../../../../src/cli/fleet/problems.ts';
 import { fleetState } from '../../../../src/cli/fleet/state.ts';
+import { chooseMetrics } from '../../../../src/cli/plot/choose-metrics.ts';
 import { fleetText } from '../../../../src/cli/render/fleet.ts';
 import { commandOf, earlierArguments, earlierPython } from '../../../../src/cli/train/code/command.ts';
 import { followCode } from '../../../../src/cli/train/code/follow.ts';
 import { printCodeResult } from '../../../../src/cli/train/code/print-result.ts';
 import { choosePython, findPython } from '../../../../src/cli/train/code/python.ts';
 import { checkRoom, needsOfCode } from '../../../../src/cli/train/code/room.ts';
+import { tracebackIn } from '../../../../src/cli/train/code/traceback.ts';
 import { NEW_VALIDATOR } from '../../../../src/cli/train/fleet.ts';
 import { situationText, versionsTable } from '../../../../src/cli/versions/listing.ts';
 import { withConnection } from '../../../../src/client/cluster/connection.ts';
@@ -158,6 +160,8 @@ describe('murmur train with code, before anything is sent', () => {
     [['app', 'fast'], {}, 'only a Python script takes arguments'],
     [['rows.csv', 'more.csv'], {}, 'more.csv is one argument too many'],
     [['spirals.ipynb'], {}, 'Export it as a Python script'],
+    [['spirals'], {}, 'name it: murmur train spirals/train.py'],
+    [['spirals/train.py', '--rate', '1'], {}, 'put the arguments of the script after --'],
     [['missing.py'], {}, 'missing.py cannot be read'],
     [['app', '--python', './none'], {}, '--python ./none is not a program'],
     [['app'], { weights: MAX_CODE_WEIGHTS + 1 }, 'validators exchange at most'],
@@ -174,9 +178,27 @@ describe('murmur train with code, before anything is sent', () => {
   });
 
   it('looks for Python on PATH if no environment is active', async () => {
-    const { folder } = await homeWithCode();
+    const { folder, signal } = await homeWithCode();
     const env = { PATH: `${folder}/app:${folder}/venv/bin` };
-    expect(await findPython(undefined, { folder, env })).toBe(`${folder}/venv/bin/python`);
+    expect(await findPython(undefined, { folder, env, signal })).toBe(`${folder}/venv/bin/python`);
+  });
+
+  it('takes the Python behind a shim', async () => {
+    const io = await homeWith({ 'shims/python': '#!/bin/sh\necho /bin/sh\n' });
+    await chmod(join(io.folder, 'shims/python'), 0o755);
+    expect(await findPython('shims/python', io)).toBe('/bin/sh');
+  });
+
+  it('shows a traceback as if the user had run the script', () => {
+    const log = [
+      'Traceback (most recent call last):',
+      '  File "/murmuration/python/murmuration/__main__.py", line 44, in _run',
+      '    _run_script(path)',
+      '  File "<frozen runpy>", line 291, in run_path',
+      '  File "/murmuration/code/nets/mlp.py", line 3, in <module>',
+      '    1 / 0',
+    ];
+    expect(tracebackIn([log])).toEqual([log[0], '  File "nets/mlp.py", line 3, in <module>', '    1 / 0']);
   });
 
   it('keeps the Python of the earlier run while it exists, unless another one is named', async () => {
@@ -340,6 +362,15 @@ describe('a Model with code', () => {
     expect(versionsTable(model, { now }).join('\n')).toMatch(/VERSION +ROUND.*\n25 +6 +held back.*\n15 +15 +to pull/);
     const status = fleetText(fleetState(listed(model), now), 200).join('\n');
     expect(status).toMatch(/version 15 .*round 15\).*held back version 25 .*round 6\)/s);
+  });
+
+  it('is plotted with the metrics that its code reports', () => {
+    expect(chooseMetrics(modelWith({ metrics: { rmse: '2' } }), undefined).toSorted()).toEqual([
+      'divergence',
+      'loss',
+      'rmse',
+    ]);
+    expect(() => chooseMetrics(completed, 'rmse')).toThrow('its code does not report it');
   });
 
   it('shows failing code although it has a version to pull', () => {

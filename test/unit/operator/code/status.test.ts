@@ -45,6 +45,16 @@ function charterCode(model: Model): CharterModel['code'] {
 }
 
 describe('a Model with code', () => {
+  it('names the version to pull as the served one, also while the gate holds a newer one back', () => {
+    expect(finished().status?.servedVersion?.age).toBe(20);
+    const [worse, approved] = [version(30), version(20)];
+    const { serves: _, ...stored } = keeping([worse, approved]);
+    const heldBack = { cid: worse.cid, age: 30, state: 'worse', approved } as const;
+    const gated = modelWith({ ...codeSpec(), serving: { gate: {} } });
+    const { status } = judged(gated, four({ ...stored, approves: 20, heldBack }));
+    expect([status?.servedVersion?.age, status?.heldBack?.age]).toEqual([20, 30]);
+  });
+
   it('is ready while it trains, without a Service or a condition Serving', () => {
     const model = judged(codeModel(), four({ age: 1 }));
     expect(states(model)).toEqual(['True Reconciled', 'True Reconciled']);
