@@ -62,9 +62,7 @@ async function change(flags: ChangeFlags, io: Io, planOf: (model: Model, options
     let model = before;
     if (!flags.dryRun) {
       if (patch !== undefined) model = await patchModel(connection, before, patch);
-      // No validator loads the versions of code, so there is nothing to wait for.
-      if (goal !== undefined && model.spec.code === undefined)
-        model = await follow(connection, { written: model, goal, timeout: flags.timeout }, io);
+      if (goal !== undefined) model = await follow(connection, { written: model, goal, timeout: flags.timeout }, io);
     }
     if (flags.output === 'json')
       printJson(io.out, 'ServingChange', {
@@ -107,13 +105,14 @@ async function readObservedModel(
 
 const follow = (connection: Connection, options: GoalOptions, io: Io): Promise<Model> =>
   runStep(
-    'serving',
+    options.written.spec.code === undefined ? 'serving' : 'to pull',
     io,
     (report) => awaitGoal(connection, options, report, io),
     (model) => {
       const served = model.status?.servedVersion;
       if (isUnattended(model)) return 'no validator runs';
       if (served === undefined) return 'the weights in training';
+      if (model.spec.code !== undefined) return `version ${served.age}`;
       return `version ${served.age} on ${servingText(model) ?? 'most validators'}`;
     },
   );
@@ -122,9 +121,9 @@ const patchText = ({ metadata }: Model, patch: object): string =>
   `# Merge this into the Model ${metadata.name}. null removes a field.\n${yamlText(patch)}`;
 
 function resultText(model: Model, { where }: Connection): string {
-  const lines =
-    isUnattended(model) && model.spec.code === undefined
-      ? ['The Model is changed, but no validator runs. The version answers once one is started.']
-      : situationText(model, where);
+  const effect = model.spec.code === undefined ? 'answers' : 'can be pulled';
+  const lines = isUnattended(model)
+    ? [`The Model is changed, but no validator runs. The version ${effect} once one is started.`]
+    : situationText(model, where);
   return `${lines.join('\n')}\n`;
 }

@@ -64,7 +64,7 @@ const transientReasons: ReadonlySet<string> = new Set<string>([
 ]);
 
 /** Reasons that are caused by a Model, though its validators report them too. */
-const modelReasons: ReadonlySet<string> = new Set<string>([...UNTRAINABLE, REASONS.VersionLost]);
+export const modelReasons: ReadonlySet<string> = new Set<string>([...UNTRAINABLE, REASONS.VersionLost]);
 
 /** How long a transient state may last before it is a problem. */
 export const GRACE_PERIOD_MS = 60_000;

@@ -1,5 +1,5 @@
 import { type Command, InvalidArgumentError } from 'commander';
-import { readCount } from '../flags.ts';
+import { readCount, readDuration } from '../flags.ts';
 
 /** Adds `NAME=VALUE` to the settings that earlier flags have given. */
 function readSetting(text: string, earlier: Readonly<Record<string, string>> | undefined): Record<string, string> {
@@ -16,6 +16,7 @@ export const withCode = (command: Command): Command =>
     .option('--config <name=value>', "a setting for the code, or of a Flower app's run config; repeatable", readSetting)
     .option('--local-steps <count>', 'steps of the optimizer in one round of a script', readCount)
     .option('--processes <count>', 'run a script with torchrun, as so many ranks for each validator', readCount)
+    .option('--round-timeout <duration>', 'how long one round or evaluation may take (default: 30 min)', readDuration)
     .option('--loss <metric>', 'which metric of the code is its loss, if that is not clear from the names')
     .option('--ignore-strategy', 'average the weights of a Flower app whose strategy aggregates in its own way')
     .option('--runtime <name>', 'runtime of the fleet (default: the only one with allowCode)')

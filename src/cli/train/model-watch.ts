@@ -4,7 +4,7 @@ import type { Connection } from '../../client/cluster/connection.ts';
 import { type Listed, listFleets } from '../../client/cluster/list.ts';
 import { failed, reasonOf } from '../../client/errors.ts';
 import { deepEqual } from '../../lib/base/index.ts';
-import type { Problem } from '../fleet/problems.ts';
+import { modelReasons, type Problem } from '../fleet/problems.ts';
 import { type FleetState, fleetState } from '../fleet/state.ts';
 import type { Io } from '../io.ts';
 import { problemsText } from '../render/fleet.ts';
@@ -74,10 +74,12 @@ export class ModelWatch {
     return true;
   }
 
-  /** Prints each problem once. */
+  /** Prints each problem once. What a validator says about a Model is left out, since it may be about another one. */
   note(problems: readonly Problem[]): void {
     const keyOf = ({ name, reason }: Problem): string => `${name} ${reason}`;
-    const fresh = problems.filter((one) => !this.#noted.has(keyOf(one)) && !VERDICTS.includes(one.reason));
+    const fresh = problems
+      .filter(({ kind, reason }) => (kind === 'Model' ? !VERDICTS.includes(reason) : !modelReasons.has(reason)))
+      .filter((one) => !this.#noted.has(keyOf(one)));
     for (const one of fresh) this.#noted.add(keyOf(one));
     for (const line of problemsText(fresh)) this.#report.note(line);
   }

@@ -23,7 +23,10 @@ export interface GoalOptions {
 }
 
 /** Whether all validators that could answer are stopped, so that waiting would not help. */
-export const isUnattended = ({ status }: Model): boolean => status?.serving?.validators?.total === 0;
+export const isUnattended = (model: Model): boolean =>
+  model.spec.code === undefined
+    ? model.status?.serving?.validators?.total === 0
+    : findCondition(model, MODEL_CONDITIONS.Ready)?.reason === REASONS.ScaledToZero;
 
 /** @returns the Model as it is at the end @throws CommandError */
 export async function awaitGoal(

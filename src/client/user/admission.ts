@@ -38,6 +38,11 @@ export function checkName(name: string): void {
 /** @throws CommandError if the Model does not accept data from users */
 export function checkAcceptsUsers({ model, where }: ModelConnection): void {
   if (model.spec.data?.users !== undefined) return;
+  if (model.spec.code !== undefined)
+    throw failed(
+      `Model ${model.metadata.name} cannot take data from users, since its code reads its own rows.`,
+      'Put the rows where the code reads them.',
+    );
   const { name } = model.metadata;
   throw failed(
     `Model ${name} does not accept data from users.`,

@@ -87,10 +87,19 @@ const faultOf = ({ status }: Model): Condition | undefined =>
 function failureOf(name: string, { reason, message }: Condition, traceback: readonly string[]): Untrainable {
   // The pod will soon be gone, so its log is shown in place of the advice to read it. The package logs the message too.
   const said = printable(traceback.length === 0 ? message : message.replace(/\sSee kubectl logs [^\n]*$/, ''));
-  const lines = traceback.filter((line) => !(line.startsWith(OF_PACKAGE) && said.includes(line.slice(OF_PACKAGE.length))));
+  const lines = traceback.filter(
+    (line) => !(line.startsWith(OF_PACKAGE) && said.includes(line.slice(OF_PACKAGE.length))),
+  );
   const log = lines.length === 0 ? [] : ['The log of the code ends with:', ...lines.map((line) => `  ${line}`)];
-  const fix = reason === REASONS.CodeFailed ? 'Correct the code, and run this again.' : 'Then run this again.';
+  const fix = reason === REASONS.CodeFailed ? fixOf(message, traceback) : 'Then run this again.';
   return new Untrainable('failed', [`Model ${name}: ${reason}: ${said}`, ...log].join('\n'), fix);
+}
+
+function fixOf(message: string, traceback: readonly string[]): string {
+  if (message.includes('code.timeoutSeconds')) return 'Correct the code, or give it more time with --round-timeout.';
+  if (traceback.some((line) => line.includes('error: the following arguments are required')))
+    return 'Run this again, with the arguments of the script after --.';
+  return 'Correct the code, and run this again.';
 }
 
 /** `round 20/20   accuracy 0.960, loss 0.140   certified by 4 of 4` */

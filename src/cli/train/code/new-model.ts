@@ -15,6 +15,8 @@ export interface CodeFlags {
   readonly runtime?: string;
   readonly localSteps?: number;
   readonly processes?: number;
+  /** Milliseconds. */
+  readonly roundTimeout?: number;
   readonly loss?: string;
   readonly ignoreStrategy?: boolean;
   readonly python?: string;
@@ -73,9 +75,10 @@ export function codeToContinue(model: Model, network: string | undefined): Model
 
 /** The merge patch for the spec. It has only what the command line sets, so edits and earlier flags stay. */
 export function codeChanges(options: CodeModelOptions): object {
-  const { runtime, upload, command, config, rounds, loss, ignoreStrategy, localSteps } = options;
+  const { runtime, upload, command, config, rounds, loss, ignoreStrategy, localSteps, roundTimeout } = options;
+  const timeoutSeconds = roundTimeout && Math.ceil(roundTimeout / 1000);
   return defined({
-    code: defined({ runtime, upload, command, config, rounds, loss, ignoreStrategy }),
+    code: defined({ runtime, upload, command, config, rounds, timeoutSeconds, loss, ignoreStrategy }),
     learning: localSteps === undefined ? undefined : { localSteps },
   });
 }
@@ -92,6 +95,9 @@ export function keptFlags(before: ModelCode, flags: CodeFlags): readonly string[
   return [
     ...(before.rounds !== undefined && flags.rounds === undefined ? [`--rounds ${before.rounds}`] : []),
     ...settings.map(([name, value]) => `--config ${name}=${value}`),
+    ...(before.timeoutSeconds !== undefined && flags.roundTimeout === undefined
+      ? [`--round-timeout ${before.timeoutSeconds}s`]
+      : []),
     ...(before.loss !== undefined && flags.loss === undefined ? [`--loss ${before.loss}`] : []),
     ...(before.ignoreStrategy && !flags.ignoreStrategy ? ['--ignore-strategy'] : []),
   ];

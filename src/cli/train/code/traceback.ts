@@ -1,9 +1,9 @@
 /** Finds out from the logs of training pods why the code has failed. */
 import { LABELS, type Model } from '../../../api/index.ts';
 import type { Connection } from '../../../client/cluster/connection.ts';
-import { printable } from '../../../client/pod/exchange.ts';
 import { cut } from '../../../lib/base/index.ts';
 import { Pod } from '../../../lib/kube/index.ts';
+import { outputText } from '../../logs/line-text.ts';
 import { type LogRequest, readLines } from '../../logs/read-lines.ts';
 
 const MAX_PODS = 4;
@@ -12,10 +12,11 @@ const SHOWN_LINES = 40;
 const MAX_LINE_LENGTH = 400;
 const TIMEOUT_MS = 10_000;
 
-const startsTraceback = (line: string): boolean => line.includes('Traceback (most recent call last):');
+const HEADER = 'Traceback (most recent call last):';
+const startsTraceback = (line: string): boolean => line.includes(HEADER);
 
 const LAUNCHER_FRAME = /^ {2}File "(<frozen runpy>|[^"]*\/(runpy|murmuration\/__main__)\.py)"/;
-const FOLDER_IN_POD = /(?<=^ {2}File ")[^"]*\/murmuration\/code\//;
+const FOLDER_IN_POD = /(?<=^ {2}File ")[^"]*\/murmuration\/(code|python)\//;
 
 /** Makes a traceback look as if the user had run the script: without the frames that start it, and with paths within its folder. Pure. */
 export function withoutLauncher(lines: readonly string[]): readonly string[] {
@@ -32,7 +33,7 @@ export function tracebackIn(logs: readonly (readonly string[])[]): readonly stri
   const lines = logs.find((log) => log.some(startsTraceback)) ?? logs.find((log) => log.length > 0) ?? [];
   return withoutLauncher(lines.slice(Math.max(0, lines.findLastIndex(startsTraceback))))
     .slice(-SHOWN_LINES)
-    .map((line) => cut(printable(line), MAX_LINE_LENGTH));
+    .map((line) => cut(startsTraceback(line) ? HEADER : outputText(line), MAX_LINE_LENGTH));
 }
 
 /** Empty if no log can be read: a pod may be gone or not started, and that must not hide the failure of the code. */

@@ -27,7 +27,7 @@ import { checkCommand } from '../../../../src/client/predict/servers.ts';
 import { mergePatch } from '../../../../src/embedded/fields/index.ts';
 import { parseQuantity } from '../../../../src/lib/base/index.ts';
 import { FakeApi } from '../fake-api.ts';
-import { condition, convergedModel, fleet, now } from '../fleet/objects.ts';
+import { condition, convergedModel, fleet, now, readyNode } from '../fleet/objects.ts';
 import { CHURN, csv, homeWith, train } from './files.ts';
 
 const PATH = '/apis/murmuration.dev/v1alpha1/namespaces/default';
@@ -87,7 +87,12 @@ function afterWorseCode(promoted = condition('Promoted', 'False', 'HeldBack')): 
 }
 
 /** A cluster of somebody else. A write interrupts the command. @param states of the Model, one for each look at it */
-async function clusterWith(states: Model[], runtimes?: readonly object[], report: object = {}) {
+async function clusterWith(
+  states: Model[],
+  runtimes?: readonly object[],
+  report: object = {},
+  nodes: readonly object[] = [],
+) {
   const io = await homeWithCode(report);
   const list = (items: readonly object[]) => ({ metadata: { resourceVersion: '1' }, items });
   const write = () => {
@@ -98,7 +103,7 @@ async function clusterWith(states: Model[], runtimes?: readonly object[], report
   const api = await FakeApi.start({
     [`GET ${PATH}/models`]: () => list(states.length > 1 ? states.splice(0, 1) : states),
     [`GET ${PATH}/validatorfleets`]: list([flock]),
-    [`GET ${PATH}/validatornodes`]: list([]),
+    [`GET ${PATH}/validatornodes`]: list(nodes),
     [`GET ${PATH}/modelshards`]: list([]),
     [`POST ${PATH}/models`]: write,
     [`PATCH ${PATH}/models/spirals`]: write,
@@ -121,7 +126,8 @@ async function clusterWith(states: Model[], runtimes?: readonly object[], report
 describe('murmur train with code, before anything is sent', () => {
   it('prints the Model of a script, and says what is left out', async () => {
     const words = ['--rounds', '3', '--config', 'a=1', '--config', 'b=x=y', '--local-steps', '7', '--dry-run'];
-    const { out, err } = await train(await homeWithCode(), 'spirals/train.py', ...words);
+    const { out, err } = await train(await homeWithCode(), 'spirals/train.py', ...words, '--round-timeout', '2h');
+    expect(parse(out).spec.code.timeoutSeconds).toBe(7200);
     expect(err).toMatch(/left out +\.env/);
     expect(parse(out)).toMatchObject({
       metadata: { name: 'spirals' },
@@ -298,7 +304,7 @@ describe('murmur train with code, on a cluster with images', () => {
   it('ends with the traceback of a training pod', async () => {
     const { follow } = await clusterWith([modelWith({ conditions: [failure] })]);
     await expect(follow(true)).rejects.toThrow(
-      /division by zero\nThe log of the code ends with:\n {2}Traceback.*\n {4}File "train.py", line 3\n {3}\[2JError$/,
+      /division by zero\nThe log of the code ends with:\n {2}Traceback.*\n {4}File "train.py", line 3\n {2}Error$/,
     );
   });
 
@@ -319,6 +325,13 @@ describe('murmur train with code, on a cluster with images', () => {
       await follow(false);
       expect(io.written.err().includes('WaitingForCode')).toBe(looks === 130);
     }
+  });
+
+  it('does not show the failure of another Model, which its validators report too', async () => {
+    const node = { ...readyNode('flock-0'), status: { conditions: [{ ...failure, type: 'Ready' }] } };
+    const { follow, io } = await clusterWith([modelWith(), completed], [], {}, [node]);
+    await follow(false);
+    expect(io.written.err()).not.toContain('CodeFailed');
   });
 
   it('does not advise itself after the loss of a version', async () => {
