@@ -58,7 +58,7 @@ export function addTrain(program: Command, io: Io): void {
     ['murmur train ./my-flower-app', 'an unchanged Flower app'],
     ['murmur train chats.jsonl --dry-run > model.yaml', 'a Model for git'],
   ]).action(async (file, words, flags) => {
-    const { checkArgumentsFit, checkFlagsFit, findCode, pointToScript } = await import('../train/code/source.ts');
+    const { checkArgumentsFit, checkFlagsFit, findCode } = await import('../train/code/source.ts');
     const code = await findCode(file, io.folder);
     const given = train.options.filter((option) => train.getOptionValueSource(option.attributeName()) === 'cli');
     checkFlagsFit(
@@ -71,8 +71,7 @@ export function addTrain(program: Command, io: Io): void {
     const scriptArguments = words.length > 0 || rawArgs.at(-1) === '--' ? words : undefined;
     if (code !== undefined)
       return (await import('../commands/train-code.ts')).trainCode(code, { ...flags, scriptArguments }, io);
-    const { train: trainOnData } = await import('../commands/train.ts');
-    await trainOnData({ ...flags, file }, io).catch((error: unknown) => pointToScript(error, file, io.folder));
+    return (await import('../commands/train.ts')).train({ ...flags, file }, io);
   });
 }
 

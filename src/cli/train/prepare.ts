@@ -8,6 +8,7 @@ import { type PackedUpload, packUpload } from '../../client/upload/pack.ts';
 import type { OnDataProgress } from '../../ml/data/index.ts';
 import type { Io } from '../io.ts';
 import type { Report } from '../up/show-steps.ts';
+import { pointToScript } from './code/source.ts';
 import { type FileInspection, type InspectFlags, inspectFile, taskText } from './inspect.ts';
 import { baseOf, checkName, modelNameOf } from './new-model.ts';
 import { byteProgress, detail, runStep } from './steps.ts';
@@ -29,7 +30,9 @@ export async function checkArguments(
       'Download it, or apply a Model that has the URL in data.source.url.',
     );
   checkName(name);
-  const { path } = await openLocalData(resolve(io.folder, file));
+  const { path } = await openLocalData(resolve(io.folder, file)).catch((error: unknown) =>
+    pointToScript(error, file, io.folder),
+  );
   return name ?? modelNameOf(path);
 }
 
@@ -39,7 +42,9 @@ export async function prepare(flags: InspectFlags, earlier: TrainingSpec | undef
     const show = byteProgress(report, io);
     const onProgress: OnDataProgress = ({ bytes: done, of }) =>
       done !== undefined && of !== undefined && show(done, of);
-    const found = await inspectFile(flags, io, { earlier, onProgress });
+    const found = await inspectFile(flags, io, { earlier, onProgress }).catch((error: unknown) =>
+      pointToScript(error, flags.file, io.folder),
+    );
     return { found, packed: await packUpload(resolve(io.folder, flags.file), { signal: io.signal, onProgress: show }) };
   };
   const { found, packed } = await runStep(

@@ -96,10 +96,10 @@ export function checkArgumentsFit(source: CodeSource | undefined, words: readonl
  * @throws the error, with that advice if the folder has a script
  */
 export async function pointToScript(error: unknown, folder: string, workingFolder: string): Promise<never> {
-  if (!(error instanceof CommandError) || error.kind !== 'misused') throw error;
+  if (!(error instanceof CommandError)) throw error;
   const names = await readdir(resolve(workingFolder, folder)).catch((): string[] => []);
   const script = names.includes('train.py') ? 'train.py' : names.find((name) => name.endsWith('.py'));
   if (script === undefined) throw error;
   const advice = `To train with a script instead, name it: murmur train ${printable(quoted(join(folder, script)))}`;
-  throw usageError(error.message, error.fix === undefined ? advice : `${error.fix}\n     ${advice}`);
+  throw new CommandError(error.kind, error.message, error.fix === undefined ? advice : `${error.fix}\n     ${advice}`);
 }
