@@ -159,7 +159,8 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   const lacking = addsRuntime ? fleetsWithoutLocal(listed, network) : [];
   const others = listed.fleets.filter((one) => !lacking.includes(one));
   const runtime = chooseRuntime({ ...listed, fleets: others }, network, wanted);
-  if (weights !== undefined) checkRoom(listed, { network, weights, needs: needsOfCode(weights, earlier?.spec), where });
+  if (weights !== undefined)
+    checkRoom(listed, { network, weights, needs: needsOfCode(weights, earlier?.spec, validators), where });
   const options = { ...settings, namespace, network, validators, runtime, command, upload: packed.source };
   detail('model', `${settings.name} ${before === undefined ? 'is new' : continuationText(before, packed)}`, io);
   if (kept.length > 0) detail('note', printable(`The Model keeps ${kept.join(' ')}`), io);

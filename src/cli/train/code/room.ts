@@ -8,10 +8,10 @@ import { parseQuantity } from '../../../lib/base/index.ts';
 import { inGibibytes, type Needs } from '../fleet.ts';
 import { trainersOf } from './runtime.ts';
 
-/** @param spec that of the Model, if it exists already */
-export const needsOfCode = (weights: number, spec: ModelSpec | undefined): Needs => ({
+/** @param spec that of the Model, if it exists already @param validators how many train it, if that is known */
+export const needsOfCode = (weights: number, spec: ModelSpec | undefined, validators?: number): Needs => ({
   memoryBytes: codeMemoryBytes(weights),
-  storageBytes: codeVolumeBytes(weights, spec),
+  storageBytes: codeVolumeBytes(weights, spec, validators),
 });
 
 export interface RoomOptions {

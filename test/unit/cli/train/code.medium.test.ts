@@ -290,7 +290,7 @@ describe('murmur train with code, on a cluster with images', () => {
     expect(writes()).toEqual([]);
     const [, patch = ''] = /kubectl patch validatorfleet flock .* --type merge -p '(.*)'/.exec(err) ?? [];
     const fleets = [ValidatorFleet.parse(mergePatch(ValidatorFleet.parse(fleet(3, 3)), JSON.parse(patch)))];
-    const options = { network: 'default', weights, needs: needsOfCode(weights, undefined), where: '' };
+    const options = { network: 'default', weights, needs: needsOfCode(weights, undefined, 3), where: '' };
     expect(() => checkRoom({ fleets, nodes: [], models: [], shards: [] }, options)).not.toThrow();
   });
 
