@@ -107,6 +107,10 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     summary: 'Throughput and latency of predictions while a validator trains',
     command: script('serving/main.ts'),
   },
+  skewed: {
+    summary: 'Your own code on rows that are divided by label, compared with Flower',
+    command: script('skewed/main.ts'),
+  },
   step: {
     summary: 'Speed and memory of training steps, compared with NumPy and TensorFlow',
     command: script('step/main.ts'),

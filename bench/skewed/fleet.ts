@@ -1,0 +1,70 @@
+/** Trains the app on real validators in this process, with the defaults of a Model that `murmur train` writes. */
+import { createHash, randomUUID } from 'node:crypto';
+import { writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { completeSpec, ModelSpec, TrainingSpec } from '../../src/api/index.ts';
+import { assemble, decodeManifest } from '../../src/network/chunks/index.ts';
+import { codeAddress } from '../../src/validator/code/server.ts';
+import { eventually, Flock } from '../../test/unit/validator/flock.ts';
+import type { Nodes } from './nodes.ts';
+
+const LIMIT_SECONDS = 300;
+
+export interface FleetRun {
+  readonly members: number;
+  readonly seed: number;
+  readonly config: Readonly<Record<string, string>>;
+  /** Fields of `spec.learning` that differ from the defaults. */
+  readonly learning: object;
+}
+
+export interface FleetResult {
+  /** Of the version that `murmur pull` gives. */
+  readonly accuracy: number;
+  readonly version: number;
+  /** The share of received weights that the last validator has refused. */
+  readonly refused: number;
+}
+
+export async function trainOnFleet(nodes: Nodes, { members, seed, config, learning }: FleetRun): Promise<FleetResult> {
+  await using flock = await Flock.make();
+  const birds = await Promise.all(Array.from({ length: members }, (_, at) => flock.hatch(`flock-${at}`)));
+  const [token, tokenFile] = [randomUUID(), join(dirname(flock.charterFile), 'token')];
+  await writeFile(tokenFile, token);
+  const written = { code: { runtime: 'local', config }, learning, serving: { version: 'best', gate: {} } };
+  const model = {
+    ...{ uid: `seed-${seed}`, name: 'digits', generation: 1, probeSeed: seed },
+    spec: TrainingSpec.parse(completeSpec(ModelSpec.parse(written), { written })),
+    code: { tokenDigest: createHash('sha256').update(token).digest('hex') },
+  };
+  const all = birds.map(({ member }) => member);
+  await flock.charter(all, [model], [{ model: model.uid, index: 0, of: 1, holders: all.map(({ peerId }) => peerId) }]);
+  const started = await Promise.all(birds.map((bird) => flock.start(bird)));
+  const urls = all.map(({ addresses: [address = ''] }) => `http://127.0.0.1:${codeAddress(address).port}`);
+  await nodes.call('start_pods', urls, tokenFile);
+  try {
+    // The first validator may be the attacker.
+    const [{ name, running } = { name: '', running: undefined }] = started.slice(-1);
+    const get = (path: string): Promise<Response> => fetch(`${running?.url}${path}`);
+    const pulled: string = await eventually('the last version', LIMIT_SECONDS, async () => {
+      const [state] = (await flock.status(name)).models;
+      if (state?.hasEnded !== true) return undefined;
+      const { served } = (await (await get('/v1/models/digits/certificate')).json()) as { served?: { cid: string } };
+      return served?.cid === state.best.cid ? served?.cid : undefined;
+    });
+    const block = async (cid: unknown): Promise<Uint8Array> =>
+      (await fetch(`${running?.blocksUrl}/ipfs/${cid}?format=raw`)).bytes();
+    const manifest = decodeManifest(await block(pulled));
+    const weights = (await assemble(manifest, block)).map((tensor) => [tensor.name, [...tensor.data]]);
+    const accuracy = await nodes.call('accuracy', Object.fromEntries(weights), seed);
+    return { accuracy, version: manifest.age, refused: refusedShare(await (await get('/metrics')).text()) };
+  } finally {
+    await nodes.call('stop_pods');
+  }
+}
+
+function refusedShare(metrics: string): number {
+  const countOf = (outcome: string): number =>
+    Number(new RegExp(`exchanges_total{.*direction="in",outcome="${outcome}".*} (\\d+)`).exec(metrics)?.[1] ?? 0);
+  return countOf('refused') / (countOf('refused') + countOf('ok'));
+}
