@@ -3313,12 +3313,12 @@ spec:
                   type: object
                   properties:
                     runtime:
+                      description: "Name of the entry in runtimes of the ValidatorNodes that runs the code. It is required, except with tensors: then no pod starts without it."
                       type: string
                       maxLength: 63
                       x-kubernetes-validations:
                         - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
                           message: code.runtime must be lower-case letters, digits and "-", beginning with a letter, such as "default".
-                      description: Name of the entry in runtimes of the ValidatorNodes that runs the code.
                     upload:
                       description: A folder that murmur train has sent. It is the working directory of the code. It requires allowCode.
                       type: object
@@ -3380,8 +3380,44 @@ spec:
                     ignoreStrategy:
                       description: "true: run a Flower app although its strategy aggregates in its own way. Weights are averaged instead."
                       type: boolean
-                  required:
-                    - runtime
+                    tensors:
+                      description: The tensors that the owners of a joint network agree on, as murmur network model writes them. With it, other code or settings continue the run.
+                      type: object
+                      properties:
+                        shapes:
+                          type: object
+                          additionalProperties:
+                            maxItems: 8
+                            type: array
+                            items:
+                              type: integer
+                              minimum: 0
+                              format: int64
+                          maxProperties: 4096
+                          description: The shape of each tensor that is exchanged, by its name.
+                        frozen:
+                          description: SHA-256 of the tensors that are not exchanged, if the code has such.
+                          type: string
+                          maxLength: 64
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[0-9a-f]{64}$')
+                              message: code.tensors.frozen must be the 64 hex digits that murmur network model writes.
+                      required:
+                        - shapes
+                    imageDigest:
+                      description: The code must run in the image with this digest, and without upload or command.
+                      type: string
+                      maxLength: 71
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^sha256:[0-9a-f]{64}$')
+                          message: "code.imageDigest must be sha256: and 64 hex digits, as after the @ in the name of an image."
+                  x-kubernetes-validations:
+                    - rule: has(self.runtime) || has(self.tensors)
+                      message: "code.runtime is required: name one of the runtimes of the ValidatorNodes."
+                      fieldPath: .runtime
+                    - rule: "!has(self.tensors) || has(self.rounds)"
+                      message: "code.rounds is required with code.tensors, so that all owners end together: set it."
+                      fieldPath: .rounds
                 learning:
                   description: How validators train the model together.
                   default: {}
@@ -4585,6 +4621,9 @@ spec:
                 - rule: has(self.code) == has(oldSelf.code)
                   message: "code cannot be added or removed once the Model exists: create a new Model."
                   fieldPath: .code
+                - rule: "!has(self.code) || !has(oldSelf.code) || (has(self.code.tensors) == has(oldSelf.code.tensors) && (!has(self.code.tensors) || self.code.tensors == oldSelf.code.tensors))"
+                  message: "code.tensors cannot be changed once the Model exists: create a new Model."
+                  fieldPath: .code.tensors
                 - rule: has(self.pipeline) == has(oldSelf.pipeline) && (!has(self.pipeline) || self.pipeline == oldSelf.pipeline)
                   message: "pipeline cannot be changed once set. Create a new Model: it shares the stored files of the pretrained model."
                   fieldPath: .pipeline

@@ -16,8 +16,10 @@ export { Unaudited, unauditedBySpec, WorkStatus, whyUnaudited } from './model/au
 export { BackupReport, backupFolderOf, MAX_BACKUP_MESSAGE, SavedVersion } from './model/backup.ts';
 export type { ClassWeights } from './model/class-weights.ts';
 export { DEFAULT_CODE_TIMEOUT_SECONDS, MAX_LEFT_OUT, type ModelCode } from './model/code.ts';
+export { CODE_DEFAULTS } from './model/code-defaults.ts';
 export { MAX_EARLIER_RUNS, roundOfVersion } from './model/code-rounds.ts';
 export { codeMemoryBytes, codeVolumeBytes, MAX_CODE_WEIGHTS } from './model/code-size.ts';
+export { type CodeTensors, codeTensorsOf, tensorsDifference, weightsIn } from './model/code-tensors.ts';
 export * from './model/complete-spec.ts';
 export {
   chosenTestRows,
@@ -56,7 +58,7 @@ export {
   VERSION_ROLES,
   type VersionRole,
 } from './model/history.ts';
-export { DEFAULT_PATIENCE, hasAdaptivePace, type Learning, type Target } from './model/learning.ts';
+export { DEFAULT_PATIENCE, hasAdaptivePace, type Learning, type Target, WITNESS_DEFAULTS } from './model/learning.ts';
 export { everyAgeOf, type LoraSettings, loraSettingsOf } from './model/lora-defaults.ts';
 export * from './model/metrics.ts';
 export * from './model/model.ts';

@@ -2,6 +2,7 @@
 // stores chunks and answers over HTTP. Logic that needs only one of these modules belongs there.
 // Only the command line imports this module.
 
+export { startOnce } from './code/start-once.ts';
 export type { ValidatorOptions } from './context/options.ts';
 export { type EstimateOptions, estimateOf, modelMemory } from './estimate/estimate.ts';
 export { type RunningValidator, startValidator } from './start/start.ts';

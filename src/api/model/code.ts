@@ -2,16 +2,21 @@
 import { z } from 'zod';
 import { command, imageName } from '../containers.ts';
 import { label } from '../metadata.ts';
-import { has, integer, type Rule, type Transition } from '../rules.ts';
+import { has, integer, type Rule, type Transition, withRules } from '../rules.ts';
 import { MAX_EARLIER_RUNS } from './code-rounds.ts';
+import { codeTensors, codeTensorsRules, imageDigest } from './code-tensors.ts';
 import { hasSource, uploadCid } from './data.ts';
 import { refuse } from './pretrained-rules.ts';
 
 /** How long one task of the code may take, unless `code.timeoutSeconds` says otherwise. */
 export const DEFAULT_CODE_TIMEOUT_SECONDS = 1800;
 
-export const code = z.object({
-  runtime: label('code.runtime').describe('Name of the entry in runtimes of the ValidatorNodes that runs the code.'),
+const fields = z.object({
+  runtime: label('code.runtime')
+    .optional()
+    .describe(
+      'Name of the entry in runtimes of the ValidatorNodes that runs the code. It is required, except with tensors: then no pod starts without it.',
+    ),
   upload: z
     .object({
       cid: uploadCid('code.upload.cid must be the CID that murmur train --dry-run prints.').describe(
@@ -44,7 +49,16 @@ export const code = z.object({
     .boolean()
     .optional()
     .describe('true: run a Flower app although its strategy aggregates in its own way. Weights are averaged instead.'),
+  tensors: codeTensors
+    .optional()
+    .describe(
+      'The tensors that the owners of a joint network agree on, as murmur network model writes them. With it, other code or settings continue the run.',
+    ),
+  imageDigest: imageDigest
+    .optional()
+    .describe('The code must run in the image with this digest, and without upload or command.'),
 });
+export const code = withRules(fields, codeTensorsRules);
 export type ModelCode = z.output<typeof code>;
 
 /** How many names `status.code.leftOut` has at most. */

@@ -232,8 +232,8 @@ export const PAIRS: readonly Pair[] = [
   },
   {
     of: ['code', 'agreement'],
-    is: 'refused',
-    says: 'code cannot be used in a joint network: train it in a network of one owner.',
+    is: 'limited',
+    says: 'Owners agree on code.tensors and code.rounds. Each sets the runtime and the code in its own Model.',
   },
   {
     of: ['code', 'job'],

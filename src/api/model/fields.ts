@@ -136,16 +136,20 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   // Another owner must not let strangers in.
   'data.users': { since: '0.1.0', views: STEPS, fields: ['retainSeconds', 'maxRows', 'maxRowsPerUser'] },
 
-  // features.ts refuses it in agreements and jobs.
-  code: {
-    since: '0.5.0',
-    views: ['training', 'validation'],
-    fields: ['runtime', 'image', 'command', 'config', 'loss', 'ignoreStrategy'],
-  },
-  'code.upload': { since: '0.5.0', fields: ['cid', 'file'] },
+  // features.ts refuses it in jobs. With tensors, its local fields are in no view, since owners differ in them.
+  code: agreed('0.5.0', { views: ['training', 'validation'], fields: [] }),
+  'code.runtime': local('0.5.0'),
+  'code.upload': local('0.5.0', { fields: ['cid', 'file'] }),
+  'code.image': local('0.5.0'),
+  'code.command': local('0.5.0'),
+  'code.config': local('0.5.0'),
+  'code.loss': local('0.5.0'),
+  'code.ignoreStrategy': local('0.5.0'),
+  'code.timeoutSeconds': local('0.5.0', { views: [] }),
   // More rounds continue from the last one. They need a last version of their own, as more epochs do.
-  'code.rounds': { since: '0.5.0', views: ['training'] },
-  'code.timeoutSeconds': { since: '0.5.0', views: [] },
+  'code.rounds': agreed('0.5.0', { views: ['training'] }),
+  'code.tensors': agreed('0.5.0', { fields: ['shapes', 'frozen'] }),
+  'code.imageDigest': agreed('0.5.0', { views: ['training'] }),
 
   learning: agreed('0.1.0', {
     views: STEPS,

@@ -8,6 +8,7 @@ import { architecture } from './architecture.ts';
 import { auditRules } from './audit.ts';
 import { backup } from './backup.ts';
 import { code, codeRules, codeStatus, codeTransition } from './code.ts';
+import { codeTensorsTransition } from './code-tensors.ts';
 import { data, IS_TRAINED, type ModelData } from './data.ts';
 import { explicit, GENERAL_DEFAULTS } from './explicit.ts';
 import { featureRules } from './features.ts';
@@ -72,6 +73,7 @@ export const modelTransitions: readonly Transition[] = [
   ...architectureTransitions,
   privacyTransition,
   codeTransition,
+  codeTensorsTransition,
   immutable('pipeline', 'Create a new Model: it shares the stored files of the pretrained model.'),
 ];
 

@@ -1,6 +1,7 @@
 /** Applies the table of fields to one spec. Pure. */
 import { isRecord } from '../../lib/base/index.ts';
-import { FIELDS, type Field, RELEASES, type Release, type View } from './fields.ts';
+import { fieldAt, withValue } from '../rules.ts';
+import { FIELDS, type Field, fieldsWhere, RELEASES, type Release, type View } from './fields.ts';
 import { ModelSpec } from './model.ts';
 
 /** A field that is set. */
@@ -71,7 +72,18 @@ type Part<T> = { readonly [Name in keyof T]?: Partial<T[Name]> };
 
 /** The fields of a spec that are in a view, with their parents. */
 export const viewOf = <Spec extends object>(spec: Spec, view: View): Part<Spec> =>
-  viewBelow(spec, '', view) as Part<Spec>;
+  viewBelow(withoutOwnersCode(spec), '', view) as Part<Spec>;
+
+const OWNERS_CODE = fieldsWhere(({ parent, sharing }) => parent === 'code' && sharing === 'local');
+
+/** Where owners have agreed on tensors, each runs its own copy of the code, and all must still get the same digests. */
+function withoutOwnersCode(spec: object): object {
+  if (!isRecord(spec) || fieldAt(spec, 'code.tensors') === undefined) return spec;
+  return OWNERS_CODE.reduce<Parameters<typeof withValue>[0]>(
+    (rest, { path }) => withValue(rest, path, undefined),
+    spec,
+  );
+}
 
 function viewBelow(object: unknown, parent: string, view: View): unknown {
   if (Array.isArray(object)) return object.map((item) => viewBelow(item, parent, view));

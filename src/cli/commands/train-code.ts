@@ -14,6 +14,7 @@ import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { yamlText } from '../render/yaml.ts';
 import { type Cluster, confirmSending, findCluster, findModel, startCluster } from '../train/cluster.ts';
+import { AGREED_NOTE, checkAgreedFlags, firstLocalFields, isAgreedCode } from '../train/code/agreed.ts';
 import { commandOf, earlierArguments, earlierProcesses, earlierPython } from '../train/code/command.ts';
 import { followCode } from '../train/code/follow.ts';
 import {
@@ -87,6 +88,7 @@ async function prepareRun(source: CodeSource, flags: TrainCodeFlags, io: Io): Pr
   const isLocal = cluster.embedded !== undefined;
   const earlier = cluster.isNew || flags.dryRun ? undefined : await findModel(cluster, settings.name, io);
   const before = earlier && codeToContinue(earlier, settings.network);
+  if (earlier !== undefined && isAgreedCode(earlier)) checkAgreedFlags(earlier, flags);
   const needsPython = isLocal || flags.python !== undefined;
   const chosen = needsPython ? await choosePython(flags.python, earlierPython(before), io) : undefined;
   const prepared = await prepareCode(source, chosen?.python, withEarlierFlags(before, flags), io);
@@ -144,7 +146,8 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   const before = earlier?.spec.code;
   const listed: Listed = {
     ...(await listFleets(client, namespace, io.signal)),
-    networks: await listNetworks(client, namespace, io.signal),
+    // Only an agreed Model may be trained in a joint network.
+    networks: isAgreedCode(earlier) ? [] : await listNetworks(client, namespace, io.signal),
   };
   const wanted = settings.runtime ?? before?.runtime ?? (isLocal ? LOCAL_RUNTIME.name : undefined);
   const addsRuntime = isLocal && wanted === LOCAL_RUNTIME.name;
@@ -163,6 +166,7 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
     checkRoom(listed, { network, weights, needs: needsOfCode(weights, earlier?.spec, validators), where });
   const options = { ...settings, namespace, network, validators, runtime, command, upload: packed.source };
   detail('model', `${settings.name} ${before === undefined ? 'is new' : continuationText(before, packed)}`, io);
+  if (isAgreedCode(earlier)) detail('note', AGREED_NOTE, io);
   if (kept.length > 0) detail('note', printable(`The Model keeps ${kept.join(' ')}`), io);
   if (settings.gate === false && earlier?.spec.serving?.gate !== undefined) detail('note', KEEPS_GATE, io);
   const size = plural(validators, fleet ? 'new validator' : 'validator');
@@ -174,11 +178,13 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   for (const one of lacking) await addLocalRuntime(connection, one);
   return earlier === undefined
     ? createModel(client, newCodeModel(options))
-    : changeSpec(client, earlier, codeChanges(options));
+    : changeSpec(client, earlier, { ...codeChanges(options), ...firstLocalFields(earlier, validators, settings.gate) });
 }
 
-const continuationText = (before: ModelCode, packed: PackedUpload): string =>
-  before.upload?.cid === packed.source.cid ? 'has this code already' : 'goes on with the changed code';
+function continuationText({ upload }: ModelCode, packed: PackedUpload): string {
+  if (upload === undefined) return 'of the agreement gets your code';
+  return upload.cid === packed.source.cid ? 'has this code already' : 'goes on with the changed code';
+}
 
 async function addLocalRuntime({ client }: Connection, fleet: ValidatorFleet): Promise<void> {
   const runtimes = [...(fleet.spec.template.spec.runtimes ?? []), LOCAL_RUNTIME];

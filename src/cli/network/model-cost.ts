@@ -1,11 +1,11 @@
 /** What a model of an agreement costs each validator, and what it makes them download. */
-import { DEFAULT_HUB, ModelSpec, urlsOf } from '../../api/index.ts';
+import { codeMemoryBytes, DEFAULT_HUB, ModelSpec, urlsOf, weightsIn } from '../../api/index.ts';
 import { reasonOf } from '../../client/errors.ts';
 import { systemClock } from '../../lib/base/index.ts';
 import { declaredEncoding, ModelError } from '../../ml/data/index.ts';
 import { graphOf } from '../../ml/learning/index.ts';
 import type { PretrainedSource } from '../../ml/pretrained/index.ts';
-import { type AgreedModel, modelProblems, printable } from '../../network/joint/index.ts';
+import { type AgreedModel, fromAgreed, modelProblems, printable } from '../../network/joint/index.ts';
 import type { Io } from '../io.ts';
 
 /** The memory of a validator without any model. */
@@ -37,7 +37,12 @@ export type MeasureBase = (spec: ModelSpec) => Promise<ModelSize | string>;
 export async function costOf(model: AgreedModel, measureBase: MeasureBase): Promise<ModelCost> {
   const problems = modelProblems(model.spec);
   if (problems.length > 0) return { problems, downloads: [], size: 'it is refused' };
-  const spec = ModelSpec.parse(model.spec);
+  const spec = ModelSpec.parse(fromAgreed(model.spec));
+  if (spec.code?.tensors !== undefined) {
+    const weights = weightsIn(spec.code.tensors);
+    const memory = codeMemoryBytes(weights) - PROCESS_BYTES;
+    return { problems, downloads: [], size: { weights, bytes: 4 * weights, memory } };
+  }
   const { pretrained } = spec.architecture;
   const hub = pretrained && `${pretrained.endpoint ?? DEFAULT_HUB}/${pretrained.hub} at commit ${pretrained.revision}`;
   const downloads = [hub, ...urlsOf(spec).map(([, url]) => url)].filter((url) => url !== undefined);

@@ -15,6 +15,7 @@ import {
   type AgreedModel,
   type Agreement,
   agreementDigest,
+  fromAgreed,
   isSameDeployment,
   type Owner,
   printable,
@@ -37,6 +38,8 @@ export interface Review {
   /** By uid. */
   readonly costs: ReadonlyMap<string, ModelCost>;
 }
+
+const SHOWN_TENSORS = 8;
 
 export const shortDigest = (digest: string): string => digest.slice(0, 12);
 
@@ -109,7 +112,7 @@ const chainLines = ({ chainId, contracts, accepts }: AgreedChain): string[] => [
 
 /** They quote the spec: print them with `printable`. */
 export function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost | undefined): string[] {
-  const spec = ModelSpec.safeParse(given).data;
+  const spec = ModelSpec.safeParse(fromAgreed(given)).data;
   if (spec === undefined || cost === undefined) return [`Model ${name}`];
   const { architecture, data, learning, task = 'classification' } = spec;
   const { preset = 'mlp', layers, keras, from, pretrained } = architecture;
@@ -141,11 +144,29 @@ export function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost |
     ...(learning.workers && { workers: 'each owner can invite outsiders, who see the weights and the shared rows' }),
     downloads: downloads.join(', ') || 'nothing',
   };
+  const aligned = (cells: object): string[] =>
+    Object.entries(cells).map(([head, text]) => `  ${head.padEnd(10)} ${text}`);
+  if (spec.code !== undefined)
+    return [`Model ${name}: each owner's own code`, ...aligned({ ...rows, ...codeRows(spec) })];
   return [
     `Model ${name}: ${task}, ${base ?? ((layers ?? keras ?? from) === undefined ? `preset ${preset}` : 'own layers')}`,
-    ...Object.entries(rows).map(([head, text]) => `  ${head.padEnd(10)} ${text}`),
+    ...aligned(rows),
     ...(data?.schema === undefined ? [] : schemaLines(data.schema)),
   ];
+}
+
+/** They take the place of the rows about a model that validators train themselves. */
+function codeRows({ code, learning }: ModelSpec): object {
+  const { shapes = {}, frozen } = code?.tensors ?? {};
+  const tensors = Object.entries(shapes).map(([name, shape]) => `${cut(name, 80)} [${shape.join(', ')}]`);
+  const more = tensors.length > SHOWN_TENSORS ? `, and ${count(tensors.length - SHOWN_TENSORS)} more` : '';
+  return {
+    training: `${plural(code?.rounds ?? 0, 'round')}; in a script's loop, each has ${plural(learning.localSteps, 'step')}`,
+    reads: 'what your code reads',
+    runs: `nothing until you give it your own copy of the code${code?.imageDigest === undefined ? '' : `, in the image ${code.imageDigest}`}`,
+    tensors: `${tensors.slice(0, SHOWN_TENSORS).join(', ')}${more}`,
+    ...(frozen !== undefined && { frozen }),
+  };
 }
 
 /** Every field in full, whatever its name: a schema is usually derived from the rows of an owner. */

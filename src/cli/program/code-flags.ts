@@ -2,7 +2,10 @@ import { type Command, InvalidArgumentError } from 'commander';
 import { readCount, readDuration } from '../flags.ts';
 
 /** Adds `NAME=VALUE` to the settings that earlier flags have given. */
-function readSetting(text: string, earlier: Readonly<Record<string, string>> | undefined): Record<string, string> {
+export function readSetting(
+  text: string,
+  earlier: Readonly<Record<string, string>> | undefined,
+): Record<string, string> {
   const at = text.indexOf('=');
   if (at < 1) throw new InvalidArgumentError('Write NAME=VALUE, such as learning-rate=0.1.');
   return { ...earlier, [text.slice(0, at)]: text.slice(at + 1) };

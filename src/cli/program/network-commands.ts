@@ -3,6 +3,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { readDuration, readNames, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { RPC_HELP, withPolicyFlags } from './chain-flags.ts';
+import { checkFlagsFitPath, withAgreedCode } from './joint-code-flags.ts';
 import { addTwoOwners } from './two-owner-commands.ts';
 
 const TIMEOUT_MS = 120_000;
@@ -70,6 +71,20 @@ function addFounding(network: Command, io: Io): void {
     ['murmur network init ward --owner clinic-a --expose LoadBalancer', 'others can reach your seats'],
     ['murmur network init ward --owner clinic-b', 'your seats only dial out'],
   ]).action(async (name, flags) => (await import('../commands/network/init.ts')).networkInit(name, flags, io));
+
+  const model = network
+    .command('model')
+    .description(
+      'Print the Model of a script or a Flower app for `propose`. It has the tensors, and nothing of the code.',
+    )
+    .argument('<path>', 'your script or Flower app; it is started here, until it has its first weights')
+    .option('--name <name>', 'name of the Model (default: after the code)');
+  withExamples(withAgreedCode(model), [
+    ['murmur network model train.py --rounds 20 > model.yaml', 'needs no cluster'],
+  ]).action(async (path, flags) => {
+    await checkFlagsFitPath(model, path, io);
+    return (await import('../commands/network/model.ts')).networkModel(path, flags, io);
+  });
 
   const propose = network
     .command('propose')

@@ -12,12 +12,16 @@ const needsQuotes = (text: string): boolean =>
 /**
  * YAML that means the same in YAML 1.2 and to kubectl, which reads YAML 1.1. There, `yes`, `NO` and `y` are booleans.
  * @param isCompact whether each object in a list gets one line
+ * @param hasShortLists whether each list gets one line
  */
-export function yamlText(value: unknown, { isCompact = false } = {}): string {
+export function yamlText(value: unknown, { isCompact = false, hasShortLists = false } = {}): string {
   const document = new Document(value, { compat: 'yaml-1.1', aliasDuplicateObjects: false });
   visit(document, {
     Map(key, node) {
       if (isCompact && typeof key === 'number') node.flow = true;
+    },
+    Seq(_, node) {
+      if (hasShortLists) node.flow = true;
     },
     Scalar(_, node) {
       if (typeof node.value === 'string' && needsQuotes(node.value)) node.type = Scalar.QUOTE_DOUBLE;

@@ -2,6 +2,7 @@
 // It imports base, api, codec, membership, protocol and trust, and uses neither network nor disk. Other modules import only this file.
 export * from './agreement.ts';
 export * from './certificates.ts';
+export { fromAgreed } from './code-models.ts';
 export * from './file.ts';
 export * from './in-the-way.ts';
 

@@ -15,6 +15,7 @@ import {
 } from '../../api/index.ts';
 import { roundTrip, UNENCODABLE } from '../../lib/codec/index.ts';
 import type { AgreedModel, Agreement } from './agreement.ts';
+import { asAgreed, codeProblems, codeRefusals, fromAgreed } from './code-models.ts';
 import { printable } from './file.ts';
 import { leastWeights, MAX_AGREED_WEIGHTS } from './model-size.ts';
 
@@ -34,7 +35,10 @@ const PLACES = {
 } as const;
 
 /** Why a spec cannot be in an agreement or a job, as sentences that are safe to print; none if it can. */
-export function modelProblems(spec: unknown, place: keyof typeof PLACES = 'agreement'): string[] {
+export function modelProblems(given: unknown, place: keyof typeof PLACES = 'agreement'): string[] {
+  const spec = fromAgreed(given);
+  const refusals = codeRefusals(spec, place);
+  if (refusals.length > 0) return [...refusals];
   const parsed = ModelSpec.safeParse(spec);
   const problems = parsed.success
     ? problemsOf(spec, parsed.data, place)
@@ -58,6 +62,7 @@ function problemsOf(given: unknown, spec: ModelSpec, place: keyof typeof PLACES)
         !isWebUrl(url) && `${path} cannot be s3:// or hf:// in ${within}: use the https:// URL of a public file.`,
     ),
     ...conflictsOf(place, spec).map(({ says }) => says),
+    ...codeProblems(spec),
     ...(place === 'agreement' && spec.learning.workers?.admit === 'Enlisted'
       ? [
           'learning.workers.admit cannot be Enlisted in a joint network, whose other owners replay no forgeries: set it to Invited.',
@@ -66,7 +71,7 @@ function problemsOf(given: unknown, spec: ModelSpec, place: keyof typeof PLACES)
     ...UNAGREED_FIELDS.filter(isSet).map((path) => `${path} is not part of ${partOf}: remove it.`),
     roundTrip(spec) === undefined && UNENCODABLE,
     spec.learning.strategy !== 'gossip' && `learning.strategy must be gossip in ${within}.`,
-    spec.data === undefined &&
+    (spec.data ?? spec.code) === undefined &&
       `data is required in ${within}: set it, since only models that are trained can be shared.`,
     hub !== undefined &&
       !/^[0-9a-f]{40}$/.test(revision) &&
@@ -81,7 +86,7 @@ export function changeProblems({ uid, name, spec }: AgreedModel, predecessor: Ag
   const earlier = predecessor?.models.find((model) => model.uid === uid);
   if (earlier === undefined) return [];
   if (earlier.name !== name) return [`it has the uid of model ${earlier.name}: give it a new one.`];
-  const [now, before] = [spec, earlier.spec].map((one) => ModelSpec.safeParse(one).data);
+  const [now, before] = [spec, earlier.spec].map((one) => ModelSpec.safeParse(fromAgreed(one)).data);
   if (now === undefined || before === undefined) return [];
   return KINDS.Model.violatedTransitions({ spec: now }, { spec: before }).map(({ says }) => says);
 }
@@ -94,7 +99,7 @@ export function changeProblems({ uid, name, spec }: AgreedModel, predecessor: Ag
 export function agreedSpecOf(given: unknown): { readonly spec: AgreedModel['spec']; readonly removed: string[] } {
   const full: Json = JSON.parse(JSON.stringify(completeSpec(ModelSpec.parse(given), { written: given })));
   return {
-    spec: UNAGREED_FIELDS.reduce((spec, path) => withValue(spec, path, undefined), full),
+    spec: asAgreed(withoutLocalFields(full)),
     removed: UNAGREED_FIELDS.filter((path) => fieldAt(given, path) !== undefined),
   };
 }
@@ -108,7 +113,8 @@ export const withoutLocalFields = (spec: Json): Json =>
  * `versions.quorum` has its default: replace it with `quorumOf`.
  * A spec that we signed with a newer release stays whole, so that each validator can tell whether it understands it.
  */
-export function withLocalFields(agreedSpec: Json, localSpec: object | undefined): ModelSpec {
+export function withLocalFields(given: Json, localSpec: object | undefined): ModelSpec {
+  const agreedSpec = fromAgreed(given);
   const isNewer = readSpec(agreedSpec).problem !== undefined;
   const spec = LOCAL_FIELDS.reduce((before, path) => {
     const after = withValue(before, path, fieldAt(localSpec, path));

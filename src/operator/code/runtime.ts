@@ -11,9 +11,13 @@ export type RuntimeChoice =
 
 const WHERE = 'of the ValidatorNode, or of the template of its fleet';
 
-export function chooseRuntime(world: Pick<CodeWorld, 'code' | 'protected'>, node: ValidatorNode): RuntimeChoice {
+export function chooseRuntime(
+  world: Pick<CodeWorld, 'model' | 'code' | 'protected'>,
+  node: ValidatorNode,
+): RuntimeChoice {
   const { code } = world;
   const { runtimes = [] } = node.spec;
+  if (code.runtime === undefined) return { is: 'refused', message: howToGiveCode(world.model, runtimes) };
   const runtime = runtimes.find(({ name }) => name === code.runtime);
   if (runtime === undefined) {
     const others = runtimes.map(({ name }) => name).join(' or ');
@@ -26,12 +30,34 @@ export function chooseRuntime(world: Pick<CodeWorld, 'code' | 'protected'>, node
     const message = `Runtime ${runtime.name} does not allow ${fields}. Set its allowCode to true in runtimes ${WHERE}. Or remove ${fields} from the Model.`;
     return { is: 'refused', message };
   }
+  const otherImage = whyOtherImage(code, runtime);
+  if (otherImage !== undefined) return { is: 'refused', message: otherImage };
   const forbidden = forbiddenIn(runtime.podTemplate?.spec ?? {}, world.protected);
   if (forbidden === undefined) return { is: 'allowed', runtime };
   return {
     is: 'refused',
     message: `The podTemplate of runtime ${runtime.name} ${forbidden}. Remove that from runtimes ${WHERE}.`,
   };
+}
+
+/** For the Model of an agreement, which names nothing that could be run. */
+function howToGiveCode({ metadata: { name, namespace } }: CodeWorld['model'], runtimes: readonly Runtime[]): string {
+  const patch = JSON.stringify({ spec: { code: { runtime: runtimes[0]?.name ?? 'NAME' } } });
+  return (
+    `Nothing runs until you give this Model your own copy of the code: murmur train PATH --name ${name} -n ${namespace}\n` +
+    `Or name a runtime whose image has it: kubectl patch mdl ${name} -n ${namespace} --type merge -p '${patch}'`
+  );
+}
+
+/** Other owners cannot check this. It keeps an owner from running other code by mistake. */
+function whyOtherImage(code: CodeWorld['code'], runtime: Runtime): string | undefined {
+  const { imageDigest, image = runtime.image, upload, command } = code;
+  if (imageDigest === undefined) return undefined;
+  if ((upload ?? command) !== undefined)
+    return 'With code.imageDigest, only the code in that image may run. Remove code.upload and code.command from the Model.';
+  if (image.endsWith(`@${imageDigest}`)) return undefined;
+  const field = code.image === undefined ? `the image of runtime ${runtime.name}` : 'code.image';
+  return `Image ${image} is not that of code.imageDigest. Set ${field} to a name that ends with @${imageDigest}.`;
 }
 
 /** What a template does that a training pod must not, as the end of a sentence. */

@@ -8,6 +8,7 @@ import { longestRoundMs } from '../objects/effective-spec.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import { endCondition } from './end-condition.ts';
 import { type Obstacle, obstacleOf } from './obstacles.ts';
+import { awaitedOwnersCondition } from './other-owners.ts';
 import { codeStatus, type RunWorld } from './run.ts';
 import type { CodeWorld } from './world.ts';
 
@@ -20,7 +21,8 @@ export function codePart(world: CodeWorld, reported: RunWorld): ModelPart {
   return {
     status: { code },
     whyNotReady: (found) => whyNotReady(world, found, isOver),
-    learning: (found) => (isOver ? endCondition(code, found) : learningCondition(world, found)),
+    learning: (found) =>
+      isOver ? endCondition(code, found) : (awaitedOwnersCondition(found.reports) ?? learningCondition(world, found)),
   };
 }
 

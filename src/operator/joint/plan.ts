@@ -1,5 +1,6 @@
 import { LABELS, REASONS, readSpec } from '../../api/index.ts';
 import { controllerOf, keyOf, mergePatchOf, Pod, Service } from '../../lib/kube/index.ts';
+import { fromAgreed } from '../../network/joint/index.ts';
 import { modelsOf, specOf, standsFor, type TermsModel } from '../agreements/terms.ts';
 import { Model } from '../kinds.ts';
 import { type Action, adoption, deletion } from '../reconcile/action.ts';
@@ -66,7 +67,7 @@ function modelStates(world: JointWorld): readonly ModelState[] {
   const { network, models } = world;
   const agreement = agreementOf(world);
   return (agreement === undefined ? [] : modelsOf(agreement)).map((agreed): ModelState => {
-    const { problem } = readSpec(agreed.spec);
+    const { problem } = readSpec(fromAgreed(agreed.spec));
     if (problem !== undefined) return { agreed, is: 'unreadable', problem };
     const model = models.find(({ metadata }) => metadata.name === agreed.name);
     if (model === undefined)

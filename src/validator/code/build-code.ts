@@ -11,6 +11,7 @@ import type { Tasks } from '../learn/model-tasks.ts';
 import type { Service } from '../service.ts';
 import type { Versions } from '../versions/versions.ts';
 import { Wakeup } from '../wakeup.ts';
+import { agreedCode } from './agreed-code.ts';
 import { codeOverLink } from './code-over-link.ts';
 import { codeRooms } from './code-room.ts';
 import { withFirstWeights } from './first-weights.ts';
@@ -123,7 +124,7 @@ export function buildCode(components: CodeComponents): Service {
         const link = pod.connect(task?.progress.problem?.message);
         stopped.addEventListener('abort', link.close, { signal: link.broken });
         const linked = codeOverLink(link, init.model, code, rooms.of(init.model));
-        return next({ ...init, code: withFirstWeights(linked, codeStart) });
+        return next({ ...init, code: withFirstWeights(agreedCode(linked, code.tensors), codeStart) });
       },
       async loaded({ spec }) {
         // The others send their weights again once they know that the code has joined.

@@ -1,5 +1,5 @@
 import { type Credit, creditOf, type Tally } from '../../network/audit/index.ts';
-import type { Charter, Member } from '../../network/membership/index.ts';
+import { type Charter, isSeat, type Member } from '../../network/membership/index.ts';
 import {
   type ModelReport,
   type Overlay,
@@ -7,6 +7,7 @@ import {
   type Report,
   reportLimits,
 } from '../../network/overlay/index.ts';
+import { isQuorum, weightOf } from '../../network/trust/index.ts';
 import { Neighbours } from '../neighbours.ts';
 import type { SeatRoster } from './seat-roster.ts';
 
@@ -89,6 +90,21 @@ export class OtherOwners {
   /** Whether a seat of another owner reports, and is not done with a model. */
   isTraining(uid: string): boolean {
     return this.#reportsOf(this.#options.roster.foreign(), uid).some(({ isDone }) => isDone !== true);
+  }
+
+  /** See ModelReport.awaitedOwners. */
+  awaitedFor(uid: string): readonly string[] {
+    const { models = [], members = [] } = this.#options.charter() ?? {};
+    const spec = models.find((model) => model.uid === uid)?.spec;
+    if (spec?.code === undefined) return [];
+    const absent = [...this.#owners()].flatMap(([name, seats]) =>
+      this.#reportsOf(seats, uid).some(({ problem }) => problem === undefined) ? [] : name,
+    );
+    const seats = members.filter(isSeat);
+    const present = seats.filter(({ owner = '' }) => !absent.includes(owner));
+    return isQuorum({ weight: weightOf(present), voters: present.length }, weightOf(seats), spec.versions)
+      ? []
+      : absent;
   }
 
   /** For the own operator: how each owner is connected, and what it says of the models of the charter. */

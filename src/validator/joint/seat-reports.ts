@@ -35,7 +35,13 @@ export function buildSeatReports(
       ...plain,
       models: plain.models.map((model) => {
         const credit = otherOwners.credit(model.uid);
-        return { ...model, ...(isDone(model.uid) && { isDone: true as const }), ...(credit && { credit }) };
+        const awaitedOwners = model.hasEnded ? [] : otherOwners.awaitedFor(model.uid);
+        return {
+          ...model,
+          ...(isDone(model.uid) && { isDone: true as const }),
+          ...(credit && { credit }),
+          ...(awaitedOwners.length > 0 && { awaitedOwners }),
+        };
       }),
     };
     votingAges.onReport(overlay.peerId, report);

@@ -13,6 +13,7 @@ const withCode = {
   serving: undefined,
 };
 const withUpload = { ...withCode, 'code.upload': upload };
+const withTensors = { ...withCode, 'code.rounds': 5, 'code.tensors': { shapes: { w: [2] } } };
 const withRuntime = { runtimes: [runtime] };
 
 const name: Sample = { valid: ['flower'], nonsense: ['Torch', 'a b'] };
@@ -30,6 +31,9 @@ const CODE: Readonly<Record<string, Sample>> = {
   'Model.code.timeoutSeconds': { valid: [60], alongside: withCode },
   'Model.code.loss': { valid: ['val_loss'], nonsense: [''], alongside: withCode },
   'Model.code.ignoreStrategy': { valid: [true], alongside: withCode },
+  'Model.code.tensors.shapes': { valid: [{ 'a.weight': [2, 3] }], nonsense: [{ a: [-1] }], alongside: withTensors },
+  'Model.code.tensors.frozen': { valid: ['a'.repeat(64)], nonsense: ['', 'abc'], alongside: withTensors },
+  'Model.code.imageDigest': { valid: [`sha256:${'a'.repeat(64)}`], nonsense: ['a'.repeat(64)], alongside: withCode },
   'Model.learning.compression.explicit': { valid: [['bits']], nonsense: [['rank']] },
   'Model.learning.earlyStopping.explicit': { valid: [['patience']], nonsense: [['minDelta']] },
   'ValidatorNode.runtimes': { valid: [[runtime], []], nonsense: [[{}], [runtime, runtime]] },

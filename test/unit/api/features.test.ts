@@ -24,7 +24,7 @@ const USES: Readonly<Record<FeatureName, Values>> = {
   trainers: { 'learning.validatorSelector': { pool: 'gpu' } },
   workers: { 'learning.workers.admit': 'Invited' },
   resume: { 'learning.resumeFrom': '100' },
-  code: { 'code.runtime': 'torch', data: undefined },
+  code: { code: { runtime: 'torch', rounds: 5, tensors: { shapes: { w: [2] } } }, data: undefined },
   agreement: {},
   job: {},
 };

@@ -12,24 +12,29 @@ import { readAgreements } from '../../network/files.ts';
 import { joinGiven, signGiven, withRecord } from '../../network/given-agreements.ts';
 import { checkAnswer } from '../../network/invited-model.ts';
 import { type JointNetwork, waitFor } from '../../network/joint-network.ts';
+import { codeFor, type OwnCodeFlags } from '../../network/own-code.ts';
 import { checkOwnFile, type OwnFileFlags, readingOf } from '../../network/own-table.ts';
 import { printJson } from '../../render/json.ts';
 import { metricsText } from '../../render/metrics.ts';
 import { type Cluster, confirmSending, findCluster, startCluster } from '../../train/cluster.ts';
+import type { CodeSource } from '../../train/code/source.ts';
 import { followTraining, type Trained } from '../../train/follow.ts';
 import { heldBackError, pinnedWarning, whyGateIsGone, whyNoGate } from '../../train/gate.ts';
 import { byteProgress, runStep } from '../../train/steps.ts';
 import { commandsText } from '../../up/next-commands.ts';
 import type { Report } from '../../up/show-steps.ts';
 import { heldBackJson } from '../../versions/figures.ts';
+import { trainCode } from '../train-code.ts';
 
-type Flags = ApprovalFlags & OwnFileFlags;
+type Flags = ApprovalFlags & OwnFileFlags & OwnCodeFlags;
 
 /** Our part in an agreement. */
 interface Part {
   readonly network: string;
   readonly node: string;
   readonly model: AgreedModel;
+  /** Our code, if the model is trained by code. */
+  readonly source: CodeSource | undefined;
 }
 
 /** Signs and joins an agreement, gives our validator the file, and follows the training. */
@@ -49,6 +54,11 @@ export async function networkTrain(agreement: string, flags: Flags, io: Io): Pro
         (report) => awaitOthers(connection, part, report, io),
         () => 'connected',
       );
+      if (part.source !== undefined) {
+        await awaitModel(connection, part, flags, io);
+        // It has asked about the cluster already.
+        return trainCode(part.source, { ...flags, name: part.model.name, network: part.network, yes: true }, io);
+      }
       const model = await runStep(
         'data',
         io,
@@ -91,7 +101,8 @@ async function signAndJoin(
     );
   for (const { agreement } of pending) checkAnswer(network, agreement);
   await checkedCosts({ models }, async () => 'not asked');
-  await checkOwnFile(model, flags, io);
+  const source = await codeFor(model, flags.file, io);
+  if (source === undefined) await checkOwnFile(model, flags, io);
   await confirmSending(cluster, { ...flags, namespace: connection.namespace }, io);
   // An earlier run may have ended before it wrote our signature.
   if (given.some(({ agreement, signatures }) => agreement.owners.some(({ authority }) => !(authority in signatures)))) {
@@ -99,7 +110,7 @@ async function signAndJoin(
     io.note(`${progressText(progress)}\nWrote yours to ${file}. Send it back to the other owner now.`);
   }
   await joinGiven(connection, given, flags, io);
-  return { network: network.name, node: seat.node, model };
+  return { network: network.name, node: seat.node, model, source };
 }
 
 /** Has no time limit, since it waits for a person. */
@@ -113,20 +124,20 @@ async function awaitOthers(connection: Connection, { network }: Part, { say }: R
   await waitFor(connection, network, { what: 'connected', timeout: Number.POSITIVE_INFINITY, result }, io);
 }
 
-async function giveFile(
-  connection: Connection,
-  { network, node, model }: Part,
-  flags: Flags,
-  report: Report,
-  io: Io,
-): Promise<Model> {
+function awaitModel(connection: Connection, { network, model }: Part, { timeout }: Flags, io: Io): Promise<Model> {
   const { client, namespace } = connection;
-  const key = { namespace, name: model.name };
   const result = async () => {
-    const found = await client.find(listedKinds.models, key);
+    const found = await client.find(listedKinds.models, { namespace, name: model.name });
     return found !== undefined && agreedUidOf(found) === model.uid ? found : undefined;
   };
-  const before = await waitFor(connection, network, { what: 'created the Model', timeout: flags.timeout, result }, io);
+  return waitFor(connection, network, { what: 'created the Model', timeout, result }, io);
+}
+
+async function giveFile(connection: Connection, part: Part, flags: Flags, report: Report, io: Io): Promise<Model> {
+  const { client, namespace } = connection;
+  const { node, model } = part;
+  const key = { namespace, name: model.name };
+  const before = await awaitModel(connection, part, flags, io);
   if (before.spec.data?.ownFiles === undefined) await setLocalFields(connection, before, report);
   const onProgress = byteProgress(report, io);
   await giveOwnData(

@@ -6,6 +6,7 @@ import type { PackedUpload } from '../../../client/upload/pack.ts';
 import { defined } from '../../../lib/base/index.ts';
 import { checkNotDeleted, nameTaken } from '../earlier-model.ts';
 import { modelNameOf, SHARD_REPLICAS } from '../new-model.ts';
+import { isAgreedCode } from './agreed.ts';
 import type { CodeSource } from './source.ts';
 
 /** The flags of `train` that are only for code. */
@@ -67,7 +68,8 @@ export function newCodeModel(options: CodeModelOptions) {
 export function codeToContinue(model: Model, network: string | undefined): ModelCode {
   const { code } = model.spec;
   checkNotDeleted(model);
-  if (code?.upload === undefined) throw nameTaken(model, 'does not get its code from murmur train.');
+  if (code === undefined || (code.upload === undefined && !isAgreedCode(model)))
+    throw nameTaken(model, 'does not get its code from murmur train.');
   if (network !== undefined && network !== model.spec.network)
     throw nameTaken(model, `has --network ${model.spec.network}.`);
   return code;
@@ -93,7 +95,9 @@ export function withEarlierFlags(before: ModelCode | undefined, flags: CodeFlags
 export function keptFlags(before: ModelCode, flags: CodeFlags): readonly string[] {
   const settings = Object.entries(before.config ?? {}).filter(([name]) => flags.config?.[name] === undefined);
   return [
-    ...(before.rounds !== undefined && flags.rounds === undefined ? [`--rounds ${before.rounds}`] : []),
+    ...(before.rounds !== undefined && (flags.rounds ?? before.tensors) === undefined
+      ? [`--rounds ${before.rounds}`]
+      : []),
     ...settings.map(([name, value]) => `--config ${name}=${value}`),
     ...(before.timeoutSeconds !== undefined && flags.roundTimeout === undefined
       ? [`--round-timeout ${before.timeoutSeconds}s`]

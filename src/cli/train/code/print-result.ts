@@ -14,6 +14,7 @@ import type { Cluster } from '../cluster.ts';
 import { codeEndingOf } from '../ending.ts';
 import { heldBackError } from '../gate.ts';
 import { commandIn } from '../print-result.ts';
+import { isAgreedCode } from './agreed.ts';
 import type { CodeSource } from './source.ts';
 
 interface CodeRun {
@@ -68,7 +69,7 @@ function warningsOf(earlier: Model | undefined, model: Model, command: (words: s
   const warnings: string[] = [];
   if (version !== undefined && version.cid === earlier?.status?.version?.cid)
     warnings.push(
-      'Nothing was trained: the Model had finished these rounds already. Raise --rounds, or choose another --name.',
+      `Nothing was trained: the Model had finished these rounds already. ${isAgreedCode(model) ? 'More rounds need a new agreement.' : 'Raise --rounds, or choose another --name.'}`,
     );
   const [before, best] = [earlier && candidateOf(earlier), candidateOf(model)];
   const [lossBefore, loss] = [before, best].map((one) => parseMetrics(one?.metrics).loss);

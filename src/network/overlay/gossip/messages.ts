@@ -111,6 +111,7 @@ const report = z.object({
           .exactOptional(),
         ownDataAge: count.exactOptional(),
         votingAge: count.exactOptional(),
+        awaitedOwners: z.array(z.string().max(63)).max(reportLimits.owners).exactOptional(),
         isDone: z.literal(true).exactOptional(),
         rounds: count.exactOptional(),
         firstAge: count.exactOptional(),

@@ -92,6 +92,8 @@ export interface ModelReport {
   readonly losses?: readonly { readonly cid: string; readonly loss: number }[];
   /** Only in reports to other owners: the age up to which heights are open on the sender. */
   readonly votingAge?: number;
+  /** Only from seats, with `code`: the owners without working code, if no version can be certified without them. */
+  readonly awaitedOwners?: readonly string[];
   /** Only from seats: their owner has spent the budget of `learning.privacy`, would stop early, or has finished a job. */
   readonly isDone?: true;
   /** With `code`: the number of rounds of the run, if it is known. */

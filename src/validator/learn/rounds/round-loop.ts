@@ -11,6 +11,8 @@ import { RoundMerger, type RoundMergerOptions } from './round-merger.ts';
 
 /** How soon a wait notices the report or the certificate that ends it. */
 const RECHECK_MS = 100;
+/** A partner that has just joined gets the own weights with the next attempt. */
+const DELIVERY_MS = 3_000;
 
 export interface RoundLoopOptions
   extends Omit<
@@ -115,6 +117,9 @@ export class RoundLoop {
       const since = monotonic();
       await this.#send(step.filter((circle) => circle !== 'followers'));
       await this.#waitWhile(() => this.#awaitsPartners(step, since), signal);
+      // A short round would replace the message before that attempt.
+      const deliverUntil = monotonic() + DELIVERY_MS;
+      await this.#waitWhile(() => this.#owesPartner(step) && monotonic() < deliverUntil, signal);
       if (signal.aborted) return undefined;
       this.#merger.begin(this.#age);
       await this.#merge(step, (circle, age) => this.#merger.isDue(circle, age, this.#age));
@@ -189,6 +194,15 @@ export class RoundLoop {
       return missing.filter((peer) => !trainsOutOfReach(peer) && this.#patience.awaits(peer, this.#age, since));
     });
     return awaited.length > 0;
+  }
+
+  /** Whether a partner that has sent its weights of this round lacks ours. */
+  #owesPartner(step: readonly Circle[]): boolean {
+    return step.some((circle) => {
+      const mail = this.#mails[circle];
+      const { receivers } = this.#circles.partners(circle, this.#present());
+      return circle !== 'followers' && receivers.some((peer) => mail.heardOf(peer) === this.#age && mail.owes(peer));
+    });
   }
 
   #awaitsEnd(since: number): boolean {

@@ -45,6 +45,11 @@ export class RoundMail {
     return this.#heard.get(peer);
   }
 
+  /** Whether the newest own message waits for another attempt to reach a peer. */
+  owes(peer: string): boolean {
+    return this.#sent?.owed.has(peer) === true;
+  }
+
   /** @returns whether the message is kept: it is new, and not older than the own weights */
   receive(peer: string, message: Message, ownAge: number): boolean {
     if (message.age <= (this.#heard.get(peer) ?? -1)) {
@@ -101,7 +106,8 @@ export class RoundMail {
       report === undefined || report.problem?.reason === REASONS.WaitingForCode;
     for (let hasFailed = false; !signal.aborted && this.#sent?.owed.has(peer); ) {
       const { bytes, age, owed } = this.#sent;
-      if (!hasFailed || !isAway()) {
+      // A peer that has sent this round is back, whatever its last report says.
+      if (!hasFailed || !isAway() || this.#heard.get(peer) === age) {
         owed.delete(peer);
         try {
           await send(peer, bytes, signal, age);

@@ -9,7 +9,7 @@ import type { Message } from './round-mail.ts';
 export interface RoundMergerOptions extends Pick<ExchangeLoopOptions, 'trust' | 'rowWeights' | 'ages' | 'on'> {
   readonly learner: Pick<RoundLearner, 'merge'>;
   readonly model: TrainingModel;
-  readonly circles: Pick<Circles, 'of' | 'partyOf'>;
+  readonly circles: Pick<Circles, 'of' | 'partyOf' | 'others'>;
   /** The highest age that is certified, or that more owners report than can be lying. */
   readonly provenAge: () => number;
   /** The age after the last round; infinite if that is not known. */
@@ -51,7 +51,7 @@ export class RoundMerger {
 
   /** Merges one message of each party that has not had its turn. */
   async merge(received: readonly Received[], ownAge: number): Promise<readonly MergeOutcome[]> {
-    const { circles, learner, trust, model, on } = this.#options;
+    const { circles, learner, model, on } = this.#options;
     const believed = received
       .map((one) => ({ ...one, age: this.#believedAge(one, ownAge) }))
       .sort((a, b) => b.age - a.age);
@@ -65,7 +65,7 @@ export class RoundMerger {
     const byRows = this.#weightsByRows(due, newest);
     const outcomes: MergeOutcome[] = [];
     for (const { peer, message, age } of due) {
-      const trusted = trust(peer) * (byRows?.get(peer) ?? 1);
+      const trusted = this.#trustIn(peer) * (byRows?.get(peer) ?? 1);
       const weight = trusted * (age / Math.max(1, newest));
       const share = isFollower ? 1 : average.shareOf(weight);
       const terms = model.spec.learning.merge === 'pooled' ? { trust: 1, share } : { trust: Math.min(1, trusted) };
@@ -84,6 +84,13 @@ export class RoundMerger {
     const peers = due.map(({ peer }) => peer);
     const isOwnFleet = peers.some((peer) => ['ownSeats', 'followers'].includes(circles.of(peer) ?? ''));
     return rowWeights?.weightsInRound(peers, isOwnFleet || age >= lastAge());
+  }
+
+  /** An owner counts the same whichever of its seats was first. One that is rarely first would count as a newcomer. */
+  #trustIn(peer: string): number {
+    const { circles, trust } = this.#options;
+    const party = circles.others().filter((other) => circles.partyOf(other) === circles.partyOf(peer));
+    return Math.max(...[peer, ...party].map((one) => trust(one)));
   }
 
   #believedAge({ peer, message }: Received, ownAge: number): number {

@@ -1,0 +1,22 @@
+import { usageError } from '../../../client/errors.ts';
+import type { Io } from '../../io.ts';
+import { modelOfCode, type OwnCodeFlags } from '../../network/own-code.ts';
+import { yamlText } from '../../render/yaml.ts';
+import { findCode } from '../../train/code/source.ts';
+import { checkName } from '../../train/new-model.ts';
+
+/** Prints the Model of some code, for `propose --model`. */
+export async function networkModel(
+  path: string,
+  flags: OwnCodeFlags & { readonly name?: string },
+  io: Io,
+): Promise<void> {
+  checkName(flags.name);
+  const source = await findCode(path, io.folder);
+  if (source === undefined)
+    throw usageError(
+      `${path} is neither a Python script nor a Flower app.`,
+      'For a table, murmur data FILE --schema suggests the fields of a Model.',
+    );
+  io.out.write(yamlText(await modelOfCode(source, flags, io), { hasShortLists: true }));
+}

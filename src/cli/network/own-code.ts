@@ -1,0 +1,116 @@
+/** Derives a joint Model from an owner's script or Flower app, and checks code against one. Nothing leaves this machine. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import {
+  API_VERSION,
+  CODE_VARIABLES,
+  completeSpec,
+  ModelSpec,
+  TrainingSpec,
+  tensorsDifference,
+  weightsIn,
+} from '../../api/index.ts';
+import { pythonPackageFolder } from '../../client/code/index.ts';
+import { failed, usageError } from '../../client/errors.ts';
+import { plural } from '../../client/numbers.ts';
+import { defined } from '../../lib/base/index.ts';
+import { CodeFailedError } from '../../ml/learning/index.ts';
+import { type AgreedModel, fromAgreed, printable } from '../../network/joint/index.ts';
+import type { Io } from '../io.ts';
+import { type CodeFlags, codeNameOf } from '../train/code/new-model.ts';
+import { findPython } from '../train/code/python.ts';
+import { type CodeSource, findCode } from '../train/code/source.ts';
+import { runStep } from '../train/steps.ts';
+import type { ManifestObject } from '../up/manifest.ts';
+import { tryTool } from '../up/run-program.ts';
+
+const SHOWN_LINES = 20;
+
+/** The flags of `network` commands for code. */
+export type OwnCodeFlags = Omit<CodeFlags, 'scriptArguments'>;
+
+/** The Model that owners can agree on. It has nothing of the code but its tensors. @throws CommandError */
+export async function modelOfCode(
+  source: CodeSource,
+  flags: OwnCodeFlags & { readonly name?: string },
+  io: Io,
+): Promise<ManifestObject> {
+  const { tensors, rounds } = await startHere(source, flags, io);
+  if (rounds === undefined)
+    throw usageError(`${source.file} does not say how many rounds it trains.`, 'Name a number with --rounds.');
+  const learning = flags.localSteps === undefined ? undefined : { localSteps: flags.localSteps };
+  return {
+    apiVersion: API_VERSION,
+    kind: 'Model',
+    metadata: { name: flags.name ?? codeNameOf(source) },
+    spec: defined({ code: { rounds, tensors }, learning }),
+  };
+}
+
+/** @returns undefined if the model learns from a file of rows @throws CommandError if the path is not what the model needs */
+export async function codeFor(model: AgreedModel, path: string, io: Io): Promise<CodeSource | undefined> {
+  const source = await findCode(path, io.folder);
+  const hasCode = model.spec.code !== undefined;
+  if (hasCode === (source !== undefined)) return source;
+  throw hasCode
+    ? usageError(`Model ${model.name} is trained by code, which ${path} is not.`, 'Name your script or Flower app.')
+    : usageError(`Model ${model.name} learns from a file of rows, and ${path} is code.`, 'Name your file.');
+}
+
+/** Starts the code as our validator will. @throws CommandError */
+export async function checkOwnCode(model: AgreedModel, source: CodeSource, flags: OwnCodeFlags, io: Io): Promise<void> {
+  const { code, learning } = ModelSpec.parse(fromAgreed(model.spec));
+  const agreed = defined({ rounds: code?.rounds, localSteps: learning.localSteps });
+  const { tensors } = await startHere(source, { ...flags, ...agreed }, io);
+  const difference = code?.tensors && tensorsDifference(code.tensors, tensors);
+  if (difference === undefined) return;
+  throw failed(
+    `${source.file} does not fit model ${model.name}: ${printable(difference)}.`,
+    'Correct the code or its --config, or agree on another Model.',
+  );
+}
+
+/** Runs the code on this machine until it has its first weights. */
+async function startHere(source: CodeSource, flags: OwnCodeFlags, io: Io) {
+  const python = await findPython(flags.python, io);
+  const { startOnce } = await import('../../validator/index.ts');
+  const { config, rounds, loss, ignoreStrategy, localSteps } = flags;
+  const code = { runtime: 'local', ...defined({ config, rounds, loss, ignoreStrategy }) };
+  const written = { code, learning: defined({ localSteps }) };
+  const parsed = ModelSpec.safeParse(written);
+  if (!parsed.success)
+    throw usageError(`The Model would be invalid: ${parsed.error.issues[0]?.message}`, 'Correct the flags.');
+  const spec = { ...TrainingSpec.parse(completeSpec(parsed.data, { written })), code };
+  const folder = await mkdtemp(join(tmpdir(), 'murmuration-'));
+  const output: string[] = [];
+  const run: Parameters<typeof startOnce>[1] = async ({ url, token }, signal) => {
+    const tokenFile = join(folder, 'token');
+    await writeFile(tokenFile, token);
+    const connection = { [CODE_VARIABLES.url]: url, [CODE_VARIABLES.tokenFile]: tokenFile };
+    const end = await tryTool([python, '-m', 'murmuration', 'run', source.entry], {
+      folder: source.folder,
+      env: { ...io.env, ...connection, PYTHONPATH: pythonPackageFolder(), PYTHONDONTWRITEBYTECODE: '1' },
+      signal: AbortSignal.any([signal, io.signal]),
+      say: (line) => output.splice(0, output.push(line) - SHOWN_LINES),
+    });
+    throw new CodeFailedError(`It has ended with exit code ${end.code} before it had its first weights.`);
+  };
+  try {
+    return await runStep(
+      'code',
+      io,
+      () => startOnce(spec, run),
+      ({ tensors }) =>
+        `${source.file} has ${plural(Object.keys(tensors.shapes).length, 'tensor')} with ${plural(weightsIn(tensors), 'weight')}`,
+    );
+  } catch (error) {
+    if (!(error instanceof CodeFailedError)) throw error;
+    throw failed(
+      [`${source.file} cannot be started: ${error.message}`, ...output].map(printable).join('\n  '),
+      `Correct that, and run this again. It was started with ${python}; --python names another one.`,
+    );
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,33 @@
+/** What `train` does differently with the Model of an agreement: it gives it the owner's code, and changes nothing that was agreed. Pure. */
+import { agreedUidOf, type Model } from '../../../api/index.ts';
+import { usageError } from '../../../client/errors.ts';
+import { defined } from '../../../lib/base/index.ts';
+import type { CodeFlags } from './new-model.ts';
+
+export const AGREED_NOTE = 'Your code stays in your cluster. Rounds go on while enough owners run theirs.';
+
+export const isAgreedCode = (model: Model | undefined): boolean =>
+  model?.spec.code?.tensors !== undefined && agreedUidOf(model) !== undefined;
+
+/** @throws CommandError for a flag that the operator would undo */
+export function checkAgreedFlags({ metadata, spec }: Model, { rounds, localSteps }: CodeFlags): void {
+  const given = [
+    { flag: '--rounds', field: 'code.rounds', value: rounds, agreed: spec.code?.rounds },
+    { flag: '--local-steps', field: 'learning.localSteps', value: localSteps, agreed: spec.learning.localSteps },
+  ];
+  const other = given.find(({ value, agreed }) => value !== undefined && value !== agreed);
+  if (other === undefined) return;
+  throw usageError(
+    `The owners of Model ${metadata.name} have agreed on ${other.field}: ${other.agreed}.`,
+    `Leave out ${other.flag}. To change it for all owners: murmur network propose --model FILE`,
+  );
+}
+
+/** With its first code, the Model gets what a new one would of the settings that each owner chooses for itself. */
+export function firstLocalFields({ spec }: Model, validators: number, gate = true): object {
+  if (spec.code?.runtime !== undefined) return {};
+  return defined({
+    shards: validators < spec.shards.replicas ? { replicas: validators } : undefined,
+    serving: gate && spec.serving === undefined ? { gate: {} } : undefined,
+  });
+}
