@@ -4,13 +4,14 @@ import type { ModelSpec } from './model.ts';
 
 /**
  * A round is far more work than a step of a built-in model, so versions come after few of them, and sending its result to several
- * validators costs little. Eight bits would round away the small changes of fine-tuning.
+ * validators costs little. With skewed labels, a round that leaves out half of them ends clearly behind FedAvg.
+ * Eight bits would round away the small changes of fine-tuning.
  */
 export const CODE_DEFAULTS = {
   everyAge: 5,
   localSteps: 50,
   merge: 'pooled',
-  fanout: 3,
+  fanout: 7,
   bits: 32,
   patience: 50,
 } as const;

@@ -17,6 +17,7 @@ const CHECKPOINTS = 3;
 /** The best version if it is not among the newest, the own proposal, and that of another validator. */
 const FURTHER_VERSIONS = 3;
 const DEFAULT_KEEP = 3;
+const USUAL_VALIDATORS = 4;
 /** The last round goes to all validators, up to this many. */
 const MAX_PARTNERS = 16;
 /** Chunks leave a twentieth of a volume free, and at least this much. */
@@ -37,12 +38,12 @@ export const codeMemoryBytes = (weights: number): number => PROCESS_BYTES + COPI
 /**
  * The size in bytes of a validator's volume that holds one Model with code: its checkpoints, its versions with their history, and the
  * weights of rounds that wait to be sent or merged.
- * @param validators the number that train it. Default: one more than the fanout
+ * @param validators the number that train it
  */
-export function codeVolumeBytes(weights: number, spec?: StoringSpec, validators?: number): number {
+export function codeVolumeBytes(weights: number, spec?: StoringSpec, validators = USUAL_VALIDATORS): number {
   const { keep = DEFAULT_KEEP, history = DEFAULT_HISTORY } = spec?.versions ?? {};
   const fanout = spec?.learning?.fanout ?? CODE_DEFAULTS.fanout;
-  const others = validators === undefined ? fanout : validators - 1;
+  const others = validators - 1;
   // The partners of this round, and those of the next, which may be the last one.
   const received = Math.min(others, fanout) + Math.min(others, MAX_PARTNERS);
   const sent = Math.min(others, 1);

@@ -221,7 +221,7 @@ export const learning = withRules(
     fanout: integer(1, 16)
       .default(GENERAL_DEFAULTS.fanout)
       .describe(
-        'For strategy: gossip or outer. Number of validators to send each model to. With code, 1 stands for 3 unless explicit lists fanout.',
+        'For strategy: gossip or outer. Number of validators to send each model to. With code, 1 stands for 7 unless explicit lists fanout.',
       ),
     tokens: tokens
       .optional()

@@ -118,12 +118,12 @@ export function buildCode(components: CodeComponents): Service {
       create({ codeStart, ...init }, next, stopped) {
         const task = tasks.get(init.model.uid);
         const code = task?.model.spec.code;
-        if (code === undefined) return next(init);
+        if (task === undefined || code === undefined) return next(init);
         // A Model that has just left the charter gets a pod that nobody can reach, until its task is stopped.
         const pod = pods.get(init.model.uid)?.pod ?? new TrainingPod(systemClock);
-        const link = pod.connect(task?.progress.problem?.message);
+        const link = pod.connect(task.progress.problem?.message);
         stopped.addEventListener('abort', link.close, { signal: link.broken });
-        const linked = codeOverLink(link, init.model, code, rooms.of(init.model));
+        const linked = codeOverLink(link, init.model, code, rooms.of(task.model));
         return next({ ...init, code: withFirstWeights(agreedCode(linked, code.tensors), codeStart) });
       },
       async loaded({ spec }) {

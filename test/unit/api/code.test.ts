@@ -38,7 +38,7 @@ function settingsOf(model: Model): object {
   expect([everyAgeOf(spec), patienceOf(spec)]).toEqual([spec.versions.everyAge, earlyStopping?.patience]);
   return { everyAge: everyAgeOf(spec), localSteps, merge, fanout, bits: compression.bits, patience: patienceOf(spec) };
 }
-const DEFAULTS = { everyAge: 5, localSteps: 50, merge: 'pooled', fanout: 3, bits: 32, patience: 50 };
+const DEFAULTS = { everyAge: 5, localSteps: 50, merge: 'pooled', fanout: 7, bits: 32, patience: 50 };
 
 describe('the defaults of a Model with code', () => {
   test('reach validators, and agree with those of the stored spec', () => {

@@ -1291,7 +1291,7 @@ spec:
                         - permutation
                     fanout:
                       default: 1
-                      description: "For strategy: gossip or outer. Number of validators to send each model to. With code, 1 stands for 3 unless explicit lists fanout."
+                      description: "For strategy: gossip or outer. Number of validators to send each model to. With code, 1 stands for 7 unless explicit lists fanout."
                       type: integer
                       minimum: 1
                       maximum: 16
