@@ -12,7 +12,7 @@ import {
 } from '../../lib/kube/index.ts';
 import type { Dependencies } from '../context/dependencies.ts';
 import type { Feature } from '../context/feature.ts';
-import { Model } from '../kinds.ts';
+import { Model, Network } from '../kinds.ts';
 import { isManaged } from '../labels.ts';
 import { learnersOf } from '../model/learners.ts';
 import type { ModelPart } from '../model/part.ts';
@@ -41,6 +41,7 @@ export function codeFeature(deps: Dependencies): Feature {
         .watches(Pod, trainedModel, watchedPods)
         .owns(Secret, watched.secrets)
         .reads(PersistentVolumeClaim, watched.volumes)
+        .reads(Network, watched.networks)
         .watches(Model, (one) => [keyOf(one)], whenFinished);
       network
         .watches(Secret, networkOfToken, watched.secrets)

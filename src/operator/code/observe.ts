@@ -1,5 +1,5 @@
 /** Reads what the plan and the status of a Model with code depend on from the caches. */
-import { keySecretName, LABELS, modelUid } from '../../api/index.ts';
+import { LABELS, modelUid } from '../../api/index.ts';
 import {
   type Existing,
   keyOf,
@@ -10,17 +10,16 @@ import {
   type Stores,
   type WatchDeclaration,
 } from '../../lib/kube/index.ts';
-import { AUTHORITY_SECRET } from '../../network/membership/index.ts';
 import type { Dependencies } from '../context/dependencies.ts';
-import { type Model, ValidatorNode } from '../kinds.ts';
-import { names } from '../labels.ts';
+import type { Model, ValidatorNode } from '../kinds.ts';
 import { currentReports, type Reported } from '../model/world.ts';
 import { buildPod } from '../node/children/pod.ts';
 import { networkIdOf } from '../objects/network-key.ts';
 import { labelled, lookup, watched } from '../watch/watched.ts';
+import { protectedIn } from './protected.ts';
 import { claimsIn } from './runtime.ts';
 import { tokenDigestOf, tokenSecretName } from './token.ts';
-import type { CodeWorld, Protected, Trainer } from './world.ts';
+import type { CodeWorld, Trainer } from './world.ts';
 
 export const trainedModel = labelled(LABELS.trainingModel);
 
@@ -74,13 +73,4 @@ export function observeCode(
 function isExclusive(stores: Stores, namespace: string, name: string): boolean {
   const modes = stores.of(PersistentVolumeClaim).get({ namespace, name })?.spec?.accessModes ?? [];
   return !modes.some((mode) => mode.endsWith('Many'));
-}
-
-function protectedIn(stores: Stores, namespace: string): Protected {
-  const nodes = stores.of(ValidatorNode).list(namespace);
-  const keys = nodes.flatMap((node) => [keySecretName(node, 'identity'), keySecretName(node, 'stake')]);
-  return {
-    secrets: new Set([AUTHORITY_SECRET, ...keys]),
-    claims: new Set(nodes.map(({ metadata }) => names.volume(metadata.name))),
-  };
 }

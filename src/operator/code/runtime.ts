@@ -9,6 +9,8 @@ export type RuntimeChoice =
   /** The message has the fix. */
   | { readonly is: 'refused'; readonly message: string };
 
+type TemplateSpec = Readonly<Record<string, unknown>>;
+
 const WHERE = 'of the ValidatorNode, or of the template of its fleet';
 
 export function chooseRuntime(
@@ -32,7 +34,8 @@ export function chooseRuntime(
   }
   const otherImage = whyOtherImage(code, runtime);
   if (otherImage !== undefined) return { is: 'refused', message: otherImage };
-  const forbidden = forbiddenIn(runtime.podTemplate?.spec ?? {}, world.protected);
+  const spec = runtime.podTemplate?.spec ?? {};
+  const forbidden = forbiddenIn(spec, world.protected) ?? hostAccessIn(spec);
   if (forbidden === undefined) return { is: 'allowed', runtime };
   return {
     is: 'refused',
@@ -61,20 +64,40 @@ function whyOtherImage(code: CodeWorld['code'], runtime: Runtime): string | unde
 }
 
 /** What a template does that a training pod must not, as the end of a sentence. */
-function forbiddenIn(spec: Readonly<Record<string, unknown>>, { secrets, claims }: Protected): string | undefined {
+function forbiddenIn(spec: TemplateSpec, { secrets, claims, serviceAccounts }: Protected): string | undefined {
   // null removes the operator's value, and the defaults of Kubernetes are true and Always.
   const { automountServiceAccountToken = false, restartPolicy = 'Never' } = spec;
   if (automountServiceAccountToken !== false || valuesOf(spec, 'serviceAccountToken').length > 0)
     return 'mounts the token of a service account, which training pods never get';
   if (restartPolicy !== 'Never') return 'sets restartPolicy, although the operator replaces the pods that have ended';
+  const account = serviceAccountsIn(spec).find((name) => serviceAccounts.has(name));
+  if (account !== undefined) return `uses the service account ${account}, which is that of a validator`;
   const key = secretsIn(spec).find((name) => secrets.has(name));
   if (key !== undefined) return `reads Secret ${key}, which holds a key`;
-  const volume = claimsIn(spec).find((name) => claims.has(name));
-  return volume === undefined ? undefined : `mounts claim ${volume}, which is the volume of a validator`;
+  const volume = [...claimsIn(spec), ...clonesIn(spec)].find((name) => claims.has(name));
+  return volume === undefined ? undefined : `reads claim ${volume}, which is the volume of a validator`;
 }
+
+/** The node has the keys and volumes of the validators that run on it. */
+function hostAccessIn(spec: TemplateSpec): string | undefined {
+  const has = (field: string): boolean => valuesOf(spec, field).some(Boolean);
+  if (has('hostNetwork')) return 'sets hostNetwork, with which NetworkPolicies do not apply to the code';
+  const field = ['hostPath', 'hostPID', 'privileged'].find(has);
+  return field === undefined ? undefined : `sets ${field}, with which the code could read the files of validators`;
+}
+
+/** `serviceAccount` is the older name of the field, which Kubernetes still accepts. */
+export const serviceAccountsIn = (spec: TemplateSpec = {}): readonly string[] =>
+  [spec.serviceAccountName, spec.serviceAccount].filter((name) => typeof name === 'string').filter(Boolean);
 
 /** The claims that a pod spec, or a part of one, mounts. */
 export const claimsIn = (spec: unknown): readonly string[] => valuesOf(spec, 'claimName').map(String);
+
+/** The objects from which ephemeral volumes are filled. */
+function clonesIn(spec: unknown): readonly string[] {
+  const sources = ['dataSource', 'dataSourceRef'].flatMap((field) => valuesOf(spec, field));
+  return valuesOf(sources, 'name').map(String);
+}
 
 /** The Secrets that volumes, projected volumes, `env` and `envFrom` name. */
 function secretsIn(spec: unknown): readonly string[] {

@@ -11,10 +11,12 @@ export interface Trainer {
   readonly hasEnded: boolean;
 }
 
-/** Names of the objects in a namespace that no training pod may read. */
+/** Names of the objects in a namespace that no training pod may use. */
 export interface Protected {
   readonly secrets: ReadonlySet<string>;
   readonly claims: ReadonlySet<string>;
+  /** A cloud can give a role to the pods of an account, also if they have no token for the Kubernetes API. */
+  readonly serviceAccounts: ReadonlySet<string>;
 }
 
 /** Everything known about the training pods of one Model at one moment. */

@@ -35,4 +35,8 @@ test('four validators learn from quarters of the data, certify a version and hol
   expect(answer.status).toBe(200);
   const { predictions } = (await answer.json()) as { predictions: number[][] };
   expect(predictions[0]?.reduce((a, b) => a + b, 0)).toBeCloseTo(1, 3);
+
+  // Every pod of the cluster can reach this port, so it has no weights.
+  const { cid } = (await flock.status('flock-1')).models[0].certified;
+  expect(await (await fetch(`${url}/ipfs/${cid}?format=raw`)).text()).toContain('Nothing is served');
 });

@@ -36,7 +36,7 @@ export function worldOf(more: Partial<CodeWorld> = {}): CodeWorld {
     pods: [],
     tokenDigest: 'd'.repeat(64),
     isChartered: true,
-    protected: { secrets: new Set(['a-stake']), claims: new Set(['a-data']) },
+    protected: { secrets: new Set(['a-stake']), claims: new Set(['a-data']), serviceAccounts: new Set() },
     setting: { image: 'murmuration:1' },
     now: NOW,
     ...more,
