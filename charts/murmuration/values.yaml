@@ -178,3 +178,9 @@ networkPolicy:
     workersFrom: []
     # Additional rules, as a list of NetworkPolicyIngressRule.
     extraIngress: []
+  # Training pods in the namespaces of validators.
+  training:
+    # Lets them connect only to DNS, to the port for code of validators, and to extraEgress. Default: to everything.
+    limitEgress: false
+    # What else they may connect to with limitEgress, as a list of NetworkPolicyEgressRule.
+    extraEgress: []

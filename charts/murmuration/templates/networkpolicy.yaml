@@ -1,3 +1,26 @@
+{{- define "murmuration.dnsEgress" -}}
+# DNS.
+- ports:
+    - port: 53
+      protocol: UDP
+    - port: 53
+      protocol: TCP
+    {{- if .Values.openshift }}
+    # The DNS pods of OpenShift. Policies apply to the port of the pod, not of its Service.
+    - port: 5353
+      protocol: UDP
+    - port: 5353
+      protocol: TCP
+    {{- end }}
+{{- end }}
+{{- /* `helm upgrade --reuse-values` brings no defaults of new values. */}}
+{{- $training := .Values.networkPolicy.training | default dict }}
+{{- if and $training.limitEgress (not (and .Values.networkPolicy.enabled .Values.networkPolicy.validators.enabled)) }}
+{{- fail "networkPolicy.training.limitEgress needs networkPolicy.enabled and networkPolicy.validators.enabled." }}
+{{- end }}
+{{- if and $training.extraEgress (not $training.limitEgress) }}
+{{- fail "networkPolicy.training.extraEgress has no effect without networkPolicy.training.limitEgress." }}
+{{- end }}
 {{- if .Values.networkPolicy.enabled }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -37,19 +60,7 @@ spec:
     {{- toYaml . | nindent 4 }}
     {{- end }}
   egress:
-    # DNS.
-    - ports:
-        - port: 53
-          protocol: UDP
-        - port: 53
-          protocol: TCP
-        {{- if .Values.openshift }}
-        # The DNS pods of OpenShift. Policies apply to the port of the pod, not of its Service.
-        - port: 5353
-          protocol: UDP
-        - port: 5353
-          protocol: TCP
-        {{- end }}
+    {{- include "murmuration.dnsEgress" . | nindent 4 }}
     # The API server. It has no pod that a selector could match.
     - ports:
         {{- range .Values.networkPolicy.operator.apiServerPorts }}
@@ -165,7 +176,24 @@ spec:
     matchExpressions:
       - key: murmuration.dev/training-model
         operator: Exists
+  {{- if $training.limitEgress }}
+  policyTypes: [Ingress, Egress]
+  egress:
+    {{- include "murmuration.dnsEgress" $ | nindent 4 }}
+    # Validators of the same namespace.
+    - to:
+        - podSelector:
+            matchExpressions:
+              - key: murmuration.dev/network
+                operator: Exists
+      ports:
+        - port: 4005
+    {{- with $training.extraEgress }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
+  {{- else }}
   policyTypes: [Ingress]
+  {{- end }}
 ---
 # Seats that have an address or a Service. They admit only the seats of the agreement and the buyers of jobs.
 apiVersion: networking.k8s.io/v1

@@ -19,6 +19,8 @@ describe.runIf(helm.found)('the chart', () => {
     return found[0]!;
   };
 
+  const having = (key: string): object => ({ matchExpressions: [{ key, operator: 'Exists' }] });
+
   test('passes helm lint', async () => {
     await lint(path);
   });
@@ -156,6 +158,32 @@ describe.runIf(helm.found)('the chart', () => {
         ingress: [{ ports: [{ port: PORTS.joint }] }],
       },
     ]);
+  });
+
+  test('opens only the port for code to training pods, and only to those of the same namespace', async () => {
+    const policies = of(await template(path, { 'networkPolicy.validators.namespaces': ['birds'] }), 'NetworkPolicy');
+    const rules = policies.flatMap(({ spec }) => spec.ingress ?? []);
+    expect(rules.filter((rule) => JSON.stringify(rule).includes(LABELS.trainingModel))).toEqual([
+      { from: [{ podSelector: having(LABELS.trainingModel) }], ports: [{ port: PORTS.code }] },
+    ]);
+    const training = policies.find(({ metadata }) => metadata.name.endsWith('-training'));
+    expect(training?.spec).toEqual({ podSelector: having(LABELS.trainingModel), policyTypes: ['Ingress'] });
+  });
+
+  test('limits where training pods connect to, on request', async () => {
+    const extraEgress = [{ ports: [{ port: 443 }] }];
+    const objects = await template(path, { 'networkPolicy.training': { limitEgress: true, extraEgress } });
+    expect(objects.find(({ metadata }) => metadata.name.endsWith('-training'))?.spec).toMatchObject({
+      policyTypes: ['Ingress', 'Egress'],
+      egress: [
+        { ports: [{ port: 53 }, { port: 53 }] },
+        { to: [{ podSelector: having(LABELS.network) }], ports: [{ port: PORTS.code }] },
+        ...extraEgress,
+      ],
+    });
+    await expect(template(path, { 'networkPolicy.training': { extraEgress } })).rejects.toThrow('has no effect');
+    const withoutPolicies = { 'networkPolicy.training.limitEgress': true, 'networkPolicy.enabled': false };
+    await expect(template(path, withoutPolicies)).rejects.toThrow('needs networkPolicy.enabled');
   });
 
   test('installs all CRDs, and keeps them on uninstall', async () => {
