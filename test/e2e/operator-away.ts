@@ -10,11 +10,10 @@ export const operatorAway = (seconds: number): void => {
       cluster.system.kubectl('scale', 'deployment', '-l', OPERATOR, `--replicas=${replicas}`);
 
     test(`the fleet keeps learning, serving and voting for ${seconds} s, and the operator continues to manage it afterwards`, async () => {
+      const digitsOn = async (pod: string) => (await cluster.status(pod)).models.find(({ name }) => name === 'digits');
       const ages = async () =>
-        Promise.all(
-          ['flock-0', 'flock-1', 'flock-2', 'flock-3'].map(async (pod) => (await cluster.status(pod)).models[0]!.age),
-        );
-      const certifiedAge = async () => (await cluster.status('flock-0')).models[0]?.certified?.age ?? 0;
+        Promise.all(['flock-0', 'flock-1', 'flock-2', 'flock-3'].map(async (pod) => (await digitsOn(pod))!.age));
+      const certifiedAge = async () => (await digitsOn('flock-0'))?.certified?.age ?? 0;
       const untilNewVersion = async (than: number) =>
         eventually('a new version to be certified', 180, async () => (await certifiedAge()) > than);
       // Only the operator can finish a change of the voting set, which earlier tests may have started.
