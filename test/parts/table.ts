@@ -51,7 +51,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'unit/validator/users/user-requests.long',
       'unit/ml/downloads/buckets.long',
       'unit/ml/serving/vllm.long',
-      'scenario/{rollback,own-code,two-owners,hiring}.long',
+      'scenario/{rollback,two-owners,hiring}.long',
       'vulkan/same-results',
     ],
     sources: [],
@@ -59,7 +59,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   code: {
     about: 'training with your own code: the Python package, Flower apps, and training pods on kind',
-    tests: ['unit/**/code/*', 'scenario/code/*', 'e2e/code'],
+    tests: ['unit/**/code/*', 'scenario/code/*', 'scenario/own-code*', 'e2e/code'],
     sources: [
       'python',
       'samples/code',

@@ -19,7 +19,7 @@ import type { FleetMember, FleetWorld } from './world.ts';
  * one by one, from the highest ordinal, after they were drained. Others are updated as maxUnavailable allows, broken ones
  * first. A fleet that is scaled to zero deletes none: it stops them, since no validator would be left to hold what they have learned.
  *
- * Invariants (test/unit/operator/fleet/plan.test.ts): an update replaces a running pod only while fewer than maxUnavailable
+ * Invariants (test/unit/operator/fleet/plan.medium.test.ts): an update replaces a running pod only while fewer than maxUnavailable
  * validators are unavailable, and two thirds of the voting weight and a copy of each chunk stay online; a validator is deleted
  * only after it was drained, or by a user.
  */

@@ -51,7 +51,7 @@ async function murmur(words: readonly string[], env: Readonly<Record<string, str
 function started(words: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<End> {
   return new Promise((resolve, reject) => {
     const child = spawn(process.execPath, [main, ...words], {
-      env: { PATH: process.env.PATH, HOME: home, ...env },
+      env: { PATH: process.env.PATH, NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE, HOME: home, ...env },
       timeout: patient(20_000),
       stdio: ['ignore', 'pipe', 'pipe'],
     });
