@@ -73,13 +73,16 @@ numpy_image() {
   local folder=$CACHE/image-numpy arguments
   mapfile -t arguments < <(build_arguments)
   mkdir -p "$folder"
-  # It names no user, like most images with Python.
+  # It names no user, like most images with Python. Without Node and pip, it takes half as long to load into a cluster.
   cat > "$folder/Dockerfile" << DOCKERFILE
-FROM $NODE_BASE_IMAGE
+FROM $NODE_BASE_IMAGE AS installed
 RUN apt-get update \\
  && apt-get install -y --no-install-recommends python3-pip python-is-python3 \\
- && rm -rf /var/lib/apt/lists/* \\
- && pip install --break-system-packages --no-cache-dir --no-compile --only-binary=:all: numpy==2.4.6 safetensors==0.8.0
+ && pip install --break-system-packages --no-cache-dir --no-compile --only-binary=:all: numpy==2.4.6 safetensors==0.8.0 \\
+ && rm -rf /var/lib/apt/lists /usr/local/bin/node /usr/local/lib/node_modules /usr/local/include /usr/lib/python3/dist-packages
+FROM scratch
+COPY --from=installed / /
+ENV PATH=/usr/local/bin:/usr/bin
 DOCKERFILE
   DOCKER_BUILDKIT=0 patiently "building image $1" "$CACHE/log/image-numpy.log" \
     docker build --network host --tag "$1" "${arguments[@]}" "$folder"

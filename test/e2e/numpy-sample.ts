@@ -8,7 +8,7 @@ import { numpyPython } from '../code/python.ts';
 import { spiralsAccuracy } from '../code/spirals.ts';
 import { Cluster, command, condition, eventually, type KubeObject } from './cluster.ts';
 
-const NUMPY_IMAGE = 'murmuration-numpy:1';
+const NUMPY_IMAGE = 'murmuration-numpy:2';
 const MODEL = 'spirals';
 
 /** Rounds are slow until this file exists in the pod, so that the run outlasts the tests that need its pods. */
