@@ -108,11 +108,16 @@ function answer(engine: Running, request: Request): Answer {
     exitIfTrapped(error, engines.size - 1);
     return { error: toWire(error), cpuSeconds: cpuSeconds() - before };
   } finally {
-    // The request is still in use, so the collector would keep its weights until the next call has brought its own.
-    if (engine.code !== undefined && OPERATIONS[request.operation].movesFirstArgument)
-      freeMemoryOf(request.arguments[0]);
-    collectGarbage(engine.maxMessageBytes);
+    if (engine.code === undefined) collectGarbage(engine.maxMessageBytes);
+    else freeAfterCode(engine, request);
   }
+}
+
+function freeAfterCode(engine: Running, request: Request): void {
+  // The request is still in use, so the collector would keep its weights until the next call has brought its own.
+  if (OPERATIONS[request.operation].movesFirstArgument) freeMemoryOf(request.arguments[0]);
+  // Only frames with eight bits leave further copies behind.
+  if (request.operation === 'message' || request.operation === 'merge') collectGarbage(engine.maxMessageBytes);
 }
 
 /** A trap of WebAssembly may have damaged the tensors of other models. In a worker, `exit` ends only the thread. */
