@@ -2,6 +2,7 @@
 
 Flower and scikit-learn are imported once, and each training pod is a fork of this process.
 """
+# ruff: noqa: E402
 
 import contextlib
 import json

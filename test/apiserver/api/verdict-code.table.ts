@@ -1,6 +1,7 @@
 import type { Case } from './verdict.table.ts';
 
 const code = { runtime: 'torch' };
+const agreed = { rounds: 5, tensors: { shapes: { 'layer.weight': [2, 3] } } };
 const data = { partition: 'own' };
 const runtime = { name: 'torch', image: 'acme/torch:2' };
 
@@ -31,6 +32,13 @@ export const CODE_CASES: readonly Case[] = [
       ignoreStrategy: true,
     },
   }),
+  withCode('and agreed tensors instead of a runtime', { code: agreed }),
+  withCode('and tensors without rounds', { code: { tensors: agreed.tensors } }, 'code.rounds is required'),
+  { ...withCode('and the same tensors', { code: { ...agreed, ...code } }), before: { code: agreed } },
+  {
+    ...withCode('and other tensors', { code: { ...agreed, tensors: { shapes: { w: [1] } } } }, 'cannot be changed'),
+    before: { code: agreed },
+  },
   withCode('and a target of any task', { learning: { target: { metric: 'rmse', value: '2' } } }),
   withCode('and choices that equal defaults', {
     learning: {

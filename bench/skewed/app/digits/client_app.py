@@ -9,7 +9,6 @@ from digits import task
 app = ClientApp()
 
 
-
 def _unpack(request: Message, context: Context) -> tuple[task.Model, task.Rows, task.Rows]:
     model = {name: array.numpy() for name, array in request.content["arrays"].items()}
     run, node = context.run_config, context.node_config

@@ -13,5 +13,7 @@ app = ServerApp()
 def main(grid: Grid, context: Context) -> None:
     run = context.run_config
     first = ArrayRecord({name: Array(tensor) for name, tensor in task.new_model(run["seed"]).items()})
-    result = FedAvg().start(grid, first, run["num-server-rounds"], train_config=ConfigRecord({"step-size": run["step-size"]}))
+    result = FedAvg().start(
+        grid, first, run["num-server-rounds"], train_config=ConfigRecord({"step-size": run["step-size"]})
+    )
     context.state["arrays"] = result.arrays
