@@ -2,7 +2,6 @@
 import { agreedUidOf, type Model } from '../../../api/index.ts';
 import { usageError } from '../../../client/errors.ts';
 import { defined } from '../../../lib/base/index.ts';
-import type { CodeFlags } from './new-model.ts';
 
 export const AGREED_NOTE = 'Your code stays in your cluster. Rounds go on while enough owners run theirs.';
 
@@ -10,7 +9,10 @@ export const isAgreedCode = (model: Model | undefined): boolean =>
   model?.spec.code?.tensors !== undefined && agreedUidOf(model) !== undefined;
 
 /** @throws CommandError for a flag that the operator would undo */
-export function checkAgreedFlags({ metadata, spec }: Model, { rounds, localSteps }: CodeFlags): void {
+export function checkAgreedFlags(
+  { metadata, spec }: Model,
+  { rounds, localSteps }: { readonly rounds?: number; readonly localSteps?: number },
+): void {
   const given = [
     { flag: '--rounds', field: 'code.rounds', value: rounds, agreed: spec.code?.rounds },
     { flag: '--local-steps', field: 'learning.localSteps', value: localSteps, agreed: spec.learning.localSteps },

@@ -70,7 +70,7 @@ export class RoundGuard implements Judge {
     const loss = lossAfterMerge(trainee, own, received, share);
     if (this.#isHarmful(loss)) return refused(`merging it gives the loss ${loss.toPrecision(3)}`);
     // With the whole share, it is the result of the own seats, or these weights are untrained.
-    if (isNear || !clips || share === 1 || loss <= trainee.referenceLoss(settled)) return accepted;
+    if (isNear || !clips || share === 1 || loss <= this.#lossToBeat(own)) return accepted;
     if (length > REFUSED_RADII * radius)
       return refused('it is much further away than a round leads, and merging it raises the loss');
     this.#hasUnevaluated = true;
@@ -85,6 +85,16 @@ export class RoundGuard implements Judge {
     this.#hasUnevaluated = false;
     this.#hasJudged = false;
     return !isHarmed;
+  }
+
+  /**
+   * Far weights must improve on the own ones. The start of the round would be too easy to beat: with skewed labels, half of the own
+   * weights and zeros do that. Only the first round is judged by its start, so that unequal first weights are merged.
+   */
+  #lossToBeat(own: Float32Array): number {
+    const { trainee, settled } = this.#options;
+    const isFirstRound = trainee.referenceLoss(settled()) === trainee.baselineLoss;
+    return isFirstRound ? trainee.baselineLoss : trainee.referenceLoss(own);
   }
 
   /** The own length or the lower median, which senders can raise only if they are the majority. */

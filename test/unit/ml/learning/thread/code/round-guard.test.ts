@@ -28,6 +28,7 @@ describe('the guard of rounds', () => {
     ['takes far weights that help', -3, 1],
     ['clips far weights that do not', 8, 0.25],
     ['refuses them beyond twice the radius', 8.5, 0],
+    ['refuses those that improve only on the start of the round', -10, 0],
   ])('%s', (_, received, strength) => {
     expect(guardOf().judge(received).strength).toBe(strength);
   });
