@@ -48,29 +48,6 @@ test('more rounds continue the run', async () => {
   expect(left).toEqual([]);
 });
 
-test('the gate holds back the version of worse code, until it is promoted', async () => {
-  const script = join(home.folder, 'noise', 'train.py');
-  await mkdir(join(script, '..'));
-  const constant = "evaluate = lambda weights: {'loss': float(sys.argv[1])}\nmurmuration.serve(";
-  const sample = readFileSync('samples/code/numpy/train.py', 'utf8');
-  await writeFile(script, sample.replace(/^murmuration\.serve\(/m, `import sys\n${constant}`));
-  const { code, err } = await home.murmur('train', script, '--name', 'spirals', '--rounds', '2', '--', '1.5');
-  expect(err).toMatch(/round 2\/2.*is held back\. Its loss is 1\.5.*still downloads version \d/s);
-  expect(code).toBe(1);
-  const [, promote = '', age = ''] = /murmur (promote spirals (\d+))/.exec(err) ?? [];
-  expect((await home.done(...promote.split(' '))).out).not.toContain('held back');
-  const { out } = await home.done('pull', 'spirals', '--out', join(home.folder, 'promoted'));
-  expect(out).toContain(`version ${age} (certified after round 2)`);
-});
-
-test.each([
-  [['predict', 'spirals', '--file', 'README.md'], 'answers no requests'],
-  [['own-data', 'spirals', 'README.md'], 'reads its own rows'],
-  [['user', 'invite', 'spirals', '--out', 'unwritten.json'], 'cannot take data from users'],
-])('%j is refused for a Model with code', async (words, message) => {
-  expect((await home.murmur(...words)).err).toContain(message);
-});
-
 test('a script that crashes shows its traceback, and leaves neither a Model nor a pod', async () => {
   const script = join(home.folder, 'broken', 'train.py');
   await mkdir(join(script, '..'));

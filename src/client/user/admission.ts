@@ -36,7 +36,7 @@ export function checkName(name: string): void {
 }
 
 /** @throws CommandError if the Model does not accept data from users */
-export function checkAcceptsUsers({ model, where }: ModelConnection): void {
+export function checkAcceptsUsers({ model, where }: Pick<ModelConnection, 'model' | 'where'>): void {
   if (model.spec.data?.users !== undefined) return;
   if (model.spec.code !== undefined)
     throw failed(

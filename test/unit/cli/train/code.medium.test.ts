@@ -24,6 +24,8 @@ import { NEW_VALIDATOR } from '../../../../src/cli/train/fleet.ts';
 import { situationText, versionsTable } from '../../../../src/cli/versions/listing.ts';
 import { withConnection } from '../../../../src/client/cluster/connection.ts';
 import { checkCommand } from '../../../../src/client/predict/servers.ts';
+import { specWithOwnData } from '../../../../src/client/upload/own-data.ts';
+import { checkAcceptsUsers } from '../../../../src/client/user/admission.ts';
 import { mergePatch } from '../../../../src/embedded/fields/index.ts';
 import { parseQuantity } from '../../../../src/lib/base/index.ts';
 import { FakeApi } from '../fake-api.ts';
@@ -384,6 +386,11 @@ describe('a Model with code', () => {
       'rmse',
     ]);
     expect(() => chooseMetrics(completed, 'rmse')).toThrow('its code does not report it');
+  });
+
+  it('takes no rows from own-data or from users', () => {
+    expect(() => specWithOwnData(completed)).toThrow('reads its own rows');
+    expect(() => checkAcceptsUsers({ model: completed, where: '' })).toThrow('cannot take data from users');
   });
 
   it('shows failing code although it has a version to pull', () => {
