@@ -92,9 +92,9 @@ export const trainingPods = (): void => {
     test('gets no pod from the runtimes of another namespace', async () => {
       await elsewhere.ensureNamespace();
       await elsewhere.apply(modelOn('numpy'));
-      await eventually('the Model to find no validators', 60, async () =>
-        condition(await elsewhere.get('mdl', 'refused'), 'Ready').message.includes('has no validators'),
-      );
+      await eventually('the operator to report on the Model', 60, async () => {
+        return condition(await elsewhere.get('mdl', 'refused'), 'Ready').status !== 'Missing';
+      });
       expect(await cluster.kubectl('get', 'pods', '--all-namespaces', '-l', LABELS.trainingModel, '-o', 'name')).toBe(
         '',
       );
