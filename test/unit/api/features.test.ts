@@ -18,7 +18,7 @@ const USES: Readonly<Record<FeatureName, Values>> = {
   restore: { 'architecture.from': { url: 'https://models.test/manifest.cbor', sha256: 'a'.repeat(64) } },
   pipeline: { ...LORA, pipeline: {} },
   quantization: { ...BASE, 'architecture.pretrained.quantize': 'int8' },
-  compression: { 'learning.compression.partitions': 2 },
+  compression: { 'learning.compression.bits': 32 },
   receipts: { 'serving.receipts': 'always' },
   pace: { 'learning.pace': 'adaptive' },
   trainers: { 'learning.validatorSelector': { pool: 'gpu' } },
