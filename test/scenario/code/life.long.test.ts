@@ -107,14 +107,14 @@ describe.runIf(CAN_RUN_SEAWEEDFS)('a Model with code', { timeout: patient(400_00
   });
 
   test('holds worse code back, and is promoted and rolled back without pods', async () => {
-    await edit({ code: { rounds: 3, config: { goal: '0.3' } } });
+    await edit({ code: { rounds: 3, config: { goal: '0.1' } } });
     const { code } = await ended('RoundsCompleted');
     expect(code).toMatchObject({ round: 3, firstAge: 10 });
     const { heldBack } = (await hasReason('Promoted', 'HeldBack')).status!;
     expect(await pulledWeight()).toBeCloseTo(1, 1);
     await home.done('promote', NAME);
     await gives(heldBack!.cid);
-    expect(await pulledWeight()).toBeCloseTo(0.3, 1);
+    expect(await pulledWeight()).toBeCloseTo(0.1, 1);
     await home.done('rollback', NAME);
     await gives(good);
     expect(await pulledWeight()).toBeCloseTo(1, 1);
