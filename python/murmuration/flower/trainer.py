@@ -39,6 +39,7 @@ class FlowerTrainer:
             self._plan = rehearse(server_app, server_context, grid, start.ignore_strategy)
         unseed_frameworks()
         self._evaluation_seed = secret_seed()
+        self._trained_round = 1
 
         # The last tensors of the app. They give the order, the types, and what is not exchanged.
         self._own = self._plan.first_weights
@@ -55,6 +56,7 @@ class FlowerTrainer:
 
     def train(self, weights: Mapping[str, NDArray[Any]], round: int) -> Trained:
         reply = self._send(self._plan.train, weights, round, self._context)
+        self._trained_round = round
         trained = tensors_of(reply, "The ClientApp returns")
         _require_same_tensors(self._own, trained)
         self._own = {name: trained[name] for name in self._own}
@@ -71,9 +73,11 @@ class FlowerTrainer:
     def evaluate(self, weights: Mapping[str, NDArray[Any]], round: int) -> Mapping[str, float]:
         # Judging the weights of others must not change the state of this node.
         context = copy.deepcopy(self._context)
+        # A validator finishes a round after its evaluations. In Flower, they have the number of that round.
+        round = max(round, self._trained_round)
         # Many apps split their rows at random in each call, but validators compare the losses of several calls.
         with seeded(self._evaluation_seed):
-            numbers = numbers_of(self._send(self._plan.evaluate, weights, max(round, 1), context))
+            numbers = numbers_of(self._send(self._plan.evaluate, weights, round, context))
         return {name: value for name, value in numbers.items() if name != self._plan.rows_key}
 
     def _send(

@@ -98,6 +98,14 @@ def test_a_numpy_client_keeps_its_order_types_and_counter(legacy_app: Path) -> N
     assert trainer.evaluate(trained.weights, 2) == {"loss": 12, "counter": 1}
 
 
+def test_an_evaluation_has_the_config_of_the_round_just_trained(legacy_app: Path, edit: Edit) -> None:
+    edit("server", "FedAvg(", 'FedAvg(on_evaluate_config_fn=lambda round: {"round": round}, ')
+    edit("client", "float(parameters[10][0])", 'float(config["round"])')
+    trainer = trainer_of(legacy_app)
+    assert trainer.evaluate(trainer.first_weights(), 0)["loss"] == 1
+    assert trainer.evaluate(trainer.train(trainer.first_weights(), 3).weights, 2)["loss"] == 3
+
+
 def test_further_rounds_have_the_config_of_the_last(legacy_app: Path) -> None:
     trainer = trainer_of(legacy_app)
     assert trainer.train(trainer.first_weights(), 50).weights["0"][0] == 3
