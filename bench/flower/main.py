@@ -40,7 +40,10 @@ def compare(name: str, examples: Path, work: Path, runs: int, encoder: str) -> s
     for split, rows in splits.items():
         rows.to_parquet(app / quickstart.data_set / f"{split}.parquet")
     config = tomllib.loads((app / "pyproject.toml").read_text())["tool"]["flwr"]["app"]["config"]
-    flags = ["--embedded", "--python", sys.executable]
+    # With its own learning rate of 0.1, the app for PyTorch often diverges on these rows, on both sides.
+    changed = {"pytorch": {"learning-rate": 0.03}, "huggingface": {"model-name": encoder}}.get(name, {})
+    config.update(changed)
+    flags = ["--embedded", "--python", sys.executable, *(f"--config={key}={value}" for key, value in changed.items())]
     if name == "jax":
         # Its data loading forks after JAX has started threads, and then hangs, also in Flower.
         task = app / quickstart.package / "task.py"
@@ -48,8 +51,6 @@ def compare(name: str, examples: Path, work: Path, runs: int, encoder: str) -> s
     if name == "huggingface":
         (app / "accuracy").mkdir()
         shutil.copy(HERE / "accuracy.py", app / "accuracy")
-        config["model-name"] = encoder
-        flags += ["--config", f"model-name={encoder}"]
 
     # Flower gets a copy, since its ServerApp saves a model there.
     os.chdir(shutil.copytree(app, work / f"{name}-flower"))

@@ -27,7 +27,7 @@ class Quickstart:
 
     def accuracy(self, config: RunConfig, weights: Path, held_out: Dataset) -> float:
         scores = self.scores(importlib.import_module(f"{self.package}.task"), config, weights, held_out)
-        return float(np.mean(np.argmax(scores, axis=1) == list(held_out[self.label])))
+        return float(np.mean(np.asarray(scores).argmax(axis=1) == list(held_out[self.label])))
 
 
 def _pytorch(task: ModuleType, config: RunConfig, weights: Path, held_out: Dataset) -> Any:
