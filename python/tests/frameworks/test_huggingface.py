@@ -26,10 +26,10 @@ trainer.train()
 """
 
 
-def run(validator: ScriptedValidator, script: str) -> None:
+def run(validator: ScriptedValidator, script: str, processes: int = 1) -> None:
     validator.environment |= {"HF_HUB_OFFLINE": "1", "HF_HUB_DISABLE_TELEMETRY": "1"}
     (validator.folder / "train.py").write_text(script)
-    validator.run("train.py")
+    validator.python("-m", "murmuration", "run", "--processes", str(processes), "train.py")
 
 
 def test_a_restarted_trainer_goes_on_with_its_schedule_and_ends_with_it(validator: ScriptedValidator) -> None:
@@ -40,6 +40,17 @@ def test_a_restarted_trainer_goes_on_with_its_schedule_and_ends_with_it(validato
     assert validator.train(zero, 3).weights["weight"].item() == (4 + 3) / 8
     last = validator.train(zero, 4)
     assert (last.fields, last.weights["weight"].item()) == ({"rows": 10, "finished": True}, (2 + 1) / 8)
+    assert validator.stop() == 0
+
+
+def test_a_trainer_runs_on_two_ranks_that_have_the_settings_before_their_group(validator: ScriptedValidator) -> None:
+    run(validator, SCRIPT.replace("] * 10", "] * 4 * murmuration.settings().of"), processes=2)
+    assert set(validator.start(of=3).weights) == {"weight"}
+    weights = {"weight": np.full((1, 1), -10.0)}
+    assert validator.train(weights).weights["weight"].item() == -8
+    assert validator.evaluate(weights).fields == {"loss": 10}
+    last = validator.train(weights, 2)
+    assert (last.fields, last.weights["weight"].item()) == ({"rows": 12, "finished": True}, -9)
     assert validator.stop() == 0
 
 

@@ -244,6 +244,28 @@ def test_workers_get_the_settings_and_a_shard_of_a_stream(validator: ScriptedVal
     assert len(validator.sessions) == 1
 
 
+def test_a_script_that_starts_again_leaves_no_worker_behind(validator: ScriptedValidator) -> None:
+    psutil = pytest.importorskip("psutil")
+    (validator.folder / "train.py").write_text(WITH_WORKERS)
+    validator.run("train.py")
+    validator.start(seed=1, config={"by": "fork"})
+    validator.train(weight(0))
+    [worker] = psutil.Process(validator.process.pid).children()
+    validator.start(seed=2, config={"by": "fork"})
+    assert worker.status() == psutil.STATUS_ZOMBIE
+    # The rows are 2 and 3, so the script has its new settings.
+    assert validator.train(weight(0)).weights["weight"].item() == 32
+
+
+def test_a_child_process_cannot_join(validator: ScriptedValidator) -> None:
+    (validator.folder / "train.py").write_text(WITH_WORKERS.replace('if __name__ == "__main__":', "if True:"))
+    validator.run("train.py")
+    validator.start(config={"by": "spawn"})
+    assert "DataLoader worker" in validator.train(weight(0)).fields["error"]
+    assert "A child process cannot join the training" in validator.log
+    assert len(validator.sessions) == 1
+
+
 def test_the_error_of_a_later_rank_is_reported_and_ends_the_log(validator: ScriptedValidator) -> None:
     failing = COUNTING.replace("    optimizer.zero_grad()", '    assert os.environ["RANK"] == "0", "out of memory"')
     (validator.folder / "train.py").write_text(failing)

@@ -34,7 +34,8 @@ it.each([
 
   await run(await numpyPython(), ['-m', 'venv', '--without-pip', 'venv'], options);
   const python = join(folder, 'venv', 'bin', 'python');
-  const requirement = documented.replaceAll('"', '').replace('URL', `file://${folder}`);
+  // Older releases of pip take a URL without a host for a path.
+  const requirement = documented.replaceAll('"', '').replace('URL', `file://localhost${folder}`);
   await run(await numpyPython(), ['-m', 'pip', '--python', python, 'install', '--no-compile', requirement], options);
 
   const [packages, files = ''] = (await run(python, ['-c', INSPECT], options)).stdout.split('\n');
