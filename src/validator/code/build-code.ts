@@ -21,7 +21,10 @@ import { TrainingPod } from './training-pod.ts';
 const WAITING = 'The training pod is not running, or its code has not joined yet. See kubectl get pods.';
 
 export interface CodeComponents
-  extends Pick<ValidatorContext, 'options' | 'world' | 'state' | 'charter' | 'roster' | 'metrics' | 'events'> {
+  extends Pick<
+    ValidatorContext,
+    'options' | 'world' | 'state' | 'charter' | 'roster' | 'topology' | 'metrics' | 'events'
+  > {
   readonly tasks: Tasks;
   readonly versions: Pick<Versions, 'stored' | 'reports'>;
   readonly uploads: OpenUpload;
@@ -48,7 +51,8 @@ export function buildCode(components: CodeComponents): Service {
   const pods = new Map<string, { readonly pod: TrainingPod; program: unknown }>();
   const modelOf = (uid: string) => charter()?.models.find((one) => one.uid === uid);
   const isFinished = (uid: string): boolean => modelOf(uid)?.code?.isFinished === true;
-  const rooms = codeRooms({ world, volume: state.volume, modelOf, isFinished });
+  const foreignSeats = (): number => components.topology().partners().length;
+  const rooms = codeRooms({ world, volume: state.volume, modelOf, isFinished, foreignSeats });
   const otherMetric = codeMetric(components.metrics.registry);
 
   const callerOf = (tokenDigest: string): Caller | undefined => {

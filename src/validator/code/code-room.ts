@@ -21,7 +21,7 @@ export interface CodeRoom extends Trained {
 
 /** What the validator has left for the weights of one Model. */
 export interface Room {
-  /** @param validators the number that train the Model */
+  /** @param validators the number that train the Model for this owner */
   now(validators: number): CodeRoom;
   /** The weights fit, and take their share from now on. */
   take(weights: number, validators: number): void;
@@ -33,10 +33,12 @@ export interface CodeRoomsOptions {
   /** Undefined once a Model has left the charter. */
   readonly modelOf: (uid: string) => unknown;
   readonly isFinished: (uid: string) => boolean;
+  /** The number of other owners' seats, whose weights wait here too. */
+  readonly foreignSeats: () => number;
 }
 
 /** Divides the memory and the volume of a validator among the Models with code that it trains, in the order in which they start. */
-export function codeRooms({ world, volume, modelOf, isFinished }: CodeRoomsOptions): {
+export function codeRooms({ world, volume, modelOf, isFinished, foreignSeats }: CodeRoomsOptions): {
   of(model: { readonly uid: string; readonly spec: Trained['spec'] }): Room;
 } {
   const taken = new Map<string, CodeRoom['others'][number]>();
@@ -45,9 +47,10 @@ export function codeRooms({ world, volume, modelOf, isFinished }: CodeRoomsOptio
       now(validators) {
         for (const other of taken.keys()) if (modelOf(other) === undefined || isFinished(other)) taken.delete(other);
         const others = [...taken].flatMap(([other, share]) => (other === uid ? [] : share));
-        return { spec, validators, others, memoryLimit: world.memoryLimit, volumeSize: volume.size };
+        const sizes = { memoryLimit: world.memoryLimit, volumeSize: volume.size };
+        return { spec, validators: validators + foreignSeats(), others, ...sizes };
       },
-      take: (weights, validators) => void taken.set(uid, { spec, validators, weights }),
+      take: (weights, validators) => void taken.set(uid, { spec, validators: validators + foreignSeats(), weights }),
     }),
   };
 }

@@ -36,13 +36,18 @@ describe('the room for the weights of code', () => {
     expect(refusalOfWeights(MAX_CODE_WEIGHTS + 1, LARGE)).toContain('the limit is 134,217,728');
   });
 
-  const roomsOf = (finished: readonly string[] = []) =>
+  const roomsOf = (finished: readonly string[] = [], foreignSeats = 0) =>
     codeRooms({
       world: DEFAULT,
       volume: { size: Number.POSITIVE_INFINITY },
       modelOf: () => ({}),
       isFinished: (uid) => finished.includes(uid),
+      foreignSeats: () => foreignSeats,
     });
+
+  it('counts the seats of other owners as senders', () => {
+    expect(roomsOf([], 6).of({ uid: 'first', spec }).now(2).validators).toBe(8);
+  });
 
   it('is shared with other Models until they have finished', () => {
     const finished: string[] = [];
