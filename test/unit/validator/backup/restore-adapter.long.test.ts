@@ -45,6 +45,8 @@ async function startAdapter(flock: Flock, s3: SeaweedFs, name: string, changes: 
         echo: true,
         logprobs: 0,
         max_tokens: 1,
+        // A sampled token could be the end of the text, which is not listed.
+        temperature: 0,
       });
       const answer = await fetch(`${running.url}/v1/completions`, { method: 'POST', body });
       return answer.ok ? JSON.parse(await answer.text()).choices[0].logprobs.token_logprobs.slice(1, -1) : undefined;
