@@ -119,7 +119,8 @@ export function buildHistory(components: HistoryComponents): Service {
   const advanceAll = (): void => {
     for (const model of keptModels(components).filter(hasData)) advance(model);
   };
-  const save = async (): Promise<void> => {
+  const advanceAndSave = async (): Promise<void> => {
+    advanceAll();
     if (!history.isSaved) await problems.writing('history', () => history.save());
   };
 
@@ -127,17 +128,7 @@ export function buildHistory(components: HistoryComponents): Service {
   events.on('certified', () => wakeup.wake());
   return {
     onCharter: advanceAll,
-    loops: [
-      {
-        what: 'keep the history of versions',
-        everyMs: 1_000,
-        wakeup,
-        run: () => {
-          advanceAll();
-          return save();
-        },
-      },
-    ],
+    loops: [{ what: 'keep the history of versions', everyMs: 1_000, wakeup, run: advanceAndSave }],
     modelReport({ uid }) {
       // A task can still have the model of an earlier charter, whose spec must not undo a rollback.
       const model = components.charter()?.models.find((one) => one.uid === uid);
@@ -157,7 +148,8 @@ export function buildHistory(components: HistoryComponents): Service {
         ...(opinion.approves !== undefined && awaits !== undefined && { awaits }),
       };
     },
-    stop: save,
+    // A version of code that was measured a moment ago cannot be measured again once its training pod is gone.
+    stop: advanceAndSave,
   };
 }
 

@@ -114,8 +114,9 @@ test('pods train in step, survive a replacement, and leave a best version that o
   const [last] = await until('a run with other settings', ({ hasEnded, age }) => hasEnded && age === 17);
   expect(rounds[0]!.slice(9)).toEqual([1, 2]);
 
-  await fleet.apply({ ...changed, code: { tokenDigest, isFinished: true } });
+  // They stop at once, so that the gate may not have seen their last measurement yet.
   await Promise.all(birds.map(({ name }) => flock.stop(name)));
+  await fleet.apply({ ...changed, code: { tokenDigest, isFinished: true } });
   await Promise.all(birds.map((bird) => flock.start(bird)));
   const restarted = await until('the ages after a restart', ({ age }) => age === 17);
   for (const state of restarted) {
