@@ -39,7 +39,7 @@ export const operatorAway = (seconds: number): void => {
           }
         });
         await untilNewVersion(ageWithoutOperator);
-        await expect.poll(async () => (await cluster.status('flock-0')).peers).toHaveLength(3);
+        await eventually('three peers', 30, async () => (await cluster.status('flock-0')).peers.length === 3);
       } finally {
         await scale(2);
       }
