@@ -48,8 +48,8 @@ export interface TrainCodeFlags extends CodeFlags, ClusterFlags, OutputFlags {
   readonly embedded?: boolean;
   readonly dryRun?: boolean;
   readonly yes?: boolean;
-  /** How long to wait without a round, in milliseconds. */
-  readonly timeout: number;
+  /** How long to wait without a round, in milliseconds, if `--timeout` is given. */
+  readonly givenTimeout: number | undefined;
 }
 
 interface Run extends PreparedCode {
@@ -132,7 +132,7 @@ async function trainModel(run: Run, io: Io): Promise<void> {
   await withConnection(cluster.flags, { ...io, signal: new AbortController().signal }, async (connection) => {
     const written = await writeModel(connection, run, io);
     await sendData(connection, written, packed, io);
-    const following = { timeout: settings.timeout, isNew: written.isNew };
+    const following = { timeout: settings.givenTimeout, isNew: written.isNew };
     const model = await whileTraining(connection, written, followCode(connection, written.model, following, io), io);
     printCodeResult(run, model, io);
   });

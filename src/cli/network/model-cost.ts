@@ -38,14 +38,14 @@ export async function costOf(model: AgreedModel, measureBase: MeasureBase): Prom
   const problems = modelProblems(model.spec);
   if (problems.length > 0) return { problems, downloads: [], size: 'it is refused' };
   const spec = ModelSpec.parse(fromAgreed(model.spec));
-  if (spec.code?.tensors !== undefined) {
-    const weights = weightsIn(spec.code.tensors);
-    const memory = codeMemoryBytes(weights) - PROCESS_BYTES;
-    return { problems, downloads: [], size: { weights, bytes: 4 * weights, memory } };
-  }
   const { pretrained } = spec.architecture;
   const hub = pretrained && `${pretrained.endpoint ?? DEFAULT_HUB}/${pretrained.hub} at commit ${pretrained.revision}`;
   const downloads = [hub, ...urlsOf(spec).map(([, url]) => url)].filter((url) => url !== undefined);
+  if (spec.code?.tensors !== undefined) {
+    const weights = weightsIn(spec.code.tensors);
+    const memory = codeMemoryBytes(weights) - PROCESS_BYTES;
+    return { problems, downloads, size: { weights, bytes: 4 * weights, memory } };
+  }
   if (pretrained !== undefined) return { problems, downloads, size: await measureBase(spec) };
   try {
     const weights = weightsOf(spec);

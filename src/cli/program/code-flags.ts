@@ -27,3 +27,7 @@ export const withCode = (command: Command): Command =>
       '--python <program>',
       'Python that checks the code, and runs it on an embedded cluster (default: the active one)',
     );
+
+/** The value of `--timeout` if the user has set it. For code, its default follows from the Model. */
+export const givenTimeoutOf = (command: Command): number | undefined =>
+  command.getOptionValueSource('timeout') === 'cli' ? command.getOptionValue('timeout') : undefined;

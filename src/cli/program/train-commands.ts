@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import { readCount, readDuration, readNames, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
-import { withCode } from './code-flags.ts';
+import { givenTimeoutOf, withCode } from './code-flags.ts';
 import { withLora } from './lora-flags.ts';
 import { withReading } from './reading-flags.ts';
 
@@ -69,8 +69,8 @@ export function addTrain(program: Command, io: Io): void {
     // Only the raw words show a `--` with nothing after it, which removes the arguments of an earlier run.
     const { rawArgs } = program as Command & { readonly rawArgs: readonly string[] };
     const scriptArguments = words.length > 0 || rawArgs.at(-1) === '--' ? words : undefined;
-    if (code !== undefined)
-      return (await import('../commands/train-code.ts')).trainCode(code, { ...flags, scriptArguments }, io);
+    const codeFlags = { ...flags, scriptArguments, givenTimeout: givenTimeoutOf(train) };
+    if (code !== undefined) return (await import('../commands/train-code.ts')).trainCode(code, codeFlags, io);
     return (await import('../commands/train.ts')).train({ ...flags, file }, io);
   });
 }

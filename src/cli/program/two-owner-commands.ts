@@ -2,6 +2,7 @@
 import { type Command, Option } from 'commander';
 import { readDuration, readNames, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
+import { givenTimeoutOf } from './code-flags.ts';
 import { checkFlagsFitPath, withAgreedCode, withOwnCode } from './joint-code-flags.ts';
 import { withReading } from './reading-flags.ts';
 
@@ -100,6 +101,7 @@ export function addTwoOwners(network: Command, io: Io): void {
     ['murmur network train sepsis-agreement.json march.csv', 'go on with a new export'],
   ]).action(async (agreement, file, flags) => {
     await checkFlagsFitPath(train, file, io);
-    return (await import('../commands/network/train.ts')).networkTrain(agreement, { ...flags, file }, io);
+    const all = { ...flags, file, givenTimeout: givenTimeoutOf(train) };
+    return (await import('../commands/network/train.ts')).networkTrain(agreement, all, io);
   });
 }

@@ -15,7 +15,9 @@ export function roundsStatus(model: Model, reports: readonly ModelReport[]): Rou
   const { code: recorded, observedTraining } = model.status ?? {};
   const isChanged = observedTraining?.specDigest !== observedTrainingOf(model).specDigest;
   const kept = isChanged ? undefined : recorded;
-  const rounds = highest(reports.map((report) => report.rounds)) ?? model.spec.code?.rounds ?? recorded?.rounds;
+  const planned = highest(reports.map((report) => report.rounds)) ?? model.spec.code?.rounds ?? recorded?.rounds;
+  // Code can finish before `code.rounds`, which is all that a validator knows after a restart.
+  const rounds = (kept?.finished === undefined ? undefined : kept.rounds) ?? planned;
   const joined = reports.filter((report) => report.firstAge !== undefined);
   const firstAge = highest(joined.map((report) => report.firstAge)) ?? kept?.firstAge;
   const isSameRun = firstAge === kept?.firstAge;

@@ -44,11 +44,15 @@ export function chooseRuntime(
 }
 
 /** For the Model of an agreement, which names nothing that could be run. */
-function howToGiveCode({ metadata: { name, namespace } }: CodeWorld['model'], runtimes: readonly Runtime[]): string {
+function howToGiveCode({ metadata, spec }: CodeWorld['model'], runtimes: readonly Runtime[]): string {
+  const { name, namespace } = metadata;
   const patch = JSON.stringify({ spec: { code: { runtime: runtimes[0]?.name ?? 'NAME' } } });
+  const setRuntime = `kubectl patch mdl ${name} -n ${namespace} --type merge -p '${patch}'`;
+  if (spec.code?.imageDigest !== undefined)
+    return `Nothing runs until you name a runtime whose image ends with @${spec.code.imageDigest}: ${setRuntime}`;
   return (
     `Nothing runs until you give this Model your own copy of the code: murmur train PATH --name ${name} -n ${namespace}\n` +
-    `Or name a runtime whose image has it: kubectl patch mdl ${name} -n ${namespace} --type merge -p '${patch}'`
+    `Or name a runtime whose image has it: ${setRuntime}`
   );
 }
 

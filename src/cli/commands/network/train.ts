@@ -24,9 +24,9 @@ import { byteProgress, runStep } from '../../train/steps.ts';
 import { commandsText } from '../../up/next-commands.ts';
 import type { Report } from '../../up/show-steps.ts';
 import { heldBackJson } from '../../versions/figures.ts';
-import { trainCode } from '../train-code.ts';
+import { type TrainCodeFlags, trainCode } from '../train-code.ts';
 
-type Flags = ApprovalFlags & OwnFileFlags & OwnCodeFlags;
+type Flags = ApprovalFlags & OwnFileFlags & OwnCodeFlags & Pick<TrainCodeFlags, 'givenTimeout'>;
 
 /** Our part in an agreement. */
 interface Part {

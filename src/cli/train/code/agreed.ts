@@ -8,11 +8,16 @@ export const AGREED_NOTE = 'Your code stays in your cluster. Rounds go on while 
 export const isAgreedCode = (model: Model | undefined): boolean =>
   model?.spec.code?.tensors !== undefined && agreedUidOf(model) !== undefined;
 
-/** @throws CommandError for a flag that the operator would undo */
+/** @throws CommandError if the Model takes no uploaded code, or for a flag that the operator would undo */
 export function checkAgreedFlags(
   { metadata, spec }: Model,
   { rounds, localSteps }: { readonly rounds?: number; readonly localSteps?: number },
 ): void {
+  if (spec.code?.imageDigest !== undefined)
+    throw usageError(
+      `The owners of Model ${metadata.name} have agreed to run only the image ${spec.code.imageDigest}.`,
+      'Set its code.runtime to a runtime with that image, instead of sending code.',
+    );
   const given = [
     { flag: '--rounds', field: 'code.rounds', value: rounds, agreed: spec.code?.rounds },
     { flag: '--local-steps', field: 'learning.localSteps', value: localSteps, agreed: spec.learning.localSteps },

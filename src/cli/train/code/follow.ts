@@ -1,6 +1,7 @@
 /** Follows a Model with code until its rounds are trained and certified, and its gate has decided. */
 import {
   type Condition,
+  DEFAULT_CODE_TIMEOUT_SECONDS,
   findCondition,
   MODEL_CONDITIONS,
   type Model,
@@ -25,12 +26,14 @@ import { readTraceback } from './traceback.ts';
 
 /** A failure may be that of the earlier code, or of one pod that is replaced. It counts once no round has followed for so long. */
 const RETRY_MS = 30_000;
+/** The command waits this much longer than a round may take, so that it shows the failure of code that hangs. */
+const BEYOND_ROUND_MS = 300_000;
 /** How the lines begin that the Python package logs. */
 const OF_PACKAGE = 'murmuration: ';
 
 export interface CodeFollowOptions {
-  /** How long to wait without a round, in milliseconds. */
-  readonly timeout: number;
+  /** How long to wait without a round, in milliseconds. Default: a little longer than a round may take. */
+  readonly timeout: number | undefined;
   /** Whether this command has created the Model. */
   readonly isNew: boolean;
 }
@@ -42,11 +45,12 @@ export const followCode = (connection: Connection, model: Model, options: CodeFo
 async function untilCompleted(
   connection: Connection,
   written: Model,
-  { timeout, isNew }: CodeFollowOptions,
+  { timeout: given, isNew }: CodeFollowOptions,
   report: Report,
   io: Io,
 ): Promise<Model> {
   const { name } = written.metadata;
+  const timeout = given ?? 1000 * (written.spec.code?.timeoutSeconds ?? DEFAULT_CODE_TIMEOUT_SECONDS) + BEYOND_ROUND_MS;
   const watch = new ModelWatch(written, report, io);
   let failingSince: number | undefined;
   let waitingSince: number | undefined;
@@ -91,14 +95,17 @@ function failureOf(name: string, { reason, message }: Condition, traceback: read
     (line) => !(line.startsWith(OF_PACKAGE) && said.includes(line.slice(OF_PACKAGE.length))),
   );
   const log = lines.length === 0 ? [] : ['The log of the code ends with:', ...lines.map((line) => `  ${line}`)];
-  const fix = reason === REASONS.CodeFailed ? fixOf(message, traceback) : 'Then run this again.';
+  const fix = reason === REASONS.CodeFailed ? fixOf(name, message, traceback) : 'Then run this again.';
   return new Untrainable('failed', [`Model ${name}: ${reason}: ${said}`, ...log].join('\n'), fix);
 }
 
-function fixOf(message: string, traceback: readonly string[]): string {
-  if (message.includes('code.timeoutSeconds')) return 'Correct the code, or give it more time with --round-timeout.';
+/** `murmur network train` gets here too, and has neither of these flags. */
+function fixOf(name: string, message: string, traceback: readonly string[]): string {
+  const train = `murmur train PATH --name ${name}`;
+  if (message.includes('code.timeoutSeconds'))
+    return `Correct the code, or give it more time: ${train} --round-timeout DURATION`;
   if (traceback.some((line) => line.includes('error: the following arguments are required')))
-    return 'Run this again, with the arguments of the script after --.';
+    return `Give the script its arguments: ${train} -- ARGUMENTS`;
   return 'Correct the code, and run this again.';
 }
 

@@ -107,7 +107,7 @@ export async function checkCode(python: string, source: CodeSource, flags: CodeF
   if (checked === undefined || code !== 0)
     throw failed(
       `${python} could not check ${source.file}, and ended with exit code ${code}.${output.join('')}`,
-      `Install what training needs: ${python} -m pip install numpy safetensors. Or name another Python with --python.`,
+      `Install what training needs: ${python} -m pip install numpy. Or name another Python with --python.`,
     );
   if ((checked.weights ?? 0) > MAX_CODE_WEIGHTS)
     throw usageError(

@@ -118,9 +118,9 @@ async function clusterWith(
     io,
     writes: () => api.asked.filter(({ method }) => method !== 'GET').map(({ body }) => JSON.parse(body)),
     run: (...words: string[]) => train(io, 'spirals/train.py', '--kubeconfig', kubeconfig, ...words),
-    follow: (isNew: boolean) =>
+    follow: (isNew: boolean, written = modelWith()) =>
       withConnection({ kubeconfig }, io, (connection) =>
-        followCode(connection, modelWith(), { timeout: 120_000, isNew }, io),
+        followCode(connection, written, { timeout: undefined, isNew }, io),
       ),
   };
 }
@@ -178,7 +178,7 @@ describe('murmur train with code, before anything is sent', () => {
       { error: 'No such metric.' },
       'No such metric.\n  arguments: -m murmuration check . --loss mse',
     ],
-    [['app'], { ignored: 7 }, 'pip install numpy safetensors'],
+    [['app'], { ignored: 7 }, 'pip install numpy'],
   ])('refuses %j with the report %j, and creates no cluster', async (words, report, message) => {
     const io = await homeWithCode(report);
     expect(await train(io, ...words, '--dry-run')).toMatchObject({ out: '', err: expect.stringContaining(message) });
@@ -354,6 +354,12 @@ describe('murmur train with code, on a cluster with images', () => {
     expect(() => printCodeResult(run, model, io)).toThrow(
       /Version 25 is held back\. Its loss is 1.*\nmurmur pull still downloads version 15\./,
     );
+  });
+
+  it('waits longer than a round may take', async () => {
+    const model = modelWith();
+    const hurried = { ...model, spec: { ...model.spec, code: { ...model.spec.code, timeoutSeconds: 60 } } };
+    await expect((await clusterWith([model])).follow(false, hurried)).rejects.toThrow('no round for 6 min');
   });
 
   it('gives up if no round follows a failure', async () => {

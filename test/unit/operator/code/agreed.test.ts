@@ -1,4 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { withValue } from '../../../../src/api/index.ts';
+import { checkAgreedFlags } from '../../../../src/cli/train/code/agreed.ts';
 import { withLocalFields } from '../../../../src/network/joint/index.ts';
 import { obstacleOf } from '../../../../src/operator/code/obstacles.ts';
 import { awaitedOwnersCondition } from '../../../../src/operator/code/other-owners.ts';
@@ -32,6 +34,20 @@ describe('the Model of an agreement', () => {
 });
 
 describe('code.imageDigest', () => {
+  it('has advice that starts a pod, and does not name murmur train, which refuses it', () => {
+    const agreed = withValue(AGREED, 'code.imageDigest', DIGEST);
+    const worldWith = (local: object) =>
+      worldOf({
+        model: { ...codeModel(), spec: withLocalFields(agreed, local) },
+        trainers: [withRuntime({ image: `trainer@${DIGEST}` })],
+      });
+    const world = worldWith({});
+    const { message = '' } = obstacleOf(world, world.trainers[0]!, undefined) ?? {};
+    expect(message).not.toContain('murmur train');
+    expect(created(worldWith(JSON.parse(/kubectl patch .* -p '(.*)'/.exec(message)![1]!).spec))).toHaveLength(1);
+    expect(() => checkAgreedFlags(world.model, {})).toThrow('only the image');
+  });
+
   it.each([
     ['the image of the runtime', `trainer@${DIGEST}`, {}, 1],
     ['the image of the Model', 'trainer:1', { image: `mine@${DIGEST}` }, 1],

@@ -175,6 +175,12 @@ describe('the end of a run', () => {
     expect(verbs(fleet(edited(model, codeSpec())))).toHaveLength(4);
   });
 
+  it('keeps the rounds of code that has finished early, when validators restart and know only the spec', () => {
+    const model = twice(four({ ...ENDED, age: 6, firstAge: 0, rounds: 6 }), modelWith(codeSpec({ rounds: 20 })));
+    const restarted = judged(model, four({ ...ENDED, age: 6, rounds: 20 }));
+    expect(restarted.status.code).toMatchObject({ round: 6, rounds: 6 });
+  });
+
   it('is undone, and the Model is not ready, as soon as no volume has the chunks of the version', () => {
     const { status, ...rest } = finished();
     const old = { ...status.version!, certifiedAt: new Date(NOW - 60_000).toISOString() };

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { completeSpec, ModelSpec, TrainingSpec } from '../../../../../src/api/index.ts';
 import { FIELDS } from '../../../../../src/api/model/fields.ts';
+import { costOf } from '../../../../../src/cli/network/model-cost.ts';
 import {
   agreedSpecOf,
   changeProblems,
@@ -19,6 +20,13 @@ function digestsOf(given: ModelSpec) {
 describe('a Model with code in an agreement', () => {
   it('is accepted with rounds and tensors', () => {
     expect(modelProblems(AGREED)).toEqual([]);
+  });
+
+  it('shows its owners the download of its first weights before they sign', async () => {
+    const from = { url: 'https://models.example/manifest.cbor', sha256: 'a'.repeat(64) };
+    const { spec } = agreedSpecOf({ code: CODE, architecture: { from } });
+    const cost = await costOf({ uid: 'uid', name: 'loans', spec }, async () => 'not asked');
+    expect(cost).toMatchObject({ problems: [], downloads: [from.url] });
   });
 
   it('has no other agreed field than these and the digest of an image', () => {
