@@ -206,6 +206,7 @@ export function hasFailed(state: ModelState, height: Height, at: HeightContext):
 function isPreparingVote({ own, vote, proposals }: Height): boolean {
   const isLive = ({ proposal, state }: PendingProposal): boolean =>
     state === 'waiting' ? proposal === own : state !== 'rejected';
+  if (vote === 'signing') return true;
   return vote === 'none' && (own === 'building' || [...proposals.values()].some(isLive));
 }
 

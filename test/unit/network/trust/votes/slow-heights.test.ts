@@ -27,6 +27,7 @@ describe('a height of a slow model, after every member had a turn', () => {
     ['the own proposal waits to be scored', heightWith('waiting', 'a')],
     ['a proposal is being scored', heightWith('scoring')],
     ['a proposal was just accepted', heightWith('accepted')],
+    ['the vote is being signed', { ...heightWith('accepted'), vote: 'signing' }],
   ])('stays open while %s, but not forever', (_, height) => {
     expect(failsAfter(5, height)).toBe(false);
     expect(failsAfter(60, height)).toBe(true);
