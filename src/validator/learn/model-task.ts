@@ -153,6 +153,11 @@ export class ModelTask {
     return this.#loop instanceof RoundLoop && this.#loop.isOver;
   }
 
+  /** With `code`, a version must not lack one of its rounds. */
+  mayPropose(height: number): boolean {
+    return !(this.#loop instanceof RoundLoop) || this.#loop.hasReached(height);
+  }
+
   /** With `code`: takes the weights of partners, while the model is loaded. */
   get rounds(): Pick<RoundArrivals, 'receivePart'> | undefined {
     return this.#loop && this.#arrivals;

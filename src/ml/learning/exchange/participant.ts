@@ -26,6 +26,8 @@ export interface ParticipantOptions {
   readonly packing: FramePacking;
   /** Replaces the format of frame.ts, and `packing` with it. */
   readonly framing?: Framing;
+  /** Set where `average` must stay as it was loaded until the next update, even if a merge replaces the weights. */
+  readonly keepsAverage?: boolean;
   /** Judges received models. */
   readonly guard: Judge;
   /** Set with audits; see growth-limit.ts. */
@@ -164,7 +166,7 @@ export class Participant {
     this.#merged = 'just';
     this.#isAsTrained = false;
     if (foreign !== undefined) this.#isJoint = true;
-    if (isTakeover) this.#average.restart(this.own.flat);
+    if (isTakeover && this.#options.keepsAverage !== true) this.#average.restart(this.own.flat);
     return { ...measured, age: this.own.age, accepted: true, isNews };
   }
 

@@ -46,6 +46,8 @@ export class RoundLoop {
   /** Each circle gets other weights of the same age. */
   readonly #mails: Readonly<Record<Circle, RoundMail>>;
   #age = 0;
+  /** It is behind `#age` during a round. */
+  #settledAge = 0;
   /** The age at which no validator had rounds left. */
   #overAt: number | undefined;
 
@@ -69,6 +71,11 @@ export class RoundLoop {
   /** Whether all rounds of the fleet are trained, and merged into the local weights. */
   get isOver(): boolean {
     return this.#overAt === this.#age;
+  }
+
+  /** Whether the settled weights have all rounds up to a height. Other owners can open one before that. */
+  hasReached(height: number): boolean {
+    return this.#settledAge >= height || this.isOver;
   }
 
   /** Takes the weights that a peer had at an age. @returns whether they are kept */
@@ -165,7 +172,7 @@ export class RoundLoop {
   /** Followers get each result. The others need it only if this validator has skipped rounds. @param sentAge that of what they have got */
   async #settleAndPassOn(sentAge: number): Promise<Updated> {
     const settled = await this.#settle();
-    const hasSkipped = settled.age > sentAge && settled.end === undefined;
+    const hasSkipped = settled.age > sentAge;
     const circles = this.#circles.steps().flat();
     await this.#send(circles.filter((circle) => hasSkipped || circle === 'followers'));
     return settled;
@@ -174,6 +181,7 @@ export class RoundLoop {
   async #settle(): Promise<Updated> {
     const settled = await this.#options.learner.update(0);
     this.#age = settled.age;
+    this.#settledAge = settled.age;
     this.#options.onSettled(settled);
     return settled;
   }

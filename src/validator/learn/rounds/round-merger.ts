@@ -96,13 +96,15 @@ export class RoundMerger {
   #believedAge({ peer, message }: Received, ownAge: number): number {
     const { circles, ages } = this.#options;
     const limit = circles.of(peer) === 'owners' ? this.#provenAge() : believableAge(ownAge, ages?.(peer) ?? []);
-    return Math.min(message.age, Math.max(ownAge, limit));
+    // Partners send a round before they report it. One who catches up with them must not merge it as the round before.
+    const unreported = circles.of(peer) === 'fleet' && limit > ownAge && limit < this.#options.lastAge() ? 1 : 0;
+    return Math.min(message.age, Math.max(ownAge, limit + unreported));
   }
 
   /** The weights name an age too, which the learner limits in the same way. */
   #senderOf(peer: string, age: number): Omit<Sender, 'trust'> {
-    const { circles, ages } = this.#options;
-    const limit = circles.of(peer) === 'owners' ? { foreign: { provenAge: age } } : { ages: ages?.(peer) ?? [] };
+    const { circles } = this.#options;
+    const limit = circles.of(peer) === 'owners' ? { foreign: { provenAge: age } } : { ages: [age] };
     return { relation: 'peer', peer: circles.partyOf(peer), ...limit };
   }
 

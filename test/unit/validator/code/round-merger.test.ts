@@ -44,7 +44,37 @@ function seatAt(age: number, provenAge = 0) {
   return { merger, hear, ages };
 }
 
+/** The age that a validator of one owner believes, if weights claim one and the others report another. */
+async function believedAge(ownAge: number, reported: number, claimed: number): Promise<number | undefined> {
+  let believed: number | undefined;
+  const merge = async (_: unknown, { ages = [] }: Sender) => {
+    believed = ages[0];
+    return { accepted: true };
+  };
+  const merger = new RoundMerger({
+    model: { ...digits(), spec },
+    learner: { merge },
+    circles: { of: () => 'fleet', partyOf: (peer: string) => peer, others: () => [] },
+    ages: () => [reported, reported],
+    trust: () => 1,
+    lastAge: () => LAST_AGE,
+    on: { merged: () => undefined },
+  } as unknown as RoundMergerOptions);
+  merger.begin(ownAge);
+  await merger.merge([{ peer: 'a', message: { age: claimed, bytes: new Uint8Array() } }], ownAge);
+  return believed;
+}
+
 describe('the average of a round', () => {
+  it.each([
+    ['the round that the others are in, when it catches up', 2, 6, 7, 7],
+    ['no later round', 2, 6, 1000, 7],
+    ['no round beyond the last', 2, LAST_AGE, 1000, LAST_AGE],
+    ['no later round than its own while nobody is ahead', 6, 6, 1000, 6],
+  ])('believes %s', async (_, ownAge, reported, claimed, expected) => {
+    expect(await believedAge(ownAge, reported, claimed)).toBe(expected);
+  });
+
   it.each([
     [
       'counts an owner once, however many seats it has',

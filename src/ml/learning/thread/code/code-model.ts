@@ -99,7 +99,7 @@ export class CodeModel implements Trainable {
     };
     const framing = roundFraming(uid, this.layout, spec.learning.compression.bits === 8 ? 'int8' : 'f32');
     // The running average is replaced after each round, so it needs no evaluations to protect it from drift.
-    return { trainee, guard: this.guard, framing, isDrifting: () => false };
+    return { trainee, guard: this.guard, framing, keepsAverage: true, isDrifting: () => false };
   }
 
   /** The code has only one set of rows to evaluate on. */

@@ -45,6 +45,14 @@ describe('a model of code in the training thread', () => {
     expect(evaluated).toEqual([4, 1, 2]);
   });
 
+  it('keeps the settled weights through a merge that replaces the trained ones', () => {
+    const [{ engine }, { engine: other }] = [engineOf(1), engineOf(3)];
+    engine.update(1);
+    other.update(1);
+    expect(engine.merge(other.message()!, { relation: 'peer', trust: 1, share: 1 }).accepted).toBe(true);
+    expect(engine.snapshot()).toEqual({ age: 0, tensors: scalar(4) });
+  });
+
   it('discards a round with a negative loss', () => {
     const { engine } = engineOf(-1);
     expect(() => engine.update(1)).toThrow('The loss of the weights of round 1 is missing, negative or not finite');
