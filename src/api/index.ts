@@ -58,7 +58,14 @@ export {
   VERSION_ROLES,
   type VersionRole,
 } from './model/history.ts';
-export { DEFAULT_PATIENCE, hasAdaptivePace, type Learning, type Target, WITNESS_DEFAULTS } from './model/learning.ts';
+export {
+  DEFAULT_PATIENCE,
+  hasAdaptivePace,
+  type Learning,
+  MAX_FANOUT,
+  type Target,
+  WITNESS_DEFAULTS,
+} from './model/learning.ts';
 export { everyAgeOf, type LoraSettings, loraSettingsOf } from './model/lora-defaults.ts';
 export * from './model/metrics.ts';
 export * from './model/model.ts';

@@ -1,6 +1,7 @@
 /** How large a Model with code may be, and what each validator needs for it. See ADR 103. */
 import { CODE_DEFAULTS } from './code-defaults.ts';
 import { DEFAULT_HISTORY } from './history.ts';
+import { MAX_FANOUT } from './learning.ts';
 
 const MIB = 1024 * 1024;
 
@@ -18,8 +19,6 @@ const CHECKPOINTS = 3;
 const FURTHER_VERSIONS = 3;
 const DEFAULT_KEEP = 3;
 const USUAL_VALIDATORS = 4;
-/** The last round goes to all validators, up to this many. */
-const MAX_PARTNERS = 16;
 /** Chunks leave a twentieth of a volume free, and at least this much. */
 const MIN_RESERVE_BYTES = 64 * MIB;
 
@@ -45,7 +44,7 @@ export function codeVolumeBytes(weights: number, spec?: StoringSpec, validators 
   const fanout = spec?.learning?.fanout ?? CODE_DEFAULTS.fanout;
   const others = validators - 1;
   // The partners of this round, and those of the next, which may be the last one.
-  const received = Math.min(others, fanout) + Math.min(others, MAX_PARTNERS);
+  const received = Math.min(others, fanout) + Math.min(others, MAX_FANOUT);
   const sent = Math.min(others, 1);
   const content = (CHECKPOINTS + keep + FURTHER_VERSIONS + history + received + sent) * bytesOf(weights);
   return Math.ceil(content + Math.max(content / 16, Math.min(content, MIN_RESERVE_BYTES)));

@@ -136,6 +136,9 @@ const aggregator = z.object({
 });
 
 /** How validators train together. Gossip learning is Algorithm 1 of Hegedus, Danner and Jelasity (2021). */
+/** The highest fanout that a spec can have. The last round of code goes to this many validators. */
+export const MAX_FANOUT = 16;
+
 export const learning = withRules(
   z.object({
     strategy: z
@@ -218,7 +221,7 @@ export const learning = withRules(
         'For strategy: gossip or outer. Which validator to send to. random: any. exponential: those 1, 2, 4, 8 ... places ' +
           'further in the list of members, in turn. permutation: chosen so that each validator receives one model per wait. Default: random.',
       ),
-    fanout: integer(1, 16)
+    fanout: integer(1, MAX_FANOUT)
       .default(GENERAL_DEFAULTS.fanout)
       .describe(
         'For strategy: gossip or outer. Number of validators to send each model to. With code, 1 stands for 7 unless explicit lists fanout.',

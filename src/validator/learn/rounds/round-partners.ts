@@ -1,8 +1,5 @@
-import type { Learning } from '../../../api/index.ts';
+import { type Learning, MAX_FANOUT } from '../../../api/index.ts';
 import { seeded, seedOf } from '../../../lib/base/index.ts';
-
-/** The highest fanout that a spec can have. */
-const MAX_FANOUT = 16;
 
 export interface PartnerOptions extends Pick<Learning, 'peers' | 'fanout'> {
   readonly uid: string;
