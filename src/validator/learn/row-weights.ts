@@ -50,6 +50,9 @@ export class RowWeights {
   /**
    * How much the weights of each of these peers count in a round of `code`, where the own ones count 1. The highest claims, as many as may
    * be lies, count like the next one. So a false number gives no peer more weight than an honest one has.
+   *
+   * For example, with 100 own rows, peers that claim 200 and a billion both count 2. With 400 own rows, a single peer with 100 counts 0.25,
+   * or 1 if `isCommon`, since that peer cannot tell our 400 from a lie and counts us as 100.
    * @param isCommon whether the own number is limited too. Then all who average the same weights get the same result
    */
   weightsInRound(peers: readonly string[], isCommon: boolean): ReadonlyMap<string, number> {
