@@ -135,10 +135,10 @@ const aggregator = z.object({
   silentSeconds: integer(1, 3600).default(30).describe('Seconds of silence after which an aggregator is replaced.'),
 });
 
-/** How validators train together. Gossip learning is Algorithm 1 of Hegedus, Danner and Jelasity (2021). */
 /** The highest fanout that a spec can have. The last round of code goes to this many validators. */
 export const MAX_FANOUT = 16;
 
+/** How validators train together. Gossip learning is Algorithm 1 of Hegedus, Danner and Jelasity (2021). */
 export const learning = withRules(
   z.object({
     strategy: z
