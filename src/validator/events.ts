@@ -6,6 +6,8 @@ export interface ValidatorEventMap {
   news: [];
   /** A version is certified. Its certificate is in `state.certificates` already. */
   certified: [];
+  /** A certified version has got its metrics, or another one is chosen as the best. */
+  measured: [];
   /** In a joint network, a quorum of the seats has reached this age of a model, so a new version may be due. */
   votingAge: [uid: string, age: number];
 }

@@ -126,6 +126,7 @@ export function buildHistory(components: HistoryComponents): Service {
 
   const wakeup = new Wakeup(world.sleep);
   events.on('certified', () => wakeup.wake());
+  events.on('measured', () => wakeup.wake());
   return {
     onCharter: advanceAll,
     loops: [{ what: 'keep the history of versions', everyMs: 1_000, wakeup, run: advanceAndSave }],

@@ -230,6 +230,9 @@ function modelTaskOptions(components: LearningComponents): Omit<ModelTaskOptions
       return models?.find((one) => one.uid === uid);
     },
     joint: () => charter()?.joint && topology(),
+    // Other owners and pay rely on the figures of each validator.
+    sharesEvaluations: () => (charter()?.joint ?? charter()?.chain) === undefined,
+    onFirstFigures: () => components.events.emit('news'),
     certifiedAge: (uid) => versions.latest(uid)?.age ?? 0,
     trust: (peer) => trustInModels(reputation, peer, topology().peers()),
     isConvicted: (peer) => reputation.isConvicted(peer),

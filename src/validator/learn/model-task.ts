@@ -16,6 +16,7 @@ import type { LastWeights } from '../../ml/serving/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
 import { POLL_MS } from './data-watch.ts';
 import { Deliveries } from './deliveries.ts';
+import { EVALUATE_MS, pauseAfter } from './evaluation-turns.ts';
 import type { ExchangeLoop } from './exchange-loop.ts';
 import { type ExchangeEvents, exchangeLoopOf, roundLoopOf } from './exchange-model.ts';
 import { followExport } from './follow-export.ts';
@@ -29,6 +30,7 @@ import { RoundArrivals } from './rounds/round-transfer.ts';
 import type { RunKeeper } from './run/run-keeper.ts';
 import { SameData } from './same-data.ts';
 import { CheckpointSaver } from './save-checkpoints.ts';
+import { canShareEvaluations, SharedEvaluation } from './shared-evaluation.ts';
 import { AgeOutdatedError, ageToSkipTo, skipLostAges } from './skip-lost-ages.ts';
 import { type SplitKeeper, SplitOutdatedError } from './split/split-keeper.ts';
 import { chooseStart, type Origin, startLearner } from './start-learner.ts';
@@ -37,10 +39,8 @@ import { type ModelProgress, TaskProgress } from './task-progress.ts';
 import { dataSha256Of, runOfLearner, type TrainingRun } from './training-run.ts';
 
 const second = 1000;
-/** How often the model is evaluated: as often as a report is sent, */
-const EVALUATE_MS = 2 * second;
-/** but at most for this share of the time, because evaluating on many rows takes long. */
-const EVALUATE_SHARE = 0.05;
+/** How often a validator without figures looks for those of a colleague. The Model is not ready until it has some. */
+const FIRST_FIGURES_MS = 250;
 /** How soon a checkpoint that could not be written is written again, if that is sooner than the next. */
 const SAVE_RETRY_MS = 15 * second;
 const UNMEASURED = {
@@ -49,6 +49,7 @@ const UNMEASURED = {
   metrics: undefined,
   alone: undefined,
   otherMetrics: undefined,
+  evaluation: undefined,
 };
 
 type Loop = ExchangeLoop | RoundLoop;
@@ -88,6 +89,7 @@ export class ModelTask {
   #keepsWeights = true;
   #run: TrainingRun | undefined;
   #loop: Loop | undefined;
+  #shared: SharedEvaluation | undefined;
   /** These three are for a Model with `code`. The weights that are saved change only when a round settles. */
   readonly #roundFiles: RoundFiles | undefined;
   #arrivals: RoundArrivals | undefined;
@@ -146,6 +148,11 @@ export class ModelTask {
   /** What the learner trains, while the model is loaded. */
   get run(): TrainingRun | undefined {
     return this.#learner && this.#run;
+  }
+
+  /** Present while validators may take turns with the evaluations of the loaded model. */
+  get sharedEvaluation(): SharedEvaluation | undefined {
+    return this.#learner && this.#options.sharesEvaluations?.() ? this.#shared : undefined;
   }
 
   /** With `code`: whether the learner has the weights after the last round of all validators. */
@@ -295,6 +302,7 @@ export class ModelTask {
       const run = runOfLearner(model.spec, learner, dataSha256, base);
       this.#run = (run && learner.split && (await this.split?.adopt(learner.split, trainedAge, run))) ?? run;
       if (needsCheckpoint) await checkpoints.save(learner);
+      this.#shared = this.#sharedEvaluationFrom(this.#origin.age);
       this.#learner = learner;
       this.#loop = loop;
       this.#last = undefined;
@@ -418,10 +426,38 @@ export class ModelTask {
       throw new AgeOutdatedError('the versions are lost; starting the learner again at an age above theirs');
     }
     if (this.runs?.agree()) await this.#applyPartition();
+    const shared = this.sharedEvaluation;
+    const dueInMs = shared?.dueInMs() ?? 0;
+    if (dueInMs > 0) {
+      const borrowed = shared?.toBorrow();
+      if (borrowed !== undefined) this.#show(borrowed);
+      return Math.min(dueInMs, this.progress.evaluation === undefined ? FIRST_FIGURES_MS : EVALUATE_MS);
+    }
+    const { age } = this.progress;
     const { loss, accuracy, metrics, alone, otherMetrics, milliseconds } = await learner.evaluate();
     if (learner !== this.#learner) return EVALUATE_MS;
-    const needsTraining = (): boolean => this.#options.gate?.state(this.model.uid) !== 'paused';
-    this.#progress.evaluated({ loss: reportedLoss(loss), accuracy, metrics, alone, otherMetrics }, needsTraining);
-    return Math.max(EVALUATE_MS, milliseconds / EVALUATE_SHARE - milliseconds);
+    const figures = { loss: reportedLoss(loss), accuracy, metrics, alone, otherMetrics };
+    shared?.evaluated(figures, age, milliseconds);
+    this.#show({ ...figures, evaluation: shared && { age, milliseconds: Math.round(milliseconds) } });
+    return shared === undefined ? pauseAfter(milliseconds) : EVALUATE_MS;
+  }
+
+  #show(figures: Partial<ModelProgress>): void {
+    const isFirst = this.progress.loss === undefined && figures.loss !== undefined;
+    this.#progress.evaluated(figures, () => this.#options.gate?.state(this.model.uid) !== 'paused');
+    if (isFirst) this.#options.onFirstFigures?.();
+  }
+
+  #sharedEvaluationFrom(age: number): SharedEvaluation | undefined {
+    if (!canShareEvaluations(this.model)) return undefined;
+    return new SharedEvaluation({
+      ...this.#options,
+      model: () => this.#model,
+      progress: () => this.progress,
+      // A colleague that still reads its data has no digest yet, and keeps its turn.
+      isAlike: ({ generation = 0, data, loss }) =>
+        generation >= this.firstGeneration && (loss === null || data?.digest === this.sameData.digest),
+      isFresh: age === 0 && this.progress.problem === undefined,
+    });
   }
 }

@@ -35,6 +35,10 @@ export interface ModelTaskOptions
   readonly runs?: (model: () => TrainingModel) => RunKeeper;
   /** The age has grown; called after every update. */
   readonly aged: (task: { readonly model: TrainingModel; readonly progress: ModelProgress }) => void;
+  /** Whether validators may take turns with evaluations on the test rows. Default: each makes its own. */
+  readonly sharesEvaluations?: () => boolean;
+  /** The model has its first figures, which the operator waits for. */
+  readonly onFirstFigures?: () => void;
   readonly hooks?: readonly LearnerHooks[];
   readonly problems: Problems;
 }

@@ -11,7 +11,7 @@ import {
   TrainingDivergedError,
 } from '../../ml/learning/index.ts';
 import { PretrainedError } from '../../ml/pretrained/index.ts';
-import type { ProblemReport } from '../../network/overlay/index.ts';
+import type { ModelReport, ProblemReport } from '../../network/overlay/index.ts';
 import { NoRoomError } from '../volume/budget.ts';
 import { Crashes } from './crashes.ts';
 import type { OwnData } from './own/own-data.ts';
@@ -29,6 +29,7 @@ export interface ModelProgress {
   readonly metrics?: Metrics | undefined;
   /** The metrics of `learning.baseline`. */
   readonly alone?: Metrics | undefined;
+  readonly evaluation?: ModelReport['evaluation'] | undefined;
   /** With `code`: its metrics with other names than the known ones, and the number of rounds of the run. */
   readonly otherMetrics?: Readonly<Record<string, number>> | undefined;
   readonly rounds?: number | undefined;

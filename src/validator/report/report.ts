@@ -229,6 +229,7 @@ function modelReport(
     divergence: finiteOrNull(progress.divergence),
     ...(progress.metrics === undefined ? {} : { metrics: progress.metrics }),
     ...(progress.alone === undefined ? {} : { alone: progress.alone }),
+    ...(progress.evaluation && { evaluation: progress.evaluation }),
     ...selected(model),
     ...(certificate === undefined || manifest === undefined
       ? {}

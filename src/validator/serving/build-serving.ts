@@ -84,6 +84,7 @@ export function buildServing(components: ServingComponents): Serving {
   });
   const wakeup = new Wakeup(world.sleep);
   events.on('certified', () => wakeup.wake());
+  events.on('measured', () => wakeup.wake());
   const cache = world.createModelCache({ backend, clock, log });
   const pretrained = new PretrainedCache({
     backend,

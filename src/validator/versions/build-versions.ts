@@ -70,6 +70,7 @@ export function buildVersions(components: VersionsComponents): Versions {
     keepers: () => [...roster.withServers.validators(), ...topology().partners()],
     peers,
     onCertified: () => events.emit('certified'),
+    onMeasured: () => events.emit('measured'),
     problems,
     world,
     metrics,

@@ -5,7 +5,9 @@ import { dropOldest } from '../../lib/base/index.ts';
 import { updatesOf } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { ModelReport, VersionReport } from '../../network/overlay/index.ts';
+import type { VersionMeasurement } from '../learn/evaluation-turns.ts';
 import type { ModelTask } from '../learn/model-task.ts';
+import type { SharedEvaluation } from '../learn/shared-evaluation.ts';
 import { isComparable, type TrainingRun } from '../learn/training-run.ts';
 import type { StoredVersions } from '../replicas/stored-versions.ts';
 import type { OwnBest } from './own-best.ts';
@@ -14,17 +16,28 @@ import type { OwnBest } from './own-best.ts';
 const MAX_MEASURED = 1024;
 /** When training has stopped, this many of the newest versions are measured too, for the list of versions. */
 const MAX_OTHERS = 10;
+/** A better version of the same run is approved within this time. One that is not needs a verdict of the gate. */
+const APPROVAL_MS = 1500;
 
 export interface VersionReportsOptions {
-  readonly stored: Pick<StoredVersions, 'best' | 'pinned' | 'candidate' | 'certified' | 'isLost' | 'manifest' | 'read'>;
+  readonly stored: Pick<
+    StoredVersions,
+    'best' | 'pinned' | 'candidate' | 'approved' | 'certified' | 'isLost' | 'manifest' | 'read'
+  >;
   readonly ownBest?: Pick<OwnBest, 'losses' | 'update' | 'hasChosen'>;
-  readonly task: (uid: string) => Pick<ModelTask, 'learner' | 'run'> | undefined;
+  readonly task: (uid: string) => Pick<ModelTask, 'learner' | 'run' | 'sharedEvaluation'> | undefined;
   /** Whether a model has stopped training, so that measuring its other versions slows nothing down. */
   readonly hasStopped?: (uid: string) => boolean;
+  /** Called when a version has got its metrics, or another one is chosen as the best. */
+  readonly onMeasured?: () => void;
+  readonly monotonic: () => number;
   readonly log: Logger;
 }
 
-/** Measures versions on the test rows, each once in a run, and reports on the best and the pinned one. */
+/**
+ * Measures versions on the test rows, each once in a run, and reports on the best and the pinned one. While an adapter trains, validators
+ * take turns with that: see evaluation-turns.ts. What a colleague has measured goes only into the report, and never to the gate.
+ */
 export class VersionReports {
   readonly #options: VersionReportsOptions;
   /** By CID. A new run may have other test rows. A version that was trained on other data has no metrics. */
@@ -33,18 +46,21 @@ export class VersionReports {
   readonly #baselines = new WeakMap<TrainingRun, Metrics>();
   /** The versions that could not be measured, by CID. */
   readonly #failed = new Map<string, true>();
+  /** When this validator first saw a version as the best one, by CID. */
+  readonly #bestSince = new Map<string, number>();
 
   constructor(options: VersionReportsOptions) {
     this.#options = options;
   }
 
   of(model: CharterModel): Pick<ModelReport, 'best' | 'pinned' | 'losses'> {
-    const { stored, ownBest } = this.#options;
+    const { stored, ownBest, task } = this.#options;
+    const shared = task(model.uid)?.sharedEvaluation;
     const losses = ownBest?.losses(model.uid) ?? [];
     const [best, pinned] = [stored.best(model.uid), stored.pinned(model)];
     return {
       ...(losses.length > 0 && { losses }),
-      ...(best && { best: this.#report(best.cid, best.age, best.updates) }),
+      ...(best && { best: this.#report(best.cid, best.age, best.updates, shared) }),
       ...(pinned && { pinned: this.#report(pinned.cid, pinned.manifest.age, updatesOf(pinned.manifest)) }),
     };
   }
@@ -65,22 +81,48 @@ export class VersionReports {
     const { ownBest, task } = this.#options;
     const run = task(model.uid)?.run;
     if (run === undefined || ownBest?.hasChosen(model) === false) return false;
-    return this.#wanted(model).every(({ cid }) => this.#metrics.get(cid.toString())?.run === run);
+    return this.#wanted(model).every(({ cid }) => this.#isScored(cid, run));
   }
 
   /** Measures the versions that have no metrics yet. Never rejects; one with a role that fails is tried again in the next call. */
   async measure(models: readonly CharterModel[], signal: AbortSignal): Promise<void> {
-    const { ownBest, task, log } = this.#options;
+    const { stored, ownBest, task, onMeasured, log } = this.#options;
     for (const model of models) {
+      const before = stored.best(model.uid)?.cid.toString();
       await ownBest?.update(model, signal);
+      if (stored.best(model.uid)?.cid.toString() !== before) onMeasured?.();
       for (const { cid } of this.#wanted(model)) {
-        if (this.#metrics.get(cid.toString())?.run === task(model.uid)?.run) continue;
-        await this.#measure(model.uid, cid, signal).catch((error: unknown) => {
+        const run = task(model.uid)?.run;
+        if (run === undefined || this.#isScored(cid, run)) continue;
+        const measurement = this.#measurementOf(model, cid);
+        const hasMetrics = this.#metrics.get(cid.toString())?.run === run;
+        if (measurement === 'wait' || (measurement === 'metrics' && hasMetrics)) continue;
+        await this.#measure(model.uid, cid, measurement, signal).catch((error: unknown) => {
           dropOldest(this.#failed.set(cid.toString(), true), MAX_MEASURED);
           log.debug({ err: error, version: cid.toString() }, 'a version cannot be measured yet');
         });
       }
     }
+  }
+
+  /** Whether nothing is left to measure for a version. One that was trained on other data has no metrics. */
+  #isScored(cid: CID, run: TrainingRun): boolean {
+    const measured = this.#metrics.get(cid.toString());
+    return measured?.run === run && (measured.metrics === undefined || this.#baselines.has(run));
+  }
+
+  #measurementOf(model: CharterModel, cid: CID): VersionMeasurement {
+    const { stored, task, monotonic } = this.#options;
+    const shared = task(model.uid)?.sharedEvaluation;
+    // Turns are only for the best version. The others are measured rarely, or once training has stopped.
+    if (shared === undefined || !cid.equals(stored.best(model.uid)?.cid)) return 'score';
+    const text = cid.toString();
+    const since = this.#bestSince.get(text) ?? monotonic();
+    dropOldest(this.#bestSince.set(text, since), MAX_MEASURED);
+    const bestForMs = monotonic() - since;
+    const approved = model.spec.serving?.gate && stored.approved(model.uid);
+    const isAwaited = approved !== undefined && !approved.cid.equals(cid) && bestForMs >= APPROVAL_MS;
+    return shared.measurementOf(text, bestForMs, isAwaited);
   }
 
   #wanted(model: CharterModel): readonly { readonly cid: CID }[] {
@@ -93,23 +135,31 @@ export class VersionReports {
     return [stored.best(uid), stored.pinned(model), candidate, ...others].filter((version) => version !== undefined);
   }
 
-  async #measure(uid: string, cid: CID, signal: AbortSignal): Promise<void> {
-    const { learner, run } = this.#options.task(uid) ?? {};
+  async #measure(uid: string, cid: CID, measurement: 'metrics' | 'score', signal: AbortSignal): Promise<void> {
+    const { stored, task, onMeasured } = this.#options;
+    const { learner, run, sharedEvaluation } = task(uid) ?? {};
     if (learner === undefined || run === undefined) return;
-    const { stored } = this.#options;
     const manifest = await stored.manifest(cid, signal);
-    const isMeasurable = manifest.v === 2 && isComparable(manifest, run);
-    // A learner takes over the memory of the weights that it is given. Reading them again needs less of it than a copy.
-    const read = async () => ({ age: manifest.age, tensors: (await stored.read(cid, signal)).tensors });
-    if (isMeasurable && !this.#baselines.has(run))
-      this.#baselines.set(run, (await learner.analyze(await read())).baseline.metrics);
-    const evaluation = isMeasurable ? await learner.evaluate(await read()) : undefined;
-    this.#metrics.set(cid.toString(), { run, metrics: evaluation?.metrics });
+    let metrics: Metrics | undefined;
+    if (manifest.v === 2 && isComparable(manifest, run)) {
+      const weights = { age: manifest.age, tensors: (await stored.read(cid, signal)).tensors };
+      if (measurement === 'score' && !this.#baselines.has(run)) {
+        const analysis = await learner.analyze(weights);
+        this.#baselines.set(run, analysis.baseline.metrics);
+        metrics = analysis.metrics;
+      } else {
+        metrics = (await learner.evaluate(weights)).metrics;
+      }
+      if (this.#baselines.has(run)) sharedEvaluation?.scored();
+    }
+    this.#metrics.set(cid.toString(), { run, metrics });
     dropOldest(this.#metrics, MAX_MEASURED);
+    onMeasured?.();
   }
 
-  #report(cid: CID, age: number, updates: number): VersionReport {
-    const metrics = this.metricsOf(cid.toString());
-    return { cid: cid.toString(), age, updates, ...(metrics && { metrics }) };
+  #report(cid: CID, age: number, updates: number, shared?: SharedEvaluation): VersionReport {
+    const text = cid.toString();
+    const metrics = this.metricsOf(text) ?? shared?.borrowedMetricsOf(text);
+    return { cid: text, age, updates, ...(metrics && { metrics }) };
   }
 }

@@ -57,6 +57,8 @@ export interface VersionsOptions extends Pick<OwnBestOptions, 'colleagues'> {
   readonly topology: () => Topology;
   readonly peers: () => readonly string[];
   readonly onCertified: (certificate: Certificate) => void;
+  /** See the event `measured`. */
+  readonly onMeasured?: () => void;
   readonly problems: Problems;
   readonly world: Pick<World, 'random' | 'now' | 'monotonic' | 'sleep'>;
   readonly metrics: ValidatorMetrics;

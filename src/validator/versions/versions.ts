@@ -49,7 +49,7 @@ export class Versions {
     this.stored = options.stored;
     this.certified = new Wakeup(options.world.sleep);
     const ownBest = new OwnBest(options);
-    this.reports = new VersionReports({ ...options, ownBest });
+    this.reports = new VersionReports({ ...options, ownBest, monotonic: options.world.monotonic });
     this.#proposals = new Proposals(options, {
       model: (uid) => this.#model(uid),
       latest: (uid) => this.latest(uid),

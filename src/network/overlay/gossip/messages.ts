@@ -105,6 +105,9 @@ const report = z.object({
           .exactOptional(),
         metrics: metrics.exactOptional(),
         alone: metrics.exactOptional(),
+        evaluation: z
+          .object({ age: count, milliseconds: count, isBorrowed: z.literal(true).exactOptional() })
+          .exactOptional(),
         losses: z
           .array(z.object({ cid: cidText, loss: z.number() }))
           .max(reportLimits.losses)

@@ -87,6 +87,11 @@ export interface ModelReport {
   readonly metrics?: Metrics;
   /** With `learning.baseline`: the same metrics of a copy that is trained without the other validators. */
   readonly alone?: Metrics;
+  /**
+   * Where validators take turns with evaluations: the age of the weights that `loss`, `accuracy` and `metrics` are about, how long that
+   * evaluation took, and whether another validator has made it.
+   */
+  readonly evaluation?: { readonly age: number; readonly milliseconds: number; readonly isBorrowed?: true };
   readonly certified?: CertifiedReport;
   /** With `data.probe: own`: losses of the best and the newest versions on the sender's validation rows. */
   readonly losses?: readonly { readonly cid: string; readonly loss: number }[];

@@ -163,7 +163,8 @@ function accuracyFall(
   if (before === undefined) return undefined;
   const [worst] = reportsOf(world, model, updated)
     .flatMap(({ name, report }) => {
-      const value = metricOf(report, metric);
+      // Borrowed figures say nothing about the release that this validator runs.
+      const value = report.evaluation?.isBorrowed ? undefined : metricOf(report, metric);
       return value === undefined ? [] : [{ name, value }];
     })
     .toSorted((a, b) => a.value - b.value);

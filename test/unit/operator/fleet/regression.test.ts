@@ -43,6 +43,8 @@ it('finds nothing while everything is about as before', () => {
 
 it('finds models that became worse, drifted apart or are no longer certified', () => {
   expect(found({ report: { accuracy: 0.8 } })).toBe('AccuracyFell');
+  const evaluation = { age: 1, milliseconds: 8000, isBorrowed: true } as const;
+  expect(found({ report: { accuracy: 0.8, evaluation } })).toBeUndefined();
   expect(found({ report: { divergence: 0.5 } })).toBe('ModelsDiverge');
   expect(found({ status: { updates: 3_000 } })).toBe('NotCertified');
 });

@@ -1,3 +1,4 @@
+import { setTimeout } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type Disk, realDisk } from '../../../../src/lib/disk/index.ts';
 import { DataError, ModelError, type PartitionSlot } from '../../../../src/ml/data/index.ts';
@@ -21,6 +22,7 @@ import { Problems } from '../../../../src/validator/problems.ts';
 import { userRowsHooks } from '../../../../src/validator/users/feed-user-rows.ts';
 import { folder, gate, keptLog, Sleeps, silent } from '../fixtures.ts';
 import { digits } from '../flock.ts';
+import { ADAPTER } from './adapter-spec.ts';
 
 const part: PartitionSlot = { index: 0, of: 2 };
 /** Weights whose only tensor has this many numbers: of another number, they are of another model. */
@@ -622,6 +624,27 @@ it('measures accuracy every two seconds, and for at most a twentieth of the time
   slow.start();
   await measured.passed;
   expect(waits).toEqual([2_000, 2_000, 95_000, 2_000]);
+});
+
+it('shows the first figures of a colleague once its adapter has taken a step, and evaluates nothing itself', async () => {
+  const evaluation = { age: 1, milliseconds: 8000 };
+  const report = { uid: digits().uid, generation: 1, age: 1, loss: 4, accuracy: 0.25, divergence: null, evaluation };
+  const shown = gate();
+  const { task: second } = task(
+    {
+      createLearner: (init) => ({ ...fakeLearner(init, 4, []), evaluate: () => Promise.reject(new Error('it did')) }),
+      members: () => ['first', 'self'],
+      reportOf: () => report,
+      sharesEvaluations: () => true,
+      onFirstFigures: shown.open,
+      sleep: (_milliseconds, signal) => setTimeout(1, undefined, { signal }),
+    },
+    { spec: ADAPTER },
+  );
+  second.start();
+  await shown.passed;
+  expect(second.progress).toMatchObject({ loss: 4, evaluation: { ...evaluation, isBorrowed: true } });
+  expect(second.progress.age).toBeGreaterThan(0);
 });
 
 it('reports a crash without a loss, until a learner has outlived the one that crashed', async () => {

@@ -15,7 +15,7 @@ it('does not fetch the chunks of a version that cannot be measured', async () =>
     read: vi.fn(),
   };
   const task = { learner: {}, run: {} };
-  const reports = new VersionReports({ stored, task: () => task as never, log: silent });
+  const reports = new VersionReports({ stored, task: () => task as never, monotonic: () => 0, log: silent });
   for (let i = 0; i < 2; i++) await reports.measure([digits()], new AbortController().signal);
   expect([stored.manifest.mock.calls.length, stored.read.mock.calls.length]).toEqual([1, 0]);
 });
@@ -30,10 +30,15 @@ it('measures the best version again after new own data, which its digests do not
     read: async () => ({ tensors: [] }),
   };
   let task: object;
-  const reports = new VersionReports({ stored: stored as never, task: () => task as never, log: silent });
+  const reports = new VersionReports({
+    stored: stored as never,
+    task: () => task as never,
+    monotonic: () => 0,
+    log: silent,
+  });
   for (const accuracy of [0.92, 0.06]) {
-    const analyze = async () => ({ baseline: { metrics: { accuracy: accuracy / 2 } } });
-    task = { run: { ...run }, learner: { analyze, evaluate: async () => ({ metrics: { accuracy } }) } };
+    const analyze = async () => ({ metrics: { accuracy }, baseline: { metrics: { accuracy: accuracy / 2 } } });
+    task = { run: { ...run }, learner: { analyze } };
     await reports.measure([digits()], new AbortController().signal);
     expect(reports.of(digits()).best?.metrics).toEqual({ accuracy });
     expect(reports.scoreOf(`${version(2).cid}`)?.baseline).toEqual({ accuracy: accuracy / 2 });
@@ -51,7 +56,13 @@ it('waits at most once for a version without a role, and never for a lost one', 
     manifest: vi.fn((_cid: unknown) => Promise.reject(new Error('nobody sends it'))),
   };
   const task = () => ({ learner: {}, run: {} }) as never;
-  const reports = new VersionReports({ stored: stored as never, task, hasStopped: () => true, log: silent });
+  const reports = new VersionReports({
+    stored: stored as never,
+    task,
+    hasStopped: () => true,
+    monotonic: () => 0,
+    log: silent,
+  });
   for (let i = 0; i < 2; i++) await reports.measure([digits()], new AbortController().signal);
   expect(stored.manifest.mock.calls.map(([cid]) => cid)).toEqual([best.cid, other.cid, best.cid]);
 });

@@ -16,6 +16,8 @@ export interface AnalysisOptions {
   /** The shared table, which is public if the model has `learning.privacy`. No other is read. */
   readonly table: Dataset;
   readonly rows: Pick<EngineRows, 'train' | 'test'>;
+  /** For generation: the metrics of the base without an adapter. */
+  readonly metricsOfBase: () => Metrics;
 }
 
 /** What weights get wrong on the test rows, and how a trivial model does there. */
@@ -33,11 +35,7 @@ export function analysisOf(weights: Float32Array, options: AnalysisOptions): Err
     },
   });
   const measured = { rows: outcomes.length, metrics: tally.metrics() };
-  if (name === 'generation') {
-    // An adapter of zeros leaves the base as it is.
-    const { metrics = {} } = evaluator.evaluateFully(new Float32Array(weights.length), rows.test);
-    return { ...measured, baseline: { metrics } };
-  }
+  if (name === 'generation') return { ...measured, baseline: { metrics: options.metricsOfBase() } };
   const trained = labelsAt(table.labels, rows.train);
   if (name === 'regression') {
     const answer = meanOf(trained);

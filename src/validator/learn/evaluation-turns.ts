@@ -1,0 +1,93 @@
+/**
+ * Decides which validator evaluates on the test rows, and when. Pure. See ADR 109.
+ *
+ * These rows are the same for all, and a pass over them can take a language model many seconds. While it trains, validators therefore take
+ * turns, and the others show the result. Figures that decide something are never taken from another validator.
+ */
+
+const second = 1000;
+/** How often the weights in training are evaluated: as often as a report is sent, */
+export const EVALUATE_MS = 2 * second;
+/** but at most for this share of the time. */
+const EVALUATE_SHARE = 0.05;
+/** A shorter evaluation is not worth waiting for another validator. */
+const MIN_SHARED_MS = 250;
+/** What an evaluation is assumed to take until somebody has made one. The plan of LoRA allows it about this long. */
+export const ASSUMED_EVALUATION_MS = 8 * second;
+/** Time for fetching a version and for a report, after which a validator that had its turn counts as silent. */
+const SILENT_MS = 5 * second;
+/** Each validator measures the best version itself after this many times the duration of an evaluation, since its gate needs a lead. */
+const OWN_SCORE_FACTOR = 40;
+
+/** The place of one validator among those that take turns. */
+export interface Turn {
+  /** 0 for the first. */
+  readonly rank: number;
+  /** How long one pass over the test rows takes. */
+  readonly costMs: number;
+}
+
+/** What the next evaluation of the weights in training depends on. Times count from the start of the training on this validator. */
+export interface TrainingEvaluationFacts extends Turn {
+  readonly validators: number;
+  /** When its last own evaluation ended; undefined before the first. */
+  readonly lastAtMs: number | undefined;
+  /** Whether it has figures to show, be they its own or those of a colleague. */
+  readonly hasFigures: boolean;
+  /** Whether only its own figures will do: training has stopped, the target seems to be reached, or it has resumed with earlier weights. */
+  readonly needsOwn: boolean;
+}
+
+/** What the measurement of the best version depends on. The ranks follow from its CID. */
+export interface VersionMeasurementFacts extends Turn {
+  /** Whether only its own figures will do: training has stopped, the target seems to be reached, or the gate waits for a verdict. */
+  readonly needsOwn: boolean;
+  /** Whether a validator with a lower rank has reported its metrics. */
+  readonly isReported: boolean;
+  /** For how long it has been the best one. */
+  readonly bestForMs: number;
+  /** The time since this validator last measured a version with `score`, or else since the start of its training. */
+  readonly sinceScoreMs: number;
+}
+
+/**
+ * - `metrics`: one pass over the test rows.
+ * - `score`: the same, and the trivial baseline, which the gate compares with. For a language model that is another pass, once in a run.
+ */
+export type VersionMeasurement = 'wait' | 'metrics' | 'score';
+
+/** Whether validators take turns with an evaluation that takes this long. */
+export const isWorthSharing = (costMs: number): boolean => costMs >= MIN_SHARED_MS;
+
+/** The time from the end of an evaluation to the next one, for a validator that does not take turns. */
+export const pauseAfter = (costMs: number): number => Math.max(EVALUATE_MS, costMs / EVALUATE_SHARE - costMs);
+
+/** The time that a validator gets for its turn, before the next one steps in. */
+const turnMs = (costMs: number): number => 2 * costMs + SILENT_MS;
+
+/**
+ * When a validator next evaluates its weights in training. A fleet does it as often as a single validator. For example, with passes of 8 s
+ * and four validators, the first evaluates after 2 s and 642 s, the second after 162 s, and the third after 322 s.
+ */
+export function trainingEvaluationAtMs(facts: TrainingEvaluationFacts): number {
+  const { rank, validators, costMs, lastAtMs, hasFigures, needsOwn } = facts;
+  const pause = pauseAfter(costMs);
+  if (needsOwn || validators === 1 || !isWorthSharing(costMs))
+    return lastAtMs === undefined ? EVALUATE_MS : lastAtMs + pause;
+  if (!hasFigures && lastAtMs === undefined) return EVALUATE_MS + rank * turnMs(costMs);
+  const slotMs = pause + costMs;
+  const [firstAt, cycleMs] = [EVALUATE_MS + rank * slotMs, validators * slotMs];
+  if (lastAtMs === undefined) return firstAt;
+  // Turns stay apart, even if all have just evaluated at once, as after a restart of the fleet.
+  return firstAt + cycleMs * Math.max(0, Math.ceil((lastAtMs + pause - firstAt) / cycleMs));
+}
+
+/**
+ * What a validator does now about a best version that it has not scored. The first in turn waits for as long as a pass takes, so a version
+ * that is replaced at once is measured by nobody.
+ */
+export function versionMeasurementOf(facts: VersionMeasurementFacts): VersionMeasurement {
+  const { rank, costMs, needsOwn, isReported, bestForMs, sinceScoreMs } = facts;
+  if (needsOwn || !isWorthSharing(costMs) || sinceScoreMs >= OWN_SCORE_FACTOR * costMs) return 'score';
+  return !isReported && bestForMs >= costMs + rank * turnMs(costMs) ? 'metrics' : 'wait';
+}
