@@ -19,19 +19,21 @@ export class UpdateLimiter {
     this.#raised = Promise.withResolvers();
   }
 
-  /** Holds back the updates of a learner that are beyond the limit, and the messages that follow them. */
+  /**
+   * Holds back the updates of a learner that are beyond the limit, and the messages that follow them. Other calls are passed on at once,
+   * so that those of one round still reach the thread together.
+   */
   watch(learner: Pick<Learner, 'update' | 'message'>): void {
     const [update, message] = [learner.update.bind(learner), learner.message.bind(learner)];
-    let allowed = Promise.resolve();
+    let held: Promise<void> | undefined;
     learner.update = async () => {
-      if (this.#updates >= this.#limit) {
-        allowed = this.#raised.promise;
-        this.#onPaused();
-      }
-      const result = await allowed.then(() => update());
+      const isHeld = this.#updates >= this.#limit;
+      held = isHeld ? this.#raised.promise : undefined;
+      if (isHeld) this.#onPaused();
+      const result = await (held?.then(() => update()) ?? update());
       this.#updates++;
       return result;
     };
-    learner.message = (way) => allowed.then(() => message(way));
+    learner.message = (way) => held?.then(() => message(way)) ?? message(way);
   }
 }
