@@ -8,6 +8,7 @@ export { jsonIfValid } from './json.ts';
 export { fromLittleEndian, littleEndian } from './little-endian.ts';
 export { MalformedError, unlessMalformed } from './malformed.ts';
 export * from './merkle.ts';
-export { encodeInParts } from './parts.ts';
+export { encodeInParts, Hole } from './parts.ts';
 export { roundTrip, UNENCODABLE } from './round-trip.ts';
+export { Template } from './template.ts';
 export { allFinite, elementsOf, type NamedTensor } from './tensor.ts';

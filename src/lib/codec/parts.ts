@@ -7,6 +7,16 @@ const MAP = 5;
 /** Shorter byte strings are copied. */
 const LONG = 4096;
 
+/** Marks what changes in the value of a Template. */
+export class Hole {
+  /** A number from 0 on, or a byte string of this length. */
+  readonly holds: 'number' | number;
+
+  constructor(holds: 'number' | number) {
+    this.holds = holds;
+  }
+}
+
 /**
  * Encodes a value like `encode`, but returns the encoding in parts. Long byte strings are not copied, since a copy of a large model's
  * weights would raise the peak memory.
@@ -15,6 +25,7 @@ export function encodeInParts(value: unknown): readonly Uint8Array[] {
   const parts: Uint8Array[] = [];
   let short: Uint8Array[] = [];
   for (const piece of piecesOf(value)) {
+    if (piece instanceof Hole) throw new TypeError('Only the value of a template can have holes.');
     if (piece.length < LONG) {
       short.push(piece);
       continue;
@@ -25,8 +36,12 @@ export function encodeInParts(value: unknown): readonly Uint8Array[] {
   return short.length === 0 ? parts : [...parts, Buffer.concat(short)];
 }
 
-function* piecesOf(value: unknown): Iterable<Uint8Array> {
-  if (value instanceof Uint8Array) {
+/** The encoding of a value in small pieces, with its holes in their places. */
+export function* piecesOf(value: unknown): Iterable<Uint8Array | Hole> {
+  if (value instanceof Hole) {
+    if (value.holds !== 'number') yield head(BYTES, value.holds);
+    yield value;
+  } else if (value instanceof Uint8Array) {
     yield head(BYTES, value.length);
     yield value;
   } else if (Array.isArray(value)) {

@@ -29,17 +29,37 @@ const INT8_MAX = 127;
  * float32.
  */
 export function packInt8(values: Float32Array): Packed {
-  const scale = maxAbs(values) / INT8_MAX;
-  const data = new Int8Array(values.length);
-  if (scale > 0) for (let i = 0; i < values.length; i++) data[i] = Math.round((values[i] as number) / scale);
-  return { scale, data: new Uint8Array(data.buffer) };
+  const scale = int8Scale(values);
+  const data = new Uint8Array(values.length);
+  writeInt8(values, scale, data, 0);
+  return { scale, data };
+}
+
+export const int8Scale = (values: Float32Array): number => maxAbs(values) / INT8_MAX;
+
+/** The largest number below 0.5. It is the only one for which `Math.floor(x + 0.5)` is not `Math.round(x)` in the range of int8. */
+const ALMOST_HALF = 0.5 - 2 ** -54;
+
+/** Writes the integers of {@link packInt8} over zeros, from position `at` on. */
+export function writeInt8(values: Float32Array, scale: number, into: Uint8Array, at: number): void {
+  if (!(scale > 0)) return;
+  for (let i = 0; i < values.length; i++) {
+    const exact = (values[i] as number) / scale;
+    // Math.round has a branch, which the processor guesses wrongly for every other weight.
+    if (exact !== ALMOST_HALF) into[at + i] = Math.floor(exact + 0.5);
+  }
+}
+
+/** The reverse of {@link writeInt8}. */
+export function readInt8(bytes: Uint8Array, at: number, scale: number, into: Float32Array): void {
+  // Bytes 128..255 mean -128..-1.
+  for (let i = 0; i < into.length; i++) into[i] = (((bytes[at + i] as number) << 24) >> 24) * scale;
 }
 
 export function unpackInt8({ data, scale }: Packed, into: Float32Array): string | undefined {
   if (scale === undefined) return 'has no scale';
   if (data.length !== into.length) return `has ${data.length} bytes, expected ${into.length}`;
-  // Bytes 128..255 mean -128..-1.
-  for (let i = 0; i < data.length; i++) into[i] = (((data[i] as number) << 24) >> 24) * scale;
+  readInt8(data, 0, scale, into);
   return undefined;
 }
 
@@ -180,9 +200,13 @@ export class ErrorFeedback {
   }
 }
 
+/** NaN if a value is. */
 function maxAbs(values: Float32Array): number {
   let max = 0;
-  for (let i = 0; i < values.length; i++) max = Math.max(max, Math.abs(values[i] as number));
+  for (let i = 0; i < values.length; i++) {
+    const magnitude = Math.abs(values[i] as number);
+    if (!(magnitude <= max)) max = Math.max(max, magnitude);
+  }
   return max;
 }
 

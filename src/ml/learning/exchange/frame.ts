@@ -3,6 +3,7 @@ import { allFinite, decodeChecked, encode, MalformedError } from '../../../lib/c
 import { describe, type Layout, type Slot, sameTensor } from '../model/weight-layout.ts';
 import { CODECS, type Codec, type Pack, UNPACK, WEIGHT_CODECS } from './compression.ts';
 import { type Part, type Payload, rangeOf } from './strategy.ts';
+import { decodeWhole, encodeWhole } from './whole-frame.ts';
 
 /** Highest valid age: 31 years at 1000 updates a second. */
 export const MAX_AGE = 1e12;
@@ -73,6 +74,11 @@ export function maxFrameBytes(layout: Layout, models: 1 | 2 = 1): number {
 
 /** Encodes a payload as a self-describing DAG-CBOR frame. */
 export function encodeFrame(model: string, payload: Payload, layout: Layout, packing: FramePacking): Uint8Array {
+  return encodeWhole(model, payload, layout, packing.weights.codec) ?? encodeAnyFrame(model, payload, layout, packing);
+}
+
+/** {@link encodeFrame} without its short way. */
+export function encodeAnyFrame(model: string, payload: Payload, layout: Layout, packing: FramePacking): Uint8Array {
   const { way, part, weights, change, base } = payload;
   const slots = weights === undefined ? [] : slotsOf(layout, part);
   const frame: Frame = {
@@ -93,6 +99,15 @@ export function encodeFrame(model: string, payload: Payload, layout: Layout, pac
 
 /** Decodes untrusted bytes and checks them against the model: size, form, names, shapes, lengths, finite values. */
 export function decodeFrame(bytes: Uint8Array, model: string, layout: Layout, models: 1 | 2 = 1): Decoded {
+  const payload = decodeWhole(bytes, model, layout);
+  if (payload !== undefined && isAge(payload.age) && isAge(payload.base ?? 0)) return { isValid: true, payload };
+  return decodeAnyFrame(bytes, model, layout, models);
+}
+
+const isAge = (number: number): boolean => Number.isInteger(number) && number <= MAX_AGE;
+
+/** {@link decodeFrame} without its short way. Only this says why a frame is refused. */
+export function decodeAnyFrame(bytes: Uint8Array, model: string, layout: Layout, models: 1 | 2 = 1): Decoded {
   try {
     const what = { what: 'the frame', maxBytes: maxFrameBytes(layout, models) };
     const frame = decodeChecked(bytes, frameSchema, what);

@@ -1,5 +1,6 @@
 import type { LoraSettings } from '../../../../api/index.ts';
 import { mathOf } from '../../../../lib/base/index.ts';
+import { normOf } from '../../model/weight-layout.ts';
 import { decodeState, encodeState, type Restorable } from '../../runtime/optimizer-state.ts';
 
 /** Lower than the usual 0.999, since runs have hundreds of steps and the first gradients are small. */
@@ -37,7 +38,7 @@ export class AdamW implements Restorable {
    */
   step(weights: Float32Array, sums: Float32Array, divisor: number, groups: readonly ParameterGroup[]): boolean {
     const { momentum, nesterov, maxNorm, weightDecay } = this.#settings;
-    const norm = Math.sqrt(sums.reduce((sum, x) => sum + x * x, 0)) / divisor;
+    const norm = normOf(sums) / divisor;
     if (!Number.isFinite(norm)) return false;
     const scale = Math.min(1, maxNorm / norm) / divisor;
     const [first, second, steps] = [this.#first, this.#second, ++this.#steps];
