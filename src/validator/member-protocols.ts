@@ -25,11 +25,26 @@ export const transferMs = (bytes: number): number => Math.floor(bytes / BYTES_PE
 /** How long the sender of a small model waits for the reply. */
 export const LEARN_WAIT_MS = 10_000;
 
+const learnCodec = versioned(checkedCborCodec(learn, { what: 'a model', maxBytes: MAX_LEARN_BYTES }));
+type SentModel = Parameters<typeof learnCodec.encode>[0];
+/** The last request with each frame, for as long as the frame is in use. */
+const wrapped = new WeakMap<Uint8Array, Omit<SentModel, 'frame'> & { readonly bytes: Uint8Array }>();
+
+/** A frame that goes to several neighbours is checked and copied only once. */
+function wrapOnce(sent: SentModel): Uint8Array {
+  const { frame, ...head } = sent;
+  const last = wrapped.get(frame);
+  if (last?.model === head.model && last.rows === head.rows && last.run === head.run) return last.bytes;
+  const bytes = learnCodec.encode(sent);
+  wrapped.set(frame, { ...head, bytes });
+  return bytes;
+}
+
 /** Sends a compressed model to a neighbour, which replies with the age of its own. */
 export const LEARN_PROTOCOL = declareProtocol({
   id: '/murmuration/learn/1.0.0',
   callers: only(['validator', 'seat'], 'only validators may send models'),
-  request: versioned(checkedCborCodec(learn, { what: 'a model', maxBytes: MAX_LEARN_BYTES })),
+  request: { ...learnCodec, encode: wrapOnce },
   reply: versioned(checkedCborCodec(learned, { what: 'an answer to a model', maxBytes: 256 })),
   timeoutMs: 30_000,
   waitMs: LEARN_WAIT_MS,
