@@ -2,19 +2,9 @@ import { z } from 'zod';
 import { bytesUpTo } from '../lib/codec/index.ts';
 import { count, uidText } from '../network/membership/index.ts';
 import { checkedCborCodec, declareProtocol, MEMBERS_AND_SEATS, only, versioned } from '../network/protocol/index.ts';
+import { LEARN_REPLY, LEARN_REQUEST } from './learn-codecs.ts';
 
 const mib = 1024 * 1024;
-
-/** 64 MiB: a model of 16 million weights in float32, or four times as many in int8. */
-const MAX_LEARN_BYTES = 64 * mib;
-const learn = z.object({
-  v: z.literal(1),
-  model: uidText,
-  frame: bytesUpTo(MAX_LEARN_BYTES),
-  rows: count.exactOptional(),
-  run: z.string().max(64).exactOptional(),
-});
-const learned = z.object({ v: z.literal(1), age: count });
 
 /** Deadlines allow for 5 MB a second. */
 const BYTES_PER_MS = 5_000;
@@ -25,27 +15,12 @@ export const transferMs = (bytes: number): number => Math.floor(bytes / BYTES_PE
 /** How long the sender of a small model waits for the reply. */
 export const LEARN_WAIT_MS = 10_000;
 
-const learnCodec = versioned(checkedCborCodec(learn, { what: 'a model', maxBytes: MAX_LEARN_BYTES }));
-type SentModel = Parameters<typeof learnCodec.encode>[0];
-/** The last request with each frame, for as long as the frame is in use. */
-const wrapped = new WeakMap<Uint8Array, Omit<SentModel, 'frame'> & { readonly bytes: Uint8Array }>();
-
-/** A frame that goes to several neighbours is checked and copied only once. */
-function wrapOnce(sent: SentModel): Uint8Array {
-  const { frame, ...head } = sent;
-  const last = wrapped.get(frame);
-  if (last?.model === head.model && last.rows === head.rows && last.run === head.run) return last.bytes;
-  const bytes = learnCodec.encode(sent);
-  wrapped.set(frame, { ...head, bytes });
-  return bytes;
-}
-
 /** Sends a compressed model to a neighbour, which replies with the age of its own. */
 export const LEARN_PROTOCOL = declareProtocol({
   id: '/murmuration/learn/1.0.0',
   callers: only(['validator', 'seat'], 'only validators may send models'),
-  request: { ...learnCodec, encode: wrapOnce },
-  reply: versioned(checkedCborCodec(learned, { what: 'an answer to a model', maxBytes: 256 })),
+  request: LEARN_REQUEST,
+  reply: LEARN_REPLY,
   timeoutMs: 30_000,
   waitMs: LEARN_WAIT_MS,
   maxConcurrentPerPeer: 2,

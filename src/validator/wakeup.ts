@@ -10,7 +10,8 @@ export class Wakeup {
   }
 
   wake(): void {
-    this.#woken.abort();
+    // Without a reason, Node would make an error with a stack trace each time.
+    this.#woken.abort('woken');
   }
 
   /** Never rejects. @returns whether it has ended early */

@@ -9,6 +9,8 @@ export interface NamedTensor {
 export const elementsOf = (shape: readonly number[]): number => shape.reduce((product, side) => product * side, 1);
 
 export function allFinite(values: Float32Array): boolean {
-  for (let i = 0; i < values.length; i++) if (!Number.isFinite(values[i])) return false;
+  // Until V8 has optimized the caller fully, `values.length` and `Number.isFinite` in the loop would each be a call.
+  const { length } = values;
+  for (let i = 0; i < length; i++) if ((values[i] as number) * 0 !== 0) return false;
   return true;
 }

@@ -133,10 +133,12 @@ export class BudgetGuard implements Judge {
   }
 
   #distances(a: Float32Array, b: Float32Array): readonly number[] {
-    let i = 0;
-    return this.#options.ends.map((end) => {
+    return this.#options.ends.map((end, part, ends) => {
       let sum = 0;
-      for (; i < end; i++) sum += ((a[i] as number) - (b[i] as number)) ** 2;
+      for (let i = ends[part - 1] ?? 0; i < end; i++) {
+        const difference = (a[i] as number) - (b[i] as number);
+        sum += difference * difference;
+      }
       return Math.sqrt(sum);
     });
   }

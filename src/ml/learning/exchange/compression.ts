@@ -43,7 +43,8 @@ const ALMOST_HALF = 0.5 - 2 ** -54;
 /** Writes the integers of {@link packInt8} over zeros, from position `at` on. */
 export function writeInt8(values: Float32Array, scale: number, into: Uint8Array, at: number): void {
   if (!(scale > 0)) return;
-  for (let i = 0; i < values.length; i++) {
+  const { length } = values;
+  for (let i = 0; i < length; i++) {
     const exact = (values[i] as number) / scale;
     // Math.round has a branch, which the processor guesses wrongly for every other weight.
     if (exact !== ALMOST_HALF) into[at + i] = Math.floor(exact + 0.5);
@@ -52,8 +53,9 @@ export function writeInt8(values: Float32Array, scale: number, into: Uint8Array,
 
 /** The reverse of {@link writeInt8}. */
 export function readInt8(bytes: Uint8Array, at: number, scale: number, into: Float32Array): void {
+  const { length } = into;
   // Bytes 128..255 mean -128..-1.
-  for (let i = 0; i < into.length; i++) into[i] = (((bytes[at + i] as number) << 24) >> 24) * scale;
+  for (let i = 0; i < length; i++) into[i] = (((bytes[at + i] as number) << 24) >> 24) * scale;
 }
 
 export function unpackInt8({ data, scale }: Packed, into: Float32Array): string | undefined {
@@ -203,7 +205,8 @@ export class ErrorFeedback {
 /** NaN if a value is. */
 function maxAbs(values: Float32Array): number {
   let max = 0;
-  for (let i = 0; i < values.length; i++) {
+  const { length } = values;
+  for (let i = 0; i < length; i++) {
     const magnitude = Math.abs(values[i] as number);
     if (!(magnitude <= max)) max = Math.max(max, magnitude);
   }

@@ -166,9 +166,11 @@ function gainOf(before: number, after: number, negligible: number): number {
 function distanceOf(own: Float32Array, received: Float32Array): { readonly absolute: number; readonly norm: number } {
   let absolute = 0;
   let norm = 0;
-  for (let i = 0; i < own.length; i++) {
+  const { length } = own;
+  for (let i = 0; i < length; i++) {
     const w = own[i] as number;
-    absolute += (w - (received[i] as number)) ** 2;
+    const difference = w - (received[i] as number);
+    absolute += difference * difference;
     norm += w * w;
   }
   return { absolute: Math.sqrt(absolute), norm: Math.sqrt(norm) };

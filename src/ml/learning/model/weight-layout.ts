@@ -78,7 +78,8 @@ function joined(tensors: readonly NamedTensor[], { slots, size }: Layout): Float
 
 /** own <- (1 - share) own + share received, in place. */
 export function mergeInto(own: Float32Array, received: Float32Array, share: number): void {
-  for (let i = 0; i < own.length; i++) {
+  const { length } = own;
+  for (let i = 0; i < length; i++) {
     const w = own[i] as number;
     own[i] = w + share * ((received[i] as number) - w);
   }
@@ -95,6 +96,7 @@ export function describe(tensor: NamedShape | undefined): string {
 /** The Euclidean norm. */
 export function normOf(weights: Float32Array): number {
   let squares = 0;
-  for (let i = 0; i < weights.length; i++) squares += (weights[i] as number) * (weights[i] as number);
+  const { length } = weights;
+  for (let i = 0; i < length; i++) squares += (weights[i] as number) * (weights[i] as number);
   return Math.sqrt(squares);
 }
