@@ -63,6 +63,7 @@ export {
   hasAdaptivePace,
   type Learning,
   MAX_FANOUT,
+  MAX_IN_ROUNDS,
   type Target,
   WITNESS_DEFAULTS,
 } from './model/learning.ts';

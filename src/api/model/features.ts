@@ -6,7 +6,7 @@ interface Feature {
   /** The field that switches it on. Absent if it depends on where the spec is used. */
   readonly path?: string;
   /** Default: any. */
-  readonly value?: string;
+  readonly value?: string | true;
 }
 
 const features = {
@@ -20,6 +20,7 @@ const features = {
   compression: { title: 'compression', path: 'learning.compression' },
   receipts: { title: 'receipts', path: 'serving.receipts', value: 'always' },
   pace: { title: 'adaptive pace', path: 'learning.pace', value: 'adaptive' },
+  rounds: { title: 'rounds', path: 'learning.inRounds', value: true },
   trainers: { title: 'selected trainers', path: 'learning.validatorSelector' },
   workers: { title: 'workers', path: 'learning.workers' },
   resume: { title: 'resumeFrom', path: 'learning.resumeFrom' },
@@ -113,6 +114,41 @@ export const PAIRS: readonly Pair[] = [
     of: ['pace', 'job'],
     is: 'refused',
     says: 'learning.pace cannot be adaptive in a job, whose budget sets the pace: remove it.',
+  },
+  {
+    of: ['rounds', 'privacy'],
+    is: 'refused',
+    says: 'learning.inRounds cannot be used with learning.privacy, since the times of rounds would reveal the number of rows: remove it.',
+  },
+  {
+    of: ['rounds', 'audits'],
+    is: 'refused',
+    says: 'learning.inRounds cannot be used with learning.audit, whose auditors need a known rate of updates: remove it.',
+  },
+  {
+    of: ['rounds', 'workers'],
+    is: 'refused',
+    says: 'learning.inRounds cannot be used with learning.workers, whose host has rounds of its own: remove it.',
+  },
+  {
+    of: ['rounds', 'pipeline'],
+    is: 'refused',
+    says: 'learning.inRounds cannot be used with pipeline, whose stages would all be needed at once: remove it.',
+  },
+  {
+    of: ['rounds', 'code'],
+    is: 'refused',
+    says: 'learning.inRounds cannot be used with code, which always trains in rounds: remove it.',
+  },
+  {
+    of: ['rounds', 'agreement'],
+    is: 'refused',
+    says: 'learning.inRounds cannot be used in a joint network, whose seats take turns: remove it.',
+  },
+  {
+    of: ['rounds', 'job'],
+    is: 'refused',
+    says: 'learning.inRounds cannot be used in a job, whose budget sets the pace: remove it.',
   },
   {
     of: ['trainers', 'audits'],
@@ -278,11 +314,13 @@ function isUsed(name: FeatureName, spec: object): boolean {
 export const conflictsOf = (feature: FeatureName, spec: object): readonly Pair[] =>
   REFUSED.filter(({ of }) => of.includes(feature) && of.some((other) => other !== feature && isUsed(other, spec)));
 
+const literal = (value: string | true): string => (value === true ? 'true' : `'${value}'`);
+
 /** The refusals that follow from the spec alone. */
 export const featureRules: readonly Rule[] = REFUSED.flatMap(({ of, says }) => {
   const tests = of.map((name) => {
     const { path, value } = FEATURES[name];
-    return path && (value === undefined ? has(path) : `${has(path)} && self.${path} == '${value}'`);
+    return path && (value === undefined ? has(path) : `${has(path)} && self.${path} == ${literal(value)}`);
   });
   if (tests.includes(undefined)) return [];
   return { cel: `!(${tests.join(' && ')})`, says, at: `.${FEATURES[of[0]].path}` };

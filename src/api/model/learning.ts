@@ -138,6 +138,9 @@ const aggregator = z.object({
 /** The highest fanout that a spec can have. The last round of code goes to this many validators. */
 export const MAX_FANOUT = 16;
 
+/** In a round, each validator sends to all others. Larger fleets gossip. */
+export const MAX_IN_ROUNDS = 16;
+
 /** How validators train together. Gossip learning is Algorithm 1 of Hegedus, Danner and Jelasity (2021). */
 export const learning = withRules(
   z.object({
@@ -158,6 +161,14 @@ export const learning = withRules(
       .describe(
         'fixed: one exchange every waitMilliseconds. adaptive: as fast as CPU, peers and votes allow, until the model has ' +
           'reached its target or stopped improving. From then on, waitMilliseconds applies. Default: fixed.',
+      ),
+    inRounds: z
+      .boolean()
+      .optional()
+      .describe(
+        'For strategy: gossip. true: all validators train from the same weights, wait briefly for each other, and go on from the mean. ' +
+          `That needs fewer rows, above all with localSteps: 1. They gossip if they are more than ${MAX_IN_ROUNDS}, or while ` +
+          'messages take longer than training. Default: false.',
       ),
     localSteps: integer(1, 10_000)
       .default(GENERAL_DEFAULTS.localSteps)
@@ -308,6 +319,13 @@ export const learning = withRules(
     onlyWith('compression.topK', ['outer', 'federated', 'grouped'], 'remove it, or use compression.partitions.'),
     onlyWith('compression.rank', ['outer', 'federated', 'grouped'], 'remove it, or use compression.partitions.'),
     onlyWith('tokens', ['gossip', 'outer'], 'remove it, or change the strategy.'),
+    {
+      cel:
+        `!has(self.inRounds) || !self.inRounds || ((!has(self.strategy) || self.strategy == 'gossip') && !has(self.tokens) && ` +
+        '!(has(self.compression) && has(self.compression.partitions)))',
+      says: 'learning.inRounds needs strategy: gossip, without tokens and compression.partitions, since a round averages all weights: remove it.',
+      at: '.inRounds',
+    },
     onlyWith('outer', ['outer'], 'remove it, or set strategy: outer.'),
     onlyWith('aggregator', ['federated', 'grouped'], 'remove it, or change the strategy.'),
     {

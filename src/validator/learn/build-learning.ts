@@ -236,8 +236,8 @@ function modelTaskOptions(components: LearningComponents): Omit<ModelTaskOptions
     certifiedAge: (uid) => versions.latest(uid)?.age ?? 0,
     trust: (peer) => trustInModels(reputation, peer, topology().peers()),
     isConvicted: (peer) => reputation.isConvicted(peer),
-    send: async (peer, { uid }, frame, signal, rows) => {
-      const request = { ...headOf(uid, rows), frame };
+    send: async (peer, { uid }, frame, signal, rows, round) => {
+      const request = { ...headOf(uid, rows), ...(round !== undefined && { round }), frame };
       const timeoutMs = LEARN_WAIT_MS + transferMs(frame.byteLength);
       await askWithoutDecoding(overlay, peer, LEARN_PROTOCOL, request, { signal, timeoutMs });
     },

@@ -52,7 +52,7 @@ export interface ExchangeLoopOptions extends Pick<World, 'random' | 'sleep' | 'm
 /** Minimum wait, for when training takes as long as the time between two exchanges or longer. */
 const MIN_WAIT_MS = 1;
 /** How soon an adaptive pace notices the certificate or report that it waits for. */
-const RECHECK_MS = 100;
+export const RECHECK_MS = 100;
 
 /** A model that waits to be merged. */
 interface Received {
@@ -80,6 +80,8 @@ export class ExchangeLoop {
   readonly #sending = new Set<string>();
   /** Interrupts the wait if the send policy or the pace reacts to messages. */
   readonly #wakeup: Wakeup;
+  /** When the last exchange began. */
+  #began: number | undefined;
 
   constructor(options: ExchangeLoopOptions) {
     this.#options = options;
@@ -99,15 +101,19 @@ export class ExchangeLoop {
 
   /** Runs until aborted. Rejects when the learner stops. */
   async run(signal: AbortSignal): Promise<void> {
+    this.#began = undefined;
+    while (!signal.aborted) await this.turn(signal);
+  }
+
+  /** One wait, and the exchange at its end. */
+  async turn(signal: AbortSignal): Promise<void> {
     const { waitMilliseconds, random, monotonic } = this.#options;
-    for (let began = monotonic(); !signal.aborted; ) {
-      // Between 0.5 and 1.5 times the mean, so that validators that started together do not all send at once.
-      const due = began + waitMilliseconds * (0.5 + random());
-      await this.#waitFor(Math.max(MIN_WAIT_MS, due - monotonic()), signal);
-      if (signal.aborted) return;
-      began = monotonic();
-      await this.round(signal);
-    }
+    // Between 0.5 and 1.5 times the mean, so that validators that started together do not all send at once.
+    const due = (this.#began ?? monotonic()) + waitMilliseconds * (0.5 + random());
+    await this.#waitFor(Math.max(MIN_WAIT_MS, due - monotonic()), signal);
+    if (signal.aborted) return;
+    this.#began = monotonic();
+    await this.round(signal);
   }
 
   /** One exchange at the end of a wait: merge, update, send. */
@@ -137,7 +143,7 @@ export class ExchangeLoop {
    */
   async #exchange(proactive: number, signal: AbortSignal): Promise<void> {
     const { routing, sendPolicy, learner, isPaused, pace, monotonic, on } = this.#options;
-    const merging = this.#merge();
+    const merging = this.merge();
     const isAnswering = sendPolicy.reacts || routing.heard !== undefined;
     const messages = proactive + (isAnswering ? await merging : 0);
     if (isPaused?.() === true) {
@@ -156,7 +162,7 @@ export class ExchangeLoop {
   }
 
   /** Merges the received models. @returns how many messages the send policy sends because of them */
-  async #merge(): Promise<number> {
+  async merge(): Promise<number> {
     for (const [queue, { peer }] of this.#inbox) if (this.#options.isConvicted?.(peer)) this.#inbox.delete(queue);
     const due = [...this.#inbox].filter(([queue]) => this.#options.seat?.turns.take(queue) ?? true);
     for (const [queue] of due) this.#inbox.delete(queue);

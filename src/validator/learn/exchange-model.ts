@@ -16,6 +16,7 @@ import type { TrainingGate } from '../training-gate.ts';
 import type { World } from '../world.ts';
 import type { Deliveries } from './deliveries.ts';
 import { ExchangeLoop, type ExchangeLoopOptions } from './exchange-loop.ts';
+import { DeadlineLoop } from './in-rounds/deadline-loop.ts';
 import type { Frame, RoundFiles } from './rounds/round-files.ts';
 import { roundLearner } from './rounds/round-learner.ts';
 import { RoundLoop, type RoundLoopOptions } from './rounds/round-loop.ts';
@@ -41,6 +42,7 @@ export interface NeighbourOptions
     message: Uint8Array,
     signal: AbortSignal,
     rows?: number,
+    round?: number,
   ) => Promise<void>;
   /** For Models with `code`: the same for the weights of a round. */
   readonly sendRound?: (
@@ -76,12 +78,29 @@ export interface ExchangeEvents {
 }
 
 /** The loop that trains a model and exchanges it with neighbours, as its spec says; counted in the metrics. */
-export const exchangeLoopOf = (
+export function exchangeLoopOf(
   model: TrainingModel,
   learner: Learner,
   options: NeighbourOptions,
   events: ExchangeEvents,
-): ExchangeLoop => new ExchangeLoop(loopOptionsOf(model, learner, options, events));
+): ExchangeLoop | DeadlineLoop {
+  const common = loopOptionsOf(model, learner, options, events);
+  const { inRounds, fanout } = model.spec.learning;
+  if (inRounds !== true) return new ExchangeLoop(common);
+  const gauge = (isInRounds: boolean) => options.metrics.inRounds.set({ model: model.name }, isInRounds ? 1 : 0);
+  gauge(true);
+  return new DeadlineLoop({
+    ...common,
+    fanout,
+    send: (peer, message, signal, round) =>
+      options.send(peer, model, message, signal, common.rowWeights?.claimTo(peer), round),
+    onGossip(reason) {
+      gauge(reason === undefined);
+      if (reason === undefined) events.log.info('trains in rounds again');
+      else if (reason !== 'paused') events.log.info({ reason }, 'gossips instead of training in rounds');
+    },
+  });
+}
 
 /** The same for a Model with `code`. */
 export function roundLoopOf(

@@ -20,6 +20,7 @@ import { EVALUATE_MS, pauseAfter } from './evaluation-turns.ts';
 import type { ExchangeLoop } from './exchange-loop.ts';
 import { type ExchangeEvents, exchangeLoopOf, roundLoopOf } from './exchange-model.ts';
 import { followExport } from './follow-export.ts';
+import type { DeadlineLoop } from './in-rounds/deadline-loop.ts';
 import { lastWeightsOf } from './last-weights.ts';
 import { progressLogger } from './log-progress.ts';
 import { movedDivergence, reportedLoss } from './measurements.ts';
@@ -52,7 +53,7 @@ const UNMEASURED = {
   evaluation: undefined,
 };
 
-type Loop = ExchangeLoop | RoundLoop;
+type Loop = ExchangeLoop | DeadlineLoop | RoundLoop;
 
 /**
  * One model on this validator, from its data to its checkpoints: loads the data, starts a learner, catches up and learns.
@@ -211,9 +212,9 @@ export class ModelTask {
   }
 
   /** Takes a neighbour's model, which is merged in the next round. @param run see RunKeeper.admits */
-  receive(from: string, message: Uint8Array, rows?: number, run?: string): void {
+  receive(from: string, message: Uint8Array, rows?: number, run?: string, round?: number): void {
     if (this.#loop instanceof RoundLoop) return;
-    if (this.runs?.admits(run) !== false) this.#loop?.receive(from, message, rows);
+    if (this.runs?.admits(run) !== false) this.#loop?.receive(from, message, rows, round);
   }
 
   /** Stops learning and saves what was learned. With `keepsWeights`, they stay in {@link ModelTask.last}. */

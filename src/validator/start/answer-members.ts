@@ -63,10 +63,11 @@ interface SentModel {
   readonly frame: Uint8Array;
   readonly rows?: number;
   readonly run?: string;
+  readonly round?: number;
 }
 
 /** @returns the age of the own model */
-function takeModel(task: ModelTask | undefined, from: string, { frame, rows, run }: SentModel): number {
+function takeModel(task: ModelTask | undefined, from: string, { frame, rows, run, round }: SentModel): number {
   if (task?.learner === undefined) throw notTraining();
   if (frame.byteLength > task.learner.maxMessageBytes) {
     throw new Refusal(
@@ -74,6 +75,6 @@ function takeModel(task: ModelTask | undefined, from: string, { frame, rows, run
       `the message has ${frame.byteLength} bytes, the limit for this model is ${task.learner.maxMessageBytes}`,
     );
   }
-  task.receive(from, frame, rows, run);
+  task.receive(from, frame, rows, run, round);
   return task.progress.age;
 }

@@ -166,7 +166,7 @@ export class Participant {
     this.#merged = 'just';
     this.#isAsTrained = false;
     if (foreign !== undefined) this.#isJoint = true;
-    if (isTakeover && this.#options.keepsAverage !== true) this.#average.restart(this.own.flat);
+    if (isTakeover && !(candidate.continuesAverage ?? this.#options.keepsAverage)) this.#average.restart(this.own.flat);
     return { ...measured, age: this.own.age, accepted: true, isNews };
   }
 

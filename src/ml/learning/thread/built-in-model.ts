@@ -67,6 +67,8 @@ export class BuiltInModel implements Trainable {
         rows: validation.size,
         batchSize: spec.learning.batchSize,
         gap: this.#oversight.validationGap,
+        // In rounds, all validators have about the same weights. Where validating is expensive, it is left to the proposer.
+        isOnDemand: spec.learning.inRounds === true && this.#oversight.validationGap !== undefined,
       });
     this.#reference = sampleOf(reference.subarray(0, this.#oversight.referenceRows));
     // Validators of one model draw different mini-batches.

@@ -18,6 +18,8 @@ export interface BestWeightsOptions {
   readonly batchSize: number;
   /** If given, weights are validated only at the multiples of this age, also while they are young. */
   readonly gap?: number | undefined;
+  /** Whether only the newest weights are validated, and only when the best ones are asked for. */
+  readonly isOnDemand?: boolean;
 }
 
 /** Weights, the age at which they were seen, and their validation loss. */
@@ -33,11 +35,15 @@ export class BestWeights {
   readonly #calibrate: Calibrate | undefined;
   readonly #maxGap: number;
   readonly #gap: number | undefined;
+  readonly #isOnDemand: boolean;
+  /** The newest weights, while they are not validated. They are not a copy. */
+  #unseen: Omit<Validated, 'loss'> | undefined;
   #best: Validated | undefined;
   #dueAge: number;
   #isFinal = false;
 
-  constructor({ lossOf, calibrate, rows, batchSize, gap }: BestWeightsOptions) {
+  constructor({ lossOf, calibrate, rows, batchSize, gap, isOnDemand = false }: BestWeightsOptions) {
+    this.#isOnDemand = isOnDemand;
     this.#gap = gap;
     this.#dueAge = gap ?? 1;
     this.#lossOf = lossOf;
@@ -47,6 +53,7 @@ export class BestWeights {
 
   /** Undefined until weights with a finite loss were seen. The next call of `observe` may overwrite them. */
   get best(): Validated | undefined {
+    if (this.#unseen !== undefined) this.#validate(this.#unseen.flat, this.#unseen.age);
     return this.#best;
   }
 
@@ -62,15 +69,23 @@ export class BestWeights {
 
   /** Takes restored weights as the first best ones. @param isFinal whether later weights are ignored */
   startWith(weights: Float32Array, isFinal: boolean): void {
-    this.observe(weights, 0, true);
+    this.#dueAge = this.#gap ?? 0;
+    this.#validate(weights, 0);
     this.#isFinal = isFinal;
   }
 
   /** Validates the weights if that is due at this age, or is forced. */
   observe(weights: Float32Array, age: number, isForced = false): void {
-    if (this.#isFinal || (age < this.#dueAge && !isForced)) return;
+    if (this.#isFinal) return;
+    if (this.#isOnDemand) this.#unseen = { flat: weights, age };
+    if (this.#isOnDemand || (age < this.#dueAge && !isForced)) return;
     const gap = this.#gap;
     this.#dueAge = age + (gap === undefined ? Math.min(this.#maxGap, age * GROWTH) : gap - (age % gap));
+    this.#validate(weights, age);
+  }
+
+  #validate(weights: Float32Array, age: number): void {
+    this.#unseen = undefined;
     const calibrated = age === 0 ? undefined : this.#calibrate?.(weights);
     const loss = calibrated?.loss ?? this.#lossOf(weights);
     // False for NaN.

@@ -1,0 +1,195 @@
+import { MAX_IN_ROUNDS } from '../../../api/index.ts';
+import type { Sender } from '../../../ml/learning/index.ts';
+import { Wakeup } from '../../wakeup.ts';
+import { ExchangeLoop, type ExchangeLoopOptions, RECHECK_MS } from '../exchange-loop.ts';
+import { RoundAverage } from '../rounds/round-average.ts';
+import { type Contribution, type Missed, type RoundFacts, RoundSchedule } from './round-schedule.ts';
+import { RoundTimes } from './round-times.ts';
+
+/** The protocol answers no more of one peer at a time. */
+const MAX_SENDING = 2;
+/** A validator that has missed more rounds gives up its last update and its running average, since they are about other weights. */
+const MAX_MISSED = 20;
+
+/** Why a Model with `learning.inRounds` gossips. */
+export type GossipReason = 'paused' | 'too many validators' | 'slow links';
+
+export interface DeadlineLoopOptions extends Omit<ExchangeLoopOptions, 'send' | 'seat'> {
+  /** See ExchangeLoopOptions.send. @param round absent while this validator gossips */
+  readonly send: (peer: string, message: Uint8Array, signal: AbortSignal, round?: number) => Promise<void>;
+  /** `learning.fanout`, which gossip uses. */
+  readonly fanout: number;
+  /** Called when the validator begins to gossip, and with undefined when it returns to rounds. */
+  readonly onGossip: (reason: GossipReason | undefined) => void;
+}
+
+/**
+ * The exchange loop of a Model with `learning.inRounds`. All validators take an update from the same weights, send the results to each
+ * other, and go on from their mean. round-schedule.ts says how long they wait for that. A validator that is late adds its update to the
+ * mean that it has missed, and sends the sum in the next round.
+ *
+ * The messages are those of gossip, with the number of the round. So gossip goes on with peers that send none, and where rounds do not pay.
+ */
+export class DeadlineLoop {
+  readonly #options: DeadlineLoopOptions;
+  readonly #gossip: ExchangeLoop;
+  readonly #times = new RoundTimes();
+  readonly #wakeup: Wakeup;
+  /** The number of messages that are under way to each peer. */
+  readonly #sending = new Map<string, number>();
+  #schedule = new RoundSchedule();
+  #gossipReason: GossipReason | undefined;
+  #updateMs = 0;
+
+  constructor(options: DeadlineLoopOptions) {
+    this.#options = options;
+    this.#gossip = new ExchangeLoop({ ...options, send: (peer, message, signal) => this.#timedSend(peer, message, signal) });
+    this.#wakeup = new Wakeup(options.sleep);
+  }
+
+  /** Takes the weights of a peer. */
+  receive(peer: string, message: Uint8Array, rows?: number, round?: number): void {
+    const { isConvicted, rowWeights, pace, monotonic } = this.#options;
+    if (round === undefined || this.#gossipReason !== undefined) {
+      this.#schedule.forget(peer);
+      this.#gossip.receive(peer, message, rows);
+      return;
+    }
+    if (isConvicted?.(peer)) return;
+    rowWeights?.heard(peer, rows);
+    pace?.received(peer);
+    this.#schedule.receive(peer, round, message, monotonic());
+    this.#wakeup.wake();
+  }
+
+  /** Runs until aborted. Rejects when the learner stops. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { monotonic, onGossip } = this.#options;
+    while (!signal.aborted) {
+      const reason = this.#reasonToGossip();
+      if (reason !== this.#gossipReason) {
+        this.#gossipReason = reason;
+        this.#schedule = new RoundSchedule();
+        onGossip(reason);
+      }
+      if (reason === undefined) {
+        await this.#round(signal);
+        continue;
+      }
+      const began = monotonic();
+      await this.#gossip.turn(signal);
+      if (reason !== 'paused') this.#times.trained(monotonic() - began);
+    }
+  }
+
+  #reasonToGossip(): GossipReason | undefined {
+    const { isPaused, members, fanout } = this.#options;
+    if (isPaused?.() === true) return 'paused';
+    if (members().length > MAX_IN_ROUNDS) return 'too many validators';
+    return this.#times.areLinksFast(Math.max(1, (members().length - 1) / fanout)) ? undefined : 'slow links';
+  }
+
+  async #round(signal: AbortSignal): Promise<void> {
+    const { monotonic, isPaused } = this.#options;
+    const began = monotonic();
+    await this.#keepPace(signal);
+    if (signal.aborted || isPaused?.() === true) return;
+    await this.#train();
+    this.#times.trained(monotonic() - began);
+    const missed = this.#schedule.join(this.#facts());
+    if (missed !== undefined) await this.#catchUp(missed);
+    await this.#sendToAll(signal);
+    await this.#average(signal);
+    this.#schedule.end(this.#facts());
+  }
+
+  /** The wait counts from the end of the last round, which is about the same moment for all. */
+  async #keepPace(signal: AbortSignal): Promise<void> {
+    const { waitMilliseconds, pace, monotonic } = this.#options;
+    const due = monotonic() + waitMilliseconds - this.#updateMs;
+    const rest = (): number => Math.min(due, pace?.dueAt(false) ?? due) - monotonic();
+    while (!signal.aborted && rest() > 0) await this.#wakeup.sleep(Math.min(rest(), RECHECK_MS), signal);
+    pace?.begin();
+  }
+
+  async #train(): Promise<void> {
+    const { learner, rowWeights, monotonic, on } = this.#options;
+    await this.#gossip.merge();
+    const began = monotonic();
+    const updated = await learner.update();
+    this.#updateMs = monotonic() - began;
+    rowWeights?.trained(updated.rows);
+    on.updated({ ...updated, milliseconds: this.#updateMs });
+  }
+
+  /** The first weights that pass replace the own ones, so those of the most trusted peer are tried first. */
+  async #catchUp({ rounds, contributions }: Missed): Promise<void> {
+    const { trust } = this.#options;
+    const average = new RoundAverage(this.#schedule.round, 0);
+    let relation: Sender['relation'] = rounds > MAX_MISSED ? 'peer' : 'leader';
+    for (const contribution of contributions.toSorted((a, b) => trust(b.peer) - trust(a.peer))) {
+      const isMerged = await this.#merge(contribution, average, relation);
+      if (isMerged && relation === 'leader') relation = 'ahead';
+    }
+  }
+
+  async #sendToAll(signal: AbortSignal): Promise<void> {
+    const { learner, neighbours, monotonic, on } = this.#options;
+    const message = neighbours().length === 0 ? undefined : await learner.message();
+    this.#schedule.sent(monotonic());
+    if (message === undefined) return;
+    const count = (peer: string, more: number): void => {
+      const sending = (this.#sending.get(peer) ?? 0) + more;
+      if (sending > 0) this.#sending.set(peer, sending);
+      else this.#sending.delete(peer);
+    };
+    for (const peer of neighbours().filter((one) => (this.#sending.get(one) ?? 0) < MAX_SENDING)) {
+      count(peer, 1);
+      void this.#timedSend(peer, message, signal, this.#schedule.round)
+        .then(
+          () => on.sent(peer, message.byteLength),
+          (error: unknown) => on.sent(peer, message.byteLength, error),
+        )
+        .finally(() => count(peer, -1));
+    }
+  }
+
+  async #timedSend(peer: string, message: Uint8Array, signal: AbortSignal, round?: number): Promise<void> {
+    const { send, monotonic } = this.#options;
+    const began = monotonic();
+    await send(peer, message, signal, round);
+    this.#times.delivered(monotonic() - began);
+  }
+
+  /** Merges the weights of the round as they arrive, until it ends. */
+  async #average(signal: AbortSignal): Promise<void> {
+    const average = new RoundAverage(this.#schedule.round, 1);
+    while (!signal.aborted) {
+      const facts = this.#facts();
+      const arrived = this.#schedule.take(facts);
+      for (const contribution of arrived) await this.#merge(contribution, average, 'peer');
+      if (arrived.length > 0) continue;
+      const rest = this.#schedule.endsAt(facts) - facts.now;
+      if (rest <= 0) return;
+      await this.#wakeup.sleep(Math.min(rest, RECHECK_MS), signal);
+    }
+  }
+
+  /** @returns whether the weights were merged */
+  async #merge({ peer, message }: Contribution, average: RoundAverage, relation: Sender['relation']): Promise<boolean> {
+    const { learner, rowWeights, ages, on } = this.#options;
+    if (!average.takeTurn(peer)) return false;
+    const [trust, weight] = [this.#options.trust(peer), rowWeights?.weightOf(peer) ?? 1];
+    const { byteLength } = message; // merging transfers the bytes to the worker
+    const sender = { relation, peer, trust, share: average.shareOf(weight), ages: ages?.(peer) ?? [] };
+    const outcome = await learner.merge(message, sender);
+    if (outcome.accepted) average.add(relation === 'leader' ? weight : weight * trust);
+    on.merged(peer, byteLength, outcome);
+    return outcome.accepted;
+  }
+
+  #facts(): RoundFacts {
+    const { neighbours, isConvicted, monotonic } = this.#options;
+    return { ...this.#times.waits(), peers: neighbours().filter((peer) => !isConvicted?.(peer)), now: monotonic() };
+  }
+}

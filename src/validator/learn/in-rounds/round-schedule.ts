@@ -1,0 +1,144 @@
+/** Decides which round a validator is in, and when it ends. No member leads, so each decides this from what it has heard. Pure. See ADR 106. */
+
+/** What the schedule needs to know of the fleet and the time. All times are milliseconds on one monotonic clock. */
+export interface RoundFacts {
+  /** The other trainers that are connected, and not convicted. */
+  readonly peers: readonly string[];
+  /** How long the others are waited for, once most members have sent. */
+  readonly graceMs: number;
+  /** How long most members are waited for. */
+  readonly patienceMs: number;
+  readonly now: number;
+}
+
+/** The weights that a peer has sent for a round. */
+export interface Contribution {
+  readonly peer: string;
+  readonly message: Uint8Array;
+}
+
+/** The rounds that the others have ended without this validator. */
+export interface Missed {
+  readonly rounds: number;
+  /** Those of the last of them. Their mean is where the others go on. */
+  readonly contributions: readonly Contribution[];
+}
+
+interface Heard {
+  readonly round: number;
+  readonly at: number;
+  /** Undefined once it is taken. */
+  message: Uint8Array | undefined;
+}
+
+/** A peer can be a round ahead, and a late validator needs the round before the one that is open. */
+const KEPT_OF_PEER = 2;
+
+/**
+ * Guarantees
+ * - Nobody waits for longer than `patienceMs` in a round, and only once for members that have fallen silent.
+ * - A slow minority delays nobody: of those, only the ones who have sent in both of the last two rounds are waited for.
+ * - Members that hear each other come to the same round, whatever their numbers were. Less than a third cannot move that number.
+ */
+export class RoundSchedule {
+  /** The newest messages of each member that takes part, the newest last. */
+  readonly #heard = new Map<string, readonly Heard[]>();
+  #round = 0;
+  #sentAt = 0;
+
+  get round(): number {
+    return this.#round;
+  }
+
+  /** Each peer has one message in a round, however often it sends. */
+  receive(peer: string, round: number, message: Uint8Array, now: number): void {
+    const earlier = this.#heard.get(peer) ?? [];
+    if (earlier.some((one) => one.round === round)) return;
+    this.#heard.set(peer, [...earlier, { round, at: now, message }].slice(-KEPT_OF_PEER));
+  }
+
+  /** A peer has sent weights without a round, so it gossips. */
+  forget(peer: string): void {
+    this.#heard.delete(peer);
+  }
+
+  /** To be called after training. It moves to the round that is open among the others. @returns undefined if that skips none */
+  join(facts: RoundFacts): Missed | undefined {
+    const members = this.#members(facts);
+    const newest = members.map((peer) => this.#heard.get(peer)?.at(-1)?.round ?? 0);
+    const rounds = [this.#round, ...newest].sort((a, b) => b - a);
+    const mayLie = Math.floor((rounds.length - 1) / 3);
+    const leading = rounds[mayLie] ?? this.#round;
+    // It has gone on alone, and too few are with it for the others to follow.
+    if (leading < this.#round - 1) this.#round = leading + 1;
+    const isOver = majorityTime(this.#arrivals(members, leading), members.length + 1) + facts.graceMs <= facts.now;
+    // A validator that has just started has not heard the round before.
+    const hasEarlier = members.some((peer) => this.#heard.get(peer)?.some(({ round }) => round === leading - 1));
+    const ended = isOver || (leading > this.#round && !hasEarlier) ? leading : leading - 1;
+    if (ended < this.#round) return undefined;
+    const missed = ended + 1 - this.#round;
+    this.#round = ended + 1;
+    return { rounds: missed, contributions: this.#take(members, ended) };
+  }
+
+  /** The own weights of the round are on their way. */
+  sent(now: number): void {
+    this.#sentAt = now;
+  }
+
+  /** The weights of this round that have arrived since the last call. */
+  take(facts: RoundFacts): readonly Contribution[] {
+    return this.#take(this.#members(facts), this.#round);
+  }
+
+  /** When the round ends, unless further weights arrive. It can be in the past. */
+  endsAt(facts: RoundFacts): number {
+    const members = this.#members(facts);
+    const most = majorityTime([this.#sentAt, ...this.#arrivals(members, this.#round)], members.length + 1);
+    const isAwaited = (peer: string): boolean => this.#isRegular(peer) && !this.#arrivalOf(peer, this.#round);
+    return Math.min(this.#sentAt + facts.patienceMs, members.some(isAwaited) ? most + facts.graceMs : most);
+  }
+
+  /** Begins the next round. If most members have not come, the missing ones no longer count until they send again. */
+  end(facts: RoundFacts): void {
+    const members = this.#members(facts);
+    const missing = members.filter((peer) => !this.#arrivalOf(peer, this.#round));
+    if (2 * missing.length >= members.length + 1) for (const peer of missing) this.#heard.delete(peer);
+    for (const peer of this.#heard.keys()) if (!facts.peers.includes(peer)) this.#heard.delete(peer);
+    this.#round++;
+  }
+
+  #members({ peers }: RoundFacts): readonly string[] {
+    return peers.filter((peer) => this.#heard.has(peer));
+  }
+
+  /** A member that is late skips a round. */
+  #isRegular(peer: string): boolean {
+    const [earlier, last] = this.#heard.get(peer) ?? [];
+    return earlier?.round === this.#round - 2 && last?.round === this.#round - 1;
+  }
+
+  /** The first message that shows that a peer has trained this round. */
+  #arrivalOf(peer: string, round: number): Heard | undefined {
+    return this.#heard.get(peer)?.find((one) => one.round >= round);
+  }
+
+  #arrivals(members: readonly string[], round: number): readonly number[] {
+    return members.flatMap((peer) => this.#arrivalOf(peer, round)?.at ?? []);
+  }
+
+  #take(members: readonly string[], round: number): readonly Contribution[] {
+    return members.flatMap((peer) => {
+      const heard = this.#heard.get(peer)?.find((one) => one.round === round);
+      const message = heard?.message;
+      if (heard === undefined || message === undefined) return [];
+      heard.message = undefined;
+      return { peer, message };
+    });
+  }
+}
+
+/** When more than half of this many members had sent; infinite if they have not. Two halves could keep overtaking each other. */
+function majorityTime(arrivals: readonly number[], members: number): number {
+  return arrivals.toSorted((a, b) => a - b)[Math.floor(members / 2)] ?? Number.POSITIVE_INFINITY;
+}
