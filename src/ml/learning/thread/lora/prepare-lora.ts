@@ -97,7 +97,7 @@ async function prepareDecoder(
       session: (network, longest) =>
         pipelineSession(network, model.hiddenSize, (pass) => trainThrough(port, pass, onWaiting), longest),
     }),
-    tables: await decoderTables({ ...model, maxLength: lora.maxLength }, options, context),
+    tables: await (context.decoderTables ?? decoderTables)({ ...model, maxLength: lora.maxLength }, options, context),
     dimensions: model.hiddenSize,
     network: () => decoderNetwork(model, lora),
     task: generation,

@@ -1,0 +1,33 @@
+/** CPU times in milliseconds, on one 2.4 GHz core of an AMD EPYC. They are saved, so that a seed always gives the same result. */
+
+export interface Prices {
+  /** From `npm run bench -- scaling --only prices`. A step costs `step` besides its tokens. */
+  readonly step: number;
+  readonly trainedToken: number;
+  readonly evaluatedToken: number;
+  /** From the same command: making one message, and decoding and merging one. */
+  readonly encode: number;
+  readonly merge: number;
+}
+
+export const TASK_PRICES = {
+  code: { step: 2.5, trainedToken: 0.028, evaluatedToken: 0.014, encode: 0.1, merge: 0.2 },
+  'code-gpt2': { step: 100, trainedToken: 4.2, evaluatedToken: 2.4, encode: 0.5, merge: 1 },
+} as const satisfies Readonly<Record<string, Prices>>;
+
+/** From `npm run bench -- messages` and `npm run bench -- votes`. */
+export const NETWORK_PRICES = {
+  /** For each side of a request with its answer. */
+  request: 0.25,
+  megabyte: 2,
+  /** A call to the training thread. */
+  call: 0.1,
+  /** For each side of a gossiped proposal, vote or certificate, with its duplicates. */
+  gossip: 1,
+  sign: 1,
+  verify: 2,
+  /** Storing a version, with the syncs of its files. */
+  version: 10,
+  /** Reports, checkpoints and timers, in each second. */
+  background: 20,
+} as const;

@@ -1,0 +1,83 @@
+/** The runs of the scaling benchmark, and their settings. Pure. */
+import { SLOW_LINK } from '../models/slow-link.ts';
+import type { TASK_PRICES } from './prices.ts';
+
+export type TaskName = keyof typeof TASK_PRICES;
+
+export interface Conditions {
+  /** In each direction. */
+  readonly delayMs: number;
+  /** The uplink of each validator. */
+  readonly megabits: number;
+  /** The last validator needs this many times as long for all its work. */
+  readonly slowest: number;
+}
+
+const CLUSTER: Conditions = { delayMs: 0.1, megabits: 10_000, slowest: 1 };
+
+export interface Run extends Conditions {
+  readonly size: number;
+  readonly inRounds: boolean;
+}
+
+const fleets = (size: number): Readonly<Record<string, Run>> =>
+  Object.fromEntries(
+    Object.entries({ rounds: true, gossip: false }).flatMap(([name, inRounds]) => [
+      [`${name}-${size}`, { ...CLUSTER, size, inRounds }],
+      [`${name}-${size}-straggler`, { ...CLUSTER, size, inRounds, slowest: 4 }],
+      [`${name}-${size}-far`, { ...CLUSTER, size, inRounds, ...SLOW_LINK }],
+    ]),
+  );
+
+export const ALONE: Run = { ...CLUSTER, size: 1, inRounds: false };
+export const RUNS: Readonly<Record<string, Run>> = { ...fleets(2), ...fleets(4), ...fleets(8) };
+
+/** What is tuned for each run. */
+export interface Tuning {
+  readonly rate: number;
+  readonly momentum: number;
+  readonly batchSize: number;
+  readonly localSteps: number;
+  readonly everyAge: number;
+}
+
+export interface TaskSettings {
+  /** The validator that trains alone sets the target with its version after this many rows. */
+  readonly rows: number;
+  /** Chosen with seed 1. */
+  readonly tuning: (run: Run) => Tuning;
+}
+
+export const TASKS: Readonly<Record<TaskName, TaskSettings>> = {
+  code: {
+    rows: 4096,
+    tuning: ({ size, inRounds }) =>
+      size === 1
+        ? { rate: 0.01, momentum: 0.85, batchSize: 16, localSteps: 1, everyAge: 64 }
+        : { rate: inRounds ? 0.02 : 0.02, momentum: 0.85, batchSize: 4, localSteps: 1, everyAge: 32 },
+  },
+  'code-gpt2': {
+    rows: 512,
+    tuning: ({ size }) =>
+      size === 1
+        ? { rate: 0.004, momentum: 0.85, batchSize: 4, localSteps: 1, everyAge: 64 }
+        : { rate: 0.008, momentum: 0.85, batchSize: 1, localSteps: 1, everyAge: 32 },
+  },
+};
+
+/** The fields `learning` and `versions` of a Model that never pauses. Gossip has the settings that suit it best. */
+export function fieldsOf({ inRounds }: Run, { rate, momentum, batchSize, localSteps, everyAge }: Tuning) {
+  return {
+    learning: {
+      inRounds,
+      fanout: 3,
+      merge: 'pooled',
+      waitMilliseconds: 10,
+      batchSize,
+      localSteps,
+      explicit: ['batchSize', 'localSteps'],
+      optimizer: { name: 'adam', learningRate: rate.toFixed(6), momentum: momentum.toFixed(2), nesterov: true },
+    },
+    versions: { everyAge, explicit: ['everyAge'] },
+  };
+}
