@@ -103,6 +103,10 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     summary: 'Time and memory of murmur train on large tables',
     command: script('rows/main.ts'),
   },
+  scaling: {
+    summary: 'How much sooner a fleet certifies a fine-tuned language model than one validator',
+    command: script('scaling/main.ts'),
+  },
   serving: {
     summary: 'Throughput and latency of predictions while a validator trains',
     command: script('serving/main.ts'),

@@ -11,7 +11,7 @@ export interface Prices {
 }
 
 export const TASK_PRICES = {
-  code: { step: 2.5, trainedToken: 0.028, evaluatedToken: 0.014, encode: 0.1, merge: 0.2 },
+  code: { step: 1.4, trainedToken: 0.0266, evaluatedToken: 0.0099, encode: 0.1, merge: 0.2 },
   'code-gpt2': { step: 100, trainedToken: 4.2, evaluatedToken: 2.4, encode: 0.5, merge: 1 },
 } as const satisfies Readonly<Record<string, Prices>>;
 

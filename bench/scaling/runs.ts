@@ -50,7 +50,7 @@ export interface TaskSettings {
 
 export const TASKS: Readonly<Record<TaskName, TaskSettings>> = {
   code: {
-    rows: 4096,
+    rows: 8192,
     tuning: ({ size, inRounds }) =>
       size === 1
         ? { rate: 0.01, momentum: 0.85, batchSize: 16, localSteps: 1, everyAge: 64 }

@@ -294,6 +294,7 @@ export const PAIRS: readonly Pair[] = [
   { of: ['adapter', 'pipeline'], is: 'limited', says: 'The task must be generation.' },
   { of: ['lora', 'pipeline'], is: 'limited', says: 'The task must be generation.' },
   { of: ['compression', 'privacy'], is: 'limited', says: GOSSIP_ONLY },
+  { of: ['compression', 'rounds'], is: 'limited', says: 'Only bits can be set, since each round averages all weights.' },
   { of: ['compression', 'workers'], is: 'limited', says: GOSSIP_ONLY },
   { of: ['compression', 'code'], is: 'limited', says: 'Only bits can be set, since each round merges all weights.' },
   { of: ['compression', 'agreement'], is: 'limited', says: GOSSIP_ONLY },

@@ -87,15 +87,12 @@ export function exchangeLoopOf(
   const common = loopOptionsOf(model, learner, options, events);
   const { inRounds, fanout } = model.spec.learning;
   if (inRounds !== true) return new ExchangeLoop(common);
-  const gauge = (isInRounds: boolean) => options.metrics.inRounds.set({ model: model.name }, isInRounds ? 1 : 0);
-  gauge(true);
   return new DeadlineLoop({
     ...common,
     fanout,
     send: (peer, message, signal, round) =>
       options.send(peer, model, message, signal, common.rowWeights?.claimTo(peer), round),
     onGossip(reason) {
-      gauge(reason === undefined);
       if (reason === undefined) events.log.info('trains in rounds again');
       else if (reason !== 'paused') events.log.info({ reason }, 'gossips instead of training in rounds');
     },

@@ -20,7 +20,7 @@ import { EVALUATE_MS, pauseAfter } from './evaluation-turns.ts';
 import type { ExchangeLoop } from './exchange-loop.ts';
 import { type ExchangeEvents, exchangeLoopOf, roundLoopOf } from './exchange-model.ts';
 import { followExport } from './follow-export.ts';
-import type { DeadlineLoop } from './in-rounds/deadline-loop.ts';
+import { DeadlineLoop } from './in-rounds/deadline-loop.ts';
 import { lastWeightsOf } from './last-weights.ts';
 import { progressLogger } from './log-progress.ts';
 import { movedDivergence, reportedLoss } from './measurements.ts';
@@ -159,6 +159,11 @@ export class ModelTask {
   /** With `code`: whether the learner has the weights after the last round of all validators. */
   get hasTrainedAllRounds(): boolean {
     return this.#loop instanceof RoundLoop && this.#loop.isOver;
+  }
+
+  /** With `learning.inRounds`: false while it gossips or is paused. */
+  get isInRounds(): boolean | undefined {
+    return this.#loop instanceof DeadlineLoop ? this.#loop.isInRounds : undefined;
   }
 
   /** With `code`, a version must not lack one of its rounds. */

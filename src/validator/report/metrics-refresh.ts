@@ -36,8 +36,10 @@ export function refreshMetrics(
   else metrics.scrubAgeSeconds.set(sinceRoundMs / 1000);
   const { updates, loss, accuracy, testMetric, divergence, certifiedUpdates, backend } = metrics;
   for (const gauge of [updates, loss, accuracy, testMetric, divergence, certifiedUpdates, backend]) gauge.reset(); // removes the lines of models that are no longer trained here
-  for (const { model, progress } of parts.tasks()) {
+  metrics.inRounds.reset();
+  for (const { model, progress, isInRounds } of parts.tasks()) {
     const label = { model: model.name };
+    if (isInRounds !== undefined) metrics.inRounds.set(label, Number(isInRounds));
     metrics.updates.set(label, progress.age);
     if (progress.backend !== undefined) backend.set({ ...label, backend: progress.backend }, 1);
     if (progress.loss !== undefined) metrics.loss.set(label, progress.loss);

@@ -21,6 +21,7 @@ const USES: Readonly<Record<FeatureName, Values>> = {
   compression: { 'learning.compression.bits': 32 },
   receipts: { 'serving.receipts': 'always' },
   pace: { 'learning.pace': 'adaptive' },
+  rounds: { 'learning.inRounds': true },
   trainers: { 'learning.validatorSelector': { pool: 'gpu' } },
   workers: { 'learning.workers.admit': 'Invited' },
   resume: { 'learning.resumeFrom': '100' },
@@ -58,7 +59,7 @@ describe('the matrix of features', () => {
 
   test('refuses the pairs that release 0.3.0 refuses, except for LoRA with privacy', () => {
     const released = cells.filter(
-      (cell) => !cell.some((name) => ['pace', 'trainers', 'adapter', 'workers', 'resume', 'code'].includes(name)),
+      (cell) => !cell.some((name) => ['pace', 'rounds', 'trainers', 'adapter', 'workers', 'resume', 'code'].includes(name)),
     );
     expect(released.filter((cell) => refusals(cell).length > 0).map(String)).toEqual([
       ...['privacy,pipeline', 'privacy,job', 'audits,pipeline'],

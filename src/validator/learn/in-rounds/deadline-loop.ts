@@ -47,10 +47,15 @@ export class DeadlineLoop {
     this.#wakeup = new Wakeup(options.sleep);
   }
 
+  /** False while it gossips or is paused. */
+  get isInRounds(): boolean {
+    return this.#gossipReason === undefined;
+  }
+
   /** Takes the weights of a peer. */
   receive(peer: string, message: Uint8Array, rows?: number, round?: number): void {
     const { isConvicted, rowWeights, pace, monotonic } = this.#options;
-    if (round === undefined || this.#gossipReason !== undefined) {
+    if (round === undefined || !this.isInRounds) {
       this.#schedule.forget(peer);
       this.#gossip.receive(peer, message, rows);
       return;

@@ -4,9 +4,9 @@
 export interface RoundFacts {
   /** The other trainers that are connected, and not convicted. */
   readonly peers: readonly string[];
-  /** How long the others are waited for, once most members have sent. */
+  /** How long the others are waited for, once a quorum has sent. */
   readonly graceMs: number;
-  /** How long most members are waited for. */
+  /** How long a quorum is waited for. */
   readonly patienceMs: number;
   readonly now: number;
 }
@@ -37,7 +37,7 @@ const KEPT_OF_PEER = 2;
 /**
  * Guarantees
  * - Nobody waits for longer than `patienceMs` in a round, and only once for members that have fallen silent.
- * - A slow minority delays nobody: of those, only the ones who have sent in both of the last two rounds are waited for.
+ * - Beyond a quorum, only those are waited for who have sent in both of the last two rounds. So a few slow members delay nobody.
  * - Members that hear each other come to the same round, whatever their numbers were. Less than a third cannot move that number.
  */
 export class RoundSchedule {
@@ -65,13 +65,11 @@ export class RoundSchedule {
   /** To be called after training. It moves to the round that is open among the others. @returns undefined if that skips none */
   join(facts: RoundFacts): Missed | undefined {
     const members = this.#members(facts);
-    const newest = members.map((peer) => this.#heard.get(peer)?.at(-1)?.round ?? 0);
-    const rounds = [this.#round, ...newest].sort((a, b) => b - a);
-    const mayLie = Math.floor((rounds.length - 1) / 3);
-    const leading = rounds[mayLie] ?? this.#round;
-    // It has gone on alone, and too few are with it for the others to follow.
-    if (leading < this.#round - 1) this.#round = leading + 1;
-    const isOver = majorityTime(this.#arrivals(members, leading), members.length + 1) + facts.graceMs <= facts.now;
+    const leading = this.#leadingRound(members);
+    if (this.#isAstray(members)) this.#round = leading + 1;
+    // Nobody waits for a validator that has skipped a round.
+    const graceMs = leading > this.#round ? 0 : facts.graceMs;
+    const isOver = quorumTime(this.#arrivals(members, leading), members.length + 1) + graceMs <= facts.now;
     // A validator that has just started has not heard the round before.
     const hasEarlier = members.some((peer) => this.#heard.get(peer)?.some(({ round }) => round === leading - 1));
     const ended = isOver || (leading > this.#round && !hasEarlier) ? leading : leading - 1;
@@ -94,22 +92,35 @@ export class RoundSchedule {
   /** When the round ends, unless further weights arrive. It can be in the past. */
   endsAt(facts: RoundFacts): number {
     const members = this.#members(facts);
-    const most = majorityTime([this.#sentAt, ...this.#arrivals(members, this.#round)], members.length + 1);
+    if (this.#isAstray(members)) return facts.now;
+    const quorum = quorumTime([this.#sentAt, ...this.#arrivals(members, this.#round)], members.length + 1);
     const isAwaited = (peer: string): boolean => this.#isRegular(peer) && !this.#arrivalOf(peer, this.#round);
-    return Math.min(this.#sentAt + facts.patienceMs, members.some(isAwaited) ? most + facts.graceMs : most);
+    return Math.min(this.#sentAt + facts.patienceMs, members.some(isAwaited) ? quorum + facts.graceMs : quorum);
   }
 
-  /** Begins the next round. If most members have not come, the missing ones no longer count until they send again. */
+  /** Begins the next round. If no quorum has come, the missing ones no longer count until they send again. */
   end(facts: RoundFacts): void {
     const members = this.#members(facts);
     const missing = members.filter((peer) => !this.#arrivalOf(peer, this.#round));
-    if (2 * missing.length >= members.length + 1) for (const peer of missing) this.#heard.delete(peer);
+    if (members.length + 1 - missing.length < quorumOf(members.length + 1)) for (const peer of missing) this.#heard.delete(peer);
     for (const peer of this.#heard.keys()) if (!facts.peers.includes(peer)) this.#heard.delete(peer);
     this.#round++;
   }
 
   #members({ peers }: RoundFacts): readonly string[] {
     return peers.filter((peer) => this.#heard.has(peer));
+  }
+
+  /** The highest round that an honest member has certainly reached. */
+  #leadingRound(members: readonly string[]): number {
+    const newest = members.map((peer) => this.#heard.get(peer)?.at(-1)?.round ?? 0);
+    const rounds = [this.#round, ...newest].sort((a, b) => b - a);
+    return rounds[mayLie(rounds.length)] ?? this.#round;
+  }
+
+  /** Whether this validator has gone on without the others, and too few are with it for them to follow. */
+  #isAstray(members: readonly string[]): boolean {
+    return this.#leadingRound(members) < this.#round - 1;
   }
 
   /** A member that is late skips a round. */
@@ -138,7 +149,12 @@ export class RoundSchedule {
   }
 }
 
-/** When more than half of this many members had sent; infinite if they have not. Two halves could keep overtaking each other. */
-function majorityTime(arrivals: readonly number[], members: number): number {
-  return arrivals.toSorted((a, b) => a - b)[Math.floor(members / 2)] ?? Number.POSITIVE_INFINITY;
-}
+/** Less than a third of the members. */
+const mayLie = (members: number): number => Math.floor((members - 1) / 3);
+
+/** Any two groups of this size have an honest member in common. Otherwise two groups could keep overtaking each other. */
+const quorumOf = (members: number): number => Math.ceil((members + mayLie(members) + 1) / 2);
+
+/** When a quorum of this many members had sent; infinite if it has not. */
+const quorumTime = (arrivals: readonly number[], members: number): number =>
+  arrivals.toSorted((a, b) => a - b)[quorumOf(members) - 1] ?? Number.POSITIVE_INFINITY;
