@@ -20,7 +20,12 @@ export async function measurePrices(series: Series): Promise<Prices> {
   const run = RUNS['rounds-8'] as Run;
   const sizes = [1, 4, 8].map((size) => TASKS[name].tuning({ ...run, size }).batchSize);
   const load = (batchSize: number): Promise<Trainer> =>
-    loadTrainer(task, modelFor({ ...series, tuning: { batchSize, localSteps: 1 } }, run, 1), { index: 0, of: 1 }, cache);
+    loadTrainer(
+      task,
+      modelFor({ ...series, tuning: { batchSize, localSteps: 1 } }, run, 1),
+      { index: 0, of: 1 },
+      cache,
+    );
   using small = await load(Math.min(...sizes));
   using large = await load(Math.max(2 * Math.min(...sizes), ...sizes));
   const [few, many] = [costOf(small, () => small.engine.update()), costOf(large, () => large.engine.update())];

@@ -15,7 +15,7 @@ import type { Version } from './voter.ts';
 const SLICE_MS = 10;
 
 export interface SimulationOptions extends Conditions {
-  readonly task: LanguageTask;
+  readonly task: Pick<LanguageTask, 'claims' | 'adapterOf'>;
   readonly prices: Prices;
   readonly model: TrainingModel;
   readonly size: number;
@@ -55,7 +55,8 @@ export async function simulate(options: SimulationOptions): Promise<Certified | 
   const certified: Certified[] = [];
   let newestAge = 0;
   const stateAt = (age: number, member: Member): Certified => {
-    const mean = (of: (one: Member) => number): number => [...fleet.values()].reduce((sum, one) => sum + of(one), 0) / size;
+    const mean = (of: (one: Member) => number): number =>
+      [...fleet.values()].reduce((sum, one) => sum + of(one), 0) / size;
     const shares = USES.map((use) => [use, mean(({ machine }) => machine.spent[use]) / clock.now]);
     return {
       seconds: clock.now / 1000,
@@ -82,7 +83,8 @@ export async function simulate(options: SimulationOptions): Promise<Certified | 
   }
   const stop = new AbortController();
   trainers.defer(() => stop.abort());
-  for (const member of fleet.values()) member.run(AbortSignal.any([stop.signal])).catch((error) => failures.push(error));
+  for (const member of fleet.values())
+    member.run(AbortSignal.any([stop.signal])).catch((error) => failures.push(error));
   while (clock.now < 1000 * maxSeconds) {
     await clock.runUntil(clock.now + SLICE_MS);
     if (failures.length > 0) throw failures[0];

@@ -8,7 +8,8 @@ import type { Machine } from './machine.ts';
 /** Only the presence of figures matters. */
 const FIGURES = { loss: 1, accuracy: 0, metrics: { loss: 1 } } as const;
 
-export interface TestPassesOptions extends Pick<SharedEvaluationOptions, 'self' | 'members' | 'reportOf' | 'monotonic'> {
+export interface TestPassesOptions
+  extends Pick<SharedEvaluationOptions, 'self' | 'members' | 'reportOf' | 'monotonic'> {
   readonly model: TrainingModel;
   readonly machine: Machine;
   /** The price of a pass. */

@@ -4,7 +4,13 @@ import { everyAgeOf } from '../../src/api/index.ts';
 import type { Snapshot } from '../../src/ml/learning/index.ts';
 import { type BestVersion, type BuiltVersion, buildVersion } from '../../src/network/chunks/index.ts';
 import type { TrainingModel } from '../../src/network/membership/index.ts';
-import { type Certificate, Certifier, type CertifyingMember, type Proposal, votingSetOf } from '../../src/network/trust/index.ts';
+import {
+  type Certificate,
+  Certifier,
+  type CertifyingMember,
+  type Proposal,
+  votingSetOf,
+} from '../../src/network/trust/index.ts';
 import { trainingRunOf } from '../../src/validator/learn/training-run.ts';
 import { judge, type VoterContext } from '../../src/validator/versions/judge-version.ts';
 import { contentOf } from '../../src/validator/versions/propose-version.ts';

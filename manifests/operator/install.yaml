@@ -3445,6 +3445,9 @@ spec:
                       enum:
                         - fixed
                         - adaptive
+                    inRounds:
+                      description: "For strategy: gossip. true: all validators train from the same weights, wait briefly for each other, and go on from the mean. That needs fewer rows, above all with localSteps: 1. They gossip if they are more than 16, or while messages take longer than training. Default: false."
+                      type: boolean
                     localSteps:
                       description: "Training steps between two exchanges. Default: 10; 2 with LoRA; 50 with code, where they are the optimizer steps in a round of a training loop."
                       type: integer
@@ -3966,6 +3969,9 @@ spec:
                     - rule: "!(has(self.tokens)) || !has(self.strategy) || (self.strategy == 'gossip' || self.strategy == 'outer')"
                       message: "learning.tokens can only be used with strategy: gossip or outer: remove it, or change the strategy."
                       fieldPath: .tokens
+                    - rule: "!has(self.inRounds) || !self.inRounds || ((!has(self.strategy) || self.strategy == 'gossip') && !has(self.tokens) && !(has(self.compression) && has(self.compression.partitions)))"
+                      message: "learning.inRounds needs strategy: gossip, without tokens and compression.partitions, since a round averages all weights: remove it."
+                      fieldPath: .inRounds
                     - rule: "!(has(self.outer)) || has(self.strategy) && (self.strategy == 'outer')"
                       message: "learning.outer can only be used with strategy: outer: remove it, or set strategy: outer."
                       fieldPath: .outer
@@ -4561,6 +4567,21 @@ spec:
                 - rule: "!((has(self.learning) && has(self.learning.pace)) && self.learning.pace == 'adaptive' && (has(self.learning) && has(self.learning.privacy)))"
                   message: "learning.pace cannot be adaptive with learning.privacy, since the pace would reveal the number of rows: remove it."
                   fieldPath: .learning.pace
+                - rule: "!((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true && (has(self.learning) && has(self.learning.privacy)))"
+                  message: "learning.inRounds cannot be used with learning.privacy, since the times of rounds would reveal the number of rows: remove it."
+                  fieldPath: .learning.inRounds
+                - rule: "!((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true && (has(self.learning) && has(self.learning.audit)))"
+                  message: "learning.inRounds cannot be used with learning.audit, whose auditors need a known rate of updates: remove it."
+                  fieldPath: .learning.inRounds
+                - rule: "!((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true && (has(self.learning) && has(self.learning.workers)))"
+                  message: "learning.inRounds cannot be used with learning.workers, whose host has rounds of its own: remove it."
+                  fieldPath: .learning.inRounds
+                - rule: "!((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true && (has(self.pipeline)))"
+                  message: "learning.inRounds cannot be used with pipeline, whose stages would all be needed at once: remove it."
+                  fieldPath: .learning.inRounds
+                - rule: "!((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true && (has(self.code)))"
+                  message: "learning.inRounds cannot be used with code, which always trains in rounds: remove it."
+                  fieldPath: .learning.inRounds
                 - rule: "!((has(self.learning) && has(self.learning.validatorSelector)) && (has(self.learning) && has(self.learning.audit)))"
                   message: "learning.validatorSelector cannot be used with learning.audit, in which all validators check each other: remove one of them."
                   fieldPath: .learning.validatorSelector

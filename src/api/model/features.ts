@@ -6,7 +6,7 @@ interface Feature {
   /** The field that switches it on. Absent if it depends on where the spec is used. */
   readonly path?: string;
   /** Default: any. */
-  readonly value?: string | true;
+  readonly value?: string | boolean;
 }
 
 const features = {
@@ -294,7 +294,11 @@ export const PAIRS: readonly Pair[] = [
   { of: ['adapter', 'pipeline'], is: 'limited', says: 'The task must be generation.' },
   { of: ['lora', 'pipeline'], is: 'limited', says: 'The task must be generation.' },
   { of: ['compression', 'privacy'], is: 'limited', says: GOSSIP_ONLY },
-  { of: ['compression', 'rounds'], is: 'limited', says: 'Only bits can be set, since each round averages all weights.' },
+  {
+    of: ['compression', 'rounds'],
+    is: 'limited',
+    says: 'Only bits can be set, since each round averages all weights.',
+  },
   { of: ['compression', 'workers'], is: 'limited', says: GOSSIP_ONLY },
   { of: ['compression', 'code'], is: 'limited', says: 'Only bits can be set, since each round merges all weights.' },
   { of: ['compression', 'agreement'], is: 'limited', says: GOSSIP_ONLY },
@@ -315,7 +319,7 @@ function isUsed(name: FeatureName, spec: object): boolean {
 export const conflictsOf = (feature: FeatureName, spec: object): readonly Pair[] =>
   REFUSED.filter(({ of }) => of.includes(feature) && of.some((other) => other !== feature && isUsed(other, spec)));
 
-const literal = (value: string | true): string => (value === true ? 'true' : `'${value}'`);
+const literal = (value: string | boolean): string => (typeof value === 'string' ? `'${value}'` : String(value));
 
 /** The refusals that follow from the spec alone. */
 export const featureRules: readonly Rule[] = REFUSED.flatMap(({ of, says }) => {

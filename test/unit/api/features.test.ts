@@ -59,7 +59,8 @@ describe('the matrix of features', () => {
 
   test('refuses the pairs that release 0.3.0 refuses, except for LoRA with privacy', () => {
     const released = cells.filter(
-      (cell) => !cell.some((name) => ['pace', 'rounds', 'trainers', 'adapter', 'workers', 'resume', 'code'].includes(name)),
+      (cell) =>
+        !cell.some((name) => ['pace', 'rounds', 'trainers', 'adapter', 'workers', 'resume', 'code'].includes(name)),
     );
     expect(released.filter((cell) => refusals(cell).length > 0).map(String)).toEqual([
       ...['privacy,pipeline', 'privacy,job', 'audits,pipeline'],

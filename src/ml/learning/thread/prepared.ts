@@ -6,7 +6,6 @@ import type { Compiled } from '../runtime/compiled-model.ts';
 import type { BackendName, BaseModel, LearnerInit, LearnerLog, ModelInput, TrainingBackend } from '../types.ts';
 import type { BlockingPort } from './blocking-call.ts';
 import type { HeldOutRows } from './held-out-rows.ts';
-import type { decoderTables } from './lora/lora-tables.ts';
 import type { Schedule } from './lora/schedule.ts';
 import type { Oversight } from './oversight.ts';
 
@@ -56,8 +55,6 @@ export interface PretrainedContext extends ReadContext {
   readonly base: BaseModel;
   /** Has the `quantize` of the spec. */
   readonly load: LoadModelOptions;
-  /** Replaces the tokenizing of a language model's rows, so that many learners of one process can share them. */
-  readonly decoderTables?: typeof decoderTables;
 }
 
 /** The data and the model that an Engine trains. It owns them from then on. */

@@ -43,7 +43,10 @@ export class DeadlineLoop {
 
   constructor(options: DeadlineLoopOptions) {
     this.#options = options;
-    this.#gossip = new ExchangeLoop({ ...options, send: (peer, message, signal) => this.#timedSend(peer, message, signal) });
+    this.#gossip = new ExchangeLoop({
+      ...options,
+      send: (peer, message, signal) => this.#timedSend(peer, message, signal),
+    });
     this.#wakeup = new Wakeup(options.sleep);
   }
 
@@ -112,8 +115,11 @@ export class DeadlineLoop {
   async #keepPace(signal: AbortSignal): Promise<void> {
     const { waitMilliseconds, pace, monotonic } = this.#options;
     const due = monotonic() + waitMilliseconds - this.#updateMs;
-    const rest = (): number => Math.min(due, pace?.dueAt(false) ?? due) - monotonic();
-    while (!signal.aborted && rest() > 0) await this.#wakeup.sleep(Math.min(rest(), RECHECK_MS), signal);
+    while (!signal.aborted) {
+      const rest = Math.min(due, pace?.dueAt(false) ?? due) - monotonic();
+      if (rest <= 0) break;
+      await this.#wakeup.sleep(Math.min(rest, RECHECK_MS), signal);
+    }
     pace?.begin();
   }
 

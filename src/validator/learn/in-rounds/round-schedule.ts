@@ -102,7 +102,8 @@ export class RoundSchedule {
   end(facts: RoundFacts): void {
     const members = this.#members(facts);
     const missing = members.filter((peer) => !this.#arrivalOf(peer, this.#round));
-    if (members.length + 1 - missing.length < quorumOf(members.length + 1)) for (const peer of missing) this.#heard.delete(peer);
+    if (members.length + 1 - missing.length < quorumOf(members.length + 1))
+      for (const peer of missing) this.#heard.delete(peer);
     for (const peer of this.#heard.keys()) if (!facts.peers.includes(peer)) this.#heard.delete(peer);
     this.#round++;
   }

@@ -3,6 +3,7 @@ import type { Learner } from '../../../../src/ml/learning/index.ts';
 import type { PrivacyLedger } from '../../../../src/network/membership/index.ts';
 import { createValidatorMetrics } from '../../../../src/validator/context/metrics.ts';
 import { JobTraining, type JobTrainingOptions } from '../../../../src/validator/jobs/job-training.ts';
+import type { ExchangeLoop } from '../../../../src/validator/learn/exchange-loop.ts';
 import {
   type ExchangeEvents,
   exchangeLoopOf,
@@ -46,7 +47,7 @@ async function exchange(steps: number, changes: Partial<PrivacyGateOptions> | 'n
     { update } as Learner,
     { ...alone, gate, metrics: createValidatorMetrics() } as unknown as NeighbourOptions,
     { updated: () => undefined } as unknown as ExchangeEvents,
-  );
+  ) as ExchangeLoop;
   for (let round = 0; round < 30; round++) await loop.round(new AbortController().signal);
   return { rounds: given.length, steps: given.filter(Boolean), heights: [...heights], isDone: gate.isDone(model.uid) };
 }

@@ -59,11 +59,16 @@ interface Kind<Example> {
   exampleOf(row: Float32Array, label: number, task: Task): Example;
 }
 
+export interface LoraContext extends PretrainedContext {
+  /** Replaces the tokenizing of a language model's rows, so that many learners of one process can share them. */
+  readonly decoderTables?: typeof decoderTables;
+}
+
 /** Tokenizes the data, and loads the base with a new or a restored adapter. @throws DataError, ModelError, PretrainedError */
 export async function prepareLora(
   options: EngineOptions,
   lora: Lora,
-  context: PretrainedContext,
+  context: LoraContext,
 ): Promise<PreparedLora> {
   const checkpoint = await openCheckpoint(context.base.folder);
   const prepare = options.model.spec.task === 'generation' ? prepareDecoder : prepareEncoder;
@@ -87,7 +92,7 @@ async function prepareDecoder(
   checkpoint: Checkpoint,
   options: EngineOptions,
   lora: Lora,
-  context: PretrainedContext,
+  context: LoraContext,
 ): Promise<PreparedLora> {
   const model = await openDecoder(checkpoint, { isExact: context.load.executor.isExact });
   const { pipelinePort: port } = options;

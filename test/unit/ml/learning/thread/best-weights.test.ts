@@ -25,3 +25,15 @@ it('does not validate the best weights a second time', () => {
   expect(tracker.lossOf(Float32Array.of(1, 2))).toBe(1);
   expect(tracker.lossOf(Float32Array.of(1, 3))).toBe(2);
 });
+
+it('validates on demand only the newest weights, and those once', () => {
+  const validated: number[] = [];
+  const lossOf = ([loss = 0]: Float32Array): number => (validated.push(loss) ? loss : 0);
+  const tracker = new BestWeights({ lossOf, rows: 1, batchSize: 1, gap: 1, isOnDemand: true });
+  const weights = new Float32Array(1);
+  for (const age of [1, 2, 3]) tracker.observe(weights.fill(age), age);
+  expect([tracker.best?.age, tracker.best?.age]).toEqual([3, 3]);
+  tracker.observe(weights.fill(4), 4);
+  expect(tracker.best).toEqual({ flat: Float32Array.of(3), age: 3, loss: 3 });
+  expect(validated).toEqual([3, 4]);
+});

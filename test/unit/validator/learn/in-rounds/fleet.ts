@@ -110,7 +110,10 @@ export class TestFleet {
     const after = (milliseconds: number) => new Promise<void>((resolve) => clock.at(clock.now + milliseconds, resolve));
     const options: DeadlineLoopOptions = {
       learner: {
-        update: () => inTurn(async () => [participant.update(), await after(faults.updateMs(index))] as const).then(([updated]) => updated),
+        update: () =>
+          inTurn(async () => [participant.update(), await after(faults.updateMs(index))] as const).then(
+            ([updated]) => updated,
+          ),
         message: (way) => inTurn(async () => participant.message(way)),
         merge: (bytes, sender) => inTurn(async () => participant.merge(bytes, sender)),
       },
