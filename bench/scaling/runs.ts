@@ -65,7 +65,7 @@ export const TASKS: Readonly<Record<TaskName, TaskSettings>> = {
   },
 };
 
-/** The fields `learning` and `versions` of a Model that never pauses. Gossip has the settings that suit it best. */
+/** The fields of a Model that never pauses, and serves its best version. Gossip has the settings that suit it best. */
 export function fieldsOf({ inRounds }: Run, { rate, momentum, batchSize, localSteps, everyAge }: Tuning) {
   return {
     learning: {
@@ -79,5 +79,6 @@ export function fieldsOf({ inRounds }: Run, { rate, momentum, batchSize, localSt
       optimizer: { name: 'adam', learningRate: rate.toFixed(6), momentum: momentum.toFixed(2), nesterov: true },
     },
     versions: { everyAge, explicit: ['everyAge'] },
+    serving: { version: 'best' },
   };
 }

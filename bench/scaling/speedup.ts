@@ -35,8 +35,8 @@ export interface Outcome extends Omit<Certified, 'best'> {
 export const keyOf = (task: TaskName, run: string, seed: number): string => `${task}-${run}-seed-${seed}`;
 
 export function modelFor({ name, task, tuning }: Series, run: Run, seed: number): TrainingModel {
-  const { learning, versions } = fieldsOf(run, { ...TASKS[name].tuning(run), ...tuning });
-  return { ...modelOf({ ...task.spec(learning), versions }), uid: uidOf(seed) } as TrainingModel;
+  const { learning, ...others } = fieldsOf(run, { ...TASKS[name].tuning(run), ...tuning });
+  return { ...modelOf({ ...task.spec(learning), ...others }), uid: uidOf(seed) } as TrainingModel;
 }
 
 /** @param target undefined for the validator that sets it */

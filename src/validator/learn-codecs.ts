@@ -35,7 +35,8 @@ const wrapped = new WeakMap<Uint8Array, Omit<SentModel, 'frame'> & { readonly by
 function wrapOnce(sent: SentModel): Uint8Array {
   const { frame, ...head } = sent;
   const last = wrapped.get(frame);
-  const isSame = last?.model === head.model && last.run === head.run && NUMBERS.every((name) => last[name] === head[name]);
+  const isSame =
+    last?.model === head.model && last.run === head.run && NUMBERS.every((name) => last[name] === head[name]);
   if (isSame) return last.bytes;
   const bytes = anyRequest.encode(sent);
   wrapped.set(frame, { ...head, bytes });

@@ -9,18 +9,18 @@ import { type SimulationOptions, simulate } from '../../../bench/scaling/simulat
 import { jsonLines, modelFolder, TEXTS } from '../ml/learning/lora/engines.ts';
 import { folder } from '../validator/fixtures.ts';
 
-const TUNING = { rate: 0.01, momentum: 0.85, batchSize: 2, localSteps: 1, everyAge: 8 };
+const TUNING = { rate: 0.002, momentum: 0.85, batchSize: 2, localSteps: 1, everyAge: 8 };
 
 async function untilAge(age: number, name: string, changes: Partial<SimulationOptions> = {}) {
   const run = RUNS[name] as Run;
   const claims = { base: modelFolder('llama'), data: await folder() };
   writeFileSync(join(claims.data, 'train.jsonl'), jsonLines(TEXTS));
-  const { learning, versions } = fieldsOf(run, TUNING);
+  const { learning, ...others } = fieldsOf(run, TUNING);
   return simulate({
     ...run,
     task: { claims, adapterOf: () => [] },
     prices: { ...TASK_PRICES.code, step: 100 },
-    model: modelOf({ ...specOf(learning), versions }) as SimulationOptions['model'],
+    model: modelOf({ ...specOf(learning), ...others }) as SimulationOptions['model'],
     cache: await folder(),
     isOver: (certified) => certified.age >= age,
     maxSeconds: 30,

@@ -65,11 +65,7 @@ export interface LoraContext extends PretrainedContext {
 }
 
 /** Tokenizes the data, and loads the base with a new or a restored adapter. @throws DataError, ModelError, PretrainedError */
-export async function prepareLora(
-  options: EngineOptions,
-  lora: Lora,
-  context: LoraContext,
-): Promise<PreparedLora> {
+export async function prepareLora(options: EngineOptions, lora: Lora, context: LoraContext): Promise<PreparedLora> {
   const checkpoint = await openCheckpoint(context.base.folder);
   const prepare = options.model.spec.task === 'generation' ? prepareDecoder : prepareEncoder;
   try {

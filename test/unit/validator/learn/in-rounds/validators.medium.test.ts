@@ -7,7 +7,10 @@ test('real validators that train in rounds certify an accurate version', async (
   const birds = await Promise.all(['flock-0', 'flock-1', 'flock-2'].map((name) => flock.hatch(name)));
   const members = birds.map(({ member }) => member);
   // The pace is slow enough that messages take less than a round even on a busy machine.
-  const model = digits({ learning: { inRounds: true, waitMilliseconds: 200, localSteps: 25 } });
+  const model = digits({
+    learning: { inRounds: true, waitMilliseconds: 200, localSteps: 50 },
+    serving: { version: 'best' },
+  });
   await flock.charter(
     members,
     [model],
