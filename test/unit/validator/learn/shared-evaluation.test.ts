@@ -117,7 +117,7 @@ const claiming = (loss: number): Partial<ModelReport> => ({
 
 it('shares only the evaluations of adapters whose test rows are the same on all validators', () => {
   const { spec } = digits(ADAPTER);
-  const ownRows = { ...digits(), spec: { ...spec, data: { ...spec.data, probe: 'own', partition: 'own' } } };
+  const ownRows = { ...digits(), spec: { ...spec, data: { ...spec.data, source: {}, partition: 'own' } } };
   expect([digits(ADAPTER), digits(), ownRows as never].map(canShareEvaluations)).toEqual([true, false, false]);
 });
 
