@@ -3,11 +3,11 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { decodeAgreements } from '../../src/network/joint/index.ts';
-import type { Point } from '../learning/processes/curve.ts';
 import { BenchProcess } from '../process.ts';
 import type { Links } from '../swarm/links.ts';
 import { MODEL, modelManifest, NETWORK, ownerManifest } from './manifests.ts';
 import { type Command, type Event, NODE_PORTS } from './owner.ts';
+import type { Look, Moment } from './phases.ts';
 import { accuracyOf, type Digit, OWNERS, type Rows } from './rows.ts';
 import { BEHIND_NAT } from './sites.ts';
 
@@ -33,22 +33,13 @@ export interface Together {
   /** Accuracy of the version that each owner serves at the end. */
   readonly served: readonly number[];
   /** The lowest of them over time, since the first step of any owner. */
-  readonly curve: readonly Point[];
+  readonly curve: readonly Moment[];
   /** From the end of `murmur network join` to that step. */
   readonly startSeconds: number;
 }
 
-/** What an owner's validator does at one moment. */
-interface Look {
-  readonly age: number;
-  /** Age of the newest certified version. */
-  readonly certified: number;
-  /** 0 until a certified version answers. */
-  readonly accuracy: number;
-}
-
 interface Status {
-  readonly models: readonly { age: number; certified?: { age: number }; best?: { cid: string } }[];
+  readonly models: readonly { age: number; certified?: { age: number }; serves?: string }[];
 }
 
 class Owner extends BenchProcess<Command, Event> {
@@ -93,8 +84,8 @@ class Owner extends BenchProcess<Command, Event> {
   }
 
   async look(test: readonly Digit[]): Promise<Look> {
-    const { age = 0, certified, best } = (await this.#ask<Status>('/status'))?.models[0] ?? {};
-    if (best?.cid !== this.#served.cid) await this.#predict(test);
+    const { age = 0, certified, serves } = (await this.#ask<Status>('/status'))?.models[0] ?? {};
+    if (certified !== undefined && serves !== this.#served.cid) await this.#predict(test);
     return { age, certified: certified?.age ?? 0, accuracy: this.#served.accuracy };
   }
 
@@ -151,14 +142,14 @@ async function agree(owners: readonly Owner[], { rows, folder, log }: RunOptions
 async function follow(owners: readonly Owner[], { rows, updates, signal, log }: RunOptions) {
   const joined = performance.now();
   let started = joined;
-  const curve: Point[] = [];
+  const curve: Moment[] = [];
   for (let height = 0; height < updates; await sleep(POLL_MS, undefined, { signal })) {
     const asked = performance.now();
     const looks = await Promise.all(owners.map((owner) => owner.look(rows.test)));
     if (looks.every(({ age }) => age === 0)) started = asked;
     const served = looks.map(({ accuracy }) => accuracy);
     const seconds = (performance.now() - started) / 1000;
-    curve.push({ seconds, accuracy: Math.min(...served) });
+    curve.push({ seconds, accuracy: Math.min(...served), looks });
     const reached = Math.min(...looks.map(({ certified }) => certified));
     if (reached > height) log(`version ${reached} after ${seconds.toFixed(1)} s`);
     height = reached;

@@ -23,7 +23,9 @@ export interface World {
   /** Starts to train a model in a thread. */
   readonly createLearner: (init: LearnerInit) => Learner;
   /** Makes the cache whose thread predicts with models that are not pretrained. */
-  readonly createModelCache: (options: ModelCacheOptions) => Pick<ModelCache, 'load' | 'stopIfIdle' | 'close'>;
+  readonly createModelCache: (
+    options: ModelCacheOptions,
+  ) => Pick<ModelCache, 'load' | 'warmUp' | 'stopIfIdle' | 'close'>;
   /** Starts the thread that computes the stages of pipelines. */
   readonly startStageThread: (options: StageThreadOptions) => Pick<StageThread, 'run' | 'close' | 'isStopped'>;
   /** Bytes: the limit of the container, or else the size of the machine's memory. */

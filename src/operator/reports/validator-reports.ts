@@ -9,6 +9,7 @@ import { networkKey, networkOfKey } from '../objects/network-key.ts';
 import { BatchedWakeups } from './batched-wakeups.ts';
 import type { CertifiedVersion } from './certified-versions.ts';
 import type { Conviction } from './confirmed-convictions.ts';
+import { hasPassedMilestone } from './milestones.ts';
 import { type Moment, NetworkReports, type Stakes } from './network-reports.ts';
 import type { DoubleVote } from './proven-evidence.ts';
 import type { ReceivedReport } from './received-report.ts';
@@ -135,7 +136,11 @@ export class ValidatorReports {
     for (const { name } of received.convicted) this.#wakeups.add(this.nodes, { namespace, name });
     const uids = new Set(report.models.map(({ uid }) => uid));
     const models = state.reports.charter.models.filter(({ uid }) => uids.has(uid));
-    for (const { name } of models) this.#wakeups.add(this.models, { namespace, name });
+    for (const model of models) {
+      const [earlier, now] = [before, report].map((one) => one?.models.find(({ uid }) => uid === model.uid));
+      if (hasPassedMilestone(model, earlier, now)) this.models.wake({ namespace, name: model.name });
+      else this.#wakeups.add(this.models, { namespace, name: model.name });
+    }
     if (models.length > 0 || report.held.length > 0) this.#wakeShards(state, received.hasChanged);
   }
 

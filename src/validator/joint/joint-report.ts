@@ -54,6 +54,7 @@ export function jointReportOf(report: Report, options: JointReportOptions): Repo
     held: [],
     problems: [],
     splits: SPLIT_FORMAT,
+    ...(report.shortensTurns && { shortensTurns: true }),
     ...(audits.length > 0 && { audits }),
     ...evidence,
   };

@@ -3,9 +3,13 @@ import type { ValidatorContext } from '../context/context.ts';
 import type { Evidence } from '../evidence/build-evidence.ts';
 import { encodeFitting } from '../report/report-size.ts';
 import type { Service } from '../service.ts';
+import { Wakeup } from '../wakeup.ts';
 import type { Joint } from './build-joint.ts';
 import { jointReportOf } from './joint-report.ts';
 import { SeatMailbox } from './seat-mailbox.ts';
+
+/** The pauses before the reports to a seat that has just connected. Gossip reaches it only after a few round trips. */
+const GREETING_PAUSES_MS = [0, 250, 500] as const;
 
 export interface SeatReportsComponents
   extends Pick<ValidatorContext, 'world' | 'log' | 'overlay' | 'charter' | 'events'> {
@@ -65,8 +69,23 @@ export function buildSeatReports(
       ),
     ]);
   };
+  // Other owners train at full speed only once they know that this seat trains too.
+  const connected = new Wakeup(world.sleep);
+  overlay.onPeers(() => connected.wake());
+  let greeted: readonly string[] = [];
+  const greet = async (until: AbortSignal): Promise<void> => {
+    const isNew = roster.foreignPeers().some((peer) => !greeted.includes(peer));
+    greeted = roster.foreignPeers();
+    for (const pause of isNew ? GREETING_PAUSES_MS : []) {
+      await world.sleep(pause, until);
+      events.emit('news');
+    }
+  };
   return {
     publish,
-    loops: [{ what: 'send agreements to other owners', everyMs: 1_000, run: (until) => mailbox.deliver(until) }],
+    loops: [
+      { what: 'send agreements to other owners', everyMs: 1_000, run: (until) => mailbox.deliver(until) },
+      { what: 'report to seats that have connected', everyMs: 60_000, wakeup: connected, run: greet },
+    ],
   };
 }

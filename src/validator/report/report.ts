@@ -99,6 +99,7 @@ export async function composeReport(
     problems: options.problems.list().slice(0, reportLimits.problems).map(fittingProblem),
     votes: VOTES_VERSION,
     countsFactors: true,
+    shortensTurns: true,
     manifests: MANIFEST_FORMAT,
     splits: SPLIT_FORMAT,
     ...(heights.length === 0 ? {} : { closed: heights }),

@@ -24,6 +24,7 @@ import type { BaseSource, BaseState } from '../pretrained/types.ts';
 import type { CertifiedVersion } from '../replicas/replicas.ts';
 import type { Service } from '../service.ts';
 import { Wakeup } from '../wakeup.ts';
+import { awaitsFirstVersion } from './first-version.ts';
 import { type VersionStoreOptions, versionStoreOf } from './version-store.ts';
 
 /** Time that a validator needs after its start to meet its neighbours, and to check what is on its volume. */
@@ -146,6 +147,16 @@ export function buildServing(components: ServingComponents): Serving {
   });
   answerForwarded(overlay, (uid, call) => server.answerForwarded(uid, call), drain);
   streamForwarded(overlay, (uid, call) => server.streamForwarded(uid, call), drain);
+  const loadingSince = new WeakMap<ModelTask, number>();
+  const awaitsVersion = (task: ModelTask): boolean => {
+    const since = loadingSince.get(task) ?? clock.monotonic();
+    loadingSince.set(task, since);
+    return awaitsFirstVersion(task.model, {
+      isServedHere: whyElsewhere(roster, task.model, false) === undefined,
+      hasHadVersion: components.stored.hasHadVersion(task.model),
+      startedForMs: clock.monotonic() - since,
+    });
+  };
   /** What the models served at the last refresh. */
   let announced = '';
   /** Follows new versions, and frees what is not used. */
@@ -159,7 +170,9 @@ export function buildServing(components: ServingComponents): Serving {
     metrics.requestsRunning.set(running);
     metrics.requestsWaiting.set(waiting);
     metrics.cacheUsage.set(cacheUsage);
-    await Promise.all([server.isIdle && cache.stopIfIdle(), pretrained.stopIfIdle()]);
+    const isNeededSoon = tasks.list().filter(awaitsVersion).length > 0;
+    if (isNeededSoon) cache.warmUp();
+    await Promise.all([server.isIdle && !isNeededSoon && cache.stopIfIdle(), pretrained.stopIfIdle()]);
   };
   return {
     stored,

@@ -14,6 +14,7 @@ import { serve } from '../../network/overlay/index.ts';
 import {
   type Certificate,
   Certifier,
+  cappedWeights,
   encodeCertificate,
   VOTES_TOPIC,
   type Vote,
@@ -22,6 +23,7 @@ import {
 import { VERSIONS_PROTOCOL } from '../member-protocols.ts';
 import type { StoredVersions } from '../replicas/stored-versions.ts';
 import { Wakeup } from '../wakeup.ts';
+import { absentProposers } from './absent-proposers.ts';
 import { askLatest } from './ask-latest.ts';
 import { catchUp } from './catch-up.ts';
 import { NotVotingError } from './doppelganger.ts';
@@ -89,6 +91,7 @@ export class Versions {
         const active = charter();
         return model && active ? factorsOfHeight(active, model, height) : [];
       },
+      absent: (uid) => this.#absent(uid),
       onOwnVote: (vote) => key?.onOwnVote(vote),
       sign: (vote) => this.#sign(vote),
       publish: (bytes) => overlay.publish(VOTES_TOPIC, bytes),
@@ -162,10 +165,13 @@ export class Versions {
     ]);
   }
 
-  /** The age of a model has grown: a new version may be due. In a joint network the local age alone opens no height. */
+  /**
+   * The age of a model has grown: a new version may be due. In a joint network the local age alone opens no height, but the open ones go on
+   * without waiting for the next tick.
+   */
   advance(uid: string, age: number): void {
-    if (this.#options.charter()?.joint === undefined && age >= this.#firstHeight(uid))
-      this.#certifier.advance(uid, age);
+    if (this.#options.charter()?.joint !== undefined) this.#certifier.advance(uid, 0);
+    else if (age >= this.#firstHeight(uid)) this.#certifier.advance(uid, age);
   }
 
   /**
@@ -252,6 +258,16 @@ export class Versions {
     if (vote.age < this.#firstHeight(vote.model))
       throw new NotVotingError('DoubleVote', 'this key may have voted for the height before the versions were lost');
     return key.sign(vote);
+  }
+
+  #absent(uid: string): ReadonlySet<string> {
+    const { overlay, charter, topology } = this.#options;
+    const rules = this.#model(uid)?.spec.versions;
+    if (rules === undefined) return new Set();
+    const members = topology().voters(uid);
+    // The weights of seats are not capped.
+    const voters = charter()?.joint === undefined ? cappedWeights(members) : members;
+    return absentProposers(uid, { self: overlay.peerId, voters, rules, reportOf: (peer) => topology().report(peer) });
   }
 
   #firstHeight(uid: string): number {

@@ -6,6 +6,7 @@ export const forgerWorld = (isForging: () => boolean = () => true): Partial<Worl
   createModelCache(options) {
     const cache = realWorld.createModelCache(options);
     return {
+      warmUp: () => cache.warmUp(),
       stopIfIdle: () => cache.stopIfIdle(),
       close: () => cache.close(),
       async load(weights) {

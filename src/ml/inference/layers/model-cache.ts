@@ -101,6 +101,12 @@ export class ModelCache {
     };
   }
 
+  /** Starts the thread ahead of the first weights, if there is memory to spare. It runs until `stopIfIdle`. */
+  warmUp(): void {
+    if (this.#isClosed || (this.#options.freeBytes ?? freeInContainer)() < 2 * THREAD_BYTES) return;
+    this.#thread ??= this.#start();
+  }
+
   /** Stops the thread if nothing is loaded, to free its memory. */
   async stopIfIdle(): Promise<void> {
     if (this.#entries.size === 0 && this.#pending.calls === 0) await this.#stop();

@@ -165,6 +165,7 @@ const report = z.object({
   problems: z.array(problem).max(reportLimits.problems),
   votes: count.min(1).exactOptional(),
   countsFactors: z.boolean().exactOptional(),
+  shortensTurns: z.literal(true).exactOptional(),
   splits: count.min(1).exactOptional(),
   manifests: count.min(1).exactOptional(),
   keepsHistory: z.literal(true).exactOptional(),

@@ -257,6 +257,8 @@ export interface Report {
   readonly votes?: number;
   /** Whether the sender counts the factors of the charter in votes. */
   readonly countsFactors?: boolean;
+  /** The sender does not wait a whole turn for the proposal of a validator that is absent. */
+  readonly shortensTurns?: true;
   /** The newest format of manifests that the sender can read. Absent: 1. */
   readonly manifests?: number;
   /** The newest way to split rows that the sender knows. Towards its own fleet, a seat speaks for the other owners too. Absent: 1. */

@@ -48,6 +48,8 @@ export interface CertifierOptions {
   readonly votingSet?: (model: string, height: number) => VotingRule;
   /** The factors that count for a height. A certificate needs the majority by one table, and the first decides the turns. Default: none. */
   readonly factors?: (model: string, height: number) => readonly Factors[];
+  /** The peers that seem to have nothing to propose for a model. Their turns are short. Default: none. */
+  readonly absent?: (model: string) => ReadonlySet<string>;
   /** Whether some peers hear of certificates only from this one. It then sends each certificate, whoever has sent it before. */
   readonly isRelay?: () => boolean;
   /** Signs a vote. Rejects with an error whose `code` is `DoubleVote` when the key has voted differently for this height. */

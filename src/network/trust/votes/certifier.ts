@@ -24,6 +24,7 @@ import { type SignedVote, type Vote, verifyVote } from './vote.ts';
  * Rules
  * - A height is a multiple of `everyAge`. It opens when the local model reaches this age or a peer proposes a version for it.
  * - Peers take turns of `slotMs` to propose, in the order of a rendezvous hash. An early proposal waits for the turn of its proposer.
+ *   The turn of a peer that is known to be absent is short.
  * - A validator votes once for each height, for the first proposal that it accepts. It never votes for a height below one that it has voted for,
  *   nor for one that is more than one above its own age. Otherwise an attacker could propose a far height and block all those below.
  * - A height that is not certified in time is skipped. Certified ages only grow.

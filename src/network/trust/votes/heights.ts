@@ -13,6 +13,8 @@ const HEIGHTS_BACK = 8;
 const HEIGHTS_AHEAD = 32;
 /** For this many turns, a height of a slow model stays open while this validator works on its vote. */
 const SLOW_TURNS = 60;
+/** The turn of an absent proposer lasts this share of a slot. If it is there after all, its proposal can still come first. */
+const ABSENT_SHARE = { usual: 0.05, slow: 0.2 } as const;
 
 /** A proposal of a peer. `waiting`: for the turn of its proposer, or to be scored again. */
 export interface PendingProposal {
@@ -79,6 +81,8 @@ export interface HeightContext {
   readonly self: string;
   readonly members: readonly CertifyingMember[];
   readonly rules: ModelRules;
+  /** See CertifierOptions.absent. Default: none is. */
+  readonly absent?: () => ReadonlySet<string> | undefined;
 }
 
 export function newModel(model: string, tally = new Tally()): ModelState {
@@ -146,7 +150,7 @@ export function nextStep(
   factors?: Factors,
 ): Step {
   if (height.vote !== 'none' || height.age <= state.votedAge) return WAIT;
-  const inTurn = orderOf(state.model, height, at.members, set, factors).slice(0, slot(height, at) + 1);
+  const inTurn = whoseTurnHasCome(orderOf(state.model, height, at.members, set, factors), height, at);
   const proposals = inTurn.flatMap((peer) => height.proposals.get(peer) ?? []);
   if (proposals.some((held) => held.state === 'scoring')) return WAIT;
   const accepted = proposals.find((held) => held.state === 'accepted');
@@ -155,6 +159,19 @@ export function nextStep(
   if (held !== undefined) return height.age <= state.age + at.rules.everyAge ? { kind: 'score', held } : WAIT;
   const isOurs = height.own === 'none' && height.age <= state.age && inTurn.includes(at.self);
   return isOurs ? { kind: 'propose' } : WAIT;
+}
+
+/** The first ones in the order of proposers, as far as their turns have begun. */
+function whoseTurnHasCome(order: readonly string[], height: Height, at: HeightContext): readonly string[] {
+  const { now, slotMs, rules } = at;
+  const absent = at.absent?.();
+  const shortMs = slotMs * ABSENT_SHARE[rules.isSlow === true ? 'slow' : 'usual'];
+  let begins = height.openedAt;
+  for (const [place, peer] of order.entries()) {
+    if (now < begins) return order.slice(0, place);
+    begins += absent?.has(peer) ? shortMs : slotMs;
+  }
+  return order;
 }
 
 /** The order of proposers. Those of a voting set take turns by weight times factor; some of them may have left since. */

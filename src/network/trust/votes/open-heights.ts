@@ -50,7 +50,8 @@ export class OpenHeights {
     )
       return;
     const { self, clock } = this.#options;
-    const at = { now: clock.now(), slotMs: this.#links.slotMs, self: self.peerId, members, rules };
+    const absent = () => this.#options.absent?.(state.model);
+    const at = { now: clock.now(), slotMs: this.#links.slotMs, self: self.peerId, members, rules, absent };
     // Heights that are closed, or that others vote on, are dropped too: they would delay those that we vote on.
     for (const height of state.heights.values())
       if (

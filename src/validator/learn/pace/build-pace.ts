@@ -67,8 +67,8 @@ export function buildPace(components: PaceComponents): Pick<ModelTaskOptions, 'p
       const { age } = task.progress;
       versions.advance(model.uid, age);
       // Only reports tell peers that training has begun, let slow ones adopt the age, and open the heights of a joint network.
-      const height = Math.floor(age / everyAgeOf(model.spec));
-      if (!isAdaptive(model) || reportedHeights.get(task) === height) return;
+      const height = isAdaptive(model) ? Math.floor(age / everyAgeOf(model.spec)) : 0;
+      if (reportedHeights.get(task) === height) return;
       reportedHeights.set(task, height);
       events.emit('news');
     },
