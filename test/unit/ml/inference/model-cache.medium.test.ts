@@ -199,3 +199,11 @@ describe('the cache of models', () => {
     expect(await (await cache.load(weights())).predict([image(1)])).toHaveLength(1);
   });
 });
+
+it('loads the first weights into the thread that was warmed up, which needs memory to spare', async () => {
+  const [roomy, tight] = [setUp(), setUp({ freeBytes: () => 100 * 2 ** 20 })];
+  for (const { cache } of [roomy, roomy, tight]) cache.warmUp();
+  expect([roomy.workers.length, tight.workers.length]).toEqual([1, 0]);
+  await roomy.cache.load((await trained()).weights());
+  expect(roomy.workers).toHaveLength(1);
+});

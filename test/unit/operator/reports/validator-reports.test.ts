@@ -101,6 +101,21 @@ describe('the reports of validators', () => {
     expect(woken).toHaveLength(3);
   });
 
+  it.each<[string, Partial<ModelReport>, Partial<ModelReport>]>([
+    ['has its first figures', {}, { loss: 1 }],
+    ['has its first version', {}, { certified }],
+    ['has ended', { certified }, { certified, hasEnded: true }],
+    [
+      'stops improving',
+      { certified },
+      { certified: { ...certified, age: 50_000 }, best: { cid: CID, age: 500, updates: 500 } },
+    ],
+  ])('wake a Model at once when it %s, and only once for that', (_what, before, after) => {
+    const { woken, report } = scene();
+    for (const fields of [before, after, after]) report(0, { models: [learned(1, fields)] });
+    expect(woken).toEqual(['models garden/digits']);
+  });
+
   it('wake the shards when held chunks change, and every two seconds anyway', () => {
     const { clock, woken, report } = scene();
     const held = (bits: number) => [{ model: 'uid-1', cid: CID, chunks: 6, bitmap: Uint8Array.of(bits) }];
