@@ -4,6 +4,8 @@ import type { EventEmitter } from 'node:events';
 export interface ValidatorEventMap {
   /** Something has changed that other members wait for, such as a new chunk. A report is sent ahead of its time. */
   news: [];
+  /** A model has taken its first step or reached a height, which holds up other members. A report is sent without any delay. */
+  aged: [];
   /** A version is certified. Its certificate is in `state.certificates` already. */
   certified: [];
   /** A certified version has got its metrics, or another one is chosen as the best. */

@@ -91,6 +91,7 @@ export function buildReporting(components: ReportingComponents): Reporting {
     onError: (error) => log.warn({ err: error }, 'could not send a report'),
   });
   events.on('news', () => reporter.reportNow());
+  events.on('aged', () => reporter.reportNow(true));
   events.on('measured', () => reporter.reportNow());
   events.on('certified', () => reporter.reportNow());
   return {

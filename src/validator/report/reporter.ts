@@ -21,13 +21,18 @@ export interface ReporterOptions {
 export class Reporter {
   readonly #options: ReporterOptions;
   #wake = new AbortController();
+  #isUrgent = false;
 
   constructor(options: ReporterOptions) {
     this.#options = options;
   }
 
-  /** Reports at once: something has changed that others wait for. */
-  reportNow(): void {
+  /**
+   * Reports at once: something has changed that others wait for.
+   * @param isUrgent whether the debounce time comes after the report instead of before it
+   */
+  reportNow(isUrgent = false): void {
+    this.#isUrgent ||= isUrgent;
     this.#wake.abort();
   }
 
@@ -37,10 +42,13 @@ export class Reporter {
     while (!signal.aborted) {
       const wait = Math.min(MAX_INTERVAL_MS, Math.max(MIN_INTERVAL_MS, INTERVAL_PER_PEER_MS * peers()));
       await sleep(wait, AbortSignal.any([signal, this.#wake.signal])).catch(() => undefined);
-      if (this.#wake.signal.aborted) await sleep(DEBOUNCE_MS, signal).catch(() => undefined);
+      const isUrgent = this.#isUrgent;
+      if (this.#wake.signal.aborted && !isUrgent) await sleep(DEBOUNCE_MS, signal).catch(() => undefined);
       this.#wake = new AbortController();
+      this.#isUrgent = false;
       if (signal.aborted) return;
       await publish().catch(onError);
+      if (isUrgent) await sleep(DEBOUNCE_MS, signal).catch(() => undefined);
     }
   }
 }

@@ -70,7 +70,7 @@ export function buildPace(components: PaceComponents): Pick<ModelTaskOptions, 'p
       const height = isAdaptive(model) ? Math.floor(age / everyAgeOf(model.spec)) : 0;
       if (reportedHeights.get(task) === height) return;
       reportedHeights.set(task, height);
-      events.emit('news');
+      events.emit('aged');
     },
   };
 }

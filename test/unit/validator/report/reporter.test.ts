@@ -48,6 +48,19 @@ it('reports soon after a change, once for changes that come together', async () 
   await end();
 });
 
+it('sends an urgent report first, and then waits before the next', async () => {
+  let reports = 0;
+  const { reporter: eager, sleeps, end } = reporter(async () => void reports++);
+  eager.reportNow(true);
+  await sleeps.until(100);
+  eager.reportNow(true);
+  expect(reports).toBe(1);
+  await sleeps.next(100);
+  await sleeps.until(100, 2);
+  expect(reports).toBe(2);
+  await end();
+});
+
 it('goes on when a report could not be sent', async () => {
   const { sleeps, errors, end } = reporter(async () => {
     throw new Error('too long');

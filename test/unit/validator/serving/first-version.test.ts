@@ -4,7 +4,7 @@ import { digits } from '../flock.ts';
 import { ADAPTER } from '../learn/adapter-spec.ts';
 
 const awaits = (spec: object, facts: Partial<FirstVersionFacts> = {}): boolean =>
-  awaitsFirstVersion(digits({ learning: { pace: 'adaptive' }, ...spec }), {
+  awaitsFirstVersion(digits({ learning: { pace: 'adaptive' }, serving: { version: 'best' }, ...spec }), {
     ...{ isServedHere: true, hasHadVersion: false, startedForMs: 0 },
     ...facts,
   });

@@ -8,6 +8,7 @@ it('does not fetch the chunks of a version that cannot be measured', async () =>
   const stored = {
     best: () => undefined,
     candidate: () => undefined,
+    approved: () => undefined,
     certified: () => [],
     isLost: () => false,
     pinned: () => ({ cid, manifest }),
