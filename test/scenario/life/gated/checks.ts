@@ -22,6 +22,10 @@ export const servedByAll = (life: GatedLife) =>
 export async function checkAnswers(life: GatedLife): Promise<string> {
   // A first version passes no gate, so it can answer a second before it is measured.
   await life.until('the metrics of the served version', ({ servedVersion }) => servedVersion?.metrics);
+  // An adapter can have metrics from one validator before the others have the lead that their gates need.
+  await life.until('a lead of the served version', ({ servedVersion, versions }) =>
+    versions?.find(({ cid, lead }) => cid === servedVersion?.cid && lead !== undefined),
+  );
   const served = await servedByAll(life);
   const replies = await Promise.all((await life.endpoints()).map((pod) => life.ask(pod)));
   ok(replies.length > 0, 'the Service has no endpoint');
