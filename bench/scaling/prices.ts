@@ -12,7 +12,7 @@ export interface Prices {
 
 export const TASK_PRICES = {
   code: { step: 1.4, trainedToken: 0.0266, evaluatedToken: 0.0099, encode: 0.1, merge: 0.2 },
-  'code-gpt2': { step: 100, trainedToken: 4.2, evaluatedToken: 2.4, encode: 0.5, merge: 1 },
+  'code-gpt2': { step: 23, trainedToken: 5.17, evaluatedToken: 2.33, encode: 0.88, merge: 0.95 },
 } as const satisfies Readonly<Record<string, Prices>>;
 
 /** From `npm run bench -- messages` and `npm run bench -- votes`. */

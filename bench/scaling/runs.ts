@@ -48,20 +48,21 @@ export interface TaskSettings {
   readonly tuning: (run: Run) => Tuning;
 }
 
+/** All validators together take this many rows in a step. So all runs of a task have a version after the same numbers of rows. */
+const shared = (rows: number, { size }: Run) => ({ batchSize: rows / size, localSteps: 1, everyAge: 32 });
+
 export const TASKS: Readonly<Record<TaskName, TaskSettings>> = {
   code: {
     rows: 8192,
-    tuning: ({ size, inRounds }) =>
-      size === 1
-        ? { rate: 0.01, momentum: 0.85, batchSize: 16, localSteps: 1, everyAge: 64 }
-        : { rate: inRounds ? 0.02 : 0.02, momentum: 0.85, batchSize: 4, localSteps: 1, everyAge: 32 },
+    tuning: (run) => ({
+      ...shared(32, run),
+      momentum: 0.92,
+      rate: run.size === 1 ? 0.014 : 0.01 * Math.sqrt(run.size),
+    }),
   },
   'code-gpt2': {
-    rows: 512,
-    tuning: ({ size }) =>
-      size === 1
-        ? { rate: 0.004, momentum: 0.85, batchSize: 4, localSteps: 1, everyAge: 64 }
-        : { rate: 0.008, momentum: 0.85, batchSize: 1, localSteps: 1, everyAge: 32 },
+    rows: 1024,
+    tuning: (run) => ({ ...shared(8, run), momentum: 0.85, rate: run.size === 1 ? 0.006 : 0.008 }),
   },
 };
 

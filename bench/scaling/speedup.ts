@@ -30,6 +30,8 @@ export interface Series {
 /** The certificate that ended a run, and the loss of the best version on rows that no validator has. */
 export interface Outcome extends Omit<Certified, 'best'> {
   readonly loss: number;
+  /** The rows in the weights that had just reached the target, interpolated between two versions. */
+  readonly neededRows: number;
 }
 
 export const keyOf = (task: TaskName, run: string, seed: number): string => `${task}-${run}-seed-${seed}`;
@@ -43,19 +45,27 @@ export function modelFor({ name, task, tuning }: Series, run: Run, seed: number)
 export async function race(series: Series, run: Run, seed: number, target?: number): Promise<Outcome> {
   const { name, task, cache } = series;
   const [{ rows }, prices] = [TASKS[name], TASK_PRICES[name]];
-  let loss = Number.NaN;
+  const model = modelFor(series, run, seed);
+  const curve: { readonly rows: number; readonly loss: number }[] = [];
   const last = await simulate({
-    ...{ ...run, task, prices, cache, model: modelFor(series, run, seed) },
+    ...{ ...run, task, prices, cache, model },
     maxSeconds: (MAX_ROWS * rows * MAX_ROW_TOKENS * prices.trainedToken) / 1000 / run.size,
     isOver(certified) {
       if (certified.rows < (target === undefined ? 1 : MIN_ROWS) * rows) return false;
-      loss = task.lossOf(certified.best);
+      const loss = task.lossOf(certified.best);
+      curve.push({ rows: certified.age * model.spec.learning.batchSize * run.size, loss });
+      series.context.log(
+        `version ${certified.age} after ${certified.seconds.toFixed(1)} s has a loss of ${loss.toFixed(4)}`,
+      );
       return target === undefined || loss <= target || certified.rows >= MAX_ROWS * rows;
     },
   });
   if (last === undefined) throw new Error('The time ran out without a certificate.');
   const { best: _, ...outcome } = last;
-  return { ...outcome, loss };
+  const [before, { rows: reached = 0, loss = Number.NaN } = {}] = [curve.at(-2), curve.at(-1)];
+  if (before === undefined || target === undefined) return { ...outcome, loss, neededRows: reached };
+  const share = (before.loss - target) / (before.loss - loss);
+  return { ...outcome, loss, neededRows: before.rows + share * (reached - before.rows) };
 }
 
 /** Saves the outcome of each run. The validator alone runs first, unless its outcome is saved. */
@@ -76,7 +86,12 @@ export function speedupTable(context: Context, name: TaskName, seeds: readonly n
     const results = seeds.flatMap((seed) => {
       const [alone, own] = ['alone', run].map((one) => context.saved<Outcome>(keyOf(name, one, seed)));
       if (alone === undefined || own === undefined) return [];
-      return { ...own, rows: own.rows / alone.rows, speedup: own.loss <= alone.loss ? alone.seconds / own.seconds : 0 };
+      return {
+        ...own,
+        rows: own.rows / alone.rows,
+        neededRows: own.neededRows / alone.neededRows,
+        speedup: own.loss <= alone.loss ? alone.seconds / own.seconds : 0,
+      };
     });
     if (results.length === 0) return [];
     const middle = (of: (result: (typeof results)[number]) => number, digits: number): string =>
@@ -88,6 +103,7 @@ export function speedupTable(context: Context, name: TaskName, seeds: readonly n
         middle(({ seconds }) => seconds, 1),
         middle(({ speedup }) => speedup, 2),
         results.map(({ speedup }) => (speedup === 0 ? 'missed' : speedup.toFixed(2))).join(', '),
+        middle(({ neededRows }) => neededRows, 2),
         middle(({ rows }) => rows, 2),
         ...USES.map((use) => `${middle(({ shares }) => 100 * shares[use], 0)} %`),
         `${middle((one) => 100 * waiting(one), 0)} %`,
@@ -95,6 +111,6 @@ export function speedupTable(context: Context, name: TaskName, seeds: readonly n
       ],
     ];
   });
-  const head = ['run', 'seconds', 'speedup', 'by seed', 'rows needed', ...USES, 'waiting', 'MB/s each'];
+  const head = ['run', 'seconds', 'speedup', 'by seed', 'rows needed', 'rows trained', ...USES, 'waiting', 'MB/s each'];
   return `Task ${name}, medians.\n\n${grid(head, lines)}`;
 }
