@@ -65,6 +65,7 @@ export {
   MAX_FANOUT,
   MAX_IN_ROUNDS,
   type Target,
+  trainsInRounds,
   WITNESS_DEFAULTS,
 } from './model/learning.ts';
 export { everyAgeOf, type LoraSettings, loraSettingsOf } from './model/lora-defaults.ts';

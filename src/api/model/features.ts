@@ -121,21 +121,6 @@ export const PAIRS: readonly Pair[] = [
     says: 'learning.inRounds cannot be used with learning.privacy, since the times of rounds would reveal the number of rows: remove it.',
   },
   {
-    of: ['rounds', 'audits'],
-    is: 'refused',
-    says: 'learning.inRounds cannot be used with learning.audit, whose auditors need a known rate of updates: remove it.',
-  },
-  {
-    of: ['rounds', 'workers'],
-    is: 'refused',
-    says: 'learning.inRounds cannot be used with learning.workers, whose host has rounds of its own: remove it.',
-  },
-  {
-    of: ['rounds', 'pipeline'],
-    is: 'refused',
-    says: 'learning.inRounds cannot be used with pipeline, whose stages would all be needed at once: remove it.',
-  },
-  {
     of: ['rounds', 'code'],
     is: 'refused',
     says: 'learning.inRounds cannot be used with code, which always trains in rounds: remove it.',
@@ -279,6 +264,17 @@ export const PAIRS: readonly Pair[] = [
   { of: ['workers', 'agreement'], is: 'limited', says: 'Workers must be Invited.' },
   { of: ['workers', 'trainers'], is: 'limited', says: 'Workers must be Invited.' },
   { of: ['audits', 'privacy'], is: 'limited', says: 'Nothing is audited, since no other validator has the rows.' },
+  { of: ['rounds', 'audits'], is: 'limited', says: 'Validators gossip, since auditors need a known rate of updates.' },
+  {
+    of: ['rounds', 'workers'],
+    is: 'limited',
+    says: 'Validators gossip, since the host of the workers has rounds of its own.',
+  },
+  {
+    of: ['rounds', 'pipeline'],
+    is: 'limited',
+    says: 'Validators gossip, since all would need the same stage at once.',
+  },
   { of: ['pace', 'audits'], is: 'limited', says: 'The pace stays fixed, since auditors need a known rate of updates.' },
   {
     of: ['audits', 'quantization'],

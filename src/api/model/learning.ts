@@ -345,3 +345,17 @@ export type Learning = z.output<typeof learning>;
 /** Auditors plan their work by `waitMilliseconds`, so audits keep the pace fixed. */
 export const hasAdaptivePace = ({ pace, audit }: Pick<Learning, 'pace' | 'audit'>): boolean =>
   pace === 'adaptive' && audit === undefined;
+
+interface RoundsSpec {
+  readonly learning: Pick<Learning, 'inRounds' | 'audit' | 'workers'>;
+  readonly pipeline?: object | undefined;
+}
+
+/** The field that takes the effect of `learning.inRounds`. It is not refused, since users add it to the Models of `murmur train`. */
+export function fieldAgainstRounds({ learning, pipeline }: RoundsSpec): string | undefined {
+  const fields = { 'learning.audit': learning.audit, 'learning.workers': learning.workers, pipeline };
+  return Object.entries(fields).find(([, value]) => value !== undefined)?.[0];
+}
+
+export const trainsInRounds = (spec: RoundsSpec): boolean =>
+  spec.learning.inRounds === true && fieldAgainstRounds(spec) === undefined;

@@ -4,7 +4,7 @@ import { fieldAt } from '../rules.ts';
 import { completeSpec, isComplete, type SpecOrigin } from './complete-spec.ts';
 import { ONLY_OWN_DATA } from './data.ts';
 import { chosen, GENERAL_DEFAULTS } from './explicit.ts';
-import { WITNESS_DEFAULTS } from './learning.ts';
+import { fieldAgainstRounds, WITNESS_DEFAULTS } from './learning.ts';
 import { isTraining, ModelSpec, type TrainingSpec } from './model.ts';
 import { DEFAULT_OPTIMIZER, HEAD_OPTIMIZER } from './optimizer.ts';
 
@@ -108,7 +108,9 @@ function unusedOptimizerFields(
   return Number(optimizer.momentum ?? 0) === 0 ? unused(['maxVelocity'], 'without momentum') : [];
 }
 
-function unusedFields({ learning }: ModelSpec, written: unknown): readonly string[] {
+function unusedFields(spec: ModelSpec, written: unknown): readonly string[] {
+  const { learning } = spec;
+  const againstRounds = learning.inRounds === true ? fieldAgainstRounds(spec) : undefined;
   const { strategy, fanout, privacy, pace, audit } = learning;
   const defaults = { ...GENERAL_DEFAULTS, ...WITNESS_DEFAULTS };
   const isWritten = (name: 'merge' | 'peers' | 'batchSize'): boolean =>
@@ -120,6 +122,7 @@ function unusedFields({ learning }: ModelSpec, written: unknown): readonly strin
     hasAggregator && isWritten('peers') && noEffect('learning.peers', withStrategy),
     hasAggregator && fanout > 1 && noEffect('learning.fanout', withStrategy),
     pace === 'adaptive' && audit !== undefined && noEffect('learning.pace', 'with learning.audit'),
+    againstRounds !== undefined && noEffect('learning.inRounds', `with ${againstRounds}`),
     privacy !== undefined &&
       isWritten('batchSize') &&
       noEffect('learning.batchSize', 'with learning.privacy, whose samplingRate replaces it'),

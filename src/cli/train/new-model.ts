@@ -22,6 +22,8 @@ export const GENERATION_LEARNING = {
   merge: 'pooled',
   optimizer: { momentum: '0.85', nesterov: true },
 } as const;
+/** Rounds need fewer rows still, but the host of workers has rounds of its own. See ADR 106. */
+const IN_ROUNDS = { inRounds: true, localSteps: 1 } as const;
 
 export interface NewModelOptions extends LoraFlags {
   readonly name: string;
@@ -106,7 +108,7 @@ export function newModel(found: FileInspection, upload: PackedUpload['source'], 
         data: { source: { upload }, ...found.data, ...(testRows && { split: { testRows } }) },
         learning: {
           pace: 'adaptive',
-          ...(kind === 'conversations' && GENERATION_LEARNING),
+          ...(kind === 'conversations' && { ...GENERATION_LEARNING, ...(!options.workers && IN_ROUNDS) }),
           ...(options.epochs === undefined && { earlyStopping: earlyStoppingOf(found, isLora) }),
           ...(options.workers && { workers: { admit: 'Invited' } }),
         },

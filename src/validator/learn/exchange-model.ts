@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import { weighsByRows } from '../../api/index.ts';
+import { trainsInRounds, weighsByRows } from '../../api/index.ts';
 import {
   createRouting,
   type Learner,
@@ -85,11 +85,10 @@ export function exchangeLoopOf(
   events: ExchangeEvents,
 ): ExchangeLoop | DeadlineLoop {
   const common = loopOptionsOf(model, learner, options, events);
-  const { inRounds, fanout } = model.spec.learning;
-  if (inRounds !== true) return new ExchangeLoop(common);
+  if (!trainsInRounds(model.spec)) return new ExchangeLoop(common);
   return new DeadlineLoop({
     ...common,
-    fanout,
+    fanout: model.spec.learning.fanout,
     send: (peer, message, signal, round) =>
       options.send(peer, model, message, signal, common.rowWeights?.claimTo(peer), round),
     onGossip(reason) {

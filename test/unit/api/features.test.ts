@@ -1,5 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { hasAdaptivePace, ModelSpec, specWarnings, unauditedBySpec, withValue } from '../../../src/api/index.ts';
+import {
+  hasAdaptivePace,
+  ModelSpec,
+  specWarnings,
+  trainsInRounds,
+  unauditedBySpec,
+  withValue,
+} from '../../../src/api/index.ts';
 import { FEATURES, type FeatureName, PAIRS } from '../../../src/api/model/features.ts';
 import { agreedSpecOf, encodeJobSpec, modelProblems, vetJobSpec } from '../../../src/network/joint/index.ts';
 
@@ -100,6 +107,16 @@ describe('a limited pair', () => {
     const spec = ModelSpec.parse(specOf(['pace', 'audits']));
     expect(hasAdaptivePace(spec.learning)).toBe(false);
     expect(specWarnings(spec)).toEqual(['learning.pace has no effect with learning.audit: remove it.']);
+  });
+
+  test.each([
+    ['audits', 'learning.audit'],
+    ['workers', 'learning.workers'],
+    ['pipeline', 'pipeline'],
+  ] as const)('of rounds and %s gossips, and says so', (feature, field) => {
+    const spec = ModelSpec.parse(specOf(['rounds', feature]));
+    expect([trainsInRounds(ModelSpec.parse(specOf(['rounds']))), trainsInRounds(spec)]).toEqual([true, false]);
+    expect(specWarnings(spec)).toEqual([`learning.inRounds has no effect with ${field}: remove it.`]);
   });
 
   test('of quantization and a job is paid by audits only with LoRA', () => {

@@ -2244,15 +2244,6 @@ spec:
                 - rule: "!((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true && (has(self.learning) && has(self.learning.privacy)))"
                   message: "learning.inRounds cannot be used with learning.privacy, since the times of rounds would reveal the number of rows: remove it."
                   fieldPath: .learning.inRounds
-                - rule: "!((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true && (has(self.learning) && has(self.learning.audit)))"
-                  message: "learning.inRounds cannot be used with learning.audit, whose auditors need a known rate of updates: remove it."
-                  fieldPath: .learning.inRounds
-                - rule: "!((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true && (has(self.learning) && has(self.learning.workers)))"
-                  message: "learning.inRounds cannot be used with learning.workers, whose host has rounds of its own: remove it."
-                  fieldPath: .learning.inRounds
-                - rule: "!((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true && (has(self.pipeline)))"
-                  message: "learning.inRounds cannot be used with pipeline, whose stages would all be needed at once: remove it."
-                  fieldPath: .learning.inRounds
                 - rule: "!((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true && (has(self.code)))"
                   message: "learning.inRounds cannot be used with code, which always trains in rounds: remove it."
                   fieldPath: .learning.inRounds

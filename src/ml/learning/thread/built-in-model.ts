@@ -1,3 +1,4 @@
+import { trainsInRounds } from '../../../api/index.ts';
 import { seeded, seedOf } from '../../../lib/base/index.ts';
 import type { Sample, Tables } from '../../data/index.ts';
 import type { Trainee } from '../exchange/trainee.ts';
@@ -68,7 +69,7 @@ export class BuiltInModel implements Trainable {
         batchSize: spec.learning.batchSize,
         gap: this.#oversight.validationGap,
         // In rounds, all validators have about the same weights. Where validating is expensive, it is left to the proposer.
-        isOnDemand: spec.learning.inRounds === true && this.#oversight.validationGap !== undefined,
+        isOnDemand: trainsInRounds(spec) && this.#oversight.validationGap !== undefined,
       });
     this.#reference = sampleOf(reference.subarray(0, this.#oversight.referenceRows));
     // Validators of one model draw different mini-batches.

@@ -26,6 +26,7 @@ it('sets the fields with the command of the guide', async () => {
   expect(architecture.pretrained.lora).toEqual({ rank: 16, targetModules: ['all-linear'], maxLength: 2048 });
   expect(learning).toEqual({
     ...{ pace: 'adaptive', fanout: 3, merge: 'pooled', epochs: 3, gradientAccumulationSteps: 4 },
+    ...{ inRounds: true, localSteps: 1 },
     optimizer: { momentum: '0.85', nesterov: true, learningRate: '0.0002', warmupSteps: 10, schedule: 'cosine' },
   });
 });
