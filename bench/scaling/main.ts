@@ -7,6 +7,7 @@ import { languageTask } from '../models/language-task.ts';
 import { commandLine, refuse, wholeNumber } from '../parts.ts';
 import { measurePrices } from './measure-prices.ts';
 import { ALONE, RUNS, TASKS, type TaskName } from './runs.ts';
+import { sizeTable } from './size.ts';
 import { keyOf, type Outcome, raceAll, type Series, speedupTable } from './speedup.ts';
 import { wallTime } from './wall.ts';
 
@@ -19,7 +20,8 @@ Measures how much sooner a fleet certifies an adapter than one validator, on a v
                    none prints the table (default rounds-4,rounds-8,gossip-4,gossip-8)
   --seeds SEEDS    comma-separated (default 2,3,4,5,6)
   --only PART      prices: measures the CPU times for bench/scaling/prices.ts instead;
-                   wall: repeats saved runs in real processes, which needs an idle machine with Linux
+                   wall: repeats saved runs in real processes, which needs an idle machine with Linux;
+                   size: lets up to 1,000 validators learn a small model by gossip, with the first seed
   --tuning JSON    replaces settings of the runs, such as '{"rate":0.01}'. Use it with seed 1
   --out FOLDER     each result is written here at once, and the table includes earlier ones (default: in the temporary folder)
   --models FOLDER  has the bases; missing ones are made or downloaded (default: --out)
@@ -44,7 +46,8 @@ const name = Object.hasOwn(TASKS, values.task)
 const runs = values.runs === 'none' ? [] : values.runs.split(',');
 const unknown = runs.find((run) => run !== 'alone' && !Object.hasOwn(RUNS, run));
 if (unknown !== undefined) refuse(`There is no run "${unknown}". See --help.`);
-if (![undefined, 'prices', 'wall'].includes(values.only)) refuse(`There is no part "${values.only}". See --help.`);
+if (![undefined, 'prices', 'wall', 'size'].includes(values.only))
+  refuse(`There is no part "${values.only}". See --help.`);
 const seeds = values.seeds.split(',').map((seed) => wholeNumber('seeds', seed));
 const setting = z.number().positive().exactOptional();
 const tuning = z
@@ -69,7 +72,8 @@ async function repeatInProcesses(series: Series, seed: number): Promise<void> {
   }
 }
 
-if (runs.length > 0) {
+if (values.only === 'size') console.log(await sizeTable(seeds[0] ?? 1, log));
+else if (runs.length > 0) {
   using task = await languageTask(context, name);
   const series: Series = { context, name, task, tuning, cache: context.folder() };
   if (values.only === 'prices') console.log(await measurePrices(series));
