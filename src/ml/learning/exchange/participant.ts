@@ -140,7 +140,8 @@ export class Participant {
     const { strategy, guard, outliers, trainee } = this.#options;
     const interpreted = strategy.interpret(this.own, payload, relation);
     if (typeof interpreted === 'string') return this.#refused(`Message refused: ${interpreted}.`);
-    const candidate = given === undefined ? interpreted : { ...interpreted, share: given };
+    const candidate =
+      given === undefined ? interpreted : { ...interpreted, share: Math.min(given, interpreted.maxShare ?? 1) };
     if (foreign !== undefined) guard.metOtherOwner?.();
     const isWhole = candidate.isWhole === true;
     const {

@@ -40,6 +40,8 @@ export interface Candidate {
   readonly flat: Float32Array;
   /** Its share of the merged model, 0..1. */
   readonly share: number;
+  /** The most that the caller may give it instead. Default: 1. */
+  readonly maxShare?: number;
   /** Whether it replaces the local model instead of being merged. */
   readonly isWhole?: boolean;
   /** Whether the momentum of training follows the merge. */

@@ -40,6 +40,8 @@ export class DeadlineLoop {
   #schedule = new RoundSchedule();
   #gossipReason: GossipReason | undefined;
   #updateMs = 0;
+  /** The guard has passed nothing of a missed round. The own weights are stale, and are not sent for at most this many rounds. */
+  #silentRounds = 0;
 
   constructor(options: DeadlineLoopOptions) {
     this.#options = options;
@@ -106,8 +108,11 @@ export class DeadlineLoop {
     this.#times.trained(monotonic() - began);
     const missed = this.#schedule.join(this.#facts());
     if (missed !== undefined) await this.#catchUp(missed);
-    await this.#sendToAll(signal);
-    await this.#average(signal);
+    const isStale = this.#silentRounds > 0;
+    if (isStale) this.#silentRounds--;
+    else await this.#sendToAll(signal);
+    this.#schedule.sent(monotonic());
+    await this.#average(new RoundAverage(this.#schedule.round, isStale ? 0 : 1), isStale ? 'ahead' : 'peer', signal);
     this.#schedule.end(this.#facts());
   }
 
@@ -137,17 +142,19 @@ export class DeadlineLoop {
   async #catchUp({ rounds, contributions }: Missed): Promise<void> {
     const { trust } = this.#options;
     const average = new RoundAverage(this.#schedule.round, 0);
-    let relation: Sender['relation'] = rounds > MAX_MISSED ? 'peer' : 'leader';
+    // A quorum has gone on, unless the fleet is so small that one liar can move the round. Its weights must stay limited.
+    const mayLead = (peer: string): boolean => contributions.length > 1 && trust(peer) >= 1;
+    let hasMerged = false;
     for (const contribution of contributions.toSorted((a, b) => trust(b.peer) - trust(a.peer))) {
-      const isMerged = await this.#merge(contribution, average, relation);
-      if (isMerged && relation === 'leader') relation = 'ahead';
+      const near = !hasMerged && mayLead(contribution.peer) ? 'leader' : 'ahead';
+      hasMerged = (await this.#merge(contribution, average, rounds > MAX_MISSED ? 'peer' : near)) || hasMerged;
     }
+    this.#silentRounds = hasMerged || contributions.length === 0 ? 0 : MAX_MISSED;
   }
 
   async #sendToAll(signal: AbortSignal): Promise<void> {
-    const { learner, neighbours, monotonic, on } = this.#options;
+    const { learner, neighbours, on } = this.#options;
     const message = neighbours().length === 0 ? undefined : await learner.message();
-    this.#schedule.sent(monotonic());
     if (message === undefined) return;
     const count = (peer: string, more: number): void => {
       const sending = (this.#sending.get(peer) ?? 0) + more;
@@ -168,17 +175,22 @@ export class DeadlineLoop {
   async #timedSend(peer: string, message: Uint8Array, signal: AbortSignal, round?: number): Promise<void> {
     const { send, monotonic } = this.#options;
     const began = monotonic();
-    await send(peer, message, signal, round);
-    this.#times.delivered(monotonic() - began);
+    try {
+      await send(peer, message, signal, round);
+      this.#times.delivered(monotonic() - began);
+    } catch (error) {
+      this.#times.failed(monotonic() - began);
+      throw error;
+    }
   }
 
   /** Merges the weights of the round as they arrive, until it ends. */
-  async #average(signal: AbortSignal): Promise<void> {
-    const average = new RoundAverage(this.#schedule.round, 1);
+  async #average(average: RoundAverage, relation: Sender['relation'], signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const facts = this.#facts();
       const arrived = this.#schedule.take(facts);
-      for (const contribution of arrived) await this.#merge(contribution, average, 'peer');
+      for (const contribution of arrived)
+        if (await this.#merge(contribution, average, relation)) this.#silentRounds = 0;
       if (arrived.length > 0) continue;
       const rest = this.#schedule.endsAt(facts) - facts.now;
       if (rest <= 0) return;

@@ -33,6 +33,8 @@ interface Heard {
 
 /** A peer can be a round ahead, and a late validator needs the round before the one that is open. */
 const KEPT_OF_PEER = 2;
+/** Only a lie leads this far. The count then begins again, since a message cannot carry every number. */
+const MAX_ROUND = 2 ** 40;
 
 /**
  * Guarantees
@@ -53,7 +55,7 @@ export class RoundSchedule {
   /** Each peer has one message in a round, however often it sends. */
   receive(peer: string, round: number, message: Uint8Array, now: number): void {
     const earlier = this.#heard.get(peer) ?? [];
-    if (earlier.some((one) => one.round === round)) return;
+    if (round > MAX_ROUND || earlier.some((one) => one.round === round)) return;
     this.#heard.set(peer, [...earlier, { round, at: now, message }].slice(-KEPT_OF_PEER));
   }
 
@@ -65,8 +67,8 @@ export class RoundSchedule {
   /** To be called after training. It moves to the round that is open among the others. @returns undefined if that skips none */
   join(facts: RoundFacts): Missed | undefined {
     const members = this.#members(facts);
-    const leading = this.#leadingRound(members);
-    if (this.#isAstray(members)) this.#round = leading + 1;
+    const leading = this.#leadingRound(facts);
+    if (this.#isAstray(facts)) this.#round = leading + 1;
     // Nobody waits for a validator that has skipped a round.
     const graceMs = leading > this.#round ? 0 : facts.graceMs;
     const isOver = quorumTime(this.#arrivals(members, leading), members.length + 1) + graceMs <= facts.now;
@@ -92,7 +94,7 @@ export class RoundSchedule {
   /** When the round ends, unless further weights arrive. It can be in the past. */
   endsAt(facts: RoundFacts): number {
     const members = this.#members(facts);
-    if (this.#isAstray(members)) return facts.now;
+    if (this.#isAstray(facts)) return facts.now;
     const quorum = quorumTime([this.#sentAt, ...this.#arrivals(members, this.#round)], members.length + 1);
     const isAwaited = (peer: string): boolean => this.#isRegular(peer) && !this.#arrivalOf(peer, this.#round);
     return Math.min(this.#sentAt + facts.patienceMs, members.some(isAwaited) ? quorum + facts.graceMs : quorum);
@@ -105,23 +107,23 @@ export class RoundSchedule {
     if (members.length + 1 - missing.length < quorumOf(members.length + 1))
       for (const peer of missing) this.#heard.delete(peer);
     for (const peer of this.#heard.keys()) if (!facts.peers.includes(peer)) this.#heard.delete(peer);
-    this.#round++;
+    this.#round = this.#round < MAX_ROUND ? this.#round + 1 : 0;
   }
 
   #members({ peers }: RoundFacts): readonly string[] {
     return peers.filter((peer) => this.#heard.has(peer));
   }
 
-  /** The highest round that an honest member has certainly reached. */
-  #leadingRound(members: readonly string[]): number {
-    const newest = members.map((peer) => this.#heard.get(peer)?.at(-1)?.round ?? 0);
+  /** The highest round that an honest member has certainly reached. Peers that gossip count towards the number that may lie. */
+  #leadingRound(facts: RoundFacts): number {
+    const newest = this.#members(facts).map((peer) => this.#heard.get(peer)?.at(-1)?.round ?? 0);
     const rounds = [this.#round, ...newest].sort((a, b) => b - a);
-    return rounds[mayLie(rounds.length)] ?? this.#round;
+    return rounds[mayLie(facts.peers.length + 1)] ?? Math.min(...rounds);
   }
 
   /** Whether this validator has gone on without the others, and too few are with it for them to follow. */
-  #isAstray(members: readonly string[]): boolean {
-    return this.#leadingRound(members) < this.#round - 1;
+  #isAstray(facts: RoundFacts): boolean {
+    return this.#leadingRound(facts) < this.#round - 1;
   }
 
   /** A member that is late skips a round. */

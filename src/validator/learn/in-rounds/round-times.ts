@@ -27,6 +27,11 @@ export class RoundTimes {
     this.#deliveries = [...this.#deliveries, milliseconds].slice(-KEPT.deliveries);
   }
 
+  /** A message has failed after this time. A quick failure says nothing about the speed of the link. */
+  failed(milliseconds: number): void {
+    if (milliseconds >= PATIENCE.minMs) this.delivered(milliseconds);
+  }
+
   waits(): Pick<RoundFacts, 'graceMs' | 'patienceMs'> {
     const [period, delivery] = [median(this.#periods), median(this.#deliveries)];
     return {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { MAX_IN_ROUNDS } from '../../../../../src/api/index.ts';
-import { TestFleet, UPDATE_MS } from './fleet.ts';
+import { TestFleet, TIMEOUT_MS, UPDATE_MS } from './fleet.ts';
 import { expectToReunite } from './hostile-schedule.ts';
 
 /** A fleet whose members have found each other. */
@@ -69,6 +69,56 @@ describe('training in rounds', () => {
     fleet.faults.claimedRound = (from, round) => (from === 3 ? round + 1e6 : round);
     await fleet.run(1000);
     expect(fleet.members[0]?.round).toBeLessThan(20);
+  });
+
+  it('does not follow a single member where the others gossip', async () => {
+    const fleet = await fleetInStep(4, [2, 3]);
+    fleet.faults.claimedRound = (from, round) => (from === 1 ? round + 1e6 : round);
+    await fleet.run(1000);
+    expect(fleet.members[0]?.round).toBeLessThan(20);
+  });
+
+  it.each([Number.MAX_SAFE_INTEGER, 2 ** 40])('goes on in a fleet of three after a lie about round %i', async (lie) => {
+    const fleet = await fleetInStep(3);
+    fleet.faults.claimedRound = (from, round) => (from === 2 ? lie : round);
+    await fleet.run(300);
+    fleet.faults.claimedRound = (_, round) => round;
+    await fleet.run(3000);
+    expect(fleet.members[0]?.round).toBeLessThan(100);
+    expect(fleet.distance()).toBeLessThan(1e-4);
+  });
+
+  it('does not give up its weights for younger ones of a later round', async () => {
+    const fleet = await fleetInStep(3);
+    await fleet.run(9000);
+    fleet.faults.isPaused = (member) => member < 2;
+    await fleet.run(3000);
+    fleet.restart(2);
+    await fleet.run(500);
+    const [trained = 0] = fleet.members[0]?.participant.own.flat ?? [];
+    fleet.faults.isPaused = () => false;
+    await fleet.run(2000);
+    expect(fleet.members[0]?.starts.at(-1)?.[0]).toBeGreaterThan(0.6 * trained);
+  });
+
+  it('sends no stale weights while its guard passes none of the newer ones', async () => {
+    const fleet = await fleetInStep(4);
+    Object.assign(fleet.faults, { refuses: (member: number) => member === 3 });
+    fleet.faults.updateMs = (member) => (member === 3 ? 10 : 1) * UPDATE_MS;
+    await fleet.run(500);
+    fleet.faults.updateMs = () => UPDATE_MS;
+    const [progress = 0] = await progressIn(fleet, 1515);
+    expect(progress).toBeCloseTo(15 / 3, 0);
+    fleet.faults.refuses = () => false;
+    await fleet.run(1000);
+    expect(fleet.distance()).toBeLessThan(1e-4);
+  });
+
+  it('gossips if its messages time out', async () => {
+    const fleet = new TestFleet(8);
+    fleet.faults.delayMs = () => 2 * TIMEOUT_MS;
+    await fleet.run(3.5 * TIMEOUT_MS);
+    expect(fleet.members[0]?.gossips).toBe('slow links');
   });
 
   it('gossips with a validator that does not know rounds, and does not wait for it', async () => {

@@ -14,6 +14,7 @@ import {
 } from '../../../../../src/validator/learn/in-rounds/deadline-loop.ts';
 
 export const UPDATE_MS = 100;
+export const TIMEOUT_MS = 2500;
 
 export interface TestMember {
   readonly id: string;
@@ -34,6 +35,8 @@ export interface Faults {
   delayMs(from: number, to: number): number | undefined;
   claimedRound(from: number, round: number): number;
   isPaused(member: number): boolean;
+  /** Whether the guard of a validator refuses all weights. */
+  refuses(member: number): boolean;
 }
 
 export class TestFleet {
@@ -44,6 +47,7 @@ export class TestFleet {
     delayMs: () => 1,
     claimedRound: (_, round) => round,
     isPaused: () => false,
+    refuses: () => false,
   };
   readonly #ids: readonly string[];
   readonly #older: readonly number[];
@@ -93,7 +97,9 @@ export class TestFleet {
       start: new Float32Array(ids.length),
       strategy: createStrategy(learning, ids.length),
       packing: packingOf(learning.compression),
-      guard: { judge: () => ({ distance: 0, gain: 0, strength: 1 }) },
+      guard: {
+        judge: () => ({ distance: 0, gain: 0, strength: 1, ...(faults.refuses(index) && { reason: 'no budget' }) }),
+      },
       isDrifting: () => false,
       trainee: {
         layout: layoutOf([{ name: 'w', shape: [ids.length] }]),
@@ -133,7 +139,8 @@ export class TestFleet {
         member.round = round;
         const delayMs = faults.delayMs(index, Number(peer));
         if (delayMs === undefined || signal.aborted) throw new Error('The message is lost.');
-        await after(delayMs);
+        await after(Math.min(delayMs, TIMEOUT_MS));
+        if (delayMs > TIMEOUT_MS || !Number.isSafeInteger(round ?? 0)) throw new Error('The message is not taken.');
         const claimed = round === undefined ? undefined : faults.claimedRound(index, round);
         this.members[Number(peer)]?.loop.receive(id, message, undefined, claimed);
         await after(delayMs);
