@@ -81,7 +81,7 @@ const CALLERS = {
   seat: ['check-answer'],
   user: ['user'],
   buyer: ['result'],
-  worker: ['worker/chunk', 'worker/join', 'worker/result', 'worker/task'],
+  worker: ['worker/chunk', 'worker/join', 'worker/result', 'worker/stream', 'worker/task'],
 };
 
 /** What other peers are told. The remaining protocols never send a refusal, since no other peer can reach them. */

@@ -6,7 +6,8 @@ export const PROBATION_TASKS = 3;
 /** Also the size of tasks on probation, since the host computes each of them again. */
 const MIN_SHARE = 1 / 8;
 const MAX_PROBATION_REPLAYS = 16;
-const ROUND_MS = { min: 250, max: 120_000 } as const;
+/** Each task costs the host some milliseconds, however small the model is. */
+const ROUND_MS = { min: 100, max: 120_000 } as const;
 /** Shorter rounds spend too much of their time on the check of the loss. */
 const MIN_ROUND_STEPS = 8;
 /** A round takes this many times as long as the usual transfer of a task and its result. */

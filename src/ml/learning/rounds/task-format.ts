@@ -104,7 +104,12 @@ export const rowsOfTask = ({ batches }: WorkerTask): number => readBatches(batch
 /** A result is the change of the weights. Rounding moves it by less than 0.4 %. */
 export const writeResult = (change: Float32Array): Uint8Array => toBfloat16(change);
 
-export const isFiniteResult = (bytes: Uint8Array): boolean => allFinite(fromBfloat16(bytes));
+/** A host asks this in its main thread, so nothing is copied. A number is finite unless all eight bits of its exponent are set. */
+export function isFiniteResult(bytes: Uint8Array): boolean {
+  for (let at = 1; at < bytes.length; at += 2)
+    if (((bytes[at] as number) & 0x7f) === 0x7f && (bytes[at - 1] as number) >= 0x80) return false;
+  return true;
+}
 
 /** @returns the change, or why these bytes are none */
 export function readResult(bytes: Uint8Array, size: number): Float32Array | string {

@@ -26,6 +26,7 @@ import {
   workerMuxer,
 } from './protocol.ts';
 import { closeWhenSilent } from './silence.ts';
+import { NO_START, WorkStream } from './work-stream.ts';
 
 export interface HostLinkOptions extends JoinRequest {
   /** The private key of the invitation. */
@@ -114,6 +115,7 @@ async function join(
   const closed = new AbortController();
   connection.addEventListener('close', ({ error }) => closed.abort(error ?? new Error('the connection was closed')));
   const host = requesterOn(connection, () => undefined);
+  const work = new WorkStream(connection);
   const chunks = blockSource(host, WORKER_PROTOCOLS.chunk, 'a chunk of the base');
   // A rest after a result counts as computing. The host would take it for a slow link, and make its rounds ever longer.
   let [startedAt, submittedAt] = [clock.monotonic(), Number.POSITIVE_INFINITY];
@@ -125,13 +127,17 @@ async function join(
       const restMs = Math.max(0, clock.monotonic() - submittedAt);
       submittedAt = Number.POSITIVE_INFINITY;
       const request = setup === undefined ? {} : { setup };
-      const next = await ask(host, peer, WORKER_PROTOCOLS.task, request, { maxReplyBytes: maxBytes, signal });
+      let start = NO_START;
+      const requester = work.requester((attached) => {
+        start = attached;
+      });
+      const next = await ask(requester, peer, WORKER_PROTOCOLS.task, request, { maxReplyBytes: maxBytes, signal });
       if (next.kind === 'setup' && next.digest !== setupDigest(next))
         throw new MalformedError('a setup', 'it does not match its digest');
       if (next.kind === 'setup' && (next.release ?? release) !== release)
         throw new MalformedError('a setup', 'it is for another release');
       startedAt = clock.monotonic() - restMs;
-      return next;
+      return next.kind === 'task' && start.byteLength > 0 ? { ...next, start } : next;
     },
     async submit(setup, { id, start, batches }, bytes) {
       const computeMs = Math.round(clock.monotonic() - startedAt);
@@ -140,7 +146,7 @@ async function join(
         identity,
       );
       const { outcome } = await ask(
-        host,
+        work.requester(),
         peer,
         WORKER_PROTOCOLS.result,
         { id, bytes, computeMs, signature },

@@ -10,7 +10,6 @@ import { HandshakeGate, MAX_PENDING_HANDSHAKES } from '../joint/handshake-gate.t
 import { encryption } from '../peers/encryption.ts';
 import { connectionSettings, everyFamily, NODE_INFO } from '../peers/libp2p-node.ts';
 import { answerStreams, Responder } from '../requests/answer.ts';
-import type { Answer } from '../requests/protocols.ts';
 import { refusalIfMalformed } from '../requests/request-error.ts';
 import { bytesHandler, type ProtocolHandler, refusalOf } from '../serve.ts';
 import { WorkerConnections } from './connections.ts';
@@ -20,9 +19,12 @@ import {
   type JoinRequest,
   type ResultOutcome,
   type SignedResult,
+  type TaskRequest,
+  WORK_STREAM_PROTOCOL,
   WORKER_PROTOCOLS,
   workerMuxer,
 } from './protocol.ts';
+import { answerWorkStream, NO_START, type WorkAnswer } from './work-stream.ts';
 
 const MAX_STREAMS_PER_CONNECTION = 16;
 
@@ -54,7 +56,7 @@ export interface WorkerListener extends AsyncDisposable {
   readonly addresses: readonly string[];
 }
 
-/** Starts the libp2p node that workers dial. It has their four protocols and no other, and shares no limit with members or seats. */
+/** Starts the libp2p node that workers dial. It has their protocols and no other, and shares no limit with members or seats. */
 export async function listenForWorkers(options: WorkerListenerOptions): Promise<WorkerListener> {
   const { identity, listen, isInvited, clock, log } = options;
   const connections = new WorkerConnections<WorkerSession>(clock);
@@ -100,24 +102,31 @@ async function answerWorkers(
   connections: WorkerConnections<WorkerSession>,
   { join, log }: WorkerListenerOptions,
 ): Promise<void> {
+  const links = { isMember: () => true, onInteraction: () => undefined, log };
+  const answerOf = <Request, Reply>(
+    protocol: RequestProtocol<Request, Reply>,
+    handler: ProtocolHandler<Request, NoInfer<Reply>, Connection>,
+    mustHaveJoined = true,
+  ) => {
+    const hasRole = (connection: Connection): boolean =>
+      (connections.sessionOf(connection) !== undefined) === mustHaveJoined;
+    const answer = bytesHandler(protocol, handler, { hasRole });
+    // A session decodes the tensors inside a request, which can be malformed too.
+    return (...request: Parameters<typeof answer>): Promise<Uint8Array> =>
+      answer(...request).catch((error: unknown) => Promise.reject(refusalIfMalformed(error)));
+  };
   /** Each stream has its own responder, since the size limit depends on the session. libp2p limits the streams of a connection. */
   const serveWorkers = <Request, Reply>(
     protocol: RequestProtocol<Request, Reply>,
     handler: ProtocolHandler<Request, NoInfer<Reply>, Connection>,
-    { mustHaveJoined = true, extraBytes }: ServeWorkersOptions = {},
+    { mustHaveJoined, extraBytes }: ServeWorkersOptions = {},
   ): Promise<void> => {
-    const hasRole = (connection: Connection): boolean =>
-      (connections.sessionOf(connection) !== undefined) === mustHaveJoined;
-    const answer = bytesHandler(protocol, handler, { hasRole });
-    const links = { isMember: () => true, onInteraction: () => undefined, log };
+    const answer = answerOf(protocol, handler, mustHaveJoined);
     const onStream: StreamHandler = (stream, connection) => {
       const maxRequestBytes = protocol.request.maxBytes + (extraBytes?.(connection) ?? 0);
       const options = { maxRequestBytes, timeoutMs: protocol.timeoutMs };
       const responder = new Responder({ ...links, protocol: protocol.id, options });
-      // A session decodes the tensors inside a request, which can be malformed too.
-      const checked: Answer = (...request) =>
-        answer(...request).catch((error: unknown) => Promise.reject(refusalIfMalformed(error)));
-      return answerStreams(responder, options, checked)(stream, connection);
+      return answerStreams(responder, options, answer)(stream, connection);
     };
     return node.handle(protocol.id, onStream, { maxInboundStreams: protocol.maxConcurrentPerPeer });
   };
@@ -133,17 +142,43 @@ async function answerWorkers(
     connections.joined(connection, session);
     return session.names;
   };
-  await serveWorkers(WORKER_PROTOCOLS.join, onJoin, { mustHaveJoined: false });
-  await serveWorkers(WORKER_PROTOCOLS.task, async ({ setup }, connection, signal) => {
+  const onTask = async ({ setup }: TaskRequest, connection: Connection, signal: AbortSignal): Promise<Assignment> => {
     const session = sessionOf(connection);
     const next = await session.next(setup, signal);
     if (next.kind === 'task') connections.expect(connection, session.maxResultBytes());
     return next;
+  };
+  const onResult = async (result: SignedResult, connection: Connection) => ({
+    outcome: await sessionOf(connection).submit(result),
   });
-  await serveWorkers(
-    WORKER_PROTOCOLS.result,
-    async (result, connection) => ({ outcome: await sessionOf(connection).submit(result) }),
-    { extraBytes: (connection) => connections.sessionOf(connection)?.maxResultBytes() ?? 0 },
-  );
+  const resultBytes = (connection: Connection): number => connections.sessionOf(connection)?.maxResultBytes() ?? 0;
+
+  const { task, result } = WORKER_PROTOCOLS;
+  const answerResult = answerOf(result, onResult);
+  const onWorkStream: StreamHandler = (stream, connection) => {
+    const answerTask: WorkAnswer = (request, signal, attach) =>
+      answerOf(task, async (...given) => {
+        const next = await onTask(...given);
+        if (next.kind !== 'task') return next;
+        attach(next.start);
+        return { ...next, start: NO_START };
+      })(request, connection, signal);
+    return answerWorkStream(stream, {
+      peer: connection.remotePeer.toString(),
+      answers: { [task.id]: answerTask, [result.id]: (request, signal) => answerResult(request, connection, signal) },
+      maxRequestBytes: () => result.request.maxBytes + resultBytes(connection),
+      responder: (maxRequestBytes) =>
+        new Responder({
+          ...links,
+          protocol: WORK_STREAM_PROTOCOL.id,
+          options: { maxRequestBytes, timeoutMs: task.timeoutMs },
+        }),
+    });
+  };
+
+  await serveWorkers(WORKER_PROTOCOLS.join, onJoin, { mustHaveJoined: false });
+  await serveWorkers(task, onTask);
+  await serveWorkers(result, onResult, { extraBytes: resultBytes });
   await serveWorkers(WORKER_PROTOCOLS.chunk, (cid, connection, signal) => sessionOf(connection).chunk(cid, signal));
+  await node.handle(WORK_STREAM_PROTOCOL.id, onWorkStream, { maxInboundStreams: task.maxConcurrentPerPeer });
 }

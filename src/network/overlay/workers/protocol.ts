@@ -8,7 +8,7 @@ import { bytesUpTo, encode } from '../../../lib/codec/index.ts';
 import { identitySignature, signAsIdentity, verifyAsIdentity } from '../../audit/index.ts';
 import { BLOCK_PROTOCOL, MAX_BASE_CHUNK_BYTES } from '../../chunks/index.ts';
 import { count, type Identity, nameText } from '../../membership/index.ts';
-import { bytesCodec, cborCodec, declareProtocol, MAX_FRAME_BYTES, only } from '../../protocol/index.ts';
+import { bytesCodec, cborCodec, declareProtocol, MAX_FRAME_BYTES, only, type Protocol } from '../../protocol/index.ts';
 
 const second = 1000;
 const mib = 1024 * 1024;
@@ -33,7 +33,7 @@ export const JOIN_TIMEOUT_MS = 10 * second;
 const TRANSFER_TIMEOUT_MS = 1800 * second;
 export const STREAM_WINDOW_BYTES = 2 * mib;
 
-/** Each request has a new stream. With the default window of 256 KiB, a task would take several round trips. */
+/** Streams are often new. With the default window of 256 KiB, a task would take several round trips. */
 export const workerMuxer = (maxInboundStreams: number): ReturnType<typeof yamux> =>
   yamux({
     maxInboundStreams,
@@ -61,6 +61,7 @@ export type JoinReply = z.output<typeof joinReply>;
 
 /** Names the setup that the worker has loaded. */
 const taskRequest = z.object({ setup: digest.exactOptional() });
+export type TaskRequest = z.output<typeof taskRequest>;
 
 const assignment = z.discriminatedUnion('kind', [
   /** To be loaded before the next request, which names `digest`. The time for that does not count. */
@@ -133,6 +134,9 @@ export const WORKER_PROTOCOLS = {
     maxConcurrentPerPeer: 8,
   }),
 } as const;
+
+/** Carries the requests `task` and `result` with their limits, one after the other. See work-stream.ts. */
+export const WORK_STREAM_PROTOCOL: Protocol = { id: '/murmuration/worker/stream/1.0.0', callers: JOINED_WORKERS };
 
 /** SHA-256 in hex. */
 export const workDigest = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');

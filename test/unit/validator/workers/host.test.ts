@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { nextSpeed } from '../../../../src/validator/workers/plan.ts';
+import { nextSpeed, planRound } from '../../../../src/validator/workers/plan.ts';
 import { RESULTS, Simulation } from './simulation.ts';
 
 /** A host whose workers have passed their probation, as far as they have a place. */
@@ -52,6 +52,15 @@ describe('rounds', () => {
     await simulation.train(40);
     expect(first.outcomes.slice(-4)).toEqual(['accepted', 'late', 'late', 'late']);
     expect([simulation.stateOf(first), simulation.merged.includes(RESULTS.lazy)]).toEqual(['waiting', false]);
+  });
+
+  it.each([
+    [130, 1],
+    [20, 5],
+  ])('with updates of %d ms have %d of them', (updateMs, updates) => {
+    const candidates = [{ speed: { updateMs, transferMs: 10 }, passed: 3, pending: 0 }];
+    const limits = { maxUpdates: Number.POSITIVE_INFINITY, replayLagMs: 0, probationReplays: 0 };
+    expect(planRound({ candidates, updateMs, stepsPerUpdate: 8, ...limits }).updates).toBe(updates);
   });
 
   it('do not grow for the time in which rows are sent', () => {

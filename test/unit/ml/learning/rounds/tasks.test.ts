@@ -1,7 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { layoutOf } from '../../../../../src/ml/learning/model/weight-layout.ts';
 import { judge } from '../../../../../src/ml/learning/rounds/replay.ts';
-import { readBatches, type TaskBatches, writeBatches } from '../../../../../src/ml/learning/rounds/task-format.ts';
+import {
+  isFiniteResult,
+  readBatches,
+  type TaskBatches,
+  writeBatches,
+  writeResult,
+} from '../../../../../src/ml/learning/rounds/task-format.ts';
 import { convertAdamState } from '../../../../../src/ml/learning/runner/adam-state.ts';
 import { decodeState, encodeState } from '../../../../../src/ml/learning/runtime/optimizer-state.ts';
 import { digitsHost, runnerOf, taskOf } from './hosts.ts';
@@ -70,6 +76,13 @@ describe('a worker refuses', () => {
     await expect(runnerOf(host, { memoryLimit: 1000 })).rejects.toThrow('Raise --memory');
   });
 });
+
+it.each([0, -1, 3e38, -3e38, 1e-40, Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, Number.NaN])(
+  'the bytes of a result show whether %d is finite',
+  (value) => {
+    expect(isFiniteResult(writeResult(Float32Array.of(1, value)))).toBe(Number.isFinite(value));
+  },
+);
 
 it.each([0, 7, 5000])('the state of Adam after %d steps moves between runtimes', (steps) => {
   const arrays = [Float32Array.of(-1, 2), Float32Array.of(3, 4)];

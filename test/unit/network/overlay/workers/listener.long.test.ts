@@ -6,7 +6,7 @@ import { createLibp2p } from 'libp2p';
 import { pino } from 'pino';
 import { expect, it, onTestFinished } from 'vitest';
 import { aborted } from '../../../../../src/lib/base/index.ts';
-import { generateIdentity } from '../../../../../src/network/membership/index.ts';
+import { generateIdentity, parseIdentity } from '../../../../../src/network/membership/index.ts';
 import {
   connectToHost,
   type HostLinkOptions,
@@ -16,14 +16,20 @@ import {
 } from '../../../../../src/network/overlay/index.ts';
 import { MAX_PENDING_PER_SOURCE } from '../../../../../src/network/overlay/joint/handshake-gate.ts';
 import { encryption } from '../../../../../src/network/overlay/peers/encryption.ts';
-import { sendRequest, streamTransport } from '../../../../../src/network/overlay/requests/ask.ts';
+import { requesterOn, sendRequest, streamTransport } from '../../../../../src/network/overlay/requests/ask.ts';
+import { readFrame, writeFrame } from '../../../../../src/network/overlay/requests/frame.ts';
+import { encodeReply } from '../../../../../src/network/overlay/requests/reply.ts';
 import { MAX_UNJOINED } from '../../../../../src/network/overlay/workers/connections.ts';
 import {
   JOIN_TIMEOUT_MS,
+  signWork,
+  WORK_STREAM_PROTOCOL,
   WORKER_PROTOCOLS,
   WORKER_SILENCE_MS,
   workerMuxer,
 } from '../../../../../src/network/overlay/workers/protocol.ts';
+import { WorkStream } from '../../../../../src/network/overlay/workers/work-stream.ts';
+import { ask } from '../../../../../src/network/protocol/index.ts';
 import { eventually } from '../../../validator/flock.ts';
 import { ManualClock } from '../../chunks/manual-clock.ts';
 
@@ -33,7 +39,8 @@ const SETUP = 'a'.repeat(64);
 /** A listener whose tasks and results have this size. */
 async function hosting(bytes = 100) {
   const [host, worker, clock] = [await generateIdentity(), await generateIdentity(), new ManualClock()];
-  const task = { kind: 'task', id: 1, start: new Uint8Array(bytes), batches: Uint8Array.of(1), timeoutMs: 1 } as const;
+  const start = new Uint8Array(bytes).fill(7, 0, bytes / 2);
+  const task = { kind: 'task', id: 1, start, batches: Uint8Array.of(1), timeoutMs: 1 } as const;
   const inputs = { host: host.peerId, setup: SETUP, start: workDigest(task.start), batches: workDigest(task.batches) };
   const times: number[] = [];
   const left = Promise.withResolvers<void>();
@@ -68,12 +75,13 @@ async function hosting(bytes = 100) {
       signal,
       ...changes,
     });
-  return { address, clock, task, times, join, listener, left: left.promise };
+  return { address, clock, task, inputs, worker, times, join, listener, left: left.promise };
 }
 
-/** A peer that makes handshakes, and does not join. */
-async function stranger(address: string) {
+/** A peer that makes handshakes, and does not join. @param key default: a new one */
+async function stranger(address: string, key?: Uint8Array) {
   const node = await createLibp2p({
+    ...(key && { privateKey: parseIdentity(key).privateKey }),
     transports: [tcp()],
     connectionEncrypters: [encryption()],
     streamMuxers: [workerMuxer(0)],
@@ -87,9 +95,67 @@ it('moves tasks and signed results that are larger than all windows and allowanc
   const { join, task } = await hosting(9 * MIB);
   await using link = await join();
   for (const _ of [1, 2]) {
-    expect((await link.next(SETUP, 10 * MIB)).kind).toBe('task');
-    expect(await link.submit(SETUP, task, task.start)).toBe('accepted');
+    const next = await link.next(SETUP, 10 * MIB);
+    if (next.kind !== 'task') throw new Error('there is no task');
+    // The signature covers the bytes that have arrived.
+    expect(await link.submit(SETUP, next, task.start)).toBe('accepted');
   }
+});
+
+/** The connection of a worker that has joined, without a link around it. */
+async function joined() {
+  const host = await hosting();
+  const connection = await (await stranger(host.address, host.worker.key))();
+  const requester = requesterOn(connection, () => undefined);
+  await ask(requester, '', WORKER_PROTOCOLS.join, { release: '1', session: 's' });
+  return { ...host, connection, requester };
+}
+
+it('answers a worker that opens a stream for each request', async () => {
+  const { requester, task, inputs, worker } = await joined();
+  expect(await ask(requester, '', WORKER_PROTOCOLS.task, { setup: SETUP })).toEqual(task);
+  const signature = signWork({ ...inputs, id: 1, result: workDigest(task.start) }, parseIdentity(worker.key));
+  const result = { id: 1, bytes: task.start, computeMs: 1, signature };
+  expect(await ask(requester, '', WORKER_PROTOCOLS.result, result)).toEqual({ outcome: 'accepted' });
+});
+
+it('sends all tasks of a worker over one stream', async () => {
+  const { connection } = await joined();
+  const [work, streams] = [new WorkStream(connection), new Set<string>()];
+  for (const _ of [1, 2, 3]) {
+    await ask(work.requester(), '', WORKER_PROTOCOLS.task, { setup: SETUP });
+    for (const { id, protocol } of connection.streams) if (protocol === WORK_STREAM_PROTOCOL.id) streams.add(id);
+  }
+  expect(streams.size).toBe(1);
+});
+
+it('refuses other requests on that stream, and all of a peer that has not joined', async () => {
+  const { connection, address } = await joined();
+  const chunk = new WorkStream(connection).requester().request('', WORKER_PROTOCOLS.chunk.id, Uint8Array.of(1), {
+    timeoutMs: 30_000,
+    maxReplyBytes: 100,
+  });
+  await expect(chunk).rejects.toMatchObject({ code: 'malformed' });
+  const unjoined = new WorkStream(await (await stranger(address))()).requester();
+  await expect(ask(unjoined, '', WORKER_PROTOCOLS.task, {})).rejects.toMatchObject({ code: 'not-allowed' });
+});
+
+it('lets a worker ask a host that takes only a stream for each request', async () => {
+  const host = await createLibp2p({
+    addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
+    transports: [tcp()],
+    connectionEncrypters: [encryption()],
+    streamMuxers: [workerMuxer(16)],
+  });
+  onTestFinished(async () => host.stop());
+  const wait = { kind: 'wait', reason: 'idle', retryMs: 0 } as const;
+  const { signal } = new AbortController();
+  await host.handle(WORKER_PROTOCOLS.task.id, async (stream) => {
+    await readFrame(stream, 1024, signal);
+    await writeFrame(stream, encodeReply({ kind: 'ok', bytes: WORKER_PROTOCOLS.task.reply.encode(wait) }), signal);
+  });
+  const work = new WorkStream(await (await stranger(String(host.getMultiaddrs()[0])))());
+  for (const _ of [1, 2]) expect(await ask(work.requester(), '', WORKER_PROTOCOLS.task, {})).toEqual(wait);
 });
 
 it('says that the connection was closed when the host has stopped', async () => {
