@@ -43,7 +43,8 @@ export class PaidTasks {
   }
 
   /** Makes tasks as small as their pay has to be. */
-  fit({ updates, tasks }: Planned, sizes: Sizes): Planned {
+  fit(round: Planned, sizes: Sizes): Planned {
+    const { updates, tasks } = round;
     const hostRows = updates * sizes.stepsPerUpdate * sizes.batchSize;
     let planned = 0;
     const fitting = tasks.flatMap((task) => {
@@ -54,7 +55,7 @@ export class PaidTasks {
       if (!task.isProbation) planned += Math.round(share * hostRows);
       return { ...task, share };
     });
-    return { updates, tasks: fitting };
+    return { ...round, tasks: fitting };
   }
 
   /** @returns false if the task must not be given. The allowance may have fallen since it was planned. */

@@ -7,12 +7,12 @@ export const PROBATION_TASKS = 3;
 const MIN_SHARE = 1 / 8;
 const MAX_PROBATION_REPLAYS = 16;
 /** Each task costs the host some milliseconds, however small the model is. */
-const ROUND_MS = { min: 100, max: 120_000 } as const;
+const ROUND_MS = { min: 50, max: 120_000 } as const;
 /** Shorter rounds spend too much of their time on the check of the loss. */
 const MIN_ROUND_STEPS = 8;
 /** A round takes this many times as long as the usual transfer of a task and its result. */
 const ROUND_PER_TRANSFER = 3;
-/** Tasks are sized to end after this part of the host's time. */
+/** Tasks are sized to end after this part of the host's time and of the wait for their way back. */
 const FILL = 0.95;
 /** From the first of these lags of replays, in rounds, fewer tasks are issued, and from the second none. */
 const LAG = { fewer: 2, none: 6 } as const;
@@ -48,6 +48,8 @@ export interface RoundInputs<C extends Candidate> {
 
 export interface PlannedRound<C> {
   readonly updates: number;
+  /** The time after the host's own task in which results are planned to arrive. */
+  readonly returnMs: number;
   readonly tasks: readonly { readonly candidate: C; readonly share: number; readonly isProbation: boolean }[];
 }
 
@@ -61,11 +63,13 @@ export function planRound<C extends Candidate>(inputs: RoundInputs<C>): PlannedR
   );
   const updates = Math.ceil(clamp(wanted, { min: 1, max: maxUpdates }));
   const roundMs = updates * updateMs;
+  // Workers compute until the host is done. If their results came earlier, a busy host would read them slowly, and train slowly too.
+  const returnMs = Math.min(transferMs, roundMs / ROUND_PER_TRANSFER) / 2;
   const part = clamp((LAG.none - replayLagMs / roundMs) / (LAG.none - LAG.fewer), { min: 0, max: 1 });
   const shareOf = ({ speed }: Candidate): number =>
     speed === undefined
       ? MIN_SHARE
-      : clamp((FILL * roundMs - speed.transferMs) / (updates * speed.updateMs), {
+      : clamp((FILL * (roundMs + returnMs) - speed.transferMs) / (updates * speed.updateMs), {
           min: MIN_SHARE,
           max: MAX_TASK_SHARE,
         });
@@ -75,6 +79,7 @@ export function planRound<C extends Candidate>(inputs: RoundInputs<C>): PlannedR
     .slice(0, Math.max(0, MAX_PROBATION_REPLAYS - probationReplays));
   return {
     updates,
+    returnMs,
     tasks: [
       ...working.map((candidate) => ({ candidate, share: shareOf(candidate), isProbation: false })),
       ...tested.map((candidate) => ({ candidate, share: MIN_SHARE, isProbation: true })),

@@ -1,4 +1,4 @@
-import { type Clock, sleep } from '../../lib/base/index.ts';
+import { type Clock, pause, sleep } from '../../lib/base/index.ts';
 import { LearnerStoppedError, type RoundHost, type Updated } from '../../ml/learning/index.ts';
 import { workDigest } from '../../network/overlay/index.ts';
 import { Wakeup } from '../wakeup.ts';
@@ -38,6 +38,7 @@ interface OpenRound {
   readonly slots: Slot[];
   updatesLeft: number;
   ownMs: number;
+  /** How long results may take after the host's own task before they count as slow. */
   owedMs: number;
 }
 
@@ -68,12 +69,14 @@ export class Rounds {
   }
 
   async update(own: () => Promise<Updated>): Promise<Updated> {
-    const { clock, maxGapMs, plan } = this.#options;
+    const { clock, maxGapMs, plan, signal } = this.#options;
     const gapMs = this.#endedAt === undefined ? 0 : Math.min(maxGapMs, clock.monotonic() - this.#endedAt);
     const planned = this.#round === undefined && this.#updateMs !== undefined ? plan(this.#updateMs) : undefined;
     this.#delaysUpdate = planned !== undefined || this.#round?.updatesLeft === 1;
     if (planned !== undefined) await this.#open(planned).catch(this.#failed);
     const startedAt = clock.monotonic();
+    // This thread sends the tasks first. On a host with one core, training would otherwise keep all workers waiting twice as long.
+    if (planned !== undefined) await pause(clock, 0, signal);
     const updated = await own();
     const ms = Math.max(MIN_UPDATE_MS, gapMs + clock.monotonic() - startedAt);
     // The mean of about two rounds, since evaluations and votes delay single updates.
@@ -84,7 +87,7 @@ export class Rounds {
       round.ownMs += ms;
       round.updatesLeft -= 1;
       // The wait before the first update is no time in which workers could compute, so it is made up for.
-      if (planned !== undefined) round.owedMs = gapMs;
+      if (planned !== undefined) round.owedMs = gapMs + planned.returnMs;
       if (round.updatesLeft <= 0 || updated.end !== undefined) await this.#close(round).catch(this.#failed);
     }
     this.#endedAt = clock.monotonic();

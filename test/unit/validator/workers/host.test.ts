@@ -55,12 +55,38 @@ describe('rounds', () => {
   });
 
   it.each([
-    [130, 1],
-    [20, 5],
+    [80, 1],
+    [10, 5],
   ])('with updates of %d ms have %d of them', (updateMs, updates) => {
     const candidates = [{ speed: { updateMs, transferMs: 10 }, passed: 3, pending: 0 }];
     const limits = { maxUpdates: Number.POSITIVE_INFINITY, replayLagMs: 0, probationReplays: 0 };
     expect(planRound({ candidates, updateMs, stepsPerUpdate: 8, ...limits }).updates).toBe(updates);
+  });
+
+  it('let workers compute until the host is done, and wait for the way back', () => {
+    const candidates = [{ speed: { updateMs: 1000, transferMs: 200 }, passed: 3, pending: 0 }];
+    const limits = { maxUpdates: Number.POSITIVE_INFINITY, replayLagMs: 0, probationReplays: 0 };
+    expect(planRound({ candidates, updateMs: 1000, stepsPerUpdate: 8, ...limits })).toMatchObject({
+      returnMs: 100,
+      tasks: [{ share: expect.closeTo((0.95 * 1100 - 200) / 1000) }],
+    });
+  });
+
+  it('send their tasks before the host trains', async () => {
+    const { simulation, first } = await working(1);
+    const order: string[] = [];
+    Object.defineProperty(first, 'result', {
+      get: () => {
+        order.push('sent');
+        return RESULTS.honest;
+      },
+    });
+    const own = async () => {
+      order.push('trained');
+      return { age: 0, loss: 1 };
+    };
+    await simulation.time.until(simulation.host.update(own));
+    expect(order).toEqual(['sent', 'trained']);
   });
 
   it('do not grow for the time in which rows are sent', () => {
