@@ -11,14 +11,18 @@ import { grid, median, table } from '../figures.ts';
 import { commandLine, refuse, wholeNumber } from '../parts.ts';
 import { type Calibration, calibrate, DISTANCE_COLUMNS } from './calibration.ts';
 import { BACKDOOR, backdoor, CHEATS, hidden } from './cheats.ts';
+import { ALONE, HOST } from './settings.ts';
 import { type Trained, type Training, train } from './training.ts';
+import { measurePrices } from './virtual/measure-prices.ts';
+import { compareSpeeds } from './virtual/speed.ts';
 import { adam, adapter, digits, type Workload } from './workloads.ts';
 
 const HELP = `Trains with workers in one process. bench/workers/processes measures seconds with real ones.
 
   npm run bench -- workers [flags] PART...
 
-  speed       steps to a loss with LoRA, by the number of workers
+  speed       seconds to a loss with LoRA on a virtual clock, by the number of workers
+  prices      measures the CPU times that speed charges
   cheats      steps to a loss on the digits, if a quarter of the workers cheat
   backdoor    how often a trigger works afterwards
   layers      distances of replays, for models of layers
@@ -27,9 +31,12 @@ const HELP = `Trains with workers in one process. bench/workers/processes measur
   honest      verdicts on many honest tasks, for a model of layers
   honest-lora the same for LoRA
 
-  --task DIR  the output of bench/models/code_task.py, for speed and the parts with LoRA
+  --task DIR  the output of bench/models/code_task.py, for speed, prices and the parts with LoRA
   --runs RE   only runs whose name matches
-  --seeds N   default: 3
+  --seeds N   their number (default: 3)
+  --tuning    use seed 1 instead, on which settings are chosen
+  --seconds N how long the single validator of speed trains (default: 40)
+  --learning JSON  replaces fields of learning of the host in speed
   --tasks N   for each executor in honest and honest-lora (default: 10000)
   --native    also use native TensorFlow, which must be installed`;
 
@@ -39,6 +46,9 @@ const { values: flags, positionals } = commandLine(HELP, {
     task: { type: 'string' },
     runs: { type: 'string', default: '' },
     seeds: { type: 'string', default: '3' },
+    tuning: { type: 'boolean', default: false },
+    seconds: { type: 'string', default: '40' },
+    learning: { type: 'string', default: '{}' },
     tasks: { type: 'string', default: '10000' },
     native: { type: 'boolean', default: false },
   },
@@ -50,7 +60,7 @@ if (positionals.some((part) => ['adapters', 'smollm2', 'honest-lora'].includes(p
 }
 using scratch = mkdtempDisposableSync(join(tmpdir(), 'bench-workers-'));
 /** Seed 1 was used to choose the outer step. */
-const seeds = Array.from({ length: wholeNumber('seeds', flags.seeds) }, (_, at) => at + 2);
+const seeds = flags.tuning ? [1] : Array.from({ length: wholeNumber('seeds', flags.seeds) }, (_, at) => at + 2);
 const tasks = wholeNumber('tasks', flags.tasks);
 const wanted = <T>(runs: Readonly<Record<string, T>>) =>
   Object.entries(runs).filter(([name]) => name.match(flags.runs));
@@ -64,6 +74,12 @@ function code(updates: number, rows: number, quantize?: 'int8' | 'int4', realBas
   const base = { cid: 'base', folder: realBase ?? join(task, 'base'), cache: scratch.path };
   const learning = realBase === undefined ? { optimizer: { ...adam(0.004), momentum: '0.85', nesterov: true } } : {};
   return adapter({ base, texts, updates, learning, ...(quantize && { quantize }) });
+}
+
+/** All rows, with these settings. */
+function tuned(learning: object): Workload {
+  const workload = code(1, Number.POSITIVE_INFINITY);
+  return { ...workload, spec: { ...workload.spec, learning } };
 }
 
 async function race(runs: Readonly<Record<string, Partial<Training>>>, common: Omit<Training, 'seed'>): Promise<void> {
@@ -126,18 +142,15 @@ const ofLayers = { executors: ['cpu', ...native], shares: [1, 0.25] } as const;
 const onWebGpu = { executors: ['webgpu'], rounds: 3, shares: [1] } as const;
 
 const PARTS: Readonly<Record<string, () => Promise<void>>> = {
-  speed: () =>
-    race(
-      {
-        alone: { shares: [] },
-        '4 workers': { shares: equal(4) },
-        '8 workers': {},
-        '16 workers': { shares: equal(16) },
-        unequal: { shares: [...equal(4), ...equal(4, 0.25)] },
-        'long rounds': { workload: code(32, 3000) },
-      },
-      { workload: code(4, 3000), shares: equal(8), target: 4.4, maxSteps: 3000 },
-    ),
+  async speed() {
+    const workers = wanted({ '4 workers': 4, '8 workers': 8, '16 workers': 16 }).map(([, count]) => count);
+    const host = tuned({ ...HOST, ...(JSON.parse(flags.learning) as object) });
+    const seconds = wholeNumber('seconds', flags.seconds);
+    console.log(await compareSpeeds({ alone: tuned(ALONE), host, workers, seeds, seconds }));
+  },
+  async prices() {
+    console.log(await measurePrices(tuned(HOST)));
+  },
   cheats: () =>
     race(
       {

@@ -5,6 +5,7 @@ import { TrainingSpec } from '../../src/api/index.ts';
 import { loadBackend } from '../../src/ml/learning/compute.ts';
 import type { BaseModel } from '../../src/ml/learning/index.ts';
 import { createEngine, type Engine } from '../../src/ml/learning/thread/engine.ts';
+import { prepare } from '../../src/ml/learning/thread/prepare.ts';
 
 export interface Workload {
   readonly spec: object;
@@ -53,8 +54,13 @@ export const engineOf = (
   { spec, data, base }: Workload,
   seed: number,
   partition = { index: 0, of: 1 },
+  prepareWith = prepare,
 ): Promise<Engine> =>
-  createEngine(() => loadBackend('wasm', log), {
-    model: { uid: `seed-${seed}`, name: 'bench', probeSeed: 1, spec: TrainingSpec.parse(spec) },
-    ...{ partition, data, base },
-  });
+  createEngine(
+    () => loadBackend('wasm', log),
+    {
+      model: { uid: `seed-${seed}`, name: 'bench', probeSeed: 1, spec: TrainingSpec.parse(spec) },
+      ...{ partition, data, base },
+    },
+    prepareWith,
+  );

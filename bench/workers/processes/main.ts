@@ -5,13 +5,11 @@ import { grid, median } from '../../figures.ts';
 import { Context } from '../../models/context.ts';
 import { languageTask } from '../../models/language-task.ts';
 import { secondsToLoss } from '../../models/loss-curve.ts';
-import { learningOf } from '../../models/scaling-settings.ts';
 import { commandLine, refuse } from '../../parts.ts';
+import { ALONE, HOST } from '../settings.ts';
+import type { HostCpu } from './host-cpu.ts';
 import { type Run, run, type Scenario } from './run.ts';
 
-const ALONE = learningOf('tuned', { rate: 0.007, batchSize: 4 }, 32);
-/** Workers make the batch larger, so their host needs only a small one. */
-const HOST = learningOf('tuned', { rate: 0.006, batchSize: 2 }, 16);
 /** Fourfold apart, with a mean of 1. */
 const UNEQUAL = [1.6, 0.4];
 const CHEATED = { speeds: [1], time: 0.7 };
@@ -19,7 +17,7 @@ const CHEATED = { speeds: [1], time: 0.7 };
 /** `speeds` are repeated. `time` is the length of the run, as a part of that of the single validator. */
 const SCENARIOS: Readonly<Record<string, Scenario & { readonly time: number }>> = {
   alone: { speeds: [], time: 1 },
-  equal: { speeds: [1], time: 0.6 },
+  equal: { speeds: [1], time: 0.5 },
   unequal: { speeds: UNEQUAL, time: 0.6 },
   slow: { speeds: [1], isSlow: true, time: 0.7 },
   'slow-unequal': { speeds: UNEQUAL, isSlow: true, time: 0.7 },
@@ -44,7 +42,7 @@ Measures how much sooner a validator with workers reaches the perplexity that it
   --seeds SEEDS    comma-separated (default: 2,3,4)
   --workers N      their number (default: 8)
   --share N        the share of a core for each participant, and for replays (default: 0.18)
-  --cpu-seconds N  how long the single validator trains (default: 60)
+  --cpu-seconds N  how long the single validator trains (default: 40)
   --learning JSON  replaces fields of learning in the runs of this call
   --out FOLDER     each result is written here at once, and the table includes earlier ones (default: in the temporary folder)
   --models FOLDER  has the folder code-task, which is made if it is missing (default: --out)
@@ -57,7 +55,7 @@ const { values } = commandLine(HELP, {
     workers: { ...text, default: '8' },
     seeds: { ...text, default: '2,3,4' },
     share: { ...text, default: '0.18' },
-    'cpu-seconds': { ...text, default: '60' },
+    'cpu-seconds': { ...text, default: '40' },
     learning: { ...text, default: '{}' },
     out: text,
     models: text,
@@ -109,11 +107,24 @@ if (wanted.length > 0) {
       );
     }
 }
-console.log(table());
+console.log(`${table()}\n\n${cpuTable()}`);
+
+function resultsOf(name: string): readonly Run[] {
+  return seeds.flatMap((seed) => context.saved<Run>(keyOf(name, seed)) ?? []);
+}
+
+function cpuTable(): string {
+  const parts: readonly (keyof HostCpu)[] = ['training', 'opening', 'closing', 'evaluating', 'main', 'other'];
+  const lines = Object.keys(SCENARIOS).flatMap((name) => {
+    const results = resultsOf(name);
+    const spent = parts.map((part) => results.reduce((ms, { cpu }) => ms + cpu[part], 0));
+    const total = spent.reduce((sum, ms) => sum + ms, 0);
+    return total === 0 ? [] : [[name, ...spent.map((ms) => `${((100 * ms) / total).toFixed(0)} %`)]];
+  });
+  return `The CPU time of the host, without replays:\n\n${grid(['run', ...parts], lines)}`;
+}
 
 function table(): string {
-  const resultsOf = (name: string): readonly Run[] =>
-    seeds.flatMap((seed) => context.saved<Run>(keyOf(name, seed)) ?? []);
   const mean = (all: readonly number[]): number => all.reduce((sum, one) => sum + one, 0) / all.length;
   const targets = seeds.flatMap((seed) => {
     const best = context.saved<Run>(keyOf('alone', seed))?.curve.toSorted((a, b) => a.loss - b.loss)[0];

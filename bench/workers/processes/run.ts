@@ -1,12 +1,11 @@
 import { type ChildProcess, fork } from 'node:child_process';
-import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { generateIdentity } from '../../../src/network/membership/index.ts';
 import { peerIdSuffix } from '../../../src/network/overlay/index.ts';
 import { workersAddress } from '../../../src/validator/workers/port.ts';
 import { freePort } from '../../../test/free-port.ts';
-import type { RunningValidator } from '../../learning/processes/fleet.ts';
+import type { Fleet, RunningValidator } from '../../learning/processes/fleet.ts';
 import { monotonicMs } from '../../learning/processes/messages.ts';
 import { LIKE_IMAGE } from '../../learning/processes/process.ts';
 import { uidOf } from '../../learning/processes/runs.ts';
@@ -15,12 +14,14 @@ import type { LossPoint } from '../../models/loss-curve.ts';
 import type { RunOptions } from '../../models/scaling-runs.ts';
 import { modelOf, reported, startFleet } from '../../models/stage.ts';
 import { samplesOf, sum } from '../../operator/parse-metrics.ts';
+import { type HostCpu, threadTimeOf, watchCpu } from './host-cpu.ts';
 import type { PeerConfig } from './peer.ts';
 
 const SETUP_SECONDS = 300;
 /** The adapter is recorded after numbers of updates that grow by this factor, and evaluated at this many times. */
 const RECORDED = [...new Set(Array.from({ length: 400 }, (_, at) => Math.round(1.025 ** at)))];
-const POINTS = 12;
+const POINTS = 16;
+const SAMPLE_MS = 50;
 
 export interface Scenario {
   /** The CPU of each worker, as a multiple of the share. */
@@ -34,14 +35,23 @@ export interface Run {
   readonly curve: readonly LossPoint[];
   /** The parts of their shares that were used. */
   readonly used: { readonly host: number; readonly replays: number; readonly workers: number };
+  readonly cpu: HostCpu;
   readonly dropped: { readonly honest: number; readonly cheating: number };
   readonly counts: Readonly<Record<string, number>>;
   readonly certifiedAge: number | undefined;
 }
 
+type Options = Scenario & Omit<RunOptions, 'size' | 'link'>;
+
+interface Trained {
+  readonly used: Run['used'];
+  /** The seconds of the run at a time of the monotonic clock. */
+  readonly secondsAt: (ms: number) => number;
+}
+
 /** Trains one validator with workers. The time begins when all have loaded the model, and includes their probation. */
-export async function run(options: Scenario & Omit<RunOptions, 'size' | 'link'>): Promise<Run> {
-  const { context, task, speeds, seconds, share, isSlow = false } = options;
+export async function run(options: Options): Promise<Run> {
+  const { context, task, speeds, seconds, isSlow = false } = options;
   await using stack = new AsyncDisposableStack();
   const signal = AbortSignal.timeout(1000 * (SETUP_SECONDS + seconds));
   const identities = await Promise.all(speeds.map(generateIdentity));
@@ -94,20 +104,9 @@ export async function run(options: Scenario & Omit<RunOptions, 'size' | 'link'>)
   );
 
   context.log(`training for ${seconds} s`);
-  const [started, replayMs] = [monotonicMs(), replayTimeOf(host.process.pid)];
-  // Replays have one more share, of which training gets nothing.
-  const ofHost = stack.use(
-    new CpuQuota([host.process], share, () => Math.min(replayMs(), share * (monotonicMs() - started))),
-  );
-  const quotas = workers.map((child, at) => stack.use(new CpuQuota([child], share * (speeds[at] ?? 1))));
-  fleet.go();
-  await sleep(1000 * seconds);
-  for (const quota of [ofHost, ...quotas]) quota[Symbol.dispose]();
-  const used = {
-    host: ofHost.usedShare / share,
-    replays: replayMs() / (1000 * seconds * share),
-    workers: quotas.reduce((total, { usedShare }) => total + usedShare / share / quotas.length, 0),
-  };
+  const cpuSince = await watchCpu(host);
+  const { used, secondsAt } = await (speeds.length === 0 ? trainAlone(fleet, options) : train(fleet, workers, options));
+  const cpu = await cpuSince();
   const status = await reported(fleet, signal, ([first]) => first);
   const counts = countsOf(await (await fetch(`${host.url}/metrics`)).text());
   for (const child of workers) child.kill('SIGKILL');
@@ -118,7 +117,7 @@ export async function run(options: Scenario & Omit<RunOptions, 'size' | 'link'>)
   const { times = [], snapshots = [] } = fleet.recordings()[0] ?? {};
   const adapters = snapshots.map(({ tensors }, at) => ({
     tensors,
-    seconds: ((times[(RECORDED[at] ?? 0) - 1] ?? Number.NaN) - started) / 1000,
+    seconds: secondsAt(times[(RECORDED[at] ?? 0) - 1] ?? Number.NaN),
   }));
   const chosen = Array.from(
     { length: POINTS },
@@ -130,9 +129,47 @@ export async function run(options: Scenario & Omit<RunOptions, 'size' | 'link'>)
   return {
     curve,
     used,
+    cpu,
     counts: { ...counts, updates: times.length },
     dropped: { honest: gone.length - cheating, cheating },
     certifiedAge: status.certified?.age,
+  };
+}
+
+async function train(fleet: Fleet, workers: readonly ChildProcess[], options: Options): Promise<Trained> {
+  const { speeds, seconds, share } = options;
+  const [host] = fleet.validators as [RunningValidator];
+  using stack = new DisposableStack();
+  const [started, replayMs] = [monotonicMs(), fromNow(threadTimeOf(host.process.pid, 'tasks'))];
+  // Replays have one more share, of which training gets nothing.
+  const ofHost = stack.use(
+    new CpuQuota([host.process], share, () => Math.min(replayMs(), share * (monotonicMs() - started))),
+  );
+  const quotas = workers.map((child, at) => stack.use(new CpuQuota([child], share * (speeds[at] ?? 1))));
+  fleet.go();
+  await sleep(1000 * seconds);
+  return {
+    secondsAt: (ms) => (ms - started) / 1000,
+    used: {
+      host: ofHost.usedShare / share,
+      replays: replayMs() / (1000 * seconds * share),
+      workers: quotas.reduce((total, { usedShare }) => total + usedShare / share / quotas.length, 0),
+    },
+  };
+}
+
+/** A single validator waits for nobody, and would use all of a quota. So it runs without one, and its CPU time is divided by its share. */
+async function trainAlone(fleet: Fleet, { seconds, share }: Options): Promise<Trained> {
+  const cpuMs = fromNow(threadTimeOf(fleet.validators[0]?.process.pid));
+  const samples: { readonly at: number; readonly seconds: number }[] = [];
+  fleet.go();
+  while ((samples.at(-1)?.seconds ?? 0) < seconds) {
+    await sleep(SAMPLE_MS);
+    samples.push({ at: monotonicMs(), seconds: cpuMs() / 1000 / share });
+  }
+  return {
+    secondsAt: (ms) => samples.find(({ at }) => at >= ms)?.seconds ?? Number.POSITIVE_INFINITY,
+    used: { host: 1, replays: 0, workers: 0 },
   };
 }
 
@@ -145,12 +182,7 @@ function startPeer(config: PeerConfig): ChildProcess {
   return child;
 }
 
-/** Returns a function that gives the CPU time of a host's thread for replays from now on, in milliseconds. */
-function replayTimeOf(pid: number | undefined): () => number {
-  const read = (thread: string, file: string): string => readFileSync(`/proc/${pid}/task/${thread}/${file}`, 'utf8');
-  const threads = readdirSync(`/proc/${pid}/task`).filter((thread) => read(thread, 'comm') === 'tasks\n');
-  const total = (): number =>
-    threads.reduce((ms, thread) => ms + Number.parseInt(read(thread, 'schedstat'), 10) / 1e6, 0);
+function fromNow(total: () => number): () => number {
   const first = total();
   return () => total() - first;
 }
