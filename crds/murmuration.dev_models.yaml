@@ -1046,6 +1046,9 @@ spec:
                       minimum: 1
                       maximum: 86400
                       format: int32
+                    completeRounds:
+                      description: "true: each round waits for all working validators, as FedAvg does. Default: only in a joint network. Elsewhere, one that keeps being late skips rounds, and its last change stands in for it."
+                      type: boolean
                     loss:
                       description: "Which metric of the code is its loss. Default: loss, or the only one with loss in its name."
                       type: string
@@ -1336,20 +1339,12 @@ spec:
                       properties:
                         bits:
                           default: 8
-                          description: "Bits per weight when a model is sent: 8 (scaled integers) or 32 (floats). With code, 8 stands for 32 unless explicit lists bits."
+                          description: "Bits per weight when a model is sent: 8 (scaled integers) or 32 (floats). With code, 8 rounds only the difference to the round before."
                           type: integer
                           enum:
                             - 8
                             - 32
                           format: int32
-                        explicit:
-                          description: Fields whose value is a choice, although it equals a default. Only needed for those in status.defaulted.
-                          maxItems: 1
-                          type: array
-                          items:
-                            type: string
-                            enum:
-                              - bits
                         partitions:
                           description: "For strategy: gossip. Divide the weights into this many parts, and send one part at a time."
                           type: integer

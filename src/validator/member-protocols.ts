@@ -38,13 +38,20 @@ const roundPart = z.object({
   run: z.string().max(64).exactOptional(),
   /** Drawn at random for each frame. */
   id: z.string().max(32),
-  /** The size of the whole frame. */
+  /** The frame has the change of a late round, which is of use after that round too. */
+  isChange: z.literal(true).exactOptional(),
+  /** The receiver is to keep the frame, since the next one may come as a difference to it. */
+  isBase: z.literal(true).exactOptional(),
+  /** The id of an earlier frame. The bytes are then the difference to it. */
+  base: z.string().max(32).exactOptional(),
+  /** The size of the whole frame, or of the difference. */
   bytes: count,
   offset: count,
   part: bytesUpTo(ROUND_PART_BYTES),
 });
 export type RoundPart = Omit<z.output<typeof roundPart>, 'v'>;
-const nextPart = z.object({ v: z.literal(1), next: count });
+const nextPart = z.object({ v: z.literal(1), next: count, lacksBase: z.literal(true).exactOptional() });
+export type NextPart = Omit<z.output<typeof nextPart>, 'v'>;
 
 /** Sends a part of the weights of a round of a Model with `code`. The reply has the offset of the part that the receiver needs next. */
 export const ROUND_PROTOCOL = declareProtocol({

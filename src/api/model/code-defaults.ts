@@ -5,14 +5,12 @@ import type { ModelSpec } from './model.ts';
 /**
  * A round is far more work than a step of a built-in model, so versions come after few of them, and sending its result to several
  * validators costs little. With skewed labels, a round that leaves out half of them ends clearly behind FedAvg.
- * Eight bits would round away the small changes of fine-tuning.
  */
 export const CODE_DEFAULTS = {
   everyAge: 5,
   localSteps: 50,
   merge: 'pooled',
   fanout: 7,
-  bits: 32,
   patience: 50,
 } as const;
 
@@ -20,7 +18,7 @@ export const CODE_DEFAULTS = {
 export function withCodeDefaults(spec: ModelSpec): ModelSpec {
   if (spec.code === undefined) return spec;
   const { learning, versions } = spec;
-  const { compression, earlyStopping } = learning;
+  const { earlyStopping } = learning;
   return {
     ...spec,
     learning: {
@@ -28,7 +26,6 @@ export function withCodeDefaults(spec: ModelSpec): ModelSpec {
       localSteps: chosen(learning, 'localSteps') ?? CODE_DEFAULTS.localSteps,
       merge: chosen(learning, 'merge') ?? CODE_DEFAULTS.merge,
       fanout: chosen(learning, 'fanout') ?? CODE_DEFAULTS.fanout,
-      compression: { ...compression, bits: chosen(compression, 'bits') ?? CODE_DEFAULTS.bits },
       ...(earlyStopping && {
         earlyStopping: { ...earlyStopping, patience: chosen(earlyStopping, 'patience') ?? CODE_DEFAULTS.patience },
       }),

@@ -1,6 +1,6 @@
 /** How large a Model with code may be, and what each validator needs for it. See ADR 103. */
 import { CODE_DEFAULTS } from './code-defaults.ts';
-import { DEFAULT_HISTORY } from './history.ts';
+import { DEFAULT_HISTORY, DEFAULT_KEEP } from './history.ts';
 import { MAX_FANOUT } from './learning.ts';
 
 const MIB = 1024 * 1024;
@@ -17,7 +17,6 @@ const COPIES_IN_MEMORY = 7;
 const CHECKPOINTS = 3;
 /** The best version if it is not among the newest, the own proposal, and that of another validator. */
 const FURTHER_VERSIONS = 3;
-const DEFAULT_KEEP = 3;
 const USUAL_VALIDATORS = 4;
 /** Chunks leave a twentieth of a volume free, and at least this much. */
 const MIN_RESERVE_BYTES = 64 * MIB;
@@ -46,6 +45,8 @@ export function codeVolumeBytes(weights: number, spec?: StoringSpec, validators 
   // The partners of this round, and those of the next, which may be the last one.
   const received = Math.min(others, fanout) + Math.min(others, MAX_FANOUT);
   const sent = Math.min(others, 1);
-  const content = (CHECKPOINTS + keep + FURTHER_VERSIONS + history + received + sent) * bytesOf(weights);
+  // Each frame of a round may also be there as a difference, with a quarter of its bytes.
+  const differences = (Math.min(others, fanout) + sent) / 4;
+  const content = (CHECKPOINTS + keep + FURTHER_VERSIONS + history + received + sent + differences) * bytesOf(weights);
   return Math.ceil(content + Math.max(content / 16, Math.min(content, MIN_RESERVE_BYTES)));
 }

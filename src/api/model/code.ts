@@ -39,6 +39,12 @@ const fields = z.object({
   timeoutSeconds: integer(1, 86_400)
     .optional()
     .describe(`How long one round or evaluation may take. Default: ${DEFAULT_CODE_TIMEOUT_SECONDS}.`),
+  completeRounds: z
+    .boolean()
+    .optional()
+    .describe(
+      'true: each round waits for all working validators, as FedAvg does. Default: only in a joint network. Elsewhere, one that keeps being late skips rounds, and its last change stands in for it.',
+    ),
   loss: z
     .string()
     .min(1)

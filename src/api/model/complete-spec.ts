@@ -16,11 +16,7 @@ export type Defaulted = Readonly<Record<string, string>>;
 const RATE = 'learning.optimizer.learningRate';
 
 /** The API server stores the general defaults of these fields, so only `explicit` shows that such a value was chosen. */
-const STORED_DEFAULTS: readonly string[] = [
-  'learning.fanout',
-  'learning.compression.bits',
-  'learning.earlyStopping.patience',
-];
+const STORED_DEFAULTS: readonly string[] = ['learning.fanout', 'learning.earlyStopping.patience'];
 
 /** Whether a program has filled in all defaults, as in an agreement, or in a Model or backup of release 0.3.0. */
 export const isComplete = (written: unknown): boolean =>
@@ -68,7 +64,6 @@ function ambiguousFields(spec: ModelSpec, written: unknown): readonly string[] {
       'learning.localSteps': chosen(learning, 'localSteps'),
       'learning.merge': chosen(learning, 'merge'),
       'learning.fanout': chosen(learning, 'fanout'),
-      'learning.compression.bits': chosen(learning.compression, 'bits'),
       'learning.earlyStopping.patience': learning.earlyStopping && chosen(learning.earlyStopping, 'patience'),
       'versions.everyAge': chosen(versions, 'everyAge'),
     }),

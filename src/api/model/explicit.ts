@@ -10,7 +10,6 @@ export const GENERAL_DEFAULTS = {
   testRows: 360,
   merge: 'ageWeighted',
   fanout: 1,
-  bits: 8,
   patience: 5000,
 } as const;
 export type DependentField = keyof typeof GENERAL_DEFAULTS;

@@ -146,6 +146,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'code.loss': local('0.5.0'),
   'code.ignoreStrategy': local('0.5.0'),
   'code.timeoutSeconds': local('0.5.0', { views: [] }),
+  'code.completeRounds': local('0.5.0', { views: [] }),
   // More rounds continue from the last one. They need a last version of their own, as more epochs do.
   'code.rounds': agreed('0.5.0', { views: ['training'] }),
   'code.tensors': agreed('0.5.0', { fields: ['shapes', 'frozen'] }),
@@ -182,7 +183,6 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'learning.classWeights': agreed('0.3.0', { views: ALL, fields: ['balanced', 'byClass'] }),
   'learning.tokens': agreed('0.1.0', { fields: ['capacity', 'reserve'] }),
   'learning.compression': agreed('0.1.0', { fields: ['bits', 'partitions', 'topK', 'rank'] }),
-  'learning.compression.explicit': agreed('0.5.0'),
   'learning.outer': agreed('0.1.0', { fields: ['learningRate', 'momentum', 'consensus'] }),
   'learning.aggregator': agreed('0.1.0', { fields: ['groups', 'waitSeconds', 'silentSeconds'] }),
   'learning.privacy': agreed('0.3.0', {

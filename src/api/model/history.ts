@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { text } from '../rules.ts';
 import { METRIC_NAMES, type MetricName } from './metrics.ts';
 
+export const DEFAULT_KEEP = 3;
 export const DEFAULT_HISTORY = 3;
 export const MAX_HISTORY = 10;
 /** Lists have room for a whole history, for the versions with another role, and for the newest ten. */

@@ -68,11 +68,10 @@ const compression = withRules(
   z.object({
     bits: z
       .literal([8, 32])
-      .default(GENERAL_DEFAULTS.bits)
+      .default(8)
       .describe(
-        'Bits per weight when a model is sent: 8 (scaled integers) or 32 (floats). With code, 8 stands for 32 unless explicit lists bits.',
+        'Bits per weight when a model is sent: 8 (scaled integers) or 32 (floats). With code, 8 rounds only the difference to the round before.',
       ),
-    explicit: explicit('bits'),
     partitions: integer(2, 1024)
       .optional()
       .describe('For strategy: gossip. Divide the weights into this many parts, and send one part at a time.'),

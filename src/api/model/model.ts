@@ -14,6 +14,7 @@ import { explicit, GENERAL_DEFAULTS } from './explicit.ts';
 import { featureRules } from './features.ts';
 import { gateRules } from './gate.ts';
 import {
+  DEFAULT_KEEP,
   heldBackVersion,
   MAX_HISTORY,
   MAX_LISTED_VERSIONS,
@@ -51,7 +52,7 @@ const versions = z.object({
       'A new version is proposed after this many training updates. Default: 500; 100 with LoRA; 5 rounds with code.',
     ),
   explicit: explicit('everyAge'),
-  keep: integer(1, 100).default(3).describe('Number of certified versions to keep.'),
+  keep: integer(1, 100).default(DEFAULT_KEEP).describe('Number of certified versions to keep.'),
   history: integer(0, MAX_HISTORY)
     .optional()
     .describe(

@@ -1,5 +1,5 @@
 /** `architecture.from` with code: the weights of a saved version take the place of those that the code has made. */
-import { CodeFailedError, type CodeVersion, type TrainingCode } from '../../ml/learning/index.ts';
+import { CodeFailedError, type CodeVersion, firstDifferentTensor, type TrainingCode } from '../../ml/learning/index.ts';
 
 type Started = Awaited<ReturnType<TrainingCode['start']>>;
 
@@ -11,18 +11,13 @@ export function withFirstWeights(code: TrainingCode, saved: CodeVersion | undefi
 
 /** The saved numbers are copied, since a learner takes over the memory of its first weights. @throws CodeFailedError */
 function restored(started: Started, saved: CodeVersion): Started {
-  for (let at = 0; at < Math.max(started.tensors.length, saved.tensors.length); at++) {
-    const [own, theirs] = [started.tensors[at], saved.tensors[at]];
-    if (own === undefined || theirs === undefined || own.name !== theirs.name || `${own.shape}` !== `${theirs.shape}`)
-      throw new CodeFailedError(
-        `Tensor ${at} of the code is ${shown(own)}, but in architecture.from it is ${shown(theirs)}. ${FIX}`,
-      );
-    own.data.set(theirs.data);
-  }
+  const different = firstDifferentTensor(started.tensors, saved.tensors);
+  if (different !== undefined)
+    throw new CodeFailedError(
+      `Tensor ${different.at} of the code is ${different.found}, but in architecture.from it is ${different.expected}. ${FIX}`,
+    );
   if (started.frozen !== saved.frozen)
     throw new CodeFailedError(`The code has other frozen tensors than the version of architecture.from. ${FIX}`);
+  for (const [at, { data }] of saved.tensors.entries()) started.tensors[at]?.data.set(data);
   return started;
 }
-
-const shown = (tensor: Started['tensors'][number] | undefined): string =>
-  tensor === undefined ? 'missing' : `${tensor.name.slice(0, 64)} [${tensor.shape.slice(0, 8).join(', ')}]`;

@@ -233,7 +233,6 @@ function modelTaskOptions(components: LearningComponents): Omit<ModelTaskOptions
     // Other owners and pay rely on the figures of each validator.
     sharesEvaluations: () => (charter()?.joint ?? charter()?.chain) === undefined,
     onFirstFigures: () => components.events.emit('news'),
-    certifiedAge: (uid) => versions.latest(uid)?.age ?? 0,
     trust: (peer) => trustInModels(reputation, peer, topology().peers()),
     isConvicted: (peer) => reputation.isConvicted(peer),
     send: async (peer, { uid }, frame, signal, rows, round) => {
@@ -241,8 +240,8 @@ function modelTaskOptions(components: LearningComponents): Omit<ModelTaskOptions
       const timeoutMs = LEARN_WAIT_MS + transferMs(frame.byteLength);
       await askWithoutDecoding(overlay, peer, LEARN_PROTOCOL, request, { signal, timeoutMs });
     },
-    sendRound: (peer, { uid }, { frame, round, rows }, signal) =>
-      sendRound(overlay, peer, { ...headOf(uid, rows), round, frame }, signal),
+    sendRound: (peer, { uid }, { message, rows }, signal) =>
+      sendRound(overlay, peer, { ...headOf(uid, rows), message }, signal),
     roundFiles: ({ uid }) => new RoundFiles(path.join(state.checkpoints(uid), 'rounds'), world.disk),
     judged: (peer, gain) => reputation.mergeEffect(peer, gain),
     random: world.random,

@@ -17,9 +17,10 @@ import type { World } from '../world.ts';
 import type { Deliveries } from './deliveries.ts';
 import { ExchangeLoop, type ExchangeLoopOptions } from './exchange-loop.ts';
 import { DeadlineLoop } from './in-rounds/deadline-loop.ts';
-import type { Frame, RoundFiles } from './rounds/round-files.ts';
+import type { RoundFiles } from './rounds/round-files.ts';
 import { roundLearner } from './rounds/round-learner.ts';
 import { RoundLoop, type RoundLoopOptions } from './rounds/round-loop.ts';
+import type { Message } from './rounds/round-mail.ts';
 import { RowWeights } from './row-weights.ts';
 
 /** What an exchange of models with neighbours needs; the same for all models of a validator. */
@@ -44,13 +45,13 @@ export interface NeighbourOptions
     rows?: number,
     round?: number,
   ) => Promise<void>;
-  /** For Models with `code`: the same for the weights of a round. */
+  /** For Models with `code`: the same for the weights of a round. @returns the number of bytes that it has sent */
   readonly sendRound?: (
     peer: string,
     model: TrainingModel,
-    sent: { readonly frame: Frame; readonly round: number; readonly rows: number | undefined },
+    sent: { readonly message: Message; readonly rows: number | undefined },
     signal: AbortSignal,
-  ) => Promise<void>;
+  ) => Promise<number>;
   /** A neighbour's model was scored on the reference set. */
   readonly judged: (peer: string, gain: number) => void;
   /** Absent: all models are trained, but those with `learning.privacy` take no step, since their learners get no lease. */
@@ -59,9 +60,8 @@ export interface NeighbourOptions
   readonly pace?: (model: TrainingModel) => ExchangeLoopOptions['pace'];
   /** What the other validators report of a model. */
   readonly reports: (uid: string) => readonly ModelReport[];
-  /** For Models with `code`: what one of them reports, and the age of the newest certified version. */
+  /** For Models with `code`: what one of them reports. */
   readonly reportOf?: (peer: string, uid: string) => ModelReport | undefined;
-  readonly certifiedAge?: (uid: string) => number;
   /** For them too: the topology, if the network is joint. */
   readonly joint?: RoundLoopOptions['joint'];
   readonly metrics: ValidatorMetrics;
@@ -111,9 +111,9 @@ export function roundLoopOf(
   const common = loopOptionsOf(model, learner, options, { ...events, merged });
   return new RoundLoop({
     ...common,
-    learner: roundLearner(learner, common.learner, files, events.log),
-    send: async (peer, frame, signal, round) =>
-      options.sendRound?.(peer, model, { frame, round, rows: common.rowWeights?.claimTo(peer) }, signal),
+    learner: roundLearner(learner, { metered: common.learner, files, random: options.random, log: events.log }),
+    send: async (peer, message, signal) =>
+      options.sendRound?.(peer, model, { message, rows: common.rowWeights?.claimTo(peer) }, signal) ?? 0,
     joint: () => options.joint?.(),
     provenAge: () => options.seat?.provenAge(model.uid) ?? 0,
     model,
@@ -121,7 +121,6 @@ export function roundLoopOf(
     firstAge: events.firstAge,
     onSettled: events.onSettled,
     plannedRounds: learner.code?.rounds,
-    certifiedAge: () => options.certifiedAge?.(model.uid) ?? 0,
     reportOf(peer) {
       const report = options.reportOf?.(peer, model.uid);
       if (report === undefined) return undefined;

@@ -405,8 +405,8 @@ export class ModelTask {
     const loop = roundLoopOf(this.model, learner, this.#options, ofRounds, files);
     this.#arrivals =
       files &&
-      new RoundArrivals(files, learner.maxMessageBytes, (peer, frame, { rows, round }) =>
-        loop.receive(peer, frame, rows, round),
+      new RoundArrivals(files, learner.maxMessageBytes, (peer, frame, { rows, round, isChange, bytes }) =>
+        loop.receive(peer, { age: round, bytes: frame, isChange, receivedBytes: bytes }, rows),
       );
     return loop;
   }

@@ -46,7 +46,7 @@ export function answerMembers(overlay: ProtocolServer, options: AnswerMembersOpt
     // The weights of a round are sent until they are taken.
     if (task.runs?.admits(part.run) === false)
       throw new Refusal('not-here', 'this validator is training another run of the model');
-    return { next: await task.rounds.receivePart(from, part) };
+    return task.rounds.receivePart(from, part);
   });
 }
 

@@ -30,6 +30,7 @@ export const CODE_CASES: readonly Case[] = [
       timeoutSeconds: 60,
       loss: 'val_loss',
       ignoreStrategy: true,
+      completeRounds: true,
     },
   }),
   withCode('and agreed tensors instead of a runtime', { code: agreed }),
@@ -43,7 +44,6 @@ export const CODE_CASES: readonly Case[] = [
   withCode('and choices that equal defaults', {
     learning: {
       explicit: ['fanout'],
-      compression: { explicit: ['bits'] },
       earlyStopping: { explicit: ['patience'] },
     },
   }),

@@ -38,7 +38,7 @@ function settingsOf(model: Model): object {
   expect([everyAgeOf(spec), patienceOf(spec)]).toEqual([spec.versions.everyAge, earlyStopping?.patience]);
   return { everyAge: everyAgeOf(spec), localSteps, merge, fanout, bits: compression.bits, patience: patienceOf(spec) };
 }
-const DEFAULTS = { everyAge: 5, localSteps: 50, merge: 'pooled', fanout: 7, bits: 32, patience: 50 };
+const DEFAULTS = { everyAge: 5, localSteps: 50, merge: 'pooled', fanout: 7, bits: 8, patience: 50 };
 
 describe('the defaults of a Model with code', () => {
   test('reach validators, and agree with those of the stored spec', () => {
@@ -68,6 +68,7 @@ describe('the defaults of a Model with code', () => {
     ['learning.localSteps', 10],
     ['learning.merge', 'ageWeighted'],
     ['learning.fanout', 2],
+    ['learning.compression.bits', 32],
     ['learning.earlyStopping.patience', 7],
   ])('give way to %s: %s', (path, value) => {
     const model = created(withValue(STOPPING, path, value));
@@ -77,7 +78,6 @@ describe('the defaults of a Model with code', () => {
 
   test.each([
     ['learning', 'fanout', 1],
-    ['learning.compression', 'bits', 8],
     ['learning.earlyStopping', 'patience', 5000],
   ])('give way to the stored default of %s.%s as the warning advises', (parent, name, value) => {
     const spec = withValue(STOPPING, `${parent}.${name}`, value);

@@ -4,7 +4,7 @@ import { ModelError } from '../../data/index.ts';
 import { LearnerMovedError, LearnerStoppedError } from '../errors.ts';
 import { LEARNING_ERRORS } from '../thread-errors.ts';
 import type { LearnerFacts, LearnerInit, TrainingBackend } from '../types.ts';
-import { serveCode } from './code/remote-code.ts';
+import { type ServedCode, serveCode } from './code/remote-code.ts';
 import type { Client } from './core/operation.ts';
 import { servePipeline } from './lora/remote-pipeline.ts';
 import {
@@ -38,6 +38,8 @@ const PATIENCE_TOKENS = 256;
 export interface Learner extends LearnerFacts, Client<Operations> {
   /** Resolves when data and model are loaded; rejects with DataError or ModelError. */
   ready(): Promise<void>;
+  /** With `code`: resolves when the round of `beginRound` is over. */
+  untilTrained?(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -81,6 +83,7 @@ class WorkerClient implements Omit<Learner, keyof Operations>, Tenant {
     queueMicrotask,
   );
   readonly #hasTakenThread = Promise.withResolvers<void>();
+  readonly #servedCode: ServedCode | undefined;
   #thread: TrainingThread | undefined;
   #left: Promise<void> | undefined;
   #mustMove = false;
@@ -113,11 +116,12 @@ class WorkerClient implements Omit<Learner, keyof Operations>, Tenant {
       startMs: startStallMilliseconds ?? START_STALL_MS * patience,
     };
     const { signal } = this.#stopped;
+    this.#servedCode = code && serveCode(code);
     const options = {
       ...rest,
       ...(embeddings && { keeperPort: serveKeeper(embeddings, (error) => this.#end(toError(error))) }),
       ...(pipeline && { pipelinePort: servePipeline(pipeline) }),
-      ...(code && { codePort: serveCode(code) }),
+      ...(this.#servedCode && { codePort: this.#servedCode.port }),
       ...(init.audit && model.spec.learning.audit && { sharers: joinStateBudget(signal) }),
     };
     this.#started = untilAborted(this.#place(options, threads.mayShare(init)), signal);
@@ -126,6 +130,10 @@ class WorkerClient implements Omit<Learner, keyof Operations>, Tenant {
 
   async ready(): Promise<void> {
     await this.#started;
+  }
+
+  async untilTrained(): Promise<void> {
+    if (this.#servedCode !== undefined) await untilAborted(this.#servedCode.untilTrained(), this.#stopped.signal);
   }
 
   async close(): Promise<void> {

@@ -109,15 +109,13 @@ function answer(engine: Running, request: Request): Answer {
     return { error: toWire(error), cpuSeconds: cpuSeconds() - before };
   } finally {
     if (engine.code === undefined) collectGarbage(engine.maxMessageBytes);
-    else freeAfterCode(engine, request);
+    else freeAfterCode(request);
   }
 }
 
-function freeAfterCode(engine: Running, request: Request): void {
+function freeAfterCode(request: Request): void {
   // The request is still in use, so the collector would keep its weights until the next call has brought its own.
   if (OPERATIONS[request.operation].movesFirstArgument) freeMemoryOf(request.arguments[0]);
-  // Only frames with eight bits leave further copies behind.
-  if (request.operation === 'message' || request.operation === 'merge') collectGarbage(engine.maxMessageBytes);
 }
 
 /** A trap of WebAssembly may have damaged the tensors of other models. In a worker, `exit` ends only the thread. */

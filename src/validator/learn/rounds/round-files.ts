@@ -7,12 +7,12 @@ import { ROUND_PART_BYTES } from '../../member-protocols.ts';
 /** A message with weights. One that fits into a single part stays in memory. */
 export type Frame = Uint8Array | FrameFile;
 
-/** A frame in a file. Whoever holds it calls `discardFrame` or `takeFrame` in the end. */
+/** A frame in a file. Whoever has made it or holds it calls `discardFrame` in the end. */
 export interface FrameFile {
   readonly byteLength: number;
   readonly file: string;
   readonly disk: Disk;
-  /** The number of calls of `holdFrame` that no `discardFrame` has followed yet. */
+  /** Its maker and the callers of `holdFrame`, unless they have discarded it. */
   holders: number;
 }
 
@@ -27,15 +27,11 @@ export function discardFrame(frame: Frame | undefined): void {
     frame.disk.unlink(frame.file).catch(() => undefined);
 }
 
-/** Reads a frame into memory of its own, and deletes its file. @throws the disk's error */
-export async function takeFrame(frame: Frame): Promise<Uint8Array> {
-  if (!('file' in frame)) return frame;
+/** Reads a frame into memory of its own, which a learner may take over. @throws the disk's error */
+export async function readFrame(frame: Frame): Promise<Uint8Array> {
+  if (!('file' in frame)) return new Uint8Array(frame);
   const { disk, file, byteLength } = frame;
-  try {
-    return await (disk.readInto?.(file, new Uint8Array(byteLength)) ?? disk.readFile(file));
-  } finally {
-    discardFrame(frame);
-  }
+  return disk.readInto?.(file, new Uint8Array(byteLength)) ?? disk.readFile(file);
 }
 
 /** Opens a frame to read parts of it. It stays readable if it is discarded meanwhile. @throws the disk's error */
@@ -72,7 +68,7 @@ export class RoundFiles {
   /** @throws the disk's error */
   async begin(byteLength: number): Promise<GrowingFrame> {
     const disk = this.#disk;
-    const frame = { byteLength, file: path.join(this.#folder, randomBytes(8).toString('hex')), disk, holders: 0 };
+    const frame = { byteLength, file: path.join(this.#folder, randomBytes(8).toString('hex')), disk, holders: 1 };
     await disk.mkdir(this.#folder, { recursive: true });
     const opened: DiskFile = await disk.open(frame.file, 'wx');
     return {
@@ -86,19 +82,26 @@ export class RoundFiles {
     };
   }
 
+  /** Joins pieces that have this many bytes in all. @throws the disk's error */
+  async collect(byteLength: number, pieces: Iterable<Uint8Array>): Promise<Frame> {
+    if (byteLength <= ROUND_PART_BYTES) return Buffer.concat([...pieces]);
+    const growing = await this.begin(byteLength);
+    try {
+      for (const piece of pieces) await growing.append(piece);
+      return await growing.finish();
+    } catch (error) {
+      await growing.abandon();
+      throw error;
+    }
+  }
+
   /** Moves an own frame to a file. If the disk fails, it stays in memory, since the partners wait for it. */
   async keep(bytes: Uint8Array, onError: (error: unknown) => void): Promise<Frame> {
     if (bytes.length <= ROUND_PART_BYTES) return bytes;
-    let growing: GrowingFrame | undefined;
-    try {
-      growing = await this.begin(bytes.length);
-      await growing.append(bytes);
-      return await growing.finish();
-    } catch (error) {
-      await growing?.abandon();
+    return this.collect(bytes.length, [bytes]).catch((error: unknown) => {
       onError(error);
       return bytes;
-    }
+    });
   }
 
   /** Deletes all frames, also those that a crash has left. Never rejects: what stays is deleted the next time. */

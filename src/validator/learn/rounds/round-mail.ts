@@ -6,13 +6,22 @@ import { discardFrame, type Frame, holdFrame } from './round-files.ts';
 const RESEND_MS = 500;
 
 export interface RoundMailOptions extends Pick<ExchangeLoopOptions, 'sleep' | 'on'>, Pick<PatienceOptions, 'reportOf'> {
-  readonly send: (peer: string, frame: Frame, signal: AbortSignal, round: number) => Promise<void>;
+  /** @returns the number of bytes that it has sent */
+  readonly send: (peer: string, message: Message, signal: AbortSignal) => Promise<number>;
 }
 
 /** The weights that a validator had at an age. */
 export interface Message {
   readonly age: number;
   readonly bytes: Frame;
+  /** Its sender was late. The frame has what its round has changed, which a later round can use too. */
+  readonly isChange?: boolean | undefined;
+  /** The receiver is to keep the frame, since the next one may come as a difference to it. */
+  readonly isBase?: boolean | undefined;
+  /** How many bytes it took to receive it. Default: those of the frame. */
+  readonly receivedBytes?: number | undefined;
+  /** What is sent in place of `bytes` to a peer that has kept this earlier frame. */
+  readonly difference?: { readonly bytes: Frame; readonly base: Frame } | undefined;
 }
 
 /** Keeps the weights of partners until their round, and offers the own ones until each partner has taken them. It discards the frames that it drops. */
@@ -35,6 +44,11 @@ export class RoundMail {
     return this.#inbox.size === 0;
   }
 
+  /** The newest own message. */
+  get sent(): Message | undefined {
+    return this.#sent;
+  }
+
   /** Messages are sent from now on, until the signal is aborted. */
   open(signal: AbortSignal): void {
     this.#signal = signal;
@@ -50,13 +64,14 @@ export class RoundMail {
     return this.#sent?.owed.has(peer) === true;
   }
 
-  /** @returns whether the message is kept: it is new, and not older than the own weights */
+  /** @returns whether the message is of use: it is new, and not older than the own weights. A change always is, and the caller keeps it */
   receive(peer: string, message: Message, ownAge: number): boolean {
     if (message.age <= (this.#heard.get(peer) ?? -1)) {
       this.#repeatTo(peer);
       return false;
     }
     this.#heard.set(peer, message.age);
+    if (message.isChange) return true;
     if (message.age < ownAge) return false;
     const messages = [...(this.#inbox.get(peer) ?? []), message];
     for (const dropped of messages.splice(0, messages.length - 2)) discardFrame(dropped.bytes);
@@ -81,8 +96,8 @@ export class RoundMail {
 
   /** Sends a message in the background. Earlier ones that have not been taken are given up. */
   post(message: Message | undefined, receivers: readonly string[]): void {
-    holdFrame(message?.bytes);
-    discardFrame(this.#sent?.bytes);
+    for (const frame of framesOf(message)) holdFrame(frame);
+    for (const frame of framesOf(this.#sent)) discardFrame(frame);
     this.#sent = message && { ...message, owed: new Set(receivers), repeated: new Set() };
     for (const peer of receivers) void this.#deliver(peer);
   }
@@ -105,17 +120,16 @@ export class RoundMail {
     const isAway = (report = reportOf(peer)): boolean =>
       report === undefined || report.problem?.reason === REASONS.WaitingForCode;
     for (let hasFailed = false; !signal.aborted && this.#sent?.owed.has(peer); ) {
-      const { bytes, age, owed } = this.#sent;
+      const { owed, repeated: _, ...message } = this.#sent;
       // A peer that has sent this round is back, whatever its last report says.
-      if (!hasFailed || !isAway() || this.#heard.get(peer) === age) {
+      if (!hasFailed || !isAway() || this.#heard.get(peer) === message.age) {
         owed.delete(peer);
         try {
-          await send(peer, bytes, signal, age);
-          on.sent(peer, bytes.byteLength);
+          on.sent(peer, await send(peer, message, signal));
           hasFailed = false;
         } catch (error) {
           owed.add(peer);
-          on.sent(peer, bytes.byteLength, error);
+          on.sent(peer, (message.difference ?? message).bytes.byteLength, error);
           hasFailed = true;
         }
       }
@@ -124,3 +138,8 @@ export class RoundMail {
     this.#sending.delete(peer);
   }
 }
+
+const framesOf = (message: Message | undefined): readonly (Frame | undefined)[] => [
+  message?.bytes,
+  message?.difference?.bytes,
+];

@@ -3,11 +3,13 @@ import type { TrainingModel } from '../../../network/membership/index.ts';
 import type { ExchangeLoopOptions } from '../exchange-loop.ts';
 import type { Circle, Circles } from './circles.ts';
 import { RoundAverage } from './round-average.ts';
+import type { Frame } from './round-files.ts';
 import type { RoundLearner } from './round-learner.ts';
 import type { Message } from './round-mail.ts';
 
 export interface RoundMergerOptions extends Pick<ExchangeLoopOptions, 'trust' | 'rowWeights' | 'ages' | 'on'> {
-  readonly learner: Pick<RoundLearner, 'merge'>;
+  readonly learner: Pick<RoundLearner, 'merge' | 'mergeAgain'>;
+  readonly self: string;
   readonly model: TrainingModel;
   readonly circles: Pick<Circles, 'of' | 'partyOf' | 'others'>;
   /** The highest age that is certified, or that more owners report than can be lying. */
@@ -19,6 +21,25 @@ export interface RoundMergerOptions extends Pick<ExchangeLoopOptions, 'trust' | 
 export interface Received {
   readonly peer: string;
   readonly message: Message;
+}
+
+/** The outcome of a merge, and the peer whose message it was. */
+export interface Merged extends MergeOutcome {
+  readonly peer: string;
+}
+
+export interface MergeTerms {
+  /** An age that most partners have sent. It is believed, although they have not reported it yet. */
+  readonly sentByMost?: number | undefined;
+  /** The own frame of the round, if all are to arrive at the same bits. */
+  readonly own?: Frame | undefined;
+}
+
+/** A frame in the average, and how much it counts there. */
+interface Counted {
+  readonly peer: string;
+  readonly bytes: Frame;
+  readonly weight: number;
 }
 
 /** Decides how much the weights of each party count in a round, and merges them. With `merge: pooled`, the result is that of FedAvg. */
@@ -50,10 +71,11 @@ export class RoundMerger {
   }
 
   /** Merges one message of each party that has not had its turn. */
-  async merge(received: readonly Received[], ownAge: number): Promise<readonly MergeOutcome[]> {
-    const { circles, learner, model, on } = this.#options;
+  async merge(received: readonly Received[], ownAge: number, terms: MergeTerms = {}): Promise<readonly Merged[]> {
+    const { circles, learner, model, self, on } = this.#options;
+    const { sentByMost = 0, own } = terms;
     const believed = received
-      .map((one) => ({ ...one, age: this.#believedAge(one, ownAge) }))
+      .map((one) => ({ ...one, age: Math.max(this.#believedAge(one, ownAge), Math.min(one.message.age, sentByMost)) }))
       .sort((a, b) => b.age - a.age);
     const newest = believed[0]?.age ?? ownAge;
     const isFollower = believed.some(({ peer }) => circles.of(peer) === 'leaders');
@@ -61,21 +83,40 @@ export class RoundMerger {
     if (newest > ownAge) this.#average = new RoundAverage(newest, ownAge / newest);
     const average = this.#average;
     if (average?.age !== newest) return [];
-    const due = believed.filter(({ peer }) => average.takeTurn(circles.partyOf(peer)));
+    // A change would be added to the settled weights, which are outdated if this validator has missed rounds.
+    const usable = believed.filter(({ message }) => !message.isChange || newest === ownAge);
+    const due = usable.filter(({ peer }) => average.takeTurn(circles.partyOf(peer)));
     const byRows = this.#weightsByRows(due, newest);
-    const outcomes: MergeOutcome[] = [];
+    const isPooled = model.spec.learning.merge === 'pooled';
+    const outcomes: Merged[] = [];
+    const counted: Counted[] = [];
     for (const { peer, message, age } of due) {
       const trusted = this.#trustIn(peer) * (byRows?.get(peer) ?? 1);
       const weight = trusted * (age / Math.max(1, newest));
       const share = isFollower ? 1 : average.shareOf(weight);
-      const terms = model.spec.learning.merge === 'pooled' ? { trust: 1, share } : { trust: Math.min(1, trusted) };
-      const { byteLength } = message.bytes; // merging transfers the bytes to the worker
-      const outcome = await learner.merge(message.bytes, { ...this.#senderOf(peer, age), ...terms });
+      const shares = isPooled ? { trust: 1, share } : { trust: Math.min(1, trusted) };
+      const outcome = await learner.merge(message.bytes, { ...this.#senderOf(peer, age), ...shares });
       if (outcome.accepted) average.add(weight);
-      on.merged(peer, byteLength, outcome);
-      outcomes.push(outcome);
+      if (outcome.accepted && weight > 0) counted.push({ peer, bytes: message.bytes, weight });
+      on.merged(peer, message.receivedBytes ?? message.bytes.byteLength, outcome);
+      outcomes.push({ ...outcome, peer });
     }
+    if (own !== undefined && counted.length > 0 && isPooled && !isFollower && newest === ownAge)
+      await this.#mergeInOrder([...counted, { peer: self, bytes: own, weight: 1 }]);
     return outcomes;
+  }
+
+  /**
+   * Computes the average again in an order that all share. Each began the first time with its own weights, so their last bits differ, and
+   * each voter would have to evaluate the version of this round once more.
+   */
+  async #mergeInOrder(counted: readonly Counted[]): Promise<void> {
+    let total = 0;
+    for (const { bytes, weight } of counted.toSorted((a, b) => (a.peer < b.peer ? -1 : 1))) {
+      total += weight;
+      // Each validator has the weights relative to its own, which rounds differently.
+      await this.#options.learner.mergeAgain(bytes, Math.fround(weight / total));
+    }
   }
 
   /** Those who average all weights of the last round must arrive at the same ones, or they could not agree on a version. So must seats. */

@@ -1,44 +1,63 @@
 /** Both ends of ROUND_PROTOCOL, which carries the frame of a round in parts. */
 import { randomBytes } from 'node:crypto';
 import { errorMessage } from '../../../lib/base/index.ts';
+import { MalformedError } from '../../../lib/codec/index.ts';
 import { errorCode } from '../../../lib/disk/index.ts';
 import { Refusal } from '../../../network/overlay/index.ts';
 import { ask, type Requester } from '../../../network/protocol/index.ts';
-import { ROUND_PART_BYTES, ROUND_PROTOCOL, type RoundPart } from '../../member-protocols.ts';
-import { discardFrame, type Frame, type GrowingFrame, openFrame, type RoundFiles } from './round-files.ts';
+import { type NextPart, ROUND_PART_BYTES, ROUND_PROTOCOL, type RoundPart } from '../../member-protocols.ts';
+import { restoreFrame } from './round-difference.ts';
+import { discardFrame, type Frame, type GrowingFrame, holdFrame, openFrame, type RoundFiles } from './round-files.ts';
+import type { Message } from './round-mail.ts';
 
 /** What each part says about its frame. */
-export type RoundHead = Omit<RoundPart, 'id' | 'bytes' | 'offset' | 'part'>;
+type RoundHead = Omit<RoundPart, 'id' | 'base' | 'bytes' | 'offset' | 'part'>;
 
 /** A frame keeps its id when it is sent again, so that the receiver can go on where it was. */
 const ids = new WeakMap<Frame, string>();
 
-/** Sends the parts that the peer asks for, one at a time. @throws RequestError, MalformedError, or the disk's error */
+function idOf(frame: Frame): string {
+  const id = ids.get(frame) ?? randomBytes(8).toString('hex');
+  ids.set(frame, id);
+  return id;
+}
+
+/**
+ * Sends the difference of a message, or its whole frame if the peer cannot use that.
+ * @returns the size of what the peer has taken @throws RequestError, MalformedError, or the disk's error
+ */
 export async function sendRound(
   network: Requester,
   peer: string,
-  { frame, ...head }: RoundHead & { readonly frame: Frame },
+  { message, ...about }: Pick<RoundHead, 'model' | 'rows' | 'run'> & { readonly message: Message },
   signal: AbortSignal,
-): Promise<void> {
-  const id = ids.get(frame) ?? randomBytes(8).toString('hex');
-  ids.set(frame, id);
-  using opened = openFrame(frame);
-  const bytes = frame.byteLength;
-  const memory = new Uint8Array(Math.min(bytes, ROUND_PART_BYTES));
-  for (let offset = 0; offset < bytes; ) {
-    const part = memory.subarray(0, opened.read(offset, memory));
-    const { next } = await ask(network, peer, ROUND_PROTOCOL, { ...head, id, bytes, offset, part }, { signal });
-    // Otherwise a peer could ask for the same parts for ever. One that has restarted gets the first part with the next attempt.
-    if (next <= offset) throw new Error(`the peer has not taken the part at byte ${offset} of the weights`);
-    offset = next;
-  }
+): Promise<number> {
+  const { age, bytes: whole, isChange, isBase, difference } = message;
+  const head = { ...about, round: age, id: idOf(whole), ...(isChange && { isChange }), ...(isBase && { isBase }) };
+  /** Sends the parts that the peer asks for, one at a time. @returns false if it lacks the base */
+  const send = async (frame: Frame, base?: Frame): Promise<boolean> => {
+    using opened = openFrame(frame);
+    const fields = { ...head, ...(base && { base: idOf(base) }), bytes: frame.byteLength };
+    const memory = new Uint8Array(Math.min(fields.bytes, ROUND_PART_BYTES));
+    for (let offset = 0; offset < fields.bytes; ) {
+      const part = memory.subarray(0, opened.read(offset, memory));
+      const { next, lacksBase } = await ask(network, peer, ROUND_PROTOCOL, { ...fields, offset, part }, { signal });
+      if (lacksBase && base !== undefined) return false;
+      // Otherwise a peer could ask for the same parts for ever. One that has restarted gets the first part with the next attempt.
+      if (next <= offset) throw new Error(`the peer has not taken the part at byte ${offset} of the weights`);
+      offset = next;
+    }
+    return true;
+  };
+  if (difference !== undefined && (await send(difference.bytes, difference.base))) return difference.bytes.byteLength;
+  await send(whole);
+  return whole.byteLength;
 }
 
 /** Gets a complete frame. @returns whether it keeps the frame, which is discarded otherwise */
-export type OnFrame = (peer: string, frame: Frame, head: RoundHead) => boolean;
+export type OnFrame = (peer: string, frame: Frame, head: RoundHead & Pick<RoundPart, 'bytes'>) => boolean;
 
-interface Taken {
-  readonly next: number;
+interface Taken extends NextPart {
   /** Present once it is complete. */
   readonly frame?: Frame;
 }
@@ -50,32 +69,39 @@ interface Arriving {
   received: number;
 }
 
-/** Joins the parts that peers send to one learner. It holds one unfinished frame for each peer. */
+/** Joins the parts that peers send to one learner. For each peer, it holds one unfinished frame, and the base of the next difference. */
 export class RoundArrivals {
-  readonly #files: Pick<RoundFiles, 'begin'>;
+  readonly #files: Pick<RoundFiles, 'begin' | 'collect'>;
   readonly #maxBytes: number;
   readonly #onFrame: OnFrame;
   readonly #arriving = new Map<string, Arriving>();
+  readonly #bases = new Map<string, { readonly id: string; readonly frame: Frame }>();
   /** The peers whose part is being written. */
   readonly #writing = new Set<string>();
   #isClosed = false;
 
   /** @param maxBytes the size of the largest frame that the learner's tensors can have */
-  constructor(files: Pick<RoundFiles, 'begin'>, maxBytes: number, onFrame: OnFrame) {
+  constructor(files: Pick<RoundFiles, 'begin' | 'collect'>, maxBytes: number, onFrame: OnFrame) {
     this.#files = files;
     this.#maxBytes = maxBytes;
     this.#onFrame = onFrame;
   }
 
   /** @returns the offset of the part that is needed next; the size of the frame once it is complete @throws Refusal */
-  async receivePart(peer: string, sent: RoundPart): Promise<number> {
-    const { next, frame } = await this.#take(peer, sent);
+  async receivePart(peer: string, sent: RoundPart): Promise<NextPart> {
+    const { frame, ...reply } = await this.#take(peer, sent);
     if (this.#isClosed) {
       discardFrame(frame);
       throw new Refusal('not-here', 'this validator has stopped training the model');
     }
-    if (frame !== undefined && !this.#onFrame(peer, frame, sent)) discardFrame(frame);
-    return next;
+    if (frame === undefined) return reply;
+    this.#dropBase(peer);
+    if (sent.isBase) {
+      holdFrame(frame);
+      this.#bases.set(peer, { id: sent.id, frame });
+    }
+    if (!this.#onFrame(peer, frame, sent)) discardFrame(frame);
+    return reply;
   }
 
   async #take(peer: string, sent: RoundPart): Promise<Taken> {
@@ -85,11 +111,19 @@ export class RoundArrivals {
     if (part.length === 0 || part.length !== Math.min(ROUND_PART_BYTES, bytes - offset))
       throw new Refusal('malformed', `a part of ${part.length} bytes cannot be at byte ${offset} of ${bytes}`);
     if (this.#writing.has(peer)) throw new Refusal('busy', 'the previous part is still being written');
+    const kept = this.#bases.get(peer);
+    if (sent.base !== undefined && sent.base !== kept?.id) return { next: 0, lacksBase: true };
     this.#writing.add(peer);
     try {
-      return await this.#write(peer, sent);
+      const taken = await this.#write(peer, sent);
+      if (taken.frame === undefined || sent.base === undefined || kept === undefined) return taken;
+      const restoring = restoreFrame(taken.frame, kept.frame, this.#files, this.#maxBytes);
+      return { ...taken, frame: await restoring.finally(() => discardFrame(taken.frame)) };
     } catch (error) {
       await this.#abandon(peer);
+      // The whole frame needs less room on the volume than a base, a difference and their sum.
+      this.#dropBase(peer);
+      if (error instanceof MalformedError) throw new Refusal('malformed', error.message);
       throw new Refusal(
         'not-here',
         `the volume of this validator cannot take the weights (${errorCode(error) ?? errorMessage(error)})`,
@@ -100,9 +134,10 @@ export class RoundArrivals {
     }
   }
 
-  /** Deletes the unfinished frames. */
+  /** Deletes the unfinished frames and the bases. */
   async close(): Promise<void> {
     this.#isClosed = true;
+    for (const peer of this.#bases.keys()) this.#dropBase(peer);
     const idle = [...this.#arriving.keys()].filter((peer) => !this.#writing.has(peer));
     await Promise.all(idle.map((peer) => this.#abandon(peer)));
   }
@@ -123,6 +158,11 @@ export class RoundArrivals {
     const frame = await arriving.growing.finish();
     this.#arriving.delete(peer);
     return { next: bytes, frame };
+  }
+
+  #dropBase(peer: string): void {
+    discardFrame(this.#bases.get(peer)?.frame);
+    this.#bases.delete(peer);
   }
 
   async #abandon(peer: string): Promise<void> {

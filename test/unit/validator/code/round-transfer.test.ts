@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type Disk, realDisk } from '../../../../src/lib/disk/index.ts';
 import type { Requester } from '../../../../src/network/protocol/index.ts';
-import { type Frame, RoundFiles, takeFrame } from '../../../../src/validator/learn/rounds/round-files.ts';
-import { RoundMail } from '../../../../src/validator/learn/rounds/round-mail.ts';
+import { differenceOf } from '../../../../src/validator/learn/rounds/round-difference.ts';
+import { discardFrame, type Frame, RoundFiles, readFrame } from '../../../../src/validator/learn/rounds/round-files.ts';
+import { type Message, RoundMail } from '../../../../src/validator/learn/rounds/round-mail.ts';
 import { RoundArrivals, sendRound } from '../../../../src/validator/learn/rounds/round-transfer.ts';
 import {
   ROUND_PART_BYTES as PART,
@@ -27,21 +28,21 @@ async function setUp({ disk = realDisk, keeps = true } = {}) {
   const arrivals = new RoundArrivals(files, BYTES.length, (_, frame) => frames.push(frame) > 0 && keeps);
   onTestFinished(() => arrivals.close());
   /** Sends a frame, and returns the offsets of its requests. @param lostAt the request with this offset fails */
-  const send = async (frame: Frame, lostAt?: number): Promise<number[]> => {
+  const send = async (frame: Frame, lostAt?: number, more?: Partial<Message>): Promise<number[]> => {
     const offsets: number[] = [];
     const network: Requester = {
       async request(_peer, _protocol, bytes) {
         const part = ROUND_PROTOCOL.request.decode(bytes);
         if (part.offset === lostAt) throw new Error('the connection was closed');
         offsets.push(part.offset);
-        return ROUND_PROTOCOL.reply.encode({ next: await arrivals.receivePart('peer', part) });
+        return ROUND_PROTOCOL.reply.encode(await arrivals.receivePart('peer', part));
       },
     };
-    await sendRound(network, 'receiver', { ...HEAD, frame }, signal);
+    await sendRound(network, 'receiver', { ...HEAD, message: { age: 1, bytes: frame, ...more } }, signal);
     return offsets;
   };
-  const receive = (fields: Partial<RoundPart>) =>
-    arrivals.receivePart('peer', {
+  const receive = async (fields: Partial<RoundPart>) => {
+    const { next } = await arrivals.receivePart('peer', {
       ...HEAD,
       id: 'a',
       bytes: BYTES.length,
@@ -49,17 +50,20 @@ async function setUp({ disk = realDisk, keeps = true } = {}) {
       part: BYTES.subarray(0, PART),
       ...fields,
     });
+    return next;
+  };
   const expectFiles = (count: number) => expect.poll(() => readdir(folder), { interval: 2 }).toHaveLength(count);
   const keep = () => files.keep(BYTES, () => undefined);
-  return { arrivals, frames, send, receive, expectFiles, keep };
+  return { arrivals, files, frames, send, receive, expectFiles, keep };
 }
 
 describe('the weights of a round', () => {
-  it('go from a file to a file, which is deleted once it is read', async () => {
+  it('go from a file to a file, which is deleted once it is discarded', async () => {
     const { frames, send, expectFiles, keep } = await setUp();
     expect(await send(await keep())).toEqual([0, PART, 2 * PART]);
     await expectFiles(2);
-    expect(BYTES.equals(await takeFrame(frames[0]!))).toBe(true);
+    expect(BYTES.equals(await readFrame(frames[0]!))).toBe(true);
+    discardFrame(frames[0]);
     await expectFiles(1);
   });
 
@@ -73,7 +77,7 @@ describe('the weights of a round', () => {
     const { frames, send } = await setUp();
     await expect(send(BYTES, 2 * PART)).rejects.toThrow('closed');
     expect(await send(BYTES)).toEqual([0, 2 * PART]);
-    expect(BYTES.equals(await takeFrame(frames[0]!))).toBe(true);
+    expect(BYTES.equals(await readFrame(frames[0]!))).toBe(true);
   });
 
   it('are deleted if the loop does not keep them', async () => {
@@ -90,9 +94,67 @@ describe('the weights of a round', () => {
 
   it('are not sent for ever to a peer that asks for the same part', async () => {
     const network = { request: async () => ROUND_PROTOCOL.reply.encode({ next: PART }) };
-    await expect(sendRound(network, 'peer', { ...HEAD, frame: BYTES }, signal)).rejects.toThrow(
+    await expect(sendRound(network, 'peer', { ...HEAD, message: { age: 1, bytes: BYTES } }, signal)).rejects.toThrow(
       'has not taken the part',
     );
+  });
+});
+
+describe('the difference to an earlier frame', () => {
+  /** It has a trailer of one byte. */
+  const frameOf = (numbers: Float32Array): Uint8Array =>
+    new Uint8Array(Buffer.concat([new Uint8Array(numbers.buffer), Uint8Array.of(7, 1, 0, 0, 0)]));
+  const numbersOf = (frame: Uint8Array): Float32Array => new Float32Array(frame.buffer, 0, (frame.length - 5) / 4);
+  const waves = (length: number, shift: number): Float32Array =>
+    new Float32Array(length).map((_, at) => Math.sin(at) + shift * Math.sin(7 * at));
+
+  /** Sends a base, and then another frame with its difference. */
+  async function sendTwo(length: number, isBase: boolean) {
+    const setup = await setUp();
+    const [base, bytes] = [frameOf(waves(length, 0)), frameOf(waves(length, 0.001))];
+    await setup.send(base, undefined, { isBase });
+    const difference = { bytes: await differenceOf(bytes, base, setup.files, 1), base };
+    const requests = await setup.send(bytes, undefined, { difference });
+    return { ...setup, requests, bytes, difference, received: await readFrame(setup.frames[1]!) };
+  }
+
+  it('has a quarter of the bytes, and gives the receiver exactly what the sender has rounded', async () => {
+    const { requests, bytes, difference, received, frames, expectFiles } = await sendTwo(530_001, true);
+    expect([requests, Buffer.compare(received, bytes)]).toEqual([[0], 0]);
+    expect(difference.bytes.byteLength / bytes.length).toBeCloseTo(0.258, 3);
+    const exact = waves(530_001, 0.001);
+    expect(numbersOf(received).every((number, at) => Math.abs(number - exact[at]!) < 0.001 / 120)).toBe(true);
+    for (const frame of frames) discardFrame(frame);
+    await expectFiles(0);
+  });
+
+  it('is followed by the whole frame if the receiver lacks the base', async () => {
+    const { requests, bytes, received } = await sendTwo(300, false);
+    expect([requests, Buffer.compare(received, bytes)]).toEqual([[0, 0], 0]);
+  });
+
+  it('keeps the mean of changes below one step, and makes no positive number negative', async () => {
+    const { files } = await setUp();
+    const blocks = (block: readonly number[]) =>
+      Float32Array.from({ length: 256_000 }, (_, at) => block[at % 128] ?? 0);
+    const frame = frameOf(blocks([127, 0.1, 0.1]));
+    await differenceOf(frame, frameOf(blocks([0, 0, 0.5])), files, 1);
+    const column = (at: number) => numbersOf(frame).filter((_, index) => index % 128 === at);
+    expect(column(1).reduce((sum, number) => sum + number) / 2000).toBeCloseTo(0.1, 1);
+    expect(Math.min(...column(2))).toBeGreaterThan(0);
+  });
+
+  it.each([
+    ['more numbers than it has bytes', Uint8Array.of(2, 0, 0, 0, 1)],
+    ['more numbers than its base', Uint8Array.of(100, ...new Uint8Array(120))],
+    ['no count', Uint8Array.of(0)],
+  ])('is refused with %s', async (_, part) => {
+    const { receive, frames } = await setUp();
+    await receive({ isBase: true, bytes: 8, part: new Uint8Array(8) });
+    await expect(receive({ id: 'b', base: 'a', bytes: part.length, part })).rejects.toMatchObject({
+      code: 'malformed',
+    });
+    expect(frames).toHaveLength(1);
   });
 });
 
@@ -132,7 +194,7 @@ describe('a hostile sender', () => {
 describe('the mail of rounds', () => {
   const mail = () =>
     new RoundMail({
-      send: async () => undefined,
+      send: async () => 0,
       sleep: async () => undefined,
       reportOf: () => undefined,
       on: { sent: () => undefined, merged: () => undefined, updated: () => undefined },
@@ -150,6 +212,7 @@ describe('the mail of rounds', () => {
     const [{ keep, expectFiles }, one, other] = [await setUp(), mail(), mail()];
     const message = { age: 1, bytes: await keep() };
     for (const circle of [one, other]) circle.post(message, []);
+    discardFrame(message.bytes);
     one.post({ age: 2, bytes: await keep() }, []);
     await expectFiles(2);
     other.post(undefined, []);

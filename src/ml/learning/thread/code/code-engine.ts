@@ -1,7 +1,8 @@
 /** Assembles a Model with `spec.code` in the training thread. It loads neither TensorFlow.js nor a feature. */
 import { weighsByRows } from '../../../../api/index.ts';
 import { ModelError } from '../../../data/index.ts';
-import { layoutOf } from '../../model/weight-layout.ts';
+import type { Decoded } from '../../exchange/frame.ts';
+import { layoutOf, mergeInto } from '../../model/weight-layout.ts';
 import type { LearnerFacts, LearnerInit, MergeOutcome, Sender, Updated } from '../../types.ts';
 import { Core } from '../core/core.ts';
 import type { Handlers } from '../core/operation.ts';
@@ -23,7 +24,13 @@ export function createCodeEngine(
 ): CodeEngine {
   const started = call('start', { index: partition.index, of: partition.of });
   const start = flatWeightsOf(started.tensors, layoutOf(started.tensors), 'the first weights');
-  const model: CodeModel = new CodeModel(init, partition, call, started, start, () => core.participant.average);
+  /** Returns or throws the outcome of a round that had to be taken before `update(1)`, since an evaluation needed the code. */
+  let takenEarly: (() => Updated) | undefined;
+  const finishRound = (): void => {
+    takenEarly = outcomeOf(() => core.update(1));
+  };
+  const settled = (): Float32Array => core.participant.average;
+  const model: CodeModel = new CodeModel(init, partition, call, started, start, { settled, finishRound });
   const core: Core = new Core(model, start, [
     {
       steps: ({ train }) => ({
@@ -39,7 +46,21 @@ export function createCodeEngine(
   if (resume !== undefined) core.load(resume);
 
   const own: Partial<Handlers<Operations>> = {
+    beginRound: () => void model.begin(core.participant.own.flat, core.age),
+    update(leased) {
+      const outcome = takenEarly;
+      takenEarly = undefined;
+      return outcome === undefined ? core.update(leased) : outcome();
+    },
+    load(snapshot) {
+      if (model.isTraining) finishRound();
+      core.load(snapshot);
+    },
+    change: () => model.framing.encodeChange(core.participant.own.flat, core.age),
     merge: (bytes, sender) => merge(core, bytes, sender),
+    mergeAgain(bytes, share) {
+      if (!model.guard.hasClipped) mergeAgain(core.participant.own.flat, model.framing.decode(bytes), share);
+    },
     evaluate(snapshot) {
       // This is called regularly, so a pod that has gone is noticed even while nothing is trained.
       call('check');
@@ -95,6 +116,25 @@ function merge(core: Core, bytes: Uint8Array, sender: Sender | undefined): Merge
     if (!(error instanceof EvaluationError)) throw error;
     const unjudged = { distance: Number.NaN, gain: Number.NaN };
     return { ...unjudged, age: core.age, accepted: false, isNews: false, reason: error.message };
+  }
+}
+
+function mergeAgain(own: Float32Array, decoded: Decoded, share: number): void {
+  const weights = decoded.isValid ? decoded.payload.weights : undefined;
+  if (weights === undefined) throw new RangeError('Only frames that this round has accepted can be merged again.');
+  // A merge with the share 1 could leave traces of the own weights in the last bits.
+  if (share === 1) own.set(weights);
+  else mergeInto(own, weights, share);
+}
+
+function outcomeOf<Result>(run: () => Result): () => Result {
+  try {
+    const result = run();
+    return () => result;
+  } catch (error) {
+    return () => {
+      throw error;
+    };
   }
 }
 

@@ -9,7 +9,7 @@ import type { Evaluation, ModelInit, TrainingSlot } from '../../types.ts';
 import { BestWeights } from '../core/best-weights.ts';
 import type { Exchange, StepPolicy, Trainable } from '../core/trainable.ts';
 import type { CallCode } from './remote-code.ts';
-import { roundFraming } from './round-frame.ts';
+import { type RoundFraming, roundFraming } from './round-frame.ts';
 import { RoundGuard } from './round-guard.ts';
 import { checkSameTensors } from './same-tensors.ts';
 
@@ -19,6 +19,14 @@ const MAX_EVALUATIONS = 128;
 /** The code has raised an error in an evaluation. It may still be able to evaluate other weights. */
 export class EvaluationError extends CodeFailedError {}
 
+/** The core that has the weights of the model. */
+export interface CoreOfCode {
+  /** The weights that the last round has left. */
+  readonly settled: () => Float32Array;
+  /** Waits for the round that has begun, and takes its result out of the shared memory. */
+  readonly finishRound: () => void;
+}
+
 /** A model that the code of a training pod trains and evaluates. A step is a round of the code. */
 export class CodeModel implements Trainable {
   readonly init: ModelInit;
@@ -27,6 +35,7 @@ export class CodeModel implements Trainable {
   readonly validation: BestWeights;
   readonly facts: CodeFacts;
   readonly guard: RoundGuard;
+  readonly framing: RoundFraming;
   /** The evaluation of the first weights. */
   readonly baseline: Evaluation;
   /** The age of the weights that the last round has left, after those of the others were merged. */
@@ -34,6 +43,7 @@ export class CodeModel implements Trainable {
   /** The number of rows of the last round, if the code has told it. */
   rows: number | undefined;
   readonly #call: CallCode;
+  readonly #core: CoreOfCode;
   /** The memory that this thread shares with the main thread. All weights go to the code and come back through it. */
   readonly #shared: Float32Array;
   /** By the digest of the weights. */
@@ -41,10 +51,12 @@ export class CodeModel implements Trainable {
   #slot: TrainingSlot;
   /** The round after which the code has said that it has no further one. */
   #finishedAfter: number | undefined;
+  /** The round that the code is training. The shared memory belongs to the code meanwhile. */
+  #begun: number | undefined;
+  #hasTrained = false;
 
   /**
    * @param start the flat weights of `started`. Later calls overwrite them
-   * @param settled the weights that the last round has left
    * @throws CodeFailedError, CodeGoneError
    */
   constructor(
@@ -53,7 +65,7 @@ export class CodeModel implements Trainable {
     call: CallCode,
     started: CodeStarted,
     start: Float32Array,
-    settled: () => Float32Array,
+    core: CoreOfCode,
   ) {
     const { tensors, rounds, frozen } = started;
     // Messages carry the uid, so those of a validator with other frozen tensors are refused.
@@ -61,6 +73,7 @@ export class CodeModel implements Trainable {
       frozen === undefined ? init : { ...init, uid: `${init.uid} with frozen tensors ${frozen.slice(0, 16)}` };
     this.layout = layoutOf(tensors);
     this.#call = call;
+    this.#core = core;
     this.#shared = start;
     this.#slot = slot;
     this.steps = { train: (weights, age) => this.#train(weights, age), update: (run) => run() };
@@ -77,6 +90,8 @@ export class CodeModel implements Trainable {
         return this.score(this.#shared).loss;
       },
     };
+    const { settled } = core;
+    this.framing = roundFraming({ model: this.init.uid, layout: this.layout, settled });
     this.guard = new RoundGuard({ trainee, settled, clips: init.spec.learning.clip !== 'none' });
   }
 
@@ -89,17 +104,28 @@ export class CodeModel implements Trainable {
     return this.rounds !== undefined && this.#roundOf(this.settledAge) >= this.rounds;
   }
 
+  get isTraining(): boolean {
+    return this.#begun !== undefined;
+  }
+
+  /** Gives the code the round after this age, and returns its number at once. */
+  begin(weights: Float32Array, age: number): number {
+    const round = this.#roundOf(age) + 1;
+    const { index, of } = this.#slot;
+    this.#call('begin', this.#tensorsOf(weights), round, { index, of });
+    this.#begun = round;
+    return round;
+  }
+
   exchange(train: Trainee['train']): Exchange {
-    const { uid, spec } = this.init;
     const trainee: Trainee = {
       layout: this.layout,
       baselineLoss: this.baseline.loss,
       train,
       referenceLoss: (weights) => this.score(weights).loss,
     };
-    const framing = roundFraming(uid, this.layout, spec.learning.compression.bits === 8 ? 'int8' : 'f32');
     // The running average is replaced after each round, so it needs no evaluations to protect it from drift.
-    return { trainee, guard: this.guard, framing, keepsAverage: true, isDrifting: () => false };
+    return { trainee, guard: this.guard, framing: this.framing, keepsAverage: true, isDrifting: () => false };
   }
 
   /** The code has only one set of rows to evaluate on. */
@@ -139,12 +165,16 @@ export class CodeModel implements Trainable {
   }
 
   #train(weights: Float32Array, age: number): ReturnType<Trainee['train']> {
-    const round = this.#roundOf(age) + 1;
-    const { index, of } = this.#slot;
-    const { tensors, rows, loss, isFinished } = this.#call('train', this.#tensorsOf(weights), round, { index, of });
+    const round = this.#begun ?? this.begin(weights, age);
+    this.#begun = undefined;
+    const result = this.#call('trained');
+    if (result === undefined) throw new RangeError('The code has not begun a round.');
+    const { tensors, rows, loss, isFinished } = result;
     const what = `the weights of round ${round}`;
     const trained = flatWeightsOf(tensors, this.layout, what);
-    this.checked(trained, what);
+    // The average is evaluated anyway. This names code that is broken from its start, or that may have spoiled an average.
+    if (!this.#hasTrained || this.guard.evaluatesAll) this.checked(trained, what);
+    this.#hasTrained = true;
     weights.set(trained);
     this.rows = rows;
     if (isFinished) this.#finishedAfter = round;
@@ -158,6 +188,7 @@ export class CodeModel implements Trainable {
 
   /** Copies weights into the shared memory, unless they are there. */
   #share(weights: Float32Array): Float32Array {
+    if (this.isTraining) this.#core.finishRound();
     if (weights.buffer !== this.#shared.buffer) this.#shared.set(weights);
     return this.#shared;
   }

@@ -36,9 +36,20 @@ export class RoundGuard implements Judge {
   #hasJudged = false;
   #hasUnevaluated = false;
   #evaluatesAll = false;
+  #hasClipped = false;
 
   constructor(options: RoundGuardOptions) {
     this.#options = options;
+  }
+
+  /** Whether a round had to be undone. */
+  get evaluatesAll(): boolean {
+    return this.#evaluatesAll;
+  }
+
+  /** Whether weights of this round have counted less than their share. */
+  get hasClipped(): boolean {
+    return this.#hasClipped;
   }
 
   judge(
@@ -74,6 +85,7 @@ export class RoundGuard implements Judge {
     if (length > REFUSED_RADII * radius)
       return refused('it is much further away than a round leads, and merging it raises the loss');
     this.#hasUnevaluated = true;
+    this.#hasClipped = true;
     // With the power 1, all such weights would move the average equally far.
     return { ...accepted, strength: trust * (radius / length) ** 2 };
   }
@@ -84,6 +96,7 @@ export class RoundGuard implements Judge {
     this.#evaluatesAll ||= isHarmed;
     this.#hasUnevaluated = false;
     this.#hasJudged = false;
+    this.#hasClipped = false;
     return !isHarmed;
   }
 

@@ -4,13 +4,32 @@ import { describe, sameTensor } from '../../model/weight-layout.ts';
 
 type NamedShape = Pick<NamedTensor, 'name' | 'shape'>;
 
+/** The position of a tensor, and its two descriptions, such as `w [2, 3]` or `missing`. */
+export interface DifferentTensor {
+  readonly at: number;
+  readonly found: string;
+  readonly expected: string;
+}
+
+/** The first tensor whose name or shape is not the expected one; undefined if all are. */
+export function firstDifferentTensor(
+  tensors: readonly NamedShape[],
+  wanted: readonly NamedShape[],
+): DifferentTensor | undefined {
+  for (let at = 0; at < Math.max(tensors.length, wanted.length); at++) {
+    const [found, expected] = [tensors[at], wanted[at]];
+    if (found === undefined || expected === undefined || !sameTensor(found, expected))
+      return { at, found: describe(found), expected: describe(expected) };
+  }
+  return undefined;
+}
+
 /** @param what such as "the weights of round 3" @throws CodeFailedError that names the first tensor that differs from the first weights */
 export function checkSameTensors(tensors: readonly NamedShape[], first: readonly NamedShape[], what: string): void {
-  for (let at = 0; at < Math.max(tensors.length, first.length); at++) {
-    const [tensor, expected] = [tensors[at], first[at]];
-    if (tensor === undefined || expected === undefined || !sameTensor(tensor, expected))
-      throw new CodeFailedError(
-        `In ${what}, tensor ${at} is ${describe(tensor)}, but in the first weights it is ${describe(expected)}. Return the same tensors each time.`,
-      );
-  }
+  const different = firstDifferentTensor(tensors, first);
+  if (different === undefined) return;
+  const { at, found, expected } = different;
+  throw new CodeFailedError(
+    `In ${what}, tensor ${at} is ${found}, but in the first weights it is ${expected}. Return the same tensors each time.`,
+  );
 }

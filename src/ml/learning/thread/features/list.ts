@@ -1,3 +1,4 @@
+import { codeOperations, withoutCode } from '../code/operations.ts';
 import { withHooksOnly, withOperations } from '../core/feature.ts';
 import { analysisOperations } from './analysis/operations.ts';
 import { auditOperations } from './audits/operations.ts';
@@ -18,4 +19,5 @@ export const FEATURES = [
   withOperations(userOperations, async () => (await import('./users/start.ts')).startUsers),
   withOperations(predictionOperations, async () => (await import('./predictions/start.ts')).startPredictions),
   withOperations(analysisOperations, async () => (await import('./analysis/start.ts')).startAnalysis),
+  withOperations(codeOperations, async () => withoutCode),
 ] as const;

@@ -46,6 +46,14 @@ describe('the training thread', () => {
 
   it('moves weights to the thread, but copies what callers use again', () => {
     const moving = Object.entries(OPERATIONS).filter(([, { movesFirstArgument }]) => movesFirstArgument);
-    expect(moving.map(([name]) => name).sort()).toEqual(['analyze', 'evaluate', 'load', 'merge', 'score', 'validate']);
+    expect(moving.map(([name]) => name).sort()).toEqual([
+      'analyze',
+      'evaluate',
+      'load',
+      'merge',
+      'mergeAgain',
+      'score',
+      'validate',
+    ]);
   });
 });

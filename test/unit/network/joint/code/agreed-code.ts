@@ -11,6 +11,7 @@ export const LOCAL = {
   command: ['python', 'train.py'],
   config: { rate: '0.1' },
   timeoutSeconds: 60,
+  completeRounds: true,
   loss: 'val_loss',
   ignoreStrategy: true,
 };

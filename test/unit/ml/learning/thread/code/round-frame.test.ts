@@ -6,8 +6,8 @@ const tensors = [
   { name: 'b', shape: [] },
   { name: 'w', shape: [2] },
 ];
-const framing = (codec: 'f32' | 'int8' = 'f32', of = tensors, model = 'uid') =>
-  roundFraming(model, layoutOf(of), codec);
+const framing = (of = tensors, model = 'uid', settled = [0, 0, 0]) =>
+  roundFraming({ model, layout: layoutOf(of), settled: () => Float32Array.from(settled) });
 const frameOf = (sender = framing(), values = [0.1, 127, -2]): Uint8Array =>
   sender.encode({ way: 'peer', age: 3, weights: Float32Array.from(values) });
 
@@ -22,11 +22,18 @@ describe('the frame of a round', () => {
     expect(decoded.isValid && decoded.payload.weights?.buffer).toBe(frame.buffer);
   });
 
+  it('is read at an odd address', () => {
+    const frame = Buffer.from([0, ...frameOf()]).subarray(1);
+    expect(framing().decode(frame)).toMatchObject({ payload: { weights: Float32Array.of(0.1, 127, -2) } });
+  });
+
   it.each([
-    ['at an odd address', Uint8Array.of(0, ...frameOf()).subarray(1), [0.1, 127, -2]],
-    ['with 8 bits', frameOf(framing('int8'), [3, 127, -2.2]), [3, 127, -2]],
-  ])('is read %s', (_, frame, values) => {
-    expect(framing().decode(frame)).toMatchObject({ payload: { weights: Float32Array.from(values) } });
+    ['adds a change to the weights of its receiver', [-1, 10, -10], [-3, 10.5, -10.75]],
+    ['lets a change take at most half of a tensor that is positive', [-1, 10, 0.25], [-3, 10.5, 0.125]],
+  ])('%s', (_, settled, expected) => {
+    const change = framing(tensors, 'uid', [1, 1, 1]).encodeChange(Float32Array.of(-1, 1.5, 0.25), 3);
+    const decoded = framing(tensors, 'uid', settled).decode(change);
+    expect(decoded).toMatchObject({ payload: { weights: Float32Array.from(expected) } });
   });
 
   it.each([
@@ -36,9 +43,9 @@ describe('the frame of a round', () => {
     [Uint8Array.of(...new Uint8Array(4096), 0, 16, 0, 0), 'at most 2048'],
     [frameOf().subarray(4), 'has 8 bytes of weights, expected 12'],
     [frameOf(framing(), [0, 0, Number.NaN]), 'tensor w holds a number that is not finite'],
-    [frameOf(framing('f32', tensors, 'other')), 'belongs to model other'],
-    [frameOf(framing('f32', [{ name: 'w', shape: [3] }])), 'has 1 tensors'],
-    [frameOf(framing('f32', tensors.toReversed())), 'tensor 0 is w [2]'],
+    [frameOf(framing(tensors, 'other')), 'belongs to model other'],
+    [frameOf(framing(tensors.slice(0, 1))), 'tensor 1 is missing'],
+    [frameOf(framing(tensors.toReversed())), 'tensor 0 is w [2]'],
   ])('is refused if it is malformed %#', (frame, reason) => {
     expect(framing().decode(frame)).toEqual({ isValid: false, reason: expect.stringContaining(reason) });
   });
