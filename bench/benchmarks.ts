@@ -35,6 +35,10 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     summary: 'Memory of validators that train all of BERT-base with a PyTorch loop',
     command: script('code-size/main.ts'),
   },
+  'code-speed': {
+    summary: 'Time of a Flower app to its target, compared with Flower and with one validator',
+    command: script('code-speed/main.ts'),
+  },
   flower: {
     summary: "Accuracy of Flower's quickstarts, compared with Flower",
     command: ['/usr/bin/env', 'python3', join(import.meta.dirname, 'flower/main.py')],

@@ -1,14 +1,16 @@
 /** Trains the app on real validators in this process, with the defaults of a Model that `murmur train` writes. */
-import { createHash, randomUUID } from 'node:crypto';
-import { writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
-import { completeSpec, ModelSpec, TrainingSpec } from '../../src/api/index.ts';
-import { assemble, decodeManifest } from '../../src/network/chunks/index.ts';
-import { codeAddress } from '../../src/validator/code/server.ts';
+import { dirname } from 'node:path';
 import { eventually, Flock } from '../../test/unit/validator/flock.ts';
+import { codeModel, podUrlOf, tensorsOfVersion } from './code-model.ts';
 import type { Nodes } from './nodes.ts';
 
 const LIMIT_SECONDS = 300;
+
+/** The functions of nodes.py. */
+export interface SkewedCalls {
+  with_flower(nodes: number, config: Readonly<Record<string, string>>): number;
+  accuracy(weights: Readonly<Record<string, readonly number[]>>, seed: number): number;
+}
 
 export interface FleetRun {
   readonly members: number;
@@ -26,22 +28,20 @@ export interface FleetResult {
   readonly refused: number;
 }
 
-export async function trainOnFleet(nodes: Nodes, { members, seed, config, learning }: FleetRun): Promise<FleetResult> {
+export async function trainOnFleet(
+  nodes: Nodes<SkewedCalls>,
+  { members, seed, config, learning }: FleetRun,
+): Promise<FleetResult> {
   await using flock = await Flock.make();
   const birds = await Promise.all(Array.from({ length: members }, (_, at) => flock.hatch(`flock-${at}`)));
-  const [token, tokenFile] = [randomUUID(), join(dirname(flock.charterFile), 'token')];
-  await writeFile(tokenFile, token);
-  const written = { code: { runtime: 'local', config }, learning, serving: { version: 'best', gate: {} } };
-  const model = {
-    ...{ uid: `seed-${seed}`, name: 'digits', generation: 1, probeSeed: seed },
-    spec: TrainingSpec.parse(completeSpec(ModelSpec.parse(written), { written })),
-    code: { tokenDigest: createHash('sha256').update(token).digest('hex') },
-  };
+  const { model, tokenFile } = await codeModel('digits', seed, dirname(flock.charterFile), {
+    code: { config },
+    learning,
+  });
   const all = birds.map(({ member }) => member);
   await flock.charter(all, [model], [{ model: model.uid, index: 0, of: 1, holders: all.map(({ peerId }) => peerId) }]);
   const started = await Promise.all(birds.map((bird) => flock.start(bird)));
-  const urls = all.map(({ addresses: [address = ''] }) => `http://127.0.0.1:${codeAddress(address).port}`);
-  await nodes.call('start_pods', urls, tokenFile);
+  await nodes.call('start_pods', all.map(podUrlOf), tokenFile);
   try {
     // The first validator may be the attacker.
     const [{ name, running } = { name: '', running: undefined }] = started.slice(-1);
@@ -52,12 +52,10 @@ export async function trainOnFleet(nodes: Nodes, { members, seed, config, learni
       const { served } = (await (await get('/v1/models/digits/certificate')).json()) as { served?: { cid: string } };
       return served?.cid === state.best.cid ? served?.cid : undefined;
     });
-    const block = async (cid: unknown): Promise<Uint8Array> =>
-      (await fetch(`${running?.blocksUrl}/ipfs/${cid}?format=raw`)).bytes();
-    const manifest = decodeManifest(await block(pulled));
-    const weights = (await assemble(manifest, block)).map((tensor) => [tensor.name, [...tensor.data]]);
+    const { age, tensors } = await tensorsOfVersion(running?.blocksUrl, pulled);
+    const weights = tensors.map((tensor) => [tensor.name, [...tensor.data]]);
     const accuracy = await nodes.call('accuracy', Object.fromEntries(weights), seed);
-    return { accuracy, version: manifest.age, refused: refusedShare(await (await get('/metrics')).text()) };
+    return { accuracy, version: age, refused: refusedShare(await (await get('/metrics')).text()) };
   } finally {
     await nodes.call('stop_pods');
   }

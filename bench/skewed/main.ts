@@ -1,8 +1,9 @@
+import { join } from 'node:path';
 import { flowerPython } from '../../test/code/python.ts';
 import { grid } from '../figures.ts';
 import { mean } from '../learning/mean.ts';
 import { commandLine, refuse, wholeNumber } from '../parts.ts';
-import { trainOnFleet } from './fleet.ts';
+import { type SkewedCalls, trainOnFleet } from './fleet.ts';
 import { startNodes } from './nodes.ts';
 
 /** How far the pulled version may be below Flower. */
@@ -47,7 +48,7 @@ const learning = values.fanout === undefined ? {} : { fanout: wholeNumber('fanou
 
 const listed = (accuracies: readonly number[]): string => accuracies.map((one) => one.toFixed(3)).join(', ');
 
-await using nodes = startNodes(await flowerPython());
+await using nodes = startNodes<SkewedCalls>(await flowerPython(), join(import.meta.dirname, 'nodes.py'));
 const rows: (readonly string[])[] = [];
 for (const { division, members, attack } of kinds) {
   const runs = [];

@@ -1,21 +1,14 @@
-"""The Python side of the benchmark. It answers each line of JSON on stdin with one on stdout.
-
-Flower and scikit-learn are imported once, and each training pod is a fork of this process.
-"""
+"""The Python side of the benchmark. Flower and scikit-learn are imported once."""
 # ruff: noqa: E402
 
-import contextlib
-import json
 import logging
-import os
-import signal
-import sys
 from collections.abc import Iterable
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
 
-from murmuration import flower
+from calls import serve
+
 from murmuration.flower.components import load_components
 from murmuration.flower.grid import FIRST_NODE_ID, RUN_ID, SERVER_NODE_ID
 from murmuration.flower.project import open_project
@@ -30,7 +23,6 @@ from digits import task
 from flwr.app import Context, Message, RecordDict
 
 logging.getLogger("flwr").setLevel(logging.ERROR)
-pods: list[int] = []
 
 
 class LocalGrid:
@@ -63,31 +55,4 @@ def accuracy(weights: dict[str, Any], seed: int) -> float:
     return task.measure(shaped, task.test_rows(seed))[1]
 
 
-def start_pods(urls: list[str], token_file: str) -> None:
-    for url in urls:
-        if (pid := os.fork()) == 0:
-            os.environ.update(MURMURATION_URL=url, MURMURATION_TOKEN_FILE=token_file)
-            try:
-                flower.run(APP)
-            finally:
-                os._exit(0)
-        pods.append(pid)
-
-
-def stop_pods() -> None:
-    while pods:
-        pid = pods.pop()
-        os.kill(pid, signal.SIGKILL)
-        os.waitpid(pid, 0)
-
-
-CALLS: dict[str, Any] = {one.__name__: one for one in (with_flower, accuracy, start_pods, stop_pods)}
-
-try:
-    for line in sys.stdin:
-        name, *arguments = json.loads(line)
-        with contextlib.redirect_stdout(sys.stderr):
-            answer = CALLS[name](*arguments)
-        print(json.dumps(answer), flush=True)
-finally:
-    stop_pods()
+serve(APP, with_flower, accuracy)

@@ -33,6 +33,8 @@ export interface FleetOptions {
   readonly isLikeImage?: boolean;
   readonly hasAllCores?: boolean;
   readonly script?: (validator: number) => ValidatorConfig['script'];
+  /** The multiaddr of a validator. Default: any port. */
+  readonly listen?: (validator: number) => string | undefined;
   /** Folder for this fleet only. */
   readonly folder: string;
   readonly mounts: string;
@@ -51,6 +53,7 @@ export interface RunningValidator {
   readonly process: ValidatorProcess;
   readonly folder: string;
   readonly url: string;
+  readonly blocksUrl: string | undefined;
   readonly config: ValidatorConfig;
   readonly member: Member;
 }
@@ -110,8 +113,14 @@ export class Fleet implements AsyncDisposable {
     if (volume === 'deleted') rmSync(join(old.folder, 'state'), { recursive: true });
     const process = new ValidatorProcess(old.config);
     this.#processes[at] = process;
-    const { url, addresses } = await this.#within(process.next('up'));
-    this.#validators = this.#validators.with(at, { ...old, process, url, member: { ...old.member, addresses } });
+    const { url, blocksUrl, addresses } = await this.#within(process.next('up'));
+    this.#validators = this.#validators.with(at, {
+      ...old,
+      process,
+      url,
+      blocksUrl,
+      member: { ...old.member, addresses },
+    });
     await this.amend(this.#model);
   }
 
@@ -201,6 +210,7 @@ export class Fleet implements AsyncDisposable {
           ownData: this.#options.ownData?.(at),
           recorded: this.#options.recorded?.(at),
           script: this.#options.script?.(at),
+          listen: this.#options.listen?.(at),
         };
         const member = { peerId: identity.peerId, name, stakeKey: publicKeyOf(stake), weight: 1, notAfter: 0 };
         return { config, member: { ...member, role: 'validator' as const } };
@@ -208,10 +218,17 @@ export class Fleet implements AsyncDisposable {
     );
     this.#processes.push(...prepared.map(({ config }) => new ValidatorProcess(config)));
     const up = await this.#within(Promise.all(this.#processes.map((process) => process.next('up'))));
-    this.#validators = up.map(({ url, addresses }, at) => {
+    this.#validators = up.map(({ url, blocksUrl, addresses }, at) => {
       const [process, one] = [this.#processes[at], prepared[at]];
       if (process === undefined || one === undefined) throw new RangeError(`there is no validator ${at}`);
-      return { process, folder: one.config.folder, url, config: one.config, member: { ...one.member, addresses } };
+      return {
+        process,
+        folder: one.config.folder,
+        url,
+        blocksUrl,
+        config: one.config,
+        member: { ...one.member, addresses },
+      };
     });
     this.#authorityKey = authority.key;
     await this.amend(this.#model);

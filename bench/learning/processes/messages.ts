@@ -40,7 +40,12 @@ export type Command =
 
 export type Event =
   /** It is listening and waits for its charter. */
-  | { readonly event: 'up'; readonly addresses: readonly string[]; readonly url: string }
+  | {
+      readonly event: 'up';
+      readonly addresses: readonly string[];
+      readonly url: string;
+      readonly blocksUrl: string | undefined;
+    }
   /** It has done all requested updates, and waits. */
   | { readonly event: 'paused' }
   | { readonly event: 'failed'; readonly why: string };

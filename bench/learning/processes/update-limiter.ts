@@ -26,11 +26,11 @@ export class UpdateLimiter {
   watch(learner: Pick<Learner, 'update' | 'message'>): void {
     const [update, message] = [learner.update.bind(learner), learner.message.bind(learner)];
     let held: Promise<void> | undefined;
-    learner.update = async () => {
+    learner.update = async (leased) => {
       const isHeld = this.#updates >= this.#limit;
       held = isHeld ? this.#raised.promise : undefined;
       if (isHeld) this.#onPaused();
-      const result = await (held?.then(() => update()) ?? update());
+      const result = await (held?.then(() => update(leased)) ?? update(leased));
       this.#updates++;
       return result;
     };

@@ -65,7 +65,7 @@ async function run(config: ValidatorConfig, world: Partial<World>): Promise<void
     world: { ...world, createLearner },
     signal: stop.signal,
   });
-  send({ event: 'up', addresses: running.addresses, url: running.url });
+  send({ event: 'up', addresses: running.addresses, url: running.url, blocksUrl: running.blocksUrl });
   await running.stopped;
   await recorder?.save(folder);
   process.exit(0);
