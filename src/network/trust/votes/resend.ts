@@ -1,6 +1,10 @@
+import { seedOf } from '../../../lib/base/index.ts';
 import type { CertifyingMember } from './certifier-options.ts';
 import type { ModelState } from './heights.ts';
 import { certificateMessage, type VotesMessage, voteMessage } from './messages.ts';
+
+/** In a larger network, only this many members send a certificate at once. Each copy reaches everybody, so the others would add nothing. */
+const ANNOUNCERS = 8;
 
 export interface ResenderOptions {
   readonly self: string;
@@ -39,12 +43,24 @@ export class Resender {
 
   /** A peer works on a height that is certified already: send the certificate, unless it was sent just now. */
   catchUp(state: ModelState): void {
-    if (this.#options.clock.now() - state.announcedAt >= this.#options.resendMs) this.#sendLatest(state);
+    const { clock, resendMs, isRelay } = this.#options;
+    const now = clock.now();
+    if (now - state.announcedAt < resendMs) return;
+    // The peer asks again, and then it is the turn of others.
+    if (isRelay() || this.#isAnnouncer(state, Math.floor(now / resendMs) * ANNOUNCERS)) this.#sendLatest(state);
   }
 
   /** There is a new certificate. @param isOwn whether it was built here */
   certified(state: ModelState, isOwn: boolean): void {
-    if (isOwn || this.#options.isRelay()) this.#sendLatest(state);
+    const isChosen = isOwn && this.#isAnnouncer(state, seedOf(state.latest?.version ?? ''));
+    if (isChosen || this.#options.isRelay()) this.#sendLatest(state);
+  }
+
+  /** Whether this validator is among the {@link ANNOUNCERS} members that a whole number from 0 on chooses. */
+  #isAnnouncer({ model }: ModelState, choice: number): boolean {
+    const members = this.#options.members(model);
+    const at = members.findIndex(({ peerId }) => peerId === this.#options.self);
+    return members.length <= ANNOUNCERS || (at !== -1 && (at + choice) % members.length < ANNOUNCERS);
   }
 
   /** Members take turns, so that the network sees about one certificate every `announceMs`. A relay does not wait for its turn. */
