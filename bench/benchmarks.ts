@@ -71,6 +71,10 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     summary: 'Prices and penalties, simulated on the contracts',
     command: forgeTest('Simulation'),
   },
+  messages: {
+    summary: 'CPU time of a model that validators send to each other, by stage, compared with a plain TLS echo',
+    command: script('messages/main.ts'),
+  },
   models: {
     summary: 'Pretrained models, compared with PyTorch, scikit-learn and Flower',
     command: script('models/main.ts'),

@@ -26,6 +26,8 @@ export interface Height {
   /** CPU time for verifying all votes once, as each validator does. */
   readonly verifyMilliseconds: number;
   readonly certificate: Certificate;
+  /** The messages of all validators. */
+  readonly published: readonly Uint8Array[];
 }
 
 export interface FleetOptions {
@@ -56,6 +58,7 @@ export class VotingFleet {
   readonly #certifiers = new Map<string, Certifier>();
   readonly #checked = new Map<string, boolean>();
   #queue: Envelope[] = [];
+  #published: Uint8Array[] = [];
   #now = 0;
   #signatures = 0;
   #verifying = 0;
@@ -86,7 +89,10 @@ export class VotingFleet {
             'signatures',
             () => (isSigned ? keys[index]?.sign(voteDigest(vote)) : undefined) ?? new Uint8Array(64),
           ),
-        publish: async (bytes) => void this.#queue.push({ from: self.peerId, message: decodeVotesMessage(bytes) }),
+        publish: async (bytes) => {
+          this.#published.push(bytes);
+          this.#queue.push({ from: self.peerId, message: decodeVotesMessage(bytes) });
+        },
         propose: async (_model, height) => versionOf(height * count + index),
         score: async () => 'accept',
         clock: { now: () => this.#now },
@@ -104,6 +110,7 @@ export class VotingFleet {
     const online = new Map([...this.#certifiers].filter((_, index) => trouble.offline?.has(index) !== true));
     this.#age += EVERY_AGE;
     const [start, before] = [this.#now, process.cpuUsage().user];
+    this.#published = [];
     this.#signatures = 0;
     this.#verifying = 0;
     for (const certifier of online.values()) certifier.advance(MODEL, this.#age);
@@ -120,6 +127,7 @@ export class VotingFleet {
       protocolMilliseconds: (process.cpuUsage().user - before) / 1_000 - this.#signatures - this.#verifying,
       verifyMilliseconds: this.#verifying,
       certificate,
+      published: this.#published,
     };
   }
 

@@ -8,6 +8,9 @@ const MAX_INTERVAL_MS = 4_000;
 /** Debounce time: changes that come together go into one report. */
 const DEBOUNCE_MS = 100;
 
+export const reportIntervalMs = (peers: number): number =>
+  Math.min(MAX_INTERVAL_MS, Math.max(MIN_INTERVAL_MS, INTERVAL_PER_PEER_MS * peers));
+
 export interface ReporterOptions {
   /** Number of connected peers. */
   readonly peers: () => number;
@@ -40,7 +43,7 @@ export class Reporter {
   async run(signal: AbortSignal): Promise<void> {
     const { peers, publish, sleep, onError } = this.#options;
     while (!signal.aborted) {
-      const wait = Math.min(MAX_INTERVAL_MS, Math.max(MIN_INTERVAL_MS, INTERVAL_PER_PEER_MS * peers()));
+      const wait = reportIntervalMs(peers());
       await sleep(wait, AbortSignal.any([signal, this.#wake.signal])).catch(() => undefined);
       const isUrgent = this.#isUrgent;
       if (this.#wake.signal.aborted && !isUrgent) await sleep(DEBOUNCE_MS, signal).catch(() => undefined);
