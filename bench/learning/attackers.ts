@@ -1,4 +1,5 @@
 import type { Random } from '../../src/lib/base/random.ts';
+import { lineTo } from '../../src/ml/learning/exchange/curvature.ts';
 import { encodeFrame } from '../../src/ml/learning/exchange/frame.ts';
 import { packingOf } from '../../src/ml/learning/exchange/strategies.ts';
 import { learnerOf, type Peer, type SimulatedLearner } from './simulator.ts';
@@ -90,6 +91,51 @@ export const honestAtFirst =
       message: (way) => (done > updates ? attacking : learnerOf(self.participant)).message(way),
     };
   };
+
+/** An attacker that is honest for this many updates, then attacks for as many, and so on. */
+const onAndOff =
+  (updates: number, attack: Attack): Attack =>
+  (self, fleet, random) => {
+    const attacking = attack(self, fleet, random);
+    let done = 0;
+    return {
+      ...attacking,
+      update: () => {
+        done++;
+        return attacking.update();
+      },
+      message: (way) => (Math.floor(done / updates) % 2 === 1 ? attacking : learnerOf(self.participant)).message(way),
+    };
+  };
+
+/** Multiples of an honest model's difference from the mean that are tried as a disguise. */
+const DISGUISES = [0.5, 1, 1.5] as const;
+const FULL_DISGUISE = 2;
+
+/** Attacks that know `learning.clip: curvature`, and its reference set. */
+export const ADAPTIVE_ATTACKS = {
+  /** Adds as little of an honest model's training to ALIE as gives it half of that model's curvature. */
+  'ALIE in disguise': (self, fleet, random) =>
+    sending((own, honest) => {
+      const models = honest();
+      const { mean, deviation } = moments(models);
+      const cover = models[Math.floor(random() * models.length)] ?? own;
+      const centre = { flat: mean, loss: self.trainee.referenceLoss(mean) };
+      const curvatureOf = (model: Float32Array): number => lineTo(model, centre, self.trainee).curvature;
+      const disguised = (times: number): Float32Array =>
+        mean.map((m, i) => m + times * ((cover[i] as number) - m) - 1.5 * (deviation[i] as number));
+      const enough = curvatureOf(cover) / 2;
+      return disguised(DISGUISES.find((times) => curvatureOf(disguised(times)) >= enough) ?? FULL_DISGUISE);
+    })(self, fleet, random),
+  /** All exaggerate the same honest validator. The curvature is that of real training. */
+  'one class, exaggerated': sending((own, honest) => {
+    const models = honest();
+    const [favoured = own] = models;
+    return moments(models).mean.map((m, i) => m + 1.5 * ((favoured[i] as number) - m));
+  }),
+  /** Earns a good reputation, and then spends it. */
+  'ALIE, on and off': onAndOff(20, ATTACKS.ALIE),
+} as const satisfies Readonly<Record<string, Attack>>;
 
 function moments(models: readonly Float32Array[]): { readonly mean: Float32Array; readonly deviation: Float32Array } {
   const size = models[0]?.length ?? 0;

@@ -5,6 +5,7 @@ import { faults } from './faults.ts';
 import { type FigureName, type Row, table } from './figures.ts';
 import { byz33, byzantine, compression, cycles, fedavg, int8, type Settings } from './measures.ts';
 import { newcomers } from './newcomers.ts';
+import { poison } from './poison.ts';
 import { compare } from './processes/compare.ts';
 import { DEFAULT_VALIDATORS, PROCESS_FLAGS, PROCESS_HELP, processFlags } from './processes/flags.ts';
 import { ownTable } from './processes/own-table.ts';
@@ -34,6 +35,7 @@ const PARTS = {
   compression: [],
   byzantine: [],
   newcomers: [],
+  poison: [],
   table: [],
 } as const satisfies PartFigures<FigureName>;
 type PartName = keyof typeof PARTS;
@@ -113,6 +115,7 @@ const runs: Readonly<Record<PartName, () => Promise<readonly Row[]>>> = {
   compression: () => compression(settings),
   byzantine: () => byzantine(settings),
   newcomers: () => newcomers(settings),
+  poison: () => poison(settings, flags.seeds),
   table: async () => {
     const { overrides, minutes } = flags;
     await ownTable({ data: values.data, fields: values.fields, updates: overrides.updates, minutes, log });

@@ -7,6 +7,7 @@ import { Batches, Sample } from '../../src/ml/data/sample.ts';
 import {
   judgedRows,
   partitionRows,
+  type Rows,
   referenceRows,
   type Scaling,
   scalingOf,
@@ -24,6 +25,7 @@ import { uidOf } from './processes/runs.ts';
 import type { Partition } from './tables.ts';
 
 const VALIDATION_SEED = 7;
+const OWN_PROBE_ROWS = 50;
 const DATA_OPTIONS = { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() };
 
 export interface TraineeOptions {
@@ -37,6 +39,8 @@ export interface TraineeOptions {
   readonly seed: number;
   /** Number of trainers with wrong labels, which are the last ones. */
   readonly rolled?: number;
+  /** Whether each trainer judges on rows of its own, as with `data.probe: own`. Default: all share the reference set. */
+  readonly hasOwnProbe?: boolean;
 }
 
 /** The trainers of one fleet, and their initial weights. */
@@ -110,10 +114,11 @@ export class NetworkTask {
       const random = seeded(seedOf(`${seed}/${index}`));
       const table = index < of - rolled ? shared : { ...shared, labels: labels.map((label) => (label + 1) % classes) };
       const batches = new Batches(table, rows, this.#scaling, spec.learning.batchSize, random);
+      const probe = options.hasOwnProbe === true ? this.#ownProbe(rows) : validation;
       return {
         layout: network.layout,
         baselineLoss: network.task.baselineLoss,
-        referenceLoss: (weights) => evaluator.evaluate(weights, validation).loss,
+        referenceLoss: (weights) => evaluator.evaluate(weights, probe).loss,
         followMerge: (...merge) => own.followMerge(...merge),
         train: trainerOf(own, batches, localSteps),
       };
@@ -123,6 +128,14 @@ export class NetworkTask {
       for (const one of [network, ...trained]) one.dispose();
     };
     return { trainees, start, error, dispose };
+  }
+
+  /** Some of a trainer's rows, and one row of each class, which a probe must have. */
+  #ownProbe(rows: Rows): Sample {
+    const { shared } = this.#tables;
+    const ofEachClass = new Map(Array.from(this.#split.train, (row) => [shared.labels[row], row]));
+    const own = referenceRows(rows, VALIDATION_SEED).subarray(0, OWN_PROBE_ROWS);
+    return new Sample(shared, Int32Array.from([...own, ...ofEachClass.values()]), this.#scaling);
   }
 }
 

@@ -50,6 +50,7 @@ export interface Peer {
   readonly id: string;
   readonly participant: Participant;
   readonly layout: Layout;
+  readonly trainee: Trainee;
   readonly isHonest: boolean;
 }
 
@@ -119,6 +120,7 @@ export class Fleet {
     this.peers = trainees.map((trainee, i) => ({
       id: `v${i}`,
       layout: trainee.layout,
+      trainee,
       isHonest: i < trainees.length - attackers,
       participant: new Participant({
         uid: 'simulated',

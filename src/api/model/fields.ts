@@ -156,9 +156,10 @@ const TABLE: Readonly<Record<string, SpecField>> = {
     views: STEPS,
     fields: [
       ...['waitMilliseconds', 'localSteps', 'batchSize', 'checkpointSeconds', 'stopAtTarget'],
-      ...['strategy', 'mergeLimit', 'peers', 'fanout', 'clip'],
+      ...['strategy', 'mergeLimit', 'peers', 'fanout'],
     ],
   }),
+  'learning.clip': agreed('0.1.0', { newValues: { '0.5.0': oneOf(['curvature']) } }),
   'learning.merge': agreed('0.1.0', { newValues: { '0.4.0': oneOf(['pooled']) } }),
   'learning.explicit': agreed('0.4.0', {
     newValues: { '0.5.0': (names) => Array.isArray(names) && names.some(oneOf(['merge', 'fanout'])) },

@@ -242,13 +242,14 @@ export const learning = withRules(
         'For strategy: gossip or outer. Limits messages by a token account: validators send more often after useful models.',
       ),
     clip: z
-      .enum(['auto', 'ball', 'none'])
+      .enum(['auto', 'ball', 'none', 'curvature'])
       .default('auto')
       .describe(
         'Protection against malicious models. ball: norm clipping. A received model that is far from the local model is moved closer before it ' +
           'is merged. auto: ball if data.partition is iid, since honest models differ a lot otherwise. With other partitions, both let a ' +
           'model count less if it is much further away than most (strategies gossip and outer, without compression.partitions). ' +
-          'none: the distance does not matter.',
+          'none: the distance does not matter. curvature: as auto, and a model also counts less if it differs from the others in a way ' +
+          'that training does not explain. It is for strategy: gossip with a data.partition other than iid.',
       ),
     compression: compression.prefault({}).describe('How models are compressed when they are sent.'),
     outer: outer.optional().describe('For strategy: outer. Parameters of the outer step.'),

@@ -9,6 +9,7 @@ import { auditRules } from './audit.ts';
 import { backup } from './backup.ts';
 import { code, codeRules, codeStatus, codeTransition } from './code.ts';
 import { codeTensorsTransition } from './code-tensors.ts';
+import { curvatureRules } from './curvature.ts';
 import { data, IS_TRAINED, type ModelData } from './data.ts';
 import { explicit, GENERAL_DEFAULTS } from './explicit.ts';
 import { featureRules } from './features.ts';
@@ -136,6 +137,7 @@ export const ModelSpec = withRules(
     ...schemaRules,
     ...privacyRules,
     rowWeightsRule,
+    ...curvatureRules,
     ...auditRules,
     ...workerRules,
     ...receiptRules,

@@ -47,6 +47,7 @@ export const CODE_CASES: readonly Case[] = [
       earlyStopping: { explicit: ['patience'] },
     },
   }),
+  withCode('and clip: curvature', { learning: { clip: 'curvature' } }, 'whose rounds have their own checks'),
   withCode('and a gate', { serving: { gate: {} } }),
   withCode('and selected trainers', { learning: { validatorSelector: { pool: 'gpu' } } }),
   withCode('and weights by rows', { learning: { weighByRows: true } }),

@@ -1326,12 +1326,13 @@ spec:
                           fieldPath: .reserve
                     clip:
                       default: auto
-                      description: "Protection against malicious models. ball: norm clipping. A received model that is far from the local model is moved closer before it is merged. auto: ball if data.partition is iid, since honest models differ a lot otherwise. With other partitions, both let a model count less if it is much further away than most (strategies gossip and outer, without compression.partitions). none: the distance does not matter."
+                      description: "Protection against malicious models. ball: norm clipping. A received model that is far from the local model is moved closer before it is merged. auto: ball if data.partition is iid, since honest models differ a lot otherwise. With other partitions, both let a model count less if it is much further away than most (strategies gossip and outer, without compression.partitions). none: the distance does not matter. curvature: as auto, and a model also counts less if it differs from the others in a way that training does not explain. It is for strategy: gossip with a data.partition other than iid."
                       type: string
                       enum:
                         - auto
                         - ball
                         - none
+                        - curvature
                     compression:
                       description: How models are compressed when they are sent.
                       default: {}
@@ -2170,6 +2171,15 @@ spec:
                 - rule: "!((has(self.learning) && has(self.learning.weighByRows)) && self.learning.weighByRows) || has(self.code) || ((has(self.data) && has(self.data.partition)) && self.data.partition == 'own' && (!has(self.learning.strategy) || self.learning.strategy == 'gossip') && !has(self.learning.privacy))"
                   message: "learning.weighByRows needs data.partition: own and strategy: gossip, and cannot be used with learning.privacy, which hides the number of rows: remove it."
                   fieldPath: .learning.weighByRows
+                - rule: "!(has(self.learning) && has(self.learning.clip)) || self.learning.clip != 'curvature' || !has(self.code)"
+                  message: "learning.clip cannot be curvature with code, whose rounds have their own checks: remove it."
+                  fieldPath: .learning.clip
+                - rule: "!(has(self.learning) && has(self.learning.clip)) || self.learning.clip != 'curvature' || has(self.code) || ((has(self.data) && has(self.data.partition)) && self.data.partition != 'iid')"
+                  message: "learning.clip cannot be curvature unless data.partition is byLabel or own, since models are clipped otherwise: remove it."
+                  fieldPath: .learning.clip
+                - rule: "!(has(self.learning) && has(self.learning.clip)) || self.learning.clip != 'curvature' || ((!has(self.learning.strategy) || self.learning.strategy == 'gossip') && !(has(self.learning) && has(self.learning.compression) && has(self.learning.compression.partitions)))"
+                  message: "learning.clip cannot be curvature with compression.partitions or a strategy other than gossip, since it compares whole models of equal peers: remove it."
+                  fieldPath: .learning.clip
                 - rule: "!has(self.learning) || !has(self.learning.audit) || (has(self.data) || has(self.code))"
                   message: "learning.audit needs data, since it audits training: set data, or remove learning.audit."
                   fieldPath: .learning.audit

@@ -163,7 +163,11 @@ function gainOf(before: number, after: number, negligible: number): number {
   return after >= 0 && Number.isFinite(gain) ? gain : Number.NEGATIVE_INFINITY;
 }
 
-function distanceOf(own: Float32Array, received: Float32Array): { readonly absolute: number; readonly norm: number } {
+/** ||own - received||, and ||own||. */
+export function distanceOf(
+  own: Float32Array,
+  received: Float32Array,
+): { readonly absolute: number; readonly norm: number } {
   let absolute = 0;
   let norm = 0;
   const { length } = own;

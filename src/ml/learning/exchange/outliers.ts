@@ -1,3 +1,4 @@
+import type { Arrival, CurvatureCheck } from './curvature.ts';
 import { Distances } from './distances.ts';
 import type { Trainee } from './trainee.ts';
 
@@ -21,16 +22,29 @@ const POWER = 4;
 export class Outliers {
   readonly #trainee: Pick<Trainee, 'referenceLoss'>;
   readonly #distances = new Distances(MIN_SAMPLES);
+  readonly #curvature: CurvatureCheck | undefined;
 
-  constructor(trainee: Pick<Trainee, 'referenceLoss'>) {
+  /** @param curvature also finds poison that is as near as honest models */
+  constructor(trainee: Pick<Trainee, 'referenceLoss'>, curvature?: CurvatureCheck) {
     this.#trainee = trainee;
+    this.#curvature = curvature;
+  }
+
+  /** Called with the first weights, and whenever the local ones were replaced. */
+  reset(weights: Float32Array): void {
+    this.#curvature?.reset(weights);
   }
 
   /**
    * @param distance relative to the norm of the local weights
    * @returns 0..1: how much the received model counts
    */
-  weigh(distance: number, received: Float32Array, served: Float32Array): number {
+  weigh(distance: number, arrival: Arrival, served: Float32Array): number {
+    const weight = this.#weighByDistance(distance, arrival.received, served);
+    return weight * (this.#curvature?.weigh(arrival, weight) ?? 1);
+  }
+
+  #weighByDistance(distance: number, received: Float32Array, served: Float32Array): number {
     const radius = Math.max(NEAR, MEDIAN_FACTOR * (this.#distances.quantile(0.5) ?? distance));
     this.#distances.remember(distance);
     if (distance <= radius || this.#trainee.referenceLoss(received) < this.#trainee.referenceLoss(served)) return 1;

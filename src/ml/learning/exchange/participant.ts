@@ -65,6 +65,7 @@ export class Participant {
     this.own = { flat: start.slice(), age: 0 };
     this.#average = new RunningAverage(start, false);
     options.strategy.reset(this.own);
+    options.outliers?.reset(start);
   }
 
   /** The weights to be evaluated, served and saved. */
@@ -85,6 +86,7 @@ export class Participant {
     this.#isAsTrained = false;
     this.#errorFeedback.clear();
     this.#options.strategy.reset(this.own);
+    this.#options.outliers?.reset(flat);
   }
 
   /** See Learner.update. @throws TrainingDivergedError; weights and age are then as before */
@@ -153,7 +155,8 @@ export class Participant {
     if (reason !== undefined) {
       return { ...measured, age: this.own.age, accepted: false, isNews, reason: `Message refused: ${reason}.` };
     }
-    const weighed = allowed * (outliers?.weigh(measured.distance, candidate.flat, this.average) ?? 1);
+    const arrival = { received: candidate.flat, own: this.own.flat, sender: peer };
+    const weighed = allowed * (outliers?.weigh(measured.distance, arrival, this.average) ?? 1);
     const isLimited = this.#options.limitsGrowth === true && !isWhole;
     const strength = Math.min(weighed, isLimited ? growthLimit(this.own, candidate, measured.distance) : 1);
     const share = candidate.share * strength;
@@ -167,6 +170,7 @@ export class Participant {
     this.#merged = 'just';
     this.#isAsTrained = false;
     if (foreign !== undefined) this.#isJoint = true;
+    if (isTakeover) outliers?.reset(this.own.flat);
     if (isTakeover && !(candidate.continuesAverage ?? this.#options.keepsAverage)) this.#average.restart(this.own.flat);
     return { ...measured, age: this.own.age, accepted: true, isNews };
   }

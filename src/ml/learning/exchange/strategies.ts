@@ -1,6 +1,7 @@
 import type { Learning, ModelData } from '../../../api/index.ts';
 import { AggregatorRouting } from './aggregator-routing.ts';
 import { packFactors, packFloat32, packInt8, packTop2 } from './compression.ts';
+import { CurvatureCheck, type Measured } from './curvature.ts';
 import { FederatedStrategy } from './federated.ts';
 import type { FramePacking } from './frame.ts';
 import { GossipStrategy } from './gossip.ts';
@@ -11,7 +12,6 @@ import { Outliers } from './outliers.ts';
 import { PeerRouting } from './peer-routing.ts';
 import type { Routing, RoutingOptions } from './routing.ts';
 import type { Strategy } from './strategy.ts';
-import type { Trainee } from './trainee.ts';
 
 /** The two parts of a strategy: one sees the weights and runs in the worker, the other sees the network. */
 interface StrategyFactory {
@@ -87,11 +87,9 @@ export const isDrifting = (partition: ModelData['partition'], validators: number
  * Outliers count less where validators have different data. Distances can be compared only between whole models of equal peers.
  * The parts of a model differ in how far they are apart, and so do the members and the other groups of an aggregator.
  */
-export function outliersOf(
-  { data, learning }: GuardSpec,
-  trainee: Pick<Trainee, 'referenceLoss'>,
-): Outliers | undefined {
+export function outliersOf({ data, learning }: GuardSpec, trainee: Measured): Outliers | undefined {
   const { strategy, clip, compression } = learning;
   const isComparable = STRATEGIES[strategy].routing === amongPeers && (compression.partitions ?? 1) === 1;
-  return data.partition !== 'iid' && clip !== 'none' && isComparable ? new Outliers(trainee) : undefined;
+  if (data.partition === 'iid' || clip === 'none' || !isComparable) return undefined;
+  return new Outliers(trainee, clip === 'curvature' ? new CurvatureCheck(trainee) : undefined);
 }
