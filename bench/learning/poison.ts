@@ -1,11 +1,11 @@
 import { stepSizeOf } from '../../src/api/index.ts';
 import { grid } from '../figures.ts';
-import { ADAPTIVE_ATTACKS, ATTACKS, honestAtFirst } from './attackers.ts';
+import { ADAPTIVE_ATTACKS, ATTACKS, type Attack, honestAtFirst } from './attackers.ts';
 import { loadDigits } from './faults.ts';
 import { mean } from './mean.ts';
 import type { Settings } from './measures.ts';
 import type { NetworkTask } from './networks.ts';
-import { Fleet, type FleetOptions, learningOf, RELIABLE, UNRELIABLE } from './simulator.ts';
+import { Fleet, type FleetOptions, learnerOf, learningOf, RELIABLE, UNRELIABLE } from './simulator.ts';
 import type { Partition } from './tables.ts';
 
 const EXCHANGES = 120;
@@ -25,8 +25,12 @@ export interface PoisonCase extends Pick<FleetOptions, 'conditions' | 'attack'> 
 
 const { ALIE, IPM, ...OTHER_ATTACKS } = ATTACKS;
 
+/** What remains of an attack if all its models are left out. */
+const silent: Attack = (self) => ({ ...learnerOf(self.participant), message: async () => undefined });
+
 export const POISON_CASES = {
   'no attack': {},
+  'the quarter sends nothing': { attack: silent },
   ALIE: { attack: ALIE },
   IPM: { attack: IPM },
   'ALIE on a trained fleet': { attack: honestAtFirst(HALF_TIME, ALIE) },

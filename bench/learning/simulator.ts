@@ -79,8 +79,8 @@ export interface FleetOptions {
   readonly trust?: typeof trustInModels;
 }
 
-export const learningOf = (learning: object): Learning =>
-  TrainingSpec.parse({ data: { source: { builtin: 'digits' }, classes: 10 }, learning }).learning;
+export const learningOf = (learning: object, partition: Partition = 'iid'): Learning =>
+  TrainingSpec.parse({ data: { source: { builtin: 'digits' }, classes: 10, partition }, learning }).learning;
 
 /**
  * Simulates a fleet in one process: the code of the validators with a simulated clock and network. Equal seeds give
@@ -108,7 +108,7 @@ export class Fleet {
 
   constructor(options: FleetOptions) {
     const { trainees, start, seed, conditions = RELIABLE, attackers = 0, partition = 'iid' } = options;
-    const learning = learningOf(options.learning);
+    const learning = learningOf(options.learning, partition);
     const spec = { data: { partition }, learning };
     this.waitMilliseconds = learning.waitMilliseconds;
     this.#random = seeded(seed);
