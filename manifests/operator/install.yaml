@@ -4506,6 +4506,9 @@ spec:
                 - rule: "!(has(self.learning) && has(self.learning.clip)) || self.learning.clip != 'curvature' || ((!has(self.learning.strategy) || self.learning.strategy == 'gossip') && !(has(self.learning) && has(self.learning.compression) && has(self.learning.compression.partitions)))"
                   message: "learning.clip cannot be curvature with compression.partitions or a strategy other than gossip, since it compares whole models of equal peers: remove it."
                   fieldPath: .learning.clip
+                - rule: "!(has(self.learning) && has(self.learning.clip)) || self.learning.clip != 'curvature' || (!has(self.learning.inRounds) || !self.learning.inRounds)"
+                  message: "learning.clip cannot be curvature with learning.inRounds, since it is made for models that are merged as they come: remove one of them."
+                  fieldPath: .learning.clip
                 - rule: "!has(self.learning) || !has(self.learning.audit) || (has(self.data) || has(self.code))"
                   message: "learning.audit needs data, since it audits training: set data, or remove learning.audit."
                   fieldPath: .learning.audit

@@ -8,7 +8,7 @@ const needs = (cel: string, says: string): Rule => ({
   at: '.learning.clip',
 });
 
-/** Refuses `learning.clip: curvature` where it would have no effect. LoRA refuses every value but the default. */
+/** Refuses `learning.clip: curvature` where it would not have its effect. LoRA refuses every value but the default. */
 export const curvatureRules: readonly Rule[] = [
   needs('!has(self.code)', 'with code, whose rounds have their own checks: remove it.'),
   needs(
@@ -18,5 +18,9 @@ export const curvatureRules: readonly Rule[] = [
   needs(
     `((!has(self.learning.strategy) || self.learning.strategy == 'gossip') && !${has('learning.compression.partitions')})`,
     'with compression.partitions or a strategy other than gossip, since it compares whole models of equal peers: remove it.',
+  ),
+  needs(
+    '(!has(self.learning.inRounds) || !self.learning.inRounds)',
+    'with learning.inRounds, since it is made for models that are merged as they come: remove one of them.',
   ),
 ];
