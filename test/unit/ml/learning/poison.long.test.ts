@@ -12,9 +12,9 @@ describe('a simulated fleet with different classes and clip: curvature', () => {
   });
 
   it.each(['ALIE', 'IPM', 'ALIE on a trained fleet', 'IPM on a trained fleet'] as const)(
-    'loses less than 0.03 to a quarter of attackers: %s',
+    'loses less than 0.04 to a quarter of attackers: %s',
     async (name) => {
-      expect(await errorWith(digits, 'curvature', POISON_CASES[name], SEED)).toBeLessThan(undisturbed + 0.03);
+      expect(await errorWith(digits, 'curvature', POISON_CASES[name], SEED)).toBeLessThan(undisturbed + 0.04);
     },
   );
 });

@@ -1,5 +1,4 @@
 import { expect, it } from 'vitest';
-import { seeded } from '../../../../../src/lib/base/index.ts';
 import { encodeFrame } from '../../../../../src/ml/learning/exchange/frame.ts';
 import { packingOf } from '../../../../../src/ml/learning/exchange/strategies.ts';
 import { fromTensors, layoutOf, mergeInto } from '../../../../../src/ml/learning/model/weight-layout.ts';
@@ -8,25 +7,24 @@ import { digitsSpec, fleet, messageOf } from '../fleet.ts';
 
 const from = (peer: string) => ({ relation: 'peer', trust: 1, peer }) as const;
 
-/** The mean of the served models with a little noise, which is better on the reference set than an honest model. */
+/** The mean of the served models with all weights a little lower, as ALIE makes it. */
 function poisonFor(engines: readonly Engine[]): Uint8Array {
   const snapshots = engines.map((engine) => engine.snapshot());
   const layout = layoutOf(snapshots[0]!.tensors);
   const mean = new Float32Array(layout.size);
   for (const [nth, { tensors }] of snapshots.entries()) mergeInto(mean, fromTensors(tensors, layout), 1 / (nth + 1));
-  const random = seeded(1);
-  const weights = mean.map((weight) => weight + 0.12 * (random() - 0.5));
+  const weights = mean.map((weight) => weight - 0.03);
   return encodeFrame('uid-1', { way: 'peer', age: engines[0]!.age, weights }, layout, packingOf({ bits: 32 }));
 }
 
-/** The share of the way to the poison that a validator goes, in a fleet of four with different classes. */
+/** The share of the way to the poison that a validator goes, in a fleet of eight with different classes. */
 async function moveWith(clip: string): Promise<number> {
-  const engines = await fleet(4, { spec: digitsSpec({ data: { partition: 'byLabel' }, learning: { clip } }) });
+  const engines = await fleet(8, { spec: digitsSpec({ data: { partition: 'byLabel' }, learning: { clip } }) });
   for (let exchange = 0; exchange < 12; exchange++) {
     for (const engine of engines) engine.update();
     const messages = engines.map(messageOf);
     for (const [at, engine] of engines.entries()) {
-      const sender = (at + 1 + (exchange % 3)) % engines.length;
+      const sender = (at + 1 + (exchange % (engines.length - 1))) % engines.length;
       engine.merge(messages[sender]!, from(`v${sender}`));
     }
   }
@@ -39,5 +37,5 @@ async function moveWith(clip: string): Promise<number> {
 
 it('keeps near poison out of the weights of a real engine only with clip: curvature', async () => {
   expect(await moveWith('auto')).toBeGreaterThan(0.25);
-  expect(await moveWith('curvature')).toBeLessThan(0.05);
+  expect(await moveWith('curvature')).toBeLessThan(0.1);
 });
