@@ -1,3 +1,4 @@
+import { availableParallelism } from 'node:os';
 import type { CID } from 'multiformats/cid';
 import { inBlocks, VolumeFullError } from '../../lib/disk/index.ts';
 import type { BlockCache } from './block-cache.ts';
@@ -60,7 +61,9 @@ export class CheckedBlocks {
 
   constructor(options: CheckedBlocksOptions) {
     this.#options = options;
-    this.hasher = new Hasher(options.clock, options.inlineHashBytesPerSecond ?? INLINE_HASH_BYTES_PER_SECOND);
+    // With one core, a thread would hash no faster, and each block would be copied for it.
+    const inline = availableParallelism() > 1 ? INLINE_HASH_BYTES_PER_SECOND : Number.POSITIVE_INFINITY;
+    this.hasher = new Hasher(options.clock, options.inlineHashBytesPerSecond ?? inline);
     this.maxBytes = options.maxBytes ?? Number.POSITIVE_INFINITY;
   }
 

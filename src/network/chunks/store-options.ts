@@ -15,7 +15,7 @@ export interface ChunkStoreOptions {
   readonly cacheBytes?: number;
   /** Bytes that may be written and not synced to disk yet. Beyond that, writers wait. Default 64 MiB. */
   readonly maxUnsyncedBytes?: number;
-  /** Bytes per second that are hashed on the event loop. Beyond that, a thread is started for it. Default 16 MiB. */
+  /** Bytes per second that are hashed on the event loop. Beyond that, a thread is started for it. Default 16 MiB, or no limit with one core. */
   readonly inlineHashBytesPerSecond?: number;
   /** Bytes per second that the background check reads. Default: 1 GiB an hour, or everything once a day if that is more. */
   readonly scrubBytesPerSecond?: number;

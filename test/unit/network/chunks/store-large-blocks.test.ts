@@ -1,4 +1,6 @@
 import { truncate, writeFile } from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
+import os from 'node:os';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Hasher } from '../../../../src/network/chunks/hasher.ts';
 import { ChunkStore, cidOf, WrongBytesError } from '../../../../src/network/chunks/index.ts';
@@ -80,6 +82,24 @@ describe('a large block', () => {
 });
 
 describe('the hasher', () => {
+  it.each([
+    [1, false],
+    [2, true],
+  ])('of a store with %i cores uses a thread: %s', async (cores, usesThread) => {
+    const parallelism = vi.spyOn(os, 'availableParallelism').mockReturnValue(cores);
+    const hashing = vi.spyOn(Hasher.prototype, 'matches');
+    syncBuiltinESMExports();
+    onTestFinished(() => {
+      for (const spy of [parallelism, hashing]) spy.mockRestore();
+      syncBuiltinESMExports();
+    });
+    const store = await ChunkStore.open(await folder(), { clock: new ManualClock() });
+    const puts = Array.from({ length: 2 ** 24 / SIZE + 1 }, () => store.putVerified(cid, bytes, { durable: false }));
+    const answers = hashing.mock.results.map(({ value }) => value);
+    await Promise.all([store.close(), ...puts]);
+    expect(answers.some((answer) => answer instanceof Promise)).toBe(usesThread);
+  });
+
   it('uses a thread above its rate, until that is idle or closed', async () => {
     const clock = new ManualClock();
     const hasher = new Hasher(clock, 2 * SIZE);
