@@ -6,6 +6,8 @@ import { isForVllm } from '../duties.ts';
 import { reachOf } from '../model-limits.ts';
 import type { Service } from '../service.ts';
 import type { Demand } from '../volume/budget.ts';
+import { Wakeup } from '../wakeup.ts';
+import type { World } from '../world.ts';
 import { answerBasePeers, basePeers } from './base-peers.ts';
 import { Bases, type BasesOptions, type SharedBase } from './bases.ts';
 import { keyOf } from './pretrained-model.ts';
@@ -88,7 +90,11 @@ export function buildBases(components: BasesComponents, opened: AsyncDisposableS
   return bases;
 }
 
-export const basesService = (bases: Bases): Service => ({
-  loops: [{ what: 'follow the pretrained models of the charter', everyMs: 500, run: () => bases.sync() }],
-  stop: () => bases.stop(),
-});
+export function basesService(bases: Bases, { sleep }: Pick<World, 'sleep'>): Service {
+  const wakeup = new Wakeup(sleep);
+  return {
+    onCharter: () => wakeup.wake(),
+    loops: [{ what: 'follow the pretrained models of the charter', everyMs: 500, wakeup, run: () => bases.sync() }],
+    stop: () => bases.stop(),
+  };
+}

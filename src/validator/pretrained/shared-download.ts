@@ -14,6 +14,8 @@ const MIN_PROGRESS_BYTES = 2 ** 20;
 const SAVE_MS = 2_000;
 /** In a large fleet each peer is asked less often. */
 const POLL_MS_PER_PEER = 50;
+/** While the own share arrives, the lists of the others only show progress. They are asked for at once when it is complete. */
+const BUSY_POLL_MS = 1_000;
 
 /** A validator's word that a chunk has this CID, and that it holds it. */
 export interface Listed {
@@ -69,7 +71,8 @@ export class SharedDownload {
             running = undefined;
           });
         }
-        const pause = world.sleep(Math.max(POLL_MS, POLL_MS_PER_PEER * order.length), until);
+        const leastMs = running === undefined ? POLL_MS : BUSY_POLL_MS;
+        const pause = world.sleep(Math.max(leastMs, POLL_MS_PER_PEER * order.length), until);
         await Promise.race([pause, running ?? pause]);
       }
       return undefined;

@@ -201,7 +201,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     curves: learning && curvesService(context, learning.curves),
     answerChecks,
     receipts,
-    bases: basesService(bases),
+    bases: basesService(bases, context.world),
     estimates: buildEstimates({ ...context, bases }),
     adapters,
     voting,
