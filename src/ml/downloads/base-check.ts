@@ -2,7 +2,7 @@ import type { PinnedFile, PretrainedPin } from '../../api/index.ts';
 import { chunkLength, manifestCid } from '../../network/chunks/index.ts';
 import { hasDigest, hashFor, PretrainedError, parseSafetensorsHeader } from '../pretrained/index.ts';
 import { type FilePart, partsOfFiles } from './base-files.ts';
-import { type Extent, encodeBase, extentsOf, type KnownBase, layoutOfHeaders } from './base-format.ts';
+import { type BaseLayout, type Extent, encodeBase, extentsOf, type KnownBase, layoutOfHeaders } from './base-format.ts';
 
 /** Chunks that are under way at a time. */
 const READ_AHEAD = 4;
@@ -34,7 +34,6 @@ export async function checkBase(
 ): Promise<Mismatch | undefined> {
   const [files, extents] = [partsOfFiles(base.layout), extentsOf(base.layout)];
   const memory = Array.from({ length: READ_AHEAD }, () => new Uint8Array(base.layout.chunkBytes));
-  const first = Math.floor(start * pin.files.length);
   let done = 0;
   const isPinned = async (file: PinnedFile, parts: readonly FilePart[]): Promise<boolean> => {
     const hash = hashFor(file);
@@ -46,7 +45,7 @@ export async function checkBase(
     }
     return hasDigest(hash, file);
   };
-  for (const file of [...pin.files.slice(first), ...pin.files.slice(0, first)]) {
+  for (const file of filesFrom(pin, start)) {
     const parts = files.get(file.path) ?? [];
     if (!(await isPinned(file, parts)))
       return { path: file.path, chunks: [...new Set(parts.map(({ index }) => index))] };
@@ -59,6 +58,18 @@ export async function checkBase(
     return head.subarray(from);
   };
   return (await hasOwnLayout(base, pin, read)) ? undefined : { path: 'A header', chunks: [...extents.keys()] };
+}
+
+/** The chunks in the order in which {@link checkBase} first reads them. It differs from theirs if a file has its tensors in another order. */
+export function orderOfCheck(layout: BaseLayout, pin: PretrainedPin, start: number): readonly number[] {
+  const files = partsOfFiles(layout);
+  const parts = filesFrom(pin, start).flatMap(({ path }) => files.get(path) ?? []);
+  return [...new Set(parts.map(({ index }) => index))];
+}
+
+function filesFrom({ files }: PretrainedPin, start: number): readonly PinnedFile[] {
+  const first = Math.floor(start * files.length);
+  return [...files.slice(first), ...files.slice(0, first)];
 }
 
 const isPaddedWithZeros = (chunk: Uint8Array, extents: readonly Extent[] = []): boolean =>

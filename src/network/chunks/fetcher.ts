@@ -33,6 +33,8 @@ export interface ChunkFetcherOptions {
 export interface FetchRequest {
   /** Indexes of the chunks to get. Chunks in the store are not fetched again. */
   readonly chunks: 'all' | readonly number[];
+  /** The chunks arrive roughly in the order of `chunks`, for a caller that reads them meanwhile. Default: the rarest come first. */
+  readonly isOrdered?: boolean;
   /** Peers that may hold them. Called repeatedly while the fetch runs, so peers may come and go. */
   readonly sources: () => readonly string[];
   readonly signal?: AbortSignal;
@@ -81,7 +83,7 @@ export class ChunkFetcher {
    */
   async fetch(manifestCid: CID, request: FetchRequest): Promise<FetchResult> {
     const { store, holdings, swarm, onFetched } = this.#options;
-    const { sources, signal, onChunk } = request;
+    const { isOrdered, sources, signal, onChunk } = request;
     const manifest = await this.manifest(manifestCid, request);
     holdings.follow(manifestCid, manifest);
     const indexes = request.chunks === 'all' ? manifest.chunks.keys() : request.chunks;
@@ -109,7 +111,13 @@ export class ChunkFetcher {
       }
       // Otherwise a validator with a full volume would make others send the same chunks again and again.
       await store.checkSpace(units.reduce((sum, { index }) => sum + chunkLength(manifest, index), 0));
-      const { bytes, duplicateBytes } = await swarm.download(manifestCid, { units, sources, signal, onChunk });
+      const { bytes, duplicateBytes } = await swarm.download(manifestCid, {
+        units,
+        isOrdered,
+        sources,
+        signal,
+        onChunk,
+      });
       await store.flush();
       if (fetched > 0) onFetched();
       return { manifest, fetched, present, bytes, duplicateBytes };

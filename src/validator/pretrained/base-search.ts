@@ -7,6 +7,7 @@ import {
   layoutOfHeaders,
   layoutOfManifest,
   type Mismatch,
+  orderOfCheck,
 } from '../../ml/downloads/index.ts';
 import { filesBytes, readSourceHeader } from '../../ml/pretrained/index.ts';
 import {
@@ -17,6 +18,7 @@ import {
   manifestCid,
   parseBlockCid,
 } from '../../network/chunks/index.ts';
+import { Arrivals } from './arrivals.ts';
 import { type Attempts, type BaseContext, type Origin, POLL_MS } from './base-context.ts';
 import { awaitsReports } from './download-shares.ts';
 import { fetchChunks } from './get-chunks.ts';
@@ -28,6 +30,15 @@ const MAX_STALLS = 3;
 const PATIENCE_MS = 20_000;
 /** Stands for the peer of an offer. */
 const CHARTER = 'charter';
+
+/** Where a check finds its chunks, and in which order it reads them. */
+interface Check {
+  /** Says whom to ask first for a chunk that is not in the store. */
+  readonly listed: readonly Listed[];
+  /** From 0 to 1: where in the list of files to begin. */
+  readonly start: number;
+  readonly arrivals: Arrivals;
+}
 
 /** When thrown, a check has ended without this chunk. */
 class ChunkMissingError extends Error {
@@ -137,8 +148,7 @@ export class BaseSearch {
       if (layout !== undefined) {
         const base = { cid, manifest, layout };
         this.#candidate = [cid, ...manifest.chunks];
-        await this.#fetch(base, signal);
-        if ((await this.#check(base, [], signal)) === undefined) return base;
+        if ((await this.#fetchAndCheck(base, [], signal)) === undefined) return base;
       }
     } catch (error) {
       if (error instanceof FetchStalledError || error instanceof ChunkMissingError) {
@@ -171,13 +181,10 @@ export class BaseSearch {
       const block = encodeBase(layout, chunks);
       const base = { cid: manifestCid(block), manifest: decodeManifest(block), layout };
       this.#candidate = [base.cid, ...chunks];
-      await store.put(block, DAG_CBOR);
+      // Waiting for the disk here would also wait for the last chunks of the share. The fetch syncs all of them at its end.
+      await store.put(block, DAG_CBOR, { durable: false });
       try {
-        await this.#fetch(base, signal).catch((error: unknown) => {
-          // Peers that were told other CIDs are in another swarm. The check asks them for single chunks.
-          if (!(error instanceof FetchStalledError)) throw error;
-        });
-        const mismatch = await this.#check(base, listed, signal);
+        const mismatch = await this.#fetchAndCheck(base, listed, signal);
         if (mismatch === undefined) return base;
         const peer = await download.liarOf(mismatch, listed, signal);
         download.exclude(peer);
@@ -192,21 +199,41 @@ export class BaseSearch {
     }
   }
 
-  /** Gets room, and joins the swarm. Who needs all chunks fetches them before the check, so that they travel once. */
-  async #fetch(base: KnownBase, signal: AbortSignal): Promise<void> {
-    const { held, room, needs } = this.#context;
+  /**
+   * Gets room, joins the swarm, and checks the version against the pin. Who needs all chunks fetches them in the order of the check, which
+   * runs meanwhile and reads them from the store. So they travel once; see docs/adr/0108-check-while-fetching.md.
+   * @param listed is empty for a version that was offered
+   * @throws ChunkMissingError; FetchStalledError for a version that was offered
+   */
+  async #fetchAndCheck(base: KnownBase, listed: readonly Listed[], signal: AbortSignal): Promise<Mismatch | undefined> {
+    const { held, room, needs, world } = this.#context;
     const isWhole = needs().includes('all');
-    const missing = isWhole ? await held.missing(base, 'all', signal) : [];
+    const missing = new Set(isWhole ? await held.missing(base, 'all', signal) : []);
     await room.reserve(base.layout, isWhole ? 'all' : []);
-    await fetchChunks(base, missing, this.#context, this.#attempts, signal);
+    const start = world.random();
+    const chunks = orderOfCheck(base.layout, held.pin, start).filter((index) => missing.has(index));
+    const arrivals = new Arrivals(chunks);
+    const request = { chunks, isOrdered: true, onChunk: (index: number) => arrivals.add(index) };
+    const fetching = fetchChunks(base, request, this.#context, this.#attempts, signal).catch((error: unknown) => {
+      // Peers of a shared download that were told other CIDs are in another swarm. The check asks them for single chunks.
+      if (!(error instanceof FetchStalledError && listed.length > 0)) throw error;
+    });
+    void arrivals.follow(fetching);
+    // The fetch ends when its chunks are durable. No verdict is given before that, and its error comes first.
+    return this.#check(base, { listed, start, arrivals }, signal).finally(() => fetching);
   }
 
-  /** @param listed says whom to ask first @throws ChunkMissingError */
-  async #check(base: KnownBase, listed: readonly Listed[], signal: AbortSignal): Promise<Mismatch | undefined> {
+  /** @throws ChunkMissingError, or the error of the fetch */
+  async #check(
+    base: KnownBase,
+    { listed, start, arrivals }: Check,
+    signal: AbortSignal,
+  ): Promise<Mismatch | undefined> {
     const { held, store, ask, peers, keepers, world } = this.#context;
     const { self } = keepers();
     let lastSender: string | undefined;
     const chunkAt = async (index: number, memory: Uint8Array): Promise<Uint8Array> => {
+      await arrivals.of(index);
       const [cid, deadline] = [base.manifest.chunks[index], world.monotonic() + PATIENCE_MS];
       for (; cid && !this.#isVouchedFor(base) && world.monotonic() < deadline; await world.sleep(POLL_MS, signal)) {
         signal.throwIfAborted();
@@ -231,7 +258,7 @@ export class BaseSearch {
       if (lastSender !== undefined) this.#attempts.progress('peers', done / filesBytes(held.pin));
     };
     try {
-      return await checkBase(base, held.pin, { chunkAt, start: world.random(), onProgress });
+      return await checkBase(base, held.pin, { chunkAt, start, onProgress });
     } catch (error) {
       if (error instanceof ChunkMissingError && this.#isVouchedFor(base)) return undefined;
       throw error;

@@ -1,7 +1,8 @@
 /** The two ways in which chunks of a base get into the store. */
 
+import type { CID } from 'multiformats/cid';
 import { type KnownBase, type ReadChunksOptions, readChunks } from '../../ml/downloads/index.ts';
-import { chunkLength } from '../../network/chunks/index.ts';
+import { chunkLength, type FetchRequest } from '../../network/chunks/index.ts';
 import type { Attempts, BaseContext } from './base-context.ts';
 
 /** Chunks that are being written while the next one arrives. */
@@ -34,17 +35,18 @@ export async function downloadChunks(
 /** Fetches chunks from the swarm, and offers the version there. @throws FetchStalledError, VolumeFullError */
 export async function fetchChunks(
   { cid, manifest }: KnownBase,
-  chunks: readonly number[],
+  request: Pick<FetchRequest, 'isOrdered' | 'onChunk'> & { readonly chunks: readonly number[] },
   { fetcher, peers: sources }: BaseContext,
   attempts: Attempts,
   signal: AbortSignal,
 ): Promise<void> {
-  const total = chunks.reduce((sum, index) => sum + chunkLength(manifest, index), 0);
+  const total = request.chunks.reduce((sum, index) => sum + chunkLength(manifest, index), 0);
   let done = 0;
-  const onChunk = (index: number): void => {
+  const onChunk = (index: number, chunk: CID): void => {
     done += chunkLength(manifest, index);
     attempts.received('peers', chunkLength(manifest, index));
     attempts.progress('peers', done / total, total);
+    request.onChunk?.(index, chunk);
   };
-  await fetcher.fetch(cid, { chunks, sources, signal, onChunk });
+  await fetcher.fetch(cid, { ...request, sources, signal, onChunk });
 }

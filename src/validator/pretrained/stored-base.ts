@@ -225,7 +225,7 @@ export class StoredBase {
     const { store, log } = this.#context;
     if (!store.has(base.cid)) await store.putVerified(base.cid, encodeBase(base.layout, base.manifest.chunks));
     try {
-      await fetchChunks(base, chunks, this.#context, this.#attempts, signal);
+      await fetchChunks(base, { chunks }, this.#context, this.#attempts, signal);
       this.#stalls = 0;
     } catch (error) {
       if (!(error instanceof FetchStalledError)) throw error;

@@ -13,6 +13,11 @@ const DEPTH_MS = 250;
 const RANDOM_CHUNKS = 2;
 /** The rarest of this many candidates is requested. A limit keeps the choice fast for 65 536 chunks too. */
 const SAMPLE = 128;
+/**
+ * In an ordered download, a chunk that one peer fewer holds is preferred until it is this many places later, for each peer. So peers
+ * still get different chunks, which they can exchange.
+ */
+const PLACES_PER_PEER = 4;
 /** Maximum number of peers that are asked for the same chunk when every missing chunk is requested already. */
 const ENDGAME_SOURCES = 2;
 /** Chunks that a peer may still send after we stopped waiting for them. */
@@ -28,6 +33,8 @@ export interface Unit {
 
 export interface ChunkRequestsOptions {
   readonly units: readonly Unit[];
+  /** Whether earlier units are needed sooner. */
+  readonly isOrdered: boolean;
   readonly chunkBytes: number;
   /** Whether more chunks may be requested now. */
   readonly hasRoom: () => boolean;
@@ -45,6 +52,8 @@ export interface ChunkRequestsOptions {
 }
 
 interface Missing extends Unit {
+  /** Its position among the units. */
+  readonly place: number;
   /** Peers that it was requested from. */
   readonly sources: Set<Peer>;
   /** Its bytes arrived and are being written. */
@@ -74,7 +83,7 @@ export class ChunkRequests {
   readonly #options: ChunkRequestsOptions;
   /** Chunks that are not in the store yet, by index. */
   readonly #missing = new Map<number, Missing>();
-  /** Missing chunks that are not requested from any peer, in no order. */
+  /** Missing chunks that are not requested from any peer. In an ordered download, the most urgent come first. */
   readonly #free: Missing[];
   readonly #peers = new Map<string, Peer>();
   #stored = 0;
@@ -82,7 +91,7 @@ export class ChunkRequests {
 
   constructor(options: ChunkRequestsOptions) {
     this.#options = options;
-    this.#free = options.units.map((unit) => ({ ...unit, sources: new Set<Peer>(), isWriting: false }));
+    this.#free = options.units.map((unit, place) => ({ ...unit, place, sources: new Set<Peer>(), isWriting: false }));
     for (const unit of this.#free) this.#missing.set(unit.index, unit);
     this.#lastProgress = options.now();
   }
@@ -258,12 +267,13 @@ export class ChunkRequests {
     return unit;
   }
 
-  /** Rarest first, after a few random chunks. */
+  /** Rarest first, after a few random chunks. An ordered download weighs rarity against urgency. */
   #rarest(peer: Peer): Missing | undefined {
-    const { available, random } = this.#options;
+    const { available, random, isOrdered } = this.#options;
     const free = this.#free;
-    const start = Math.floor(random() * free.length);
-    const isRandom = this.#stored < RANDOM_CHUNKS;
+    const start = isOrdered ? 0 : Math.floor(random() * free.length);
+    const isRandom = !isOrdered && this.#stored < RANDOM_CHUNKS;
+    const rankPerPlace = isOrdered ? 1 / (PLACES_PER_PEER * this.#peers.size) : 0;
     let best: Missing | undefined;
     let bestRank = Number.POSITIVE_INFINITY;
     let seen = 0;
@@ -272,7 +282,7 @@ export class ChunkRequests {
       if (!this.#mayAsk(peer, unit)) continue;
       if (isRandom) return unit;
       seen += 1;
-      const rank = available(unit.index) + random();
+      const rank = available(unit.index) + rankPerPlace * unit.place + random();
       if (rank < bestRank) [best, bestRank] = [unit, rank];
     }
     return best;
@@ -298,13 +308,19 @@ export class ChunkRequests {
   #take(unit: Missing): void {
     const at = this.#free.indexOf(unit);
     if (at < 0) return;
+    if (this.#options.isOrdered) {
+      this.#free.splice(at, 1);
+      return;
+    }
     const last = this.#free.pop() as Missing;
     if (last !== unit) this.#free[at] = last;
   }
 
   #release(unit: Missing): void {
     if (unit.isWriting || unit.sources.size > 0 || this.#missing.get(unit.index) !== unit) return;
-    if (!this.#free.includes(unit)) this.#free.push(unit);
+    if (this.#free.includes(unit)) return;
+    if (this.#options.isOrdered) this.#free.unshift(unit);
+    else this.#free.push(unit);
   }
 
   #peer(id: string): Peer {

@@ -20,6 +20,8 @@ const MAX_HINTED = 16;
 export interface DownloadRequest {
   /** The chunks to get. Chunks that are in the store already must not be among them. */
   readonly units: readonly Unit[];
+  /** Earlier units are needed sooner, and arrive roughly in their order. Default: the rarest come first. */
+  readonly isOrdered?: boolean | undefined;
   /** Peers that may hold them. Called repeatedly while the download runs. */
   readonly sources: () => readonly string[];
   readonly signal?: AbortSignal | undefined;
@@ -88,11 +90,13 @@ export class Receiver {
   }
 
   /** @throws FetchStalledError, VolumeFullError, or the signal's reason */
-  async download(version: FollowedVersion, { units, sources, signal, onChunk }: DownloadRequest): Promise<Downloaded> {
+  async download(version: FollowedVersion, request: DownloadRequest): Promise<Downloaded> {
+    const { units, isOrdered = false, sources, signal, onChunk } = request;
     const { clock, random, links, outbox } = this.#options;
     const { key, n } = version;
     const requests = new ChunkRequests({
       units,
+      isOrdered,
       chunkBytes: version.manifest.chunkBytes,
       hasRoom: () => !this.#isBehind,
       now: () => clock.monotonic(),

@@ -2,6 +2,7 @@ import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
+import { VolumeFullError } from '../../../../src/lib/disk/index.ts';
 import {
   type BaseLayout,
   checkBase,
@@ -10,6 +11,7 @@ import {
   type KnownBase,
   layoutOfFiles,
   layoutOfManifest,
+  orderOfCheck,
   readBaseChunk,
   versionOf,
   type WantedLayers,
@@ -101,6 +103,50 @@ describe('a base version', () => {
     const { manifest } = await seed(await fleet.join(0));
     const tensors = manifest.tensors.map((one, i) => (i === 0 ? { ...one, name: '../key' } : one));
     expect(layoutOfManifest({ ...manifest, tensors } as KnownBase['manifest'], fleet.pin)).toBeUndefined();
+  });
+});
+
+describe('the check against the pin', () => {
+  /** A validator that has only a peer to get the base from. */
+  async function joining() {
+    const { fleet, seed, cidOn } = await stage(2);
+    const peer = await fleet.join(1);
+    const base = await seed(peer);
+    peer.reports = () => base;
+    fleet.source = undefined;
+    return { fleet, cidOn, peer, base };
+  }
+
+  it.each([0, 0.5])('reads the chunks in the order in which they are fetched, if it starts at %d', async (start) => {
+    const { fleet, peer, base } = await joining();
+    const read = new Set<number>();
+    const chunkAt = async (index: number) => {
+      read.add(index);
+      return (await peer.store.get(base.manifest.chunks[index]!))!;
+    };
+    await checkBase(base, fleet.pin, { chunkAt, start, onProgress: () => undefined });
+    expect([...read]).toEqual([0, 3, 4, 1, 2]);
+    expect(orderOfCheck(base.layout, fleet.pin, start)).toEqual([...read]);
+  });
+
+  it('begins while chunks are missing, and ends when they have come', async () => {
+    const { fleet, cidOn, peer, base } = await joining();
+    const late = base.manifest.chunks[2]!;
+    const bytes = (await peer.store.get(late))!;
+    await peer.store.delete(late);
+    const keeper = await fleet.start(0);
+    const reading = vi.spyOn(keeper.store, 'getInto');
+    await until(() => reading.mock.calls.length > 0);
+    expect(keeper.stored.saved).toBeUndefined();
+    await peer.store.put(bytes);
+    expect(await cidOn(keeper)).toBe(BASE);
+  });
+
+  it('gives no version whose chunks could not be synced', async () => {
+    const { fleet } = await joining();
+    const { store, stored } = await fleet.start(0);
+    vi.spyOn(store, 'flush').mockRejectedValue(new VolumeFullError('chunks', 1));
+    expect([(await until(() => stored.problem)).reason, stored.saved]).toEqual(['VolumeFull', undefined]);
   });
 });
 

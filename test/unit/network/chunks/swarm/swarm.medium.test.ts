@@ -134,6 +134,22 @@ describe('a swarm', () => {
     expect(Math.max(...[0, 1, 2].map((index) => order.indexOf(index)))).toBeLessThan(9);
   });
 
+  it('fetches the chunks of an ordered download roughly in their order, also the common ones', async () => {
+    const net = new SimNet();
+    const many = version(120);
+    const wanted = [...many.chunks.keys()].toReversed();
+    await holder(net, 'all', many, { rate: 20 });
+    await holder(net, 'half', many, { indexes: wanted.slice(0, 60), rate: 20 });
+    const one = await follower(net, 'one', many);
+    const delays: number[] = [];
+    const onChunk = (index: number) => delays.push(delays.length - wanted.indexOf(index));
+    await net.time.until(
+      fetchAll(one, many, ['all', 'half'], { units: unitsOf(many, wanted), isOrdered: true, onChunk }),
+    );
+    expect(held(one, many)).toBe(120);
+    expect(Math.max(...delays)).toBeLessThan(30);
+  });
+
   it('succeeds with a silent peer and one that sends wrong bytes; the latter is reported, disconnected and avoided', async () => {
     const net = new SimNet();
     const onMisbehaviour = vi.fn();
