@@ -19,7 +19,7 @@ export interface ModelStatus {
   readonly pretrained?: {
     readonly pin?: PretrainedPin;
     readonly base?: BaseVersion;
-    readonly download?: { readonly from: string; readonly bytes: number };
+    readonly download?: { readonly from: string; readonly bytes: number; readonly of: number };
   };
   readonly problem?: { readonly reason: string; readonly message: string };
   readonly workers?: WorkersReport;
