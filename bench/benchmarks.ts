@@ -76,7 +76,7 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     command: script('messages/main.ts'),
   },
   models: {
-    summary: 'Pretrained models, compared with PyTorch, scikit-learn and Flower',
+    summary: 'Pretrained models, compared with PyTorch and scikit-learn',
     command: script('models/main.ts'),
   },
   operator: {

@@ -7,8 +7,8 @@ import { installPython } from '../learning/processes/install-python.ts';
 const PEERS = {
   name: 'peft',
   version: '0.22.0',
-  modules: 'peft, flwr.server, sklearn',
-  more: ['torch==2.16.0', 'transformers==5.27.1', 'flwr==1.42.0', 'scikit-learn==1.9.1'],
+  modules: 'peft, sklearn',
+  more: ['torch==2.16.0', 'transformers==5.27.1', 'scikit-learn==1.9.1'],
 } as const;
 
 /** Repositories on the hub, and the models of the tests that replace them with --tiny. */

@@ -6,8 +6,6 @@ import { BANKING77_RUNS, banking77 } from './banking77.ts';
 import { Context } from './context.ts';
 import { DOWNLOAD_RUNS, download } from './download.ts';
 import { MEMORY_RUNS, memory } from './memory.ts';
-import { SCALING_RUNS, scaling } from './scaling.ts';
-import { TASKS } from './scaling-settings.ts';
 import { EXACT_RUNS, exact, SPEED_RUNS, speed } from './speed.ts';
 
 const RUNS = {
@@ -15,28 +13,23 @@ const RUNS = {
   exact: EXACT_RUNS,
   memory: MEMORY_RUNS,
   banking77: BANKING77_RUNS,
-  scaling: SCALING_RUNS,
   download: DOWNLOAD_RUNS,
 } as const;
 
 const HELP = `Usage: npm run bench -- models [flags]
 
-Measures pretrained models beside PyTorch, scikit-learn, Flower and libtorrent. See docs/benchmarks/models.md. Parts and their runs:
+Measures pretrained models beside PyTorch, scikit-learn and libtorrent. See docs/benchmarks/models.md. Parts and their runs:
 ${listed(RUNS)}
 
   --only PARTS         comma-separated parts (default: all)
   --runs RUNS          comma-separated runs of these parts, or none to print the tables (default: all)
   --out FOLDER         each result is written here at once, and tables include earlier ones (default: in the temporary folder)
-  --python FILE        an interpreter with torch, transformers, peft, scikit-learn and flwr (default: they are installed)
+  --python FILE        an interpreter with torch, transformers, peft and scikit-learn (default: they are installed)
   --models FOLDER      has a folder for each model, such as gpt2; missing ones are downloaded (default: in --out)
   --tiny               tiny models and few rows, to try the benchmark itself
   --banking77 FOLDER   banking77: has train.csv and test.csv
   --embeddings FOLDER  banking77: has minilm-train.f32 and minilm-test.f32 for the peers; missing ones are computed (default: --out)
-  --seconds N          banking77: how long a fleet trains (default 45)
-  --task NAME          scaling: code, with a small base, or code-gpt2 or reference, with distilgpt2 (default code)
-  --seeds SEEDS        scaling: comma-separated (default: 2,3,4, but 1 for reference)
-  --minutes N          scaling: how long one validator trains (default: 40 s of CPU for code, else 240 s)
-  --share N            scaling: the share of a core for each participant (default 0.4)`;
+  --seconds N          banking77: how long a fleet trains (default 45)`;
 
 const text = { type: 'string' } as const;
 const { values } = commandLine(HELP, {
@@ -50,23 +43,11 @@ const { values } = commandLine(HELP, {
     banking77: text,
     embeddings: text,
     seconds: { ...text, default: '45' },
-    task: { ...text, default: 'code' },
-    seeds: text,
-    minutes: text,
-    share: { ...text, default: '0.4' },
   },
 });
 
-const positive = (flag: 'seconds' | 'minutes' | 'share'): number =>
-  Number(values[flag]) > 0 ? Number(values[flag]) : refuse(`--${flag} ${values[flag]}: give a number above 0.`);
-const [seconds, share] = [positive('seconds'), positive('share')];
-const minutes = values.minutes === undefined ? undefined : positive('minutes');
-const task = Object.hasOwn(TASKS, values.task)
-  ? (values.task as keyof typeof TASKS)
-  : refuse(`There is no task "${values.task}". See --help.`);
-const seeds = values.seeds
-  ?.split(',')
-  .map((seed) => (/^\d{1,9}$/.test(seed) ? Number(seed) : refuse(`--seeds ${seed}: give whole numbers.`)));
+const seconds = Number(values.seconds);
+if (!(seconds > 0)) refuse(`--seconds ${values.seconds}: give a number above 0.`);
 const runs = values.runs?.split(',');
 const unknown = runs?.find((run) => !['none', ...Object.values(RUNS).flat()].includes(run));
 if (unknown !== undefined) refuse(`There is no run "${unknown}". See --help.`);
@@ -86,7 +67,6 @@ const MEASURES = {
   exact: () => exact(context),
   memory: () => memory(context),
   banking77: () => banking77(context, { data: values.banking77, embeddings: values.embeddings ?? out, seconds }),
-  scaling: () => scaling(context, { task, seeds, minutes, share }),
   download: () => download(context),
 };
 log(`results are written to ${out}`);

@@ -9,9 +9,10 @@ import type { Fleet, RunningValidator } from '../../learning/processes/fleet.ts'
 import { monotonicMs } from '../../learning/processes/messages.ts';
 import { LIKE_IMAGE } from '../../learning/processes/process.ts';
 import { uidOf } from '../../learning/processes/runs.ts';
+import type { Context } from '../../models/context.ts';
 import { CpuQuota } from '../../models/cpu-quota.ts';
+import type { LanguageTask } from '../../models/language-task.ts';
 import type { LossPoint } from '../../models/loss-curve.ts';
-import type { RunOptions } from '../../models/scaling-runs.ts';
 import { modelOf, reported, startFleet } from '../../models/stage.ts';
 import { samplesOf, sum } from '../../operator/parse-metrics.ts';
 import { type HostCpu, threadTimeOf, watchCpu } from './host-cpu.ts';
@@ -41,7 +42,14 @@ export interface Run {
   readonly certifiedAge: number | undefined;
 }
 
-type Options = Scenario & Omit<RunOptions, 'size' | 'link'>;
+type Options = Scenario & {
+  readonly context: Context;
+  readonly task: LanguageTask;
+  readonly learning: object;
+  readonly seed: number;
+  readonly seconds: number;
+  readonly share: number;
+};
 
 interface Trained {
   readonly used: Run['used'];

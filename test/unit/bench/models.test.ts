@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { csvOf, divide, parseQueries } from '../../../bench/models/banking77-data.ts';
 import { creditAfter } from '../../../bench/models/cpu-quota.ts';
-import { atMarks, secondsToLoss, sideBySide } from '../../../bench/models/loss-curve.ts';
-import { search } from '../../../bench/models/scaling-settings.ts';
+import { secondsToLoss } from '../../../bench/models/loss-curve.ts';
 import { SLOW_LINK, uplinkOf } from '../../../bench/models/slow-link.ts';
 
 describe('the benchmark of pretrained models', () => {
@@ -18,23 +17,9 @@ describe('the benchmark of pretrained models', () => {
     expect(secondsToLoss(target, curve)).toBe(seconds);
   });
 
-  it('evaluates each point once, and none after the time', () => {
-    expect(atMarks(curve, 25)).toEqual(curve.slice(0, 3));
-  });
-
-  it('runs side by side what fits on the cores', () => {
-    const runs = [1, 1, 2, 4].map((size) => ({ size }));
-    expect(sideBySide(runs, 4.25)).toEqual([runs.slice(0, 3), runs.slice(3)]);
-  });
-
   it('charges a process for its CPU time, and lets it save little', () => {
     expect(creditAfter(0, 0.4, 100, 100)).toBe(-60);
     expect(creditAfter(0, 0.4, 60_000, 0)).toBe(100);
-  });
-
-  it('tunes in both directions, down to batches of one row', () => {
-    const best = search({ rate: 1, batchSize: 4 }, ({ rate, batchSize }) => Math.abs(rate - 8) + batchSize);
-    expect(best).toEqual({ rate: 8, batchSize: 1 });
   });
 
   it('queues the messages of a slow link, and saves no idle time', () => {
