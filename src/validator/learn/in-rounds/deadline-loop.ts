@@ -146,7 +146,7 @@ export class DeadlineLoop {
     const mayLead = (peer: string): boolean => contributions.length > 1 && trust(peer) >= 1;
     let hasMerged = false;
     for (const contribution of contributions.toSorted((a, b) => trust(b.peer) - trust(a.peer))) {
-      const near = !hasMerged && mayLead(contribution.peer) ? 'leader' : 'ahead';
+      const near: Sender['relation'] = !hasMerged && mayLead(contribution.peer) ? 'leader' : 'ahead';
       hasMerged = (await this.#merge(contribution, average, rounds > MAX_MISSED ? 'peer' : near)) || hasMerged;
     }
     this.#silentRounds = hasMerged || contributions.length === 0 ? 0 : MAX_MISSED;
