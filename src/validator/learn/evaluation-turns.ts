@@ -16,7 +16,7 @@ const MIN_SHARED_MS = 250;
 export const ASSUMED_EVALUATION_MS = 8 * second;
 /** Time for fetching a version and for a report, after which a validator that had its turn counts as silent. */
 const SILENT_MS = 5 * second;
-/** Each validator measures the best version itself after this many times the duration of an evaluation, since its gate needs a lead. */
+/** Each validator measures the best version itself after this many times the duration of an evaluation, since a gate that is added later needs a lead. */
 const OWN_SCORE_FACTOR = 40;
 
 /** The place of one validator among those that take turns. */
@@ -42,6 +42,8 @@ export interface TrainingEvaluationFacts extends Turn {
 export interface VersionMeasurementFacts extends Turn {
   /** Whether only its own figures will do: training has stopped, the target seems to be reached, or the gate waits for a verdict. */
   readonly needsOwn: boolean;
+  /** Whether the Model has a gate. Each validator then needs its own score of each version that serves, to compare later runs with. */
+  readonly hasGate: boolean;
   /** Whether a validator with a lower rank has reported its metrics. */
   readonly isReported: boolean;
   /** For how long it has been the best one. */
@@ -87,7 +89,8 @@ export function trainingEvaluationAtMs(facts: TrainingEvaluationFacts): number {
  * that is replaced at once is measured by nobody.
  */
 export function versionMeasurementOf(facts: VersionMeasurementFacts): VersionMeasurement {
-  const { rank, costMs, needsOwn, isReported, bestForMs, sinceScoreMs } = facts;
+  const { rank, costMs, needsOwn, hasGate, isReported, bestForMs, sinceScoreMs } = facts;
   if (needsOwn || !isWorthSharing(costMs) || sinceScoreMs >= OWN_SCORE_FACTOR * costMs) return 'score';
+  if (hasGate && bestForMs >= costMs) return 'score';
   return !isReported && bestForMs >= costMs + rank * turnMs(costMs) ? 'metrics' : 'wait';
 }

@@ -51,7 +51,9 @@ export class SharedEvaluation {
   dueInMs(): number {
     const { self, model, progress, isFresh } = this.#options;
     const colleagues = this.#colleagues();
-    const order = proposerOrder(model().uid, 0, [self, ...colleagues.keys()]);
+    // A validator of release 0.4.0 has a loss without saying what it has evaluated. Nothing can be borrowed from it.
+    const takingTurns = [...colleagues].filter(([, { loss, evaluation }]) => loss === null || evaluation !== undefined);
+    const order = proposerOrder(model().uid, 0, [self, ...takingTurns.map(([peer]) => peer)]);
     const dueAtMs = trainingEvaluationAtMs({
       rank: order.indexOf(self),
       validators: order.length,
@@ -96,6 +98,7 @@ export class SharedEvaluation {
       rank: earlier.length,
       costMs: this.#costMs(),
       needsOwn: isAwaited || this.#needsOwn() || this.#meetsTarget({ metrics }),
+      hasGate: this.#options.model().spec.serving?.gate !== undefined,
       isReported: metrics !== undefined,
       bestForMs,
       sinceScoreMs: this.#nowMs() - this.#scoredAtMs,

@@ -214,9 +214,10 @@ export class BaseSearch {
     const chunks = orderOfCheck(base.layout, held.pin, start).filter((index) => missing.has(index));
     const arrivals = new Arrivals(chunks);
     const request = { chunks, isOrdered: true, onChunk: (index: number) => arrivals.add(index) };
-    const fetching = fetchChunks(base, request, this.#context, this.#attempts, signal).catch((error: unknown) => {
+    const fetching = fetchChunks(base, request, this.#context, this.#attempts, signal).catch(async (error: unknown) => {
       // Peers of a shared download that were told other CIDs are in another swarm. The check asks them for single chunks.
       if (!(error instanceof FetchStalledError && listed.length > 0)) throw error;
+      await this.#context.store.flush();
     });
     void arrivals.follow(fetching);
     // The fetch ends when its chunks are durable. No verdict is given before that, and its error comes first.

@@ -18,9 +18,15 @@ export async function writeFrame(stream: Stream, bytes: Uint8Array, signal: Abor
 /**
  * Reads exactly one frame. Call it as soon as the stream is open, because a stream drops unread data that does not fit into its buffer. The
  * length is checked before any of the body is kept.
+ * @param onBegin is called when the first bytes arrive
  * @throws FrameTooLargeError, FrameBrokenError, or the signal's reason. The caller closes or aborts the stream.
  */
-export function readFrame(stream: Stream, maxBytes: number, signal: AbortSignal): Promise<Uint8Array> {
+export function readFrame(
+  stream: Stream,
+  maxBytes: number,
+  signal: AbortSignal,
+  onBegin?: () => void,
+): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     const kept = new Uint8ArrayList();
 
@@ -34,6 +40,7 @@ export function readFrame(stream: Stream, maxBytes: number, signal: AbortSignal)
     const fail = (error: Error) => settle(() => reject(error));
 
     const onMessage = (event: StreamMessageEvent) => {
+      if (kept.byteLength === 0) onBegin?.();
       kept.append(event.data);
       try {
         const body = bodyOf(kept, maxBytes);

@@ -167,6 +167,7 @@ async function answerWorkers(
       peer: connection.remotePeer.toString(),
       answers: { [task.id]: answerTask, [result.id]: (request, signal) => answerResult(request, connection, signal) },
       maxRequestBytes: () => result.request.maxBytes + resultBytes(connection),
+      readTimeoutMs: result.timeoutMs,
       responder: (maxRequestBytes) =>
         new Responder({
           ...links,

@@ -36,6 +36,8 @@ export interface WorkStreamOptions {
   readonly answers: Readonly<Record<string, WorkAnswer>>;
   /** The limit of the next request. */
   readonly maxRequestBytes: () => number;
+  /** From the first byte of a request to its last. */
+  readonly readTimeoutMs: number;
   readonly responder: (maxRequestBytes: number) => Responder;
 }
 
@@ -47,8 +49,7 @@ export async function answerWorkStream(stream: Stream, options: WorkStreamOption
   try {
     for (;;) {
       const maxBytes = maxRequestBytes();
-      const reading = readFrame(stream, INDEX_BYTES + maxBytes, gone.signal);
-      // The deadline begins with the request, since a worker may compute for any time before it.
+      const reading = readRequest(stream, INDEX_BYTES + maxBytes, options.readTimeoutMs, gone.signal);
       const isTooLarge = await reading.then(
         () => false,
         (error: unknown) => error instanceof FrameTooLargeError || Promise.reject(error),
@@ -74,6 +75,15 @@ export async function answerWorkStream(stream: Stream, options: WorkStreamOption
   } catch (error) {
     stream.abort(toError(error));
   }
+}
+
+/** The deadline begins with the first byte, since a worker may compute for any time before it. */
+function readRequest(stream: Stream, maxBytes: number, timeoutMs: number, gone: AbortSignal): Promise<Uint8Array> {
+  let timer: NodeJS.Timeout | undefined;
+  const begin = (): void => {
+    timer ??= setTimeout(() => stream.abort(new Error('the request did not arrive in time')), timeoutMs);
+  };
+  return readFrame(stream, maxBytes, gone, begin).finally(() => clearTimeout(timer));
 }
 
 /** The worker's end. With a host that lacks the protocol, each request gets a stream of its own. */

@@ -32,6 +32,8 @@ export interface Height {
   vote: 'none' | 'signing' | 'refused' | SignedVote;
   /** When our proposal or vote was last sent. */
   sentAt: number;
+  /** The number of proposers whose turn has begun. It never falls. */
+  begunTurns: number;
   /** The order of proposers in a voting set. It takes a hash for each member, so it is kept. */
   turns: Turns | undefined;
 }
@@ -70,6 +72,8 @@ export interface ModelState {
   isFetching: boolean;
   /** When the newest certificate was last sent or received. */
   announcedAt: number;
+  /** When a peer first asked for it in vain, while it was the turn of others to answer. */
+  askedAt?: number | undefined;
   /** When we last sent it. */
   sentAt: number;
 }
@@ -123,6 +127,7 @@ export function newHeight(age: number, now: number): Height {
     own: 'none',
     vote: 'none',
     sentAt: Number.NEGATIVE_INFINITY,
+    begunTurns: 0,
     turns: undefined,
   };
 }
@@ -150,7 +155,10 @@ export function nextStep(
   factors?: Factors,
 ): Step {
   if (height.vote !== 'none' || height.age <= state.votedAge) return WAIT;
-  const inTurn = whoseTurnHasCome(orderOf(state.model, height, at.members, set, factors), height, at);
+  const order = orderOf(state.model, height, at.members, set, factors);
+  // An absent proposer that comes back must not take back the turns after its own, in which others may have voted.
+  height.begunTurns = Math.max(height.begunTurns, begunTurns(order, height, at));
+  const inTurn = order.slice(0, height.begunTurns);
   const proposals = inTurn.flatMap((peer) => height.proposals.get(peer) ?? []);
   if (proposals.some((held) => held.state === 'scoring')) return WAIT;
   const accepted = proposals.find((held) => held.state === 'accepted');
@@ -161,17 +169,17 @@ export function nextStep(
   return isOurs ? { kind: 'propose' } : WAIT;
 }
 
-/** The first ones in the order of proposers, as far as their turns have begun. */
-function whoseTurnHasCome(order: readonly string[], height: Height, at: HeightContext): readonly string[] {
+/** How many turns of this order of proposers have begun. */
+function begunTurns(order: readonly string[], height: Height, at: HeightContext): number {
   const { now, slotMs, rules } = at;
   const absent = at.absent?.();
   const shortMs = slotMs * ABSENT_SHARE[rules.isSlow === true ? 'slow' : 'usual'];
   let begins = height.openedAt;
   for (const [place, peer] of order.entries()) {
-    if (now < begins) return order.slice(0, place);
+    if (now < begins) return place;
     begins += absent?.has(peer) ? shortMs : slotMs;
   }
-  return order;
+  return order.length;
 }
 
 /** The order of proposers. Those of a voting set take turns by weight times factor; some of them may have left since. */

@@ -46,8 +46,11 @@ export class Resender {
     const { clock, resendMs, isRelay } = this.#options;
     const now = clock.now();
     if (now - state.announcedAt < resendMs) return;
-    // The peer asks again, and then it is the turn of others.
-    if (isRelay() || this.#isAnnouncer(state, Math.floor(now / resendMs) * ANNOUNCERS)) this.#sendLatest(state);
+    if (state.askedAt === undefined || state.askedAt < state.announcedAt) state.askedAt = now;
+    // If nobody has answered the last two requests, this validator may be the only one with the certificate.
+    const isOverdue = now - state.askedAt >= 2 * resendMs;
+    const isInTurn = this.#isAnnouncer(state, Math.floor(now / resendMs) * ANNOUNCERS);
+    if (isRelay() || isInTurn || isOverdue) this.#sendLatest(state);
   }
 
   /** There is a new certificate. @param isOwn whether it was built here */

@@ -219,3 +219,18 @@ describe('the best version', () => {
     expect(fleet.shown(lossOfBest)).toEqual([3, 3, 3]);
   });
 });
+
+it('with a gate, each validator scores a best version that lasts', async () => {
+  const fleet = new Fleet({ spec: { serving: { version: 'best', gate: {} } } });
+  [fleet.best, fleet.approved] = [FIRST, FIRST];
+  await fleet.run(10);
+  expect(fleet.passes.score.toSorted()).toEqual(NAMES);
+});
+
+it('does not wait for the turns of validators of release 0.4.0', async () => {
+  const fleet = new Fleet();
+  const order = proposerOrder(fleet.model.uid, 0, NAMES);
+  for (const name of order.slice(0, -1)) fleet.faulty.set(name, { loss: 3 });
+  await fleet.run(3);
+  expect(fleet.passes.training).toEqual(order.slice(-1));
+});

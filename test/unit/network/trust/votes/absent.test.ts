@@ -34,3 +34,18 @@ it('agrees on the same version with a validator that waits for the whole turn', 
   expect(fleet.alive.map(({ certified }) => certified.length)).toEqual([1, 1, 1]);
   expect(proposers(fleet)).toEqual(new Set([`peer-${SECOND}`]));
 });
+
+it('keeps a turn that has begun when the absent proposer comes back', async () => {
+  let [isBack, isScored] = [false, false];
+  const fleet = await atFirstHeight({
+    dead: [FIRST],
+    change: (index) => ({
+      absent: () => (isBack ? new Set() : absent()),
+      ...(index === THIRD && { score: async () => (isScored ? 'accept' : 'later') }),
+    }),
+  });
+  await fleet.seconds(1);
+  [isBack, isScored] = [true, true];
+  await fleet.seconds(1);
+  expect(fleet.alive.map(({ certified }) => certified.length)).toEqual([1, 1, 1]);
+});

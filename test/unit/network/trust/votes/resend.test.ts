@@ -44,3 +44,16 @@ it('every member has its turn to answer a peer that stays behind', () => {
   const turns = [1, 2, 3].flatMap((turn) => senders(20, turn * RESEND_MS, 'catchUp'));
   expect(new Set(turns).size).toBe(20);
 });
+
+it('a member answers out of turn if a peer keeps asking and nobody else answers', () => {
+  const members = Array.from({ length: 1000 }, (_, at) => ({ peerId: `peer-${at}`, stakeKey: `${at}`, weight: 1 }));
+  const state = Object.assign(newModel('m', new Tally()), { latest, announcedAt: 0 });
+  const sentAt: number[] = [];
+  for (const now of [1, 2, 3].map((turn) => turn * RESEND_MS)) {
+    const common = { members: () => members, isRelay: () => false, resendMs: RESEND_MS, announceMs: 30_000 };
+    new Resender({ ...common, self: 'peer-500', clock: { now: () => now }, send: () => sentAt.push(now) }).catchUp(
+      state,
+    );
+  }
+  expect(sentAt).toEqual([3 * RESEND_MS]);
+});
