@@ -11,17 +11,17 @@ export interface Prices {
 }
 
 export const TASK_PRICES = {
-  code: { step: 1.4, trainedToken: 0.0266, evaluatedToken: 0.0099, encode: 0.1, merge: 0.2 },
+  code: { step: 1.71, trainedToken: 0.0282, evaluatedToken: 0.00981, encode: 0.146, merge: 0.145 },
   'code-gpt2': { step: 23, trainedToken: 5.17, evaluatedToken: 2.33, encode: 0.88, merge: 0.95 },
 } as const satisfies Readonly<Record<string, Prices>>;
 
 /** From `npm run bench -- messages` and `npm run bench -- votes`. */
 export const NETWORK_PRICES = {
-  /** For each side of a request with its answer. */
-  request: 0.25,
+  /** For each side of a request with its answer, with the garbage collection, compiling and wake-ups beside it. */
+  request: 0.8,
   megabyte: 2,
   /** A call to the training thread. */
-  call: 0.1,
+  call: 0.19,
   /** For each side of a gossiped proposal, vote or certificate, with its duplicates. */
   gossip: 1,
   sign: 1,
@@ -29,5 +29,5 @@ export const NETWORK_PRICES = {
   /** Storing a version, with the syncs of its files. */
   version: 10,
   /** Reports, checkpoints and timers, in each second. */
-  background: 20,
+  background: 60,
 } as const;
