@@ -4,8 +4,10 @@ import { TestFleet, UPDATE_MS } from './fleet.ts';
 
 const PHASES = 3;
 const PHASE_MS = 1200;
-/** It covers one wait for members that have fallen silent, and a few rounds. */
-const CALM_MS = 3500;
+/** A wait for lost messages lasts ten rounds, and the slowest rounds here take 900 ms. */
+const MAX_CALM_MS = 12_000;
+/** After that wait, they may need this many rounds to reunite. */
+const CALM_UPDATES = 12;
 
 /**
  * Loses and delays messages, splits the fleet, slows down and restarts members, and lets one lie about its round. Then only the liar goes on.
@@ -29,7 +31,9 @@ export async function expectToReunite(seed: number): Promise<void> {
   }
   const lyingOn = (from: number, round: number): number => (from === liar ? round + 1000 : round);
   Object.assign(fleet.faults, calm, { claimedRound: lyingOn });
-  await fleet.run(CALM_MS);
+  const due = fleet.members.map(({ starts }) => starts.length + CALM_UPDATES);
+  const isWaiting = (): boolean => fleet.members.some(({ starts }, index) => starts.length < (due[index] ?? 0));
+  for (let waited = 0; waited < MAX_CALM_MS && isWaiting(); waited += UPDATE_MS) await fleet.run(UPDATE_MS);
   const updates = await fleet.updatesIn(10 * UPDATE_MS);
 
   const honest = fleet.members.filter((_, index) => index !== liar && !older.includes(index));
