@@ -14,6 +14,13 @@ const MAX_MISSED = 20;
 /** Why a Model with `learning.inRounds` gossips. */
 export type GossipReason = 'paused' | 'too many validators' | 'slow links';
 
+interface Outbox {
+  /** The number of messages that are under way. */
+  senders: number;
+  /** The newest one that waits for them. */
+  next?: { readonly message: Uint8Array; readonly round: number } | undefined;
+}
+
 export interface DeadlineLoopOptions extends Omit<ExchangeLoopOptions, 'send' | 'seat'> {
   /** See ExchangeLoopOptions.send. @param round absent while this validator gossips */
   readonly send: (peer: string, message: Uint8Array, signal: AbortSignal, round?: number) => Promise<void>;
@@ -35,8 +42,8 @@ export class DeadlineLoop {
   readonly #gossip: ExchangeLoop;
   readonly #times = new RoundTimes();
   readonly #wakeup: Wakeup;
-  /** The number of messages that are under way to each peer. */
-  readonly #sending = new Map<string, number>();
+  /** Of the peers to which messages are under way. */
+  readonly #outboxes = new Map<string, Outbox>();
   #schedule = new RoundSchedule();
   #gossipReason: GossipReason | undefined;
   #updateMs = 0;
@@ -153,23 +160,30 @@ export class DeadlineLoop {
   }
 
   async #sendToAll(signal: AbortSignal): Promise<void> {
-    const { learner, neighbours, on } = this.#options;
+    const { learner, neighbours } = this.#options;
     const message = neighbours().length === 0 ? undefined : await learner.message();
     if (message === undefined) return;
-    const count = (peer: string, more: number): void => {
-      const sending = (this.#sending.get(peer) ?? 0) + more;
-      if (sending > 0) this.#sending.set(peer, sending);
-      else this.#sending.delete(peer);
-    };
-    for (const peer of neighbours().filter((one) => (this.#sending.get(one) ?? 0) < MAX_SENDING)) {
-      count(peer, 1);
-      void this.#timedSend(peer, message, signal, this.#schedule.round)
-        .then(
-          () => on.sent(peer, message.byteLength),
-          (error: unknown) => on.sent(peer, message.byteLength, error),
-        )
-        .finally(() => count(peer, -1));
+    for (const peer of neighbours()) {
+      const outbox = this.#outboxes.get(peer) ?? { senders: 0 };
+      this.#outboxes.set(peer, outbox);
+      outbox.next = { message, round: this.#schedule.round };
+      if (outbox.senders < MAX_SENDING) void this.#empty(peer, outbox, signal);
     }
+  }
+
+  /** A message that has to wait is sent later, since its receiver would wait for it in vain. Never rejects. */
+  async #empty(peer: string, outbox: Outbox, signal: AbortSignal): Promise<void> {
+    const { on } = this.#options;
+    outbox.senders++;
+    while (outbox.next !== undefined && !signal.aborted) {
+      const { message, round } = outbox.next;
+      outbox.next = undefined;
+      await this.#timedSend(peer, message, signal, round).then(
+        () => on.sent(peer, message.byteLength),
+        (error: unknown) => on.sent(peer, message.byteLength, error),
+      );
+    }
+    if (--outbox.senders === 0) this.#outboxes.delete(peer);
   }
 
   async #timedSend(peer: string, message: Uint8Array, signal: AbortSignal, round?: number): Promise<void> {

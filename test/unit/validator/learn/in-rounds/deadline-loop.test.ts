@@ -114,6 +114,13 @@ describe('training in rounds', () => {
     expect(fleet.distance()).toBeLessThan(1e-4);
   });
 
+  it('does not stall if it starts on links that take several rounds', async () => {
+    const fleet = new TestFleet(4);
+    Object.assign(fleet.faults, { updateMs: () => 25, delayMs: () => 100 });
+    await fleet.run(2000);
+    expect(fleet.members.map(({ gossips }) => gossips)).toEqual(Array(4).fill('slow links'));
+  });
+
   it('gossips if its messages time out', async () => {
     const fleet = new TestFleet(8);
     fleet.faults.delayMs = () => 2 * TIMEOUT_MS;
