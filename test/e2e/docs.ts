@@ -4,13 +4,14 @@ import { command } from './cluster.ts';
 
 const root = new URL('../..', import.meta.url).pathname;
 
-/** The commands in a page that work with a running fleet. `top` needs a terminal, and test/models runs those of pretrained models. */
+/** The commands in a page that work with a running fleet. `top` needs a terminal. Other tests run those of pretrained models and of code. */
 async function commandsOf(page: string): Promise<readonly string[]> {
   const text = await readFile(`${root}/${page}`, 'utf8');
   const lines = text
     .split('\n')
     .flatMap((line) => /^(?: {4}(?:\$ )?|\$ )((?:\.\/murmur|kubectl|helm) .*)$/.exec(line)?.[1] ?? []);
-  return [...new Set(lines)].filter((line) => !/^\.\/murmur (top|predict tickets|train samples\/text-)/.test(line));
+  const elsewhere = /^\.\/murmur (top|predict tickets|pull spirals|train samples\/(text-|code\/))/;
+  return [...new Set(lines)].filter((line) => !elsewhere.test(line));
 }
 
 export const docs = (): void => {
@@ -25,7 +26,9 @@ export const docs = (): void => {
       const commands = await commandsOf(page);
       expect(commands.length).toBeGreaterThan(1);
       for (const line of commands) {
-        const said = await command('bash', ['-c', `export KUBECONFIG=${inject('kubeconfig')}; ${line} 2>&1`]);
+        const said = await command('bash', ['-c', `export KUBECONFIG=${inject('kubeconfig')}; ${line} 2>&1`]).catch(
+          (error: Error & { stdout: string }) => Promise.reject(new Error(`${error.message}${error.stdout}`)),
+        );
         expect(said, line).not.toBe('');
         if (!line.startsWith('./murmur train')) continue;
         expect(said).toMatch(/ KiB sent .* held-out rows/s);
@@ -35,6 +38,13 @@ export const docs = (): void => {
           `KUBECONFIG=${inject('kubeconfig')} kubectl delete mdl customers --cascade=foreground`,
         ]);
       }
+    });
+
+    test('the script of README.md is refused until the fleet has a runtime', async () => {
+      const line = `KUBECONFIG=${inject('kubeconfig')} ./murmur train samples/code/numpy/train.py --name spirals`;
+      await expect(command('bash', ['-c', line])).rejects.toThrow(
+        /ValidatorFleet flock has no runtime for code.*Add \{name: python, image: IMAGE, allowCode: true\}/s,
+      );
     });
 
     test('helm test passes, as printed after installing the chart', async () => {
