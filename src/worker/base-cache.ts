@@ -5,6 +5,7 @@ import type { CID } from 'multiformats/cid';
 import type { Architecture, PretrainedPin } from '../api/index.ts';
 import { MalformedError } from '../lib/codec/index.ts';
 import { BLOCK_BYTES, inBlocks, namesIn } from '../lib/disk/index.ts';
+import { noteGarbage } from '../lib/threads/index.ts';
 import {
   type Extent,
   encodeBase,
@@ -16,7 +17,7 @@ import {
 } from '../ml/downloads/index.ts';
 import { convertedBytes, removeUnfinished } from '../ml/graph/index.ts';
 import type { BaseModel } from '../ml/learning/index.ts';
-import { checkPin, EMBEDDING_TABLE, noteGarbage } from '../ml/pretrained/index.ts';
+import { checkPin, EMBEDDING_TABLE } from '../ml/pretrained/index.ts';
 import { decodeManifest, manifestCid, matches, parseBlockCid } from '../network/chunks/index.ts';
 import { type CacheOptions, reserve } from './cache-space.ts';
 

@@ -1,5 +1,6 @@
 import type { PretrainedPin } from '../../api/index.ts';
-import { digestMismatch, noteGarbage, PretrainedError, type PretrainedSource } from '../pretrained/index.ts';
+import { noteGarbage } from '../../lib/threads/index.ts';
+import { digestMismatch, PretrainedError, type PretrainedSource } from '../pretrained/index.ts';
 import type { FilePart } from './base-files.ts';
 import { type BaseLayout, type Extent, extentsOf } from './base-format.ts';
 

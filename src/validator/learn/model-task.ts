@@ -1,6 +1,7 @@
 import type { Logger } from 'pino';
 import { trainsAlike } from '../../api/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
+import { widenHeap } from '../../lib/threads/index.ts';
 import {
   CodeFailedError,
   CodeGoneError,
@@ -381,6 +382,7 @@ export class ModelTask {
 
   #exchangeLoop(learner: Learner): Loop {
     const updated = (age: number): void => {
+      widenHeap();
       this.#progress.updated(age);
       this.#options.aged(this);
     };

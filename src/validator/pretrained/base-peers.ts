@@ -3,7 +3,7 @@
 import type { CID } from 'multiformats/cid';
 import { z } from 'zod';
 import { MalformedError } from '../../lib/codec/index.ts';
-import { noteGarbage } from '../../ml/pretrained/index.ts';
+import { noteGarbage } from '../../lib/threads/index.ts';
 import {
   BLOCK_PROTOCOL,
   type ChunkStore,

@@ -1,7 +1,7 @@
 import type { CID } from 'multiformats/cid';
 import { type Clock, oneAtATime, type RateLimit, RateLimiter, sleep } from '../../lib/base/index.ts';
+import { noteGarbage } from '../../lib/threads/index.ts';
 import { encodeBase, type KnownBase } from '../../ml/downloads/index.ts';
-import { noteGarbage } from '../../ml/pretrained/index.ts';
 import type { ChunkStore } from '../../network/chunks/index.ts';
 
 /** What all workers together get of setups and bases. A smaller answer counts as {@link MIN_BYTES}, which limits the number of requests. */

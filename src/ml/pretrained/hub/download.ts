@@ -2,10 +2,10 @@ import { mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { PinnedFile, PretrainedPin } from '../../../api/index.ts';
 import { WriteBehind } from '../../../lib/disk/index.ts';
+import { noteGarbage } from '../../../lib/threads/index.ts';
 import { PretrainedError } from '../errors.ts';
 import { checkPin, type PretrainedSource } from './choose-files.ts';
 import { digestMismatch, hasDigest, hashFile, hashFor, matchesPin } from './digest.ts';
-import { noteGarbage } from './garbage.ts';
 
 export interface DownloadOptions {
   /** Gets the files once they are verified. */

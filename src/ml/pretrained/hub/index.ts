@@ -4,7 +4,6 @@ export { datasetFiles } from './dataset-files.ts';
 export { digestMismatch, hasDigest, hashFor, matchesPin } from './digest.ts';
 export { downloadFiles } from './download.ts';
 export { filesInFolder } from './folder-files.ts';
-export { noteGarbage } from './garbage.ts';
 export type { HubFetch, HubOptions } from './hub-client.ts';
 export { hubSource } from './hub-source.ts';
 export { readSourceHeader } from './source-header.ts';

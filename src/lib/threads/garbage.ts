@@ -2,7 +2,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 const COLLECT_BYTES = 2 * 1024 * 1024;
-/** A transfer has ended after this long without garbage. */
+/** The heap gets its usual limit back after this long without a call. */
 const QUIET_MS = 5_000;
 
 let collect: ((options: { readonly type: 'minor' }) => void) | undefined;
@@ -26,8 +26,11 @@ export function noteGarbage(bytes: number): void {
   widenHeap();
 }
 
-/** Chunks that are under way survive, and count against the limit of the heap. So that is raised for as long as a transfer lasts. */
-function widenHeap(): void {
+/**
+ * Lets the heap double before it is collected, for as long as this is called regularly. Buffers that are under way survive young collections,
+ * and count against its limit. With the usual one, a validator that exchanges 1 MB in a round spends a third of its CPU time on collections.
+ */
+export function widenHeap(): void {
   if (quiet === undefined) setFlagsFromString('--heap-growing-percent=100');
   clearTimeout(quiet);
   quiet = setTimeout(() => {
