@@ -70,6 +70,7 @@ export async function restoreFrame(difference: Frame, base: Frame, files: Files,
 function roundToSteps(numbers: Float32Array, base: Float32Array, random: () => number): Uint8Array {
   const blocks = new Uint8Array(blockBytesOf(numbers.length));
   const view = new DataView(blocks.buffer);
+  const signed = new Int8Array(blocks.buffer);
   for (let from = 0, at = 0; from < numbers.length; from += BLOCK) {
     const to = Math.min(from + BLOCK, numbers.length);
     let largest = 0;
@@ -80,13 +81,17 @@ function roundToSteps(numbers: Float32Array, base: Float32Array, random: () => n
     // Rounding at random keeps the mean. Otherwise a change of less than half a step would be lost in every round.
     const offset = random();
     for (let i = from; i < to; i++) {
-      const [wanted, earlier] = [numbers[i] as number, base[i] as number];
+      const wanted = numbers[i] as number;
+      const earlier = base[i] as number;
       const exact = scale === 0 ? 0 : (wanted - earlier) / scale;
-      let steps = Math.max(-MAX_STEPS, Math.min(MAX_STEPS, Math.floor(exact + offset)));
+      // The sum is positive, so cutting off its fraction rounds it down.
+      let steps = ((exact + offset + BLOCK) | 0) - BLOCK;
+      if (steps > MAX_STEPS) steps = MAX_STEPS;
+      if (steps < -MAX_STEPS) steps = -MAX_STEPS;
       // A small variance of BatchNorm must not become negative.
-      if ((earlier + steps * scale) * wanted < 0) steps = Math.trunc(exact);
-      view.setInt8(at++, steps);
-      numbers[i] = earlier + (steps | 0) * scale;
+      if ((earlier + steps * scale) * wanted < 0) steps = exact | 0;
+      signed[at++] = steps;
+      numbers[i] = earlier + steps * scale;
     }
   }
   return blocks;
@@ -94,11 +99,12 @@ function roundToSteps(numbers: Float32Array, base: Float32Array, random: () => n
 
 function addSteps(numbers: Float32Array, blocks: Uint8Array): void {
   const view = new DataView(blocks.buffer);
+  const signed = new Int8Array(blocks.buffer);
   for (let from = 0, at = 0; from < numbers.length; from += BLOCK) {
     const to = Math.min(from + BLOCK, numbers.length);
     const scale = view.getFloat32(at, true);
     at += SCALE_BYTES;
-    for (let i = from; i < to; i++) numbers[i] = (numbers[i] as number) + view.getInt8(at++) * scale;
+    for (let i = from; i < to; i++) numbers[i] = (numbers[i] as number) + (signed[at++] as number) * scale;
   }
 }
 

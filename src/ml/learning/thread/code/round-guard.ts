@@ -1,7 +1,6 @@
 import { dropOldest } from '../../../../lib/base/index.ts';
-import type { Judge, Judgement } from '../../exchange/guard.ts';
+import { distanceOf, type Judge, type Judgement } from '../../exchange/guard.ts';
 import { lossAfterMerge, type Trainee } from '../../exchange/trainee.ts';
-import { normOf } from '../../model/weight-layout.ts';
 
 /** Weights are near if they are at most this many usual rounds away from where the round began. */
 const NEAR_ROUNDS = 2;
@@ -64,12 +63,12 @@ export class RoundGuard implements Judge {
     const { trainee, clips } = this.#options;
     const settled = this.#options.settled();
     // Before the first merge, the own weights are as the round has left them.
-    if (!this.#hasJudged) this.#ownLength = distanceOf(own, settled) || this.#ownLength;
+    if (!this.#hasJudged) this.#ownLength = distanceOf(own, settled).absolute || this.#ownLength;
     this.#hasJudged = true;
-    const length = distanceOf(received, settled);
+    const length = distanceOf(received, settled).absolute;
     dropOldest(this.#lengths.set(sender, length), MAX_SENDERS);
-    const apart = distanceOf(own, received);
-    const distance = apart === 0 ? 0 : apart / normOf(own);
+    const { absolute: apart, norm } = distanceOf(own, received);
+    const distance = apart === 0 ? 0 : apart / norm;
     const radius = NEAR_ROUNDS * this.#usualLength();
     const isNear = length <= radius;
     const accepted = { distance, gain: 0, strength: trust };
@@ -121,10 +120,4 @@ export class RoundGuard implements Judge {
     const { trainee, settled } = this.#options;
     return !(loss <= HARMFUL_FACTOR * Math.max(trainee.baselineLoss, trainee.referenceLoss(settled())));
   }
-}
-
-function distanceOf(a: Float32Array, b: Float32Array): number {
-  let squares = 0;
-  for (let i = 0; i < a.length; i++) squares += ((a[i] as number) - (b[i] as number)) ** 2;
-  return Math.sqrt(squares);
 }
