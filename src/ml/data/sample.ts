@@ -95,8 +95,13 @@ export class Batches {
     this.#used = rows.length;
   }
 
+  /** Whether the next batch begins an epoch. */
+  get hasEndedEpoch(): boolean {
+    return this.#used + this.#size > this.#order.length;
+  }
+
   next(): Examples {
-    if (this.#used + this.#size > this.#order.length) {
+    if (this.hasEndedEpoch) {
       shuffle(this.#order, this.#random);
       this.#used = 0;
     }

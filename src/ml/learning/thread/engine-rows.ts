@@ -42,7 +42,7 @@ export interface EngineRows {
 }
 
 /** @throws DataError, ModelError */
-export function engineRowsOf({ options, tables, split, compiled, input }: Prepared): EngineRows {
+export function engineRowsOf({ options, tables, split, compiled, input, lengthOf }: Prepared): EngineRows {
   const { shared, scale } = tables;
   // The functions below must not keep the options, which have the data files.
   const { spec, uid, name } = options.model;
@@ -69,6 +69,7 @@ export function engineRowsOf({ options, tables, split, compiled, input }: Prepar
     model: options.model,
     scaling,
     unseen,
+    lengthOf,
     table: own ?? shared,
     rows: own === undefined ? train : allRows(own),
   };

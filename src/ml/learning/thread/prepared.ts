@@ -1,4 +1,4 @@
-import { type Dataset, fileNameOf, type ReadContext, type Tables } from '../../data/index.ts';
+import { type Dataset, type Examples, fileNameOf, type ReadContext, type Tables } from '../../data/index.ts';
 import type { LoadModelOptions } from '../../pretrained/index.ts';
 import type { ModelSize } from '../model/job-size.ts';
 import type { Blueprint } from '../rounds/setup.ts';
@@ -75,6 +75,8 @@ export interface Prepared {
   readonly blueprint?: Blueprint;
   /** Default: fullOversight. */
   readonly oversight?: Oversight;
+  /** The time of a step is in proportion to this. Absent where all batches take equally long. */
+  readonly lengthOf?: (batch: Examples) => number;
   /** Present with `learning.epochs`. */
   readonly epochs?: Pick<Schedule, 'firstAge' | 'lastAge' | 'follow' | 'past'>;
 }

@@ -16,14 +16,14 @@ export interface StepContext {
 
 /** Trains on the next rows of the validator. */
 export const plainSteps = (context: StepContext): StepPolicy => ({
-  train: trainOn(context, () => context.rows.next()),
+  train: trainOn(context, (_, age) => context.rows.next(age)),
   update: (run) => ({ ...run(), ...(weighsByRows(context.model.spec) && { rows: context.rows.size }) }),
 });
 
 /** Takes `learning.localSteps` steps of the optimizer. */
-export const trainOn = (context: StepContext, batchAt: (step: number) => Examples): Trainee['train'] =>
+export const trainOn = (context: StepContext, batchAt: (step: number, age: number) => Examples): Trainee['train'] =>
   takeSteps(context, context.model.spec.learning.localSteps, (age, step) => {
-    const { features, labels } = batchAt(step);
+    const { features, labels } = batchAt(step, age);
     return context.compiled.step(features, labels, age);
   });
 

@@ -1,7 +1,9 @@
+import { trainsInRounds } from '../../../api/index.ts';
 import type { Random } from '../../../lib/base/index.ts';
 import type { Dataset, PartitionSlot } from '../../data/index.ts';
 import { Batches, concatTables, type Examples, partitionRows, type Rows, type Scaling } from '../../data/index.ts';
 import type { ModelInit } from '../types.ts';
+import { MatchedBatches } from './matched-batches.ts';
 
 export interface TrainingRowsOptions {
   readonly model: ModelInit;
@@ -12,6 +14,8 @@ export interface TrainingRowsOptions {
   /** Leaves out the rows that repeat held-out ones. */
   readonly unseen: (table: Dataset) => Dataset;
   readonly random: Random;
+  /** See Prepared.lengthOf. */
+  readonly lengthOf?: ((batch: Examples) => number) | undefined;
 }
 
 /** The rows that one validator trains on, its part of the data and those of users, in endless mini-batches. */
@@ -19,7 +23,7 @@ export class TrainingRows {
   readonly #options: TrainingRowsOptions;
   #partition: PartitionSlot;
   #userRows: Dataset | undefined;
-  #batches: Batches;
+  #batches: Batches | MatchedBatches;
   #size = 0;
 
   /** @throws DataError if the part has no rows */
@@ -42,8 +46,9 @@ export class TrainingRows {
     return this.#userRows !== undefined;
   }
 
-  next(): Examples {
-    return this.#batches.next();
+  /** @param age the age that the step leads to */
+  next(age = 0): Examples {
+    return this.#batches.next(age);
   }
 
   /** See Learner.repartition. */
@@ -58,8 +63,8 @@ export class TrainingRows {
     this.#batches = this.#batchesOf(this.#partition);
   }
 
-  #batchesOf(partition: PartitionSlot): Batches {
-    const { model, table, rows, scaling, random } = this.#options;
+  #batchesOf(partition: PartitionSlot): Batches | MatchedBatches {
+    const { model, table, rows, scaling, random, lengthOf } = this.#options;
     const { data, learning } = model.spec;
     const part = partitionRows(rows, table.labels, data.partition, partition);
     const [source, all] =
@@ -67,7 +72,8 @@ export class TrainingRows {
         ? [table, part]
         : [concatTables(table, this.#userRows), withLast(part, table.rows, this.#userRows.rows)];
     this.#size = all.length;
-    return new Batches(source, all, scaling, learning.batchSize, random);
+    const batches = new Batches(source, all, scaling, learning.batchSize, random);
+    return lengthOf !== undefined && trainsInRounds(model.spec) ? new MatchedBatches(batches, lengthOf) : batches;
   }
 }
 

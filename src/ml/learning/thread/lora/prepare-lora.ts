@@ -39,7 +39,7 @@ import { decoderTables, encoderTables, type LoraTables } from './lora-tables.ts'
 import { trainThrough } from './remote-pipeline.ts';
 import { headRowsOf } from './row-clipping.ts';
 import { scheduleOf } from './schedule.ts';
-import { readTokens } from './token-rows.ts';
+import { countTokens, readTokens } from './token-rows.ts';
 
 const SIGN_OF_LIFE_MS = 30_000;
 
@@ -52,6 +52,8 @@ class RowsChangedError extends Error {}
 interface Kind<Example> {
   readonly tables: LoraTables;
   readonly dimensions: number;
+  /** False if its rows are images. */
+  readonly hasTokens: boolean;
   network(): AdapterNetwork<Example>;
   /** Absent: the whole base is loaded here. */
   session?(network: AdapterNetwork<Example>, longest: number): AdapterSession<Example>;
@@ -100,6 +102,7 @@ async function prepareDecoder(
     }),
     tables: await (context.decoderTables ?? decoderTables)({ ...model, maxLength: lora.maxLength }, options, context),
     dimensions: model.hiddenSize,
+    hasTokens: true,
     network: () => decoderNetwork(model, lora),
     task: generation,
     exampleOf: readTokens,
@@ -119,6 +122,7 @@ async function prepareEncoder(
   return assemble(options, context, {
     tables,
     dimensions: model.dimensions,
+    hasTokens: model.modality === 'text',
     network: () => encoderNetwork(model, lora, head),
     task: (rows) => fitTask(spec, tables.shared, rows, options.targetScaling),
     exampleOf: (row, label, task) => labelledInputOf(model.modality === 'text', row, label, task),
@@ -190,6 +194,7 @@ async function assemble<Example>(
       input,
       ...(!kind.session && { blueprint: { spec, adapter: { longest: tables.longest, rows: split.train.length } } }),
       oversight: loraOversight(compiled, plan, spec),
+      ...(kind.hasTokens && { lengthOf: ({ features }) => countTokens(features) }),
       ...(spec.learning.epochs && { epochs: schedule }),
     };
   } catch (error) {

@@ -18,3 +18,10 @@ export function readTokens(row: Float32Array): TokenSequence {
     predicted: Int32Array.from(stored.keys()).filter((at) => (stored[at] as number) < 0),
   };
 }
+
+/** The number of tokens in these rows together. */
+export function countTokens(rows: Float32Array): number {
+  let tokens = 0;
+  for (const value of rows) if (value !== 0) tokens++;
+  return tokens;
+}
