@@ -87,6 +87,7 @@ export class DeadlineLoop {
       if (reason !== this.#gossipReason) {
         this.#gossipReason = reason;
         this.#schedule = new RoundSchedule();
+        this.#silentRounds = 0;
         onGossip(reason);
       }
       if (reason === undefined) {
@@ -149,7 +150,7 @@ export class DeadlineLoop {
   async #catchUp({ rounds, contributions }: Missed): Promise<void> {
     const { trust } = this.#options;
     const average = new RoundAverage(this.#schedule.round, 0);
-    // A quorum has gone on, unless the fleet is so small that one liar can move the round. Its weights must stay limited.
+    // A single or a distrusted sender could be a liar that has moved the round. Its weights are clipped and weighted, and replace nothing.
     const mayLead = (peer: string): boolean => contributions.length > 1 && trust(peer) >= 1;
     let hasMerged = false;
     for (const contribution of contributions.toSorted((a, b) => trust(b.peer) - trust(a.peer))) {
@@ -227,6 +228,7 @@ export class DeadlineLoop {
 
   #facts(): RoundFacts {
     const { neighbours, isConvicted, monotonic } = this.#options;
-    return { ...this.#times.waits(), peers: neighbours().filter((peer) => !isConvicted?.(peer)), now: monotonic() };
+    const peers = neighbours().filter((peer) => !isConvicted?.(peer));
+    return { ...this.#times.waits(peers.length + 1), peers, now: monotonic() };
   }
 }

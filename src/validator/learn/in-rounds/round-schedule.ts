@@ -68,7 +68,7 @@ export class RoundSchedule {
   join(facts: RoundFacts): Missed | undefined {
     const members = this.#members(facts);
     const leading = this.#leadingRound(facts);
-    if (this.#isAstray(facts)) this.#round = leading + 1;
+    if (this.#isAstray(leading)) this.#round = leading + 1;
     // Nobody waits for a validator that has skipped a round.
     const graceMs = leading > this.#round ? 0 : facts.graceMs;
     const isOver = quorumTime(this.#arrivals(members, leading), members.length + 1) + graceMs <= facts.now;
@@ -94,7 +94,7 @@ export class RoundSchedule {
   /** When the round ends, unless further weights arrive. It can be in the past. */
   endsAt(facts: RoundFacts): number {
     const members = this.#members(facts);
-    if (this.#isAstray(facts)) return facts.now;
+    if (this.#isAstray(this.#leadingRound(facts))) return facts.now;
     const quorum = quorumTime([this.#sentAt, ...this.#arrivals(members, this.#round)], members.length + 1);
     const isAwaited = (peer: string): boolean => this.#isRegular(peer) && !this.#arrivalOf(peer, this.#round);
     return Math.min(this.#sentAt + facts.patienceMs, members.some(isAwaited) ? quorum + facts.graceMs : quorum);
@@ -122,8 +122,8 @@ export class RoundSchedule {
   }
 
   /** Whether this validator has gone on without the others, and too few are with it for them to follow. */
-  #isAstray(facts: RoundFacts): boolean {
-    return this.#leadingRound(facts) < this.#round - 1;
+  #isAstray(leadingRound: number): boolean {
+    return leadingRound < this.#round - 1;
   }
 
   /** A member that is late skips a round. */

@@ -3,8 +3,6 @@ import type { RoundFacts } from './round-schedule.ts';
 
 /** Medians are taken of this many measurements, so that one evaluation or one slow peer changes nothing. */
 const KEPT = { periods: 9, deliveries: 33 } as const;
-/** A member that is later than this share of a round joins the next one. That costs less than letting all wait. */
-const GRACE_SHARE = 0.25;
 /** Timers and the scheduler of a busy machine are no more exact than this. */
 const MIN_GRACE_MS = 5;
 /** All voters can be busy with one evaluation, which takes as long as several rounds. */
@@ -32,10 +30,11 @@ export class RoundTimes {
     if (milliseconds >= PATIENCE.minMs) this.delivered(milliseconds);
   }
 
-  waits(): Pick<RoundFacts, 'graceMs' | 'patienceMs'> {
+  /** A member that misses a round costs the fleet its share of that round. Waiting for it any longer would cost more. */
+  waits(members: number): Pick<RoundFacts, 'graceMs' | 'patienceMs'> {
     const [period, delivery] = [median(this.#periods), median(this.#deliveries)];
     return {
-      graceMs: Math.max(MIN_GRACE_MS, GRACE_SHARE * period) + delivery,
+      graceMs: Math.max(MIN_GRACE_MS, period / members) + delivery,
       patienceMs: Math.max(PATIENCE.minMs, PATIENCE.periods * period) + delivery,
     };
   }
