@@ -1,6 +1,5 @@
 /** The real certifier of one simulated validator, with the product's rules for proposing and judging versions. */
 import { pino } from 'pino';
-import { everyAgeOf } from '../../src/api/index.ts';
 import type { Snapshot } from '../../src/ml/learning/index.ts';
 import { type BestVersion, type BuiltVersion, buildVersion } from '../../src/network/chunks/index.ts';
 import type { TrainingModel } from '../../src/network/membership/index.ts';
@@ -14,6 +13,7 @@ import {
 import { trainingRunOf } from '../../src/validator/learn/training-run.ts';
 import { judge, type VoterContext } from '../../src/validator/versions/judge-version.ts';
 import { contentOf } from '../../src/validator/versions/propose-version.ts';
+import { votingRulesOf } from '../../src/validator/versions/voting-rules.ts';
 import type { VirtualClock } from '../learning/clock.ts';
 import type { Machine, Priced } from './machine.ts';
 import { NETWORK_PRICES, type Prices } from './prices.ts';
@@ -58,7 +58,7 @@ export class Voter {
       self,
       members: () => members,
       charterSeq: () => 1,
-      rules: () => ({ ...model.spec.versions, everyAge: everyAgeOf(model.spec), isSlow: true }),
+      rules: () => votingRulesOf(model.spec, false),
       votingSet: () => ({ kind: 'set', digest: set.digest, set }),
       // Signatures are only charged.
       sign: () => machine.onMain('votes', NETWORK_PRICES.sign).then(() => new Uint8Array(64)),
@@ -68,7 +68,7 @@ export class Voter {
       },
       publish: async (bytes) => options.publish(bytes),
       propose: (_, height) => this.#propose(height),
-      score: (proposal) => this.#judge(proposal),
+      score: (proposal, isVouchedFor) => this.#judge(proposal, isVouchedFor),
       clock: { now: () => clock.now },
       onCertified: options.onCertified,
       onFailure: (_, error) => options.onFailure(error),
@@ -108,7 +108,7 @@ export class Voter {
     return built.cid.toString();
   }
 
-  async #judge(proposal: Proposal): ReturnType<typeof judge> {
+  async #judge(proposal: Proposal, isVouchedFor: boolean): ReturnType<typeof judge> {
     const { self, model, trainer, prices, machine, versions, download } = this.#options;
     const { engine } = trainer;
     const version = versions.get(proposal.version) as Version;
@@ -141,6 +141,7 @@ export class Voter {
         manifest: version.manifest,
         snapshot: async () => ({ age: proposal.age, tensors: version.tensors }),
       }),
+      isVouchedFor,
       log: SILENT,
     });
   }

@@ -35,6 +35,8 @@ export interface VoterContext extends VersionContext {
 
 export interface JudgeOptions {
   readonly checks?: readonly WeightsCheck[];
+  /** An honest voter has evaluated the weights. They are only fetched then, and all else is checked. */
+  readonly isVouchedFor?: boolean;
   readonly model: (uid: string) => CharterModel | undefined;
   readonly learner: (uid: string) => Judged | undefined;
   /** Undefined while the model is being loaded. */
@@ -78,7 +80,7 @@ export async function judge(proposal: Proposal, options: JudgeOptions): Promise<
       checkClaims(manifest, model.spec) ??
       checkManifest(manifest, context) ??
       checkEpochsStart(manifest, context, model.spec) ??
-      (await withOneCopy(learner, () => checkWeights(opened, learner, context, model.spec, options.checks)));
+      (await withOneCopy(learner, () => checkWeights(opened, learner, context, model.spec, options)));
     if (objection === undefined) return 'accept';
     const { why, ...numbers } = objection;
     const { age, proposer } = proposal;
@@ -156,13 +158,14 @@ async function checkWeights(
   learner: Judged,
   { incumbent }: VoterContext,
   spec: CharterModel['spec'],
-  checks: readonly WeightsCheck[] = [],
+  { checks = [], isVouchedFor = false }: JudgeOptions,
 ): Promise<Objection | undefined> {
   const proposed = await snapshot();
   for (const check of checks) {
     const why = await check(spec, proposed, learner);
     if (why !== undefined) return { why };
   }
+  if (isVouchedFor) return undefined;
   const nearLocal = (theirs: number, ours: number): Objection | undefined =>
     theirs <= maxLossOf(spec, ours, learner.code)
       ? undefined

@@ -84,8 +84,8 @@ export class Proposals {
     return built.cid.toString();
   }
 
-  /** Fetches the version of a proposal and evaluates it. */
-  async judge(proposal: Proposal): Promise<Verdict> {
+  /** Fetches the version of a proposal and evaluates it. @param isVouchedFor see JudgeOptions */
+  async judge(proposal: Proposal, isVouchedFor: boolean): Promise<Verdict> {
     const { problems, task, metrics, world, log } = this.#options;
     metrics.certification.proposed(proposal.model, proposal.age, world.monotonic());
     const model = this.#links.model(proposal.model);
@@ -94,6 +94,7 @@ export class Proposals {
       learner: (uid) => task(uid)?.learner,
       context: (uid) => this.#context(uid),
       checks: this.#options.checks(),
+      isVouchedFor,
       open: async () => {
         let opened: OpenedVersion | undefined;
         const maxBytes = task(proposal.model)?.learner?.maxMessageBytes;

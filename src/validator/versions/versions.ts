@@ -1,4 +1,3 @@
-import { everyAgeOf } from '../../api/index.ts';
 import type { Snapshot } from '../../ml/learning/index.ts';
 import { parseBlockCid, versionOfDigest } from '../../network/chunks/index.ts';
 import type { Charter } from '../../network/membership/index.ts';
@@ -32,6 +31,7 @@ import { OwnBest } from './own-best.ts';
 import { Proposals } from './proposals.ts';
 import { VersionReports } from './version-reports.ts';
 import type { VersionsOptions } from './versions-options.ts';
+import { votingRulesOf } from './voting-rules.ts';
 
 /** Versions of this validator's models: proposes them, evaluates and votes on those of others, and fetches certified ones. */
 export class Versions {
@@ -82,8 +82,7 @@ export class Versions {
       charterSeq: () => charter()?.seq ?? 0,
       rules: (uid) => {
         const spec = this.#model(uid)?.spec;
-        const isSlow = (spec?.architecture.pretrained?.lora ?? spec?.code) !== undefined;
-        return spec && { ...spec.versions, everyAge: everyAgeOf(spec), isSlow };
+        return spec && votingRulesOf(spec, charter()?.chain !== undefined);
       },
       ...(options.votingSet === undefined ? {} : { votingSet: options.votingSet }),
       factors: (uid, height) => {
@@ -96,7 +95,7 @@ export class Versions {
       sign: (vote) => this.#sign(vote),
       publish: (bytes) => overlay.publish(VOTES_TOPIC, bytes),
       propose: (uid, height) => this.#proposals.propose(uid, height),
-      score: (proposal) => this.#proposals.judge(proposal),
+      score: (proposal, isVouchedFor) => this.#proposals.judge(proposal, isVouchedFor),
       clock: { now: world.monotonic },
       onCertified: (certificate) => this.#certified(certificate),
       onEvidence: (found) => {

@@ -17,6 +17,8 @@ export interface ModelRules extends QuorumRules {
   readonly everyAge: number;
   /** Building or scoring a version may take longer than all turns of a height. */
   readonly isSlow?: boolean;
+  /** Only some voters evaluate a proposal, and the others rely on their votes. See shared-checks.ts. */
+  readonly sharesChecks?: boolean;
 }
 
 /**
@@ -58,8 +60,11 @@ export interface CertifierOptions {
   readonly publish: (bytes: Uint8Array) => Promise<void>;
   /** Builds a version from the current weights and stores its blocks. Returns its CID, or `undefined` when there is nothing to propose. */
   readonly propose: (model: string, height: number) => Promise<string | undefined>;
-  /** Fetches the proposed version and scores it on the reference set. */
-  readonly score: (proposal: Proposal) => Promise<Verdict>;
+  /**
+   * Fetches the proposed version and scores it on the reference set.
+   * @param isVouchedFor an honest voter has evaluated its weights, which need not be repeated
+   */
+  readonly score: (proposal: Proposal, isVouchedFor: boolean) => Promise<Verdict>;
   /** Monotonic clock, in milliseconds. */
   readonly clock: { now(): number };
   /** Called once for each certified height of a model, in ascending order. */

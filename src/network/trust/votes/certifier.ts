@@ -93,8 +93,10 @@ export class Certifier {
   /** Training has ended, and its last weights are to be certified at this height or, if that fails, above it. Call it until they are. */
   conclude(model: string, height: number): void {
     const rules = this.#options.rules(model);
-    if (rules !== undefined)
-      this.advance(model, finalAge(this.#state(model), height, this.#options.self.stakeKey, rules));
+    if (rules === undefined) return;
+    const state = this.#state(model);
+    state.endedAt = Math.max(state.age, finalAge(state, height, this.#options.self.stakeKey, rules));
+    this.advance(model, state.endedAt);
   }
 
   /** A message of the topic `votes`. `author` is the peer that signed the gossip message. */
@@ -177,7 +179,8 @@ export class Certifier {
     }
     if (!isNear(state, proposal.age, rules)) return 'ignored';
     const height = this.#heights.at(state, proposal.age);
-    if (!height.proposals.has(author)) height.proposals.set(author, { proposal, state: 'waiting' });
+    if (!height.proposals.has(author))
+      height.proposals.set(author, { proposal, arrivedAt: this.#options.clock.now(), state: 'waiting' });
     this.#heights.work(state);
     return 'taken';
   }
@@ -248,6 +251,7 @@ export class Certifier {
     if (outcome.kind !== 'counted') return outcome.kind === 'double-vote' ? 'taken' : 'ignored';
     if (signed.vote.age < state.votedAge) state.lateVoteAt = state.votedAge;
     this.#certify(state, rules, signed.vote);
+    if (rules.sharesChecks === true) this.#heights.work(state);
     return 'taken';
   }
 

@@ -3,7 +3,9 @@ import type { Certificate } from './certificate.ts';
 import type { CertifyingMember, ModelRules } from './certifier-options.ts';
 import type { Proposal } from './messages.ts';
 import { proposerOrder, proposerOrderByWeight } from './proposer-order.ts';
+import { weightOf } from './quorum.ts';
 import { weightIn } from './set-certificate.ts';
+import { type Duty, dutyOf, waitForCheckersMs } from './shared-checks.ts';
 import { Tally } from './tally.ts';
 import type { SignedVote } from './vote.ts';
 import type { VotingSet } from './voting-set.ts';
@@ -19,6 +21,7 @@ const ABSENT_SHARE = { usual: 0.05, slow: 0.2 } as const;
 /** A proposal of a peer. `waiting`: for the turn of its proposer, or to be scored again. */
 export interface PendingProposal {
   readonly proposal: Proposal;
+  readonly arrivedAt: number;
   state: 'waiting' | 'scoring' | 'accepted' | 'rejected';
 }
 
@@ -54,6 +57,8 @@ export interface ModelState {
   readonly heights: Map<number, Height>;
   /** Age of the local model. */
   age: number;
+  /** The value of `age` when training last ended. Once `age` is higher, it has gone on. */
+  endedAt?: number;
   latest: Certificate | undefined;
   /** A certificate that refers to a newer charter than ours. */
   pending: Certificate | undefined;
@@ -134,7 +139,7 @@ export function newHeight(age: number, now: number): Height {
 
 export type Step =
   | { readonly kind: 'wait' | 'propose' }
-  | { readonly kind: 'score'; readonly held: PendingProposal }
+  | { readonly kind: 'score'; readonly held: PendingProposal; readonly isVouchedFor: boolean }
   | { readonly kind: 'vote'; readonly proposal: Proposal };
 
 const WAIT: Step = { kind: 'wait' };
@@ -142,7 +147,7 @@ const WAIT: Step = { kind: 'wait' };
 /**
  * Decides the next step for a height:
  * - vote for an accepted proposal, but only once, and never below an age that we voted for
- * - else score the proposal whose proposer's turn came first, if the height is at most one above our age
+ * - else score the proposal whose proposer's turn came first, if the height is at most one above our age, and no checkers are awaited
  * - else propose, if our turn has come and all earlier proposals were rejected
  * @param set the voting set of the height; undefined: the members vote
  * @param factors those that decide the turns in a voting set
@@ -164,10 +169,50 @@ export function nextStep(
   const accepted = proposals.find((held) => held.state === 'accepted');
   if (accepted !== undefined) return { kind: 'vote', proposal: accepted.proposal };
   const held = proposals.find((one) => one.state === 'waiting');
-  if (held !== undefined) return height.age <= state.age + at.rules.everyAge ? { kind: 'score', held } : WAIT;
+  if (held !== undefined) {
+    if (height.age > state.age + at.rules.everyAge) return WAIT;
+    const isShared = at.rules.sharesChecks === true && state.age !== state.endedAt;
+    const duty = isShared ? dutyFor(held, state, height, at, { order, set }) : 'evaluate';
+    return duty === 'wait' ? WAIT : { kind: 'score', held, isVouchedFor: duty === 'rely' };
+  }
   const isOurs = height.own === 'none' && height.age <= state.age && inTurn.includes(at.self);
   return isOurs ? { kind: 'propose' } : WAIT;
 }
+
+function dutyFor(
+  held: PendingProposal,
+  state: ModelState,
+  height: Height,
+  at: HeightContext,
+  { order, set }: { readonly order: readonly string[]; readonly set: VotingSet | undefined },
+): Duty {
+  const { proposer, version } = held.proposal;
+  const voted = new Set(state.tally.votes(height.age, version).map(({ vote }) => vote.voter));
+  const members = new Map(at.members.map((member) => [member.peerId, member]));
+  const absent = at.absent?.();
+  // Two peers with one key have one vote.
+  const voters = order
+    .flatMap((peer) => members.get(peer) ?? [])
+    .map(({ peerId, stakeKey, weight }) => ({
+      peerId,
+      weight: set === undefined ? weight : (weightIn(set, stakeKey) ?? 0),
+      hasVoted: voted.delete(stakeKey),
+      isAbsent: absent?.has(peerId) === true,
+    }));
+  return dutyOf({
+    self: at.self,
+    proposer,
+    voters,
+    total: set?.total ?? weightOf(voters),
+    rules: at.rules,
+    hasGoneOn: state.age > height.age,
+    isWaitOver: at.now >= waitEndsAt(held, height, at),
+  });
+}
+
+/** When this validator stops waiting for the checkers of a proposal. */
+const waitEndsAt = ({ arrivedAt }: PendingProposal, { openedAt }: Height, { slotMs }: HeightContext): number =>
+  arrivedAt + waitForCheckersMs(arrivedAt - openedAt, slotMs);
 
 /** How many turns of this order of proposers have begun. */
 function begunTurns(order: readonly string[], height: Height, at: HeightContext): number {
@@ -222,15 +267,19 @@ export function dueHeight(state: ModelState, { everyAge }: ModelRules): number |
 export function hasFailed(state: ModelState, height: Height, at: HeightContext): boolean {
   const turns = slot(height, at);
   // Otherwise each score would come too late and be dropped, and no version would ever be certified.
-  if (at.rules.isSlow === true && turns < SLOW_TURNS && isPreparingVote(height)) return false;
+  if (at.rules.isSlow === true && turns < SLOW_TURNS && isPreparingVote(height, at)) return false;
   const grown = state.age >= height.age + at.rules.everyAge;
   const isDone = height.vote !== 'none' && height.vote !== 'signing';
   return turns > at.members.length || (grown && turns >= Math.min(isDone ? 2 : 4, at.members.length));
 }
 
-function isPreparingVote({ own, vote, proposals }: Height): boolean {
-  const isLive = ({ proposal, state }: PendingProposal): boolean =>
-    state === 'waiting' ? proposal === own : state !== 'rejected';
+function isPreparingVote(height: Height, at: HeightContext): boolean {
+  const { own, vote, proposals } = height;
+  // The further slot lets a validator that has waited in vain begin its own evaluation.
+  const awaitsCheckers = (held: PendingProposal): boolean =>
+    at.rules.sharesChecks === true && at.now < waitEndsAt(held, height, at) + at.slotMs;
+  const isLive = (held: PendingProposal): boolean =>
+    held.state === 'waiting' ? held.proposal === own || awaitsCheckers(held) : held.state !== 'rejected';
   if (vote === 'signing') return true;
   return vote === 'none' && (own === 'building' || [...proposals.values()].some(isLive));
 }

@@ -67,7 +67,7 @@ export class OpenHeights {
       const set = rule.kind === 'set' ? rule.set : undefined;
       const step = nextStep(state, height, at, set, this.#options.factors?.(state.model, height.age)[0]);
       if (step.kind === 'vote') this.#vote(state, height, rules, step.proposal, set);
-      else if (step.kind === 'score') this.#score(state, height, step.held);
+      else if (step.kind === 'score') this.#score(state, height, step.held, step.isVouchedFor);
       else if (step.kind === 'propose') this.#propose(state, height);
     }
   }
@@ -96,18 +96,18 @@ export class OpenHeights {
       height.own = proposal;
       height.sentAt = this.#options.clock.now();
       this.#links.send({ v: 1, kind: 'proposal', proposal });
-      height.proposals.set(self.peerId, { proposal, state: 'waiting' });
+      height.proposals.set(self.peerId, { proposal, arrivedAt: height.sentAt, state: 'waiting' });
       this.work(state);
     });
   }
 
-  #score(state: ModelState, height: Height, held: PendingProposal): void {
+  #score(state: ModelState, height: Height, held: PendingProposal, isVouchedFor: boolean): void {
     held.state = 'scoring';
     const { proposal } = held;
     this.#links.task(`score ${proposal.version} of model ${state.model} at age ${height.age}`, async () => {
       let verdict: Verdict = 'later';
       try {
-        verdict = await this.#options.score(proposal);
+        verdict = await this.#options.score(proposal, isVouchedFor);
       } finally {
         held.state = verdict === 'accept' ? 'accepted' : verdict === 'reject' ? 'rejected' : 'waiting';
       }

@@ -123,10 +123,15 @@ describe('a proposal with a manifest of format 2', () => {
     loss: number,
     claims: Partial<Provenance>,
     known: Partial<VoterContext> = { incumbent },
+    isVouchedFor = false,
   ): Promise<string> {
     const provenance = { ...run, updates: 200, ...claims };
     const { manifest } = buildVersion({ ...proposal, tensors: [], provenance });
-    const { verdict, lines } = judged(loss, { context: async () => ({ ...context, ...known }) }, manifest);
+    const { verdict, lines } = judged(
+      loss,
+      { context: async () => ({ ...context, ...known }), isVouchedFor },
+      manifest,
+    );
     return [await verdict, ...lines.map(({ msg }) => msg.replace('rejected a version: ', ''))].join(': ');
   }
 
@@ -157,6 +162,11 @@ describe('a proposal with a manifest of format 2', () => {
     expect(await outcome(0.31, { validationLoss: 0.31 })).toBe('reject: it is not better than the best version');
     for (const loss of [0.21, Number.NaN, Number.POSITIVE_INFINITY])
       expect(await outcome(loss, { validationLoss: 0.2 })).toBe('reject: its validation loss is not what it claims');
+  });
+
+  it('is not evaluated if an honest voter has vouched for it, but its manifest is checked', async () => {
+    expect(await outcome(Number.NaN, { validationLoss: 0.2 }, { incumbent }, true)).toBe('accept');
+    expect(await outcome(0.31, { validationLoss: 0.31 }, { incumbent }, true)).toMatch(/^reject: it is not better/);
   });
 
   it('becomes the first best version only if it is about as good as the local model', async () => {
