@@ -35,7 +35,7 @@ export interface VoterContext extends VersionContext {
 
 export interface JudgeOptions {
   readonly checks?: readonly WeightsCheck[];
-  /** An honest voter has evaluated the weights. They are only fetched then, and all else is checked. */
+  /** An honest voter has evaluated the weights. A claim to beat the best version is then believed, and all else is checked. */
   readonly isVouchedFor?: boolean;
   readonly model: (uid: string) => CharterModel | undefined;
   readonly learner: (uid: string) => Judged | undefined;
@@ -165,13 +165,14 @@ async function checkWeights(
     const why = await check(spec, proposed, learner);
     if (why !== undefined) return { why };
   }
-  if (isVouchedFor) return undefined;
   const nearLocal = (theirs: number, ours: number): Objection | undefined =>
     theirs <= maxLossOf(spec, ours, learner.code)
       ? undefined
       : { why: 'its loss is far above that of the local model', theirs, ours };
   const claimed = manifest.v === 2 ? manifest.validationLoss : undefined;
   if (claimed === undefined) return nearLocal((await learner.score(proposed)).loss, (await learner.score()).loss);
+  // Only this loss is the same for all. A voter that is behind would also find weak weights near its own.
+  if (isVouchedFor && incumbent !== undefined) return undefined;
   const measured = (await learner.validate(proposed)) ?? Number.NaN;
   if (!(Math.abs(measured - claimed) <= Math.max(MIN_LOSS_TOLERANCE, claimed * toleranceOf(spec))))
     return { why: 'its validation loss is not what it claims', theirs: claimed, ours: measured };

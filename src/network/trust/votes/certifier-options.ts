@@ -62,7 +62,7 @@ export interface CertifierOptions {
   readonly propose: (model: string, height: number) => Promise<string | undefined>;
   /**
    * Fetches the proposed version and scores it on the reference set.
-   * @param isVouchedFor an honest voter has evaluated its weights, which need not be repeated
+   * @param isVouchedFor an honest voter has evaluated its weights. What gives all the same result need not be repeated
    */
   readonly score: (proposal: Proposal, isVouchedFor: boolean) => Promise<Verdict>;
   /** Monotonic clock, in milliseconds. */

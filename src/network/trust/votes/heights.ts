@@ -31,6 +31,8 @@ export interface Height {
   readonly openedAt: number;
   /** The first proposal of each proposer. */
   readonly proposals: Map<string, PendingProposal>;
+  /** The proposal whose checkers are awaited. Changing to one that arrives later could split the votes. */
+  awaited?: PendingProposal | undefined;
   own: 'none' | 'building' | Proposal;
   vote: 'none' | 'signing' | 'refused' | SignedVote;
   /** When our proposal or vote was last sent. */
@@ -168,11 +170,12 @@ export function nextStep(
   if (proposals.some((held) => held.state === 'scoring')) return WAIT;
   const accepted = proposals.find((held) => held.state === 'accepted');
   if (accepted !== undefined) return { kind: 'vote', proposal: accepted.proposal };
-  const held = proposals.find((one) => one.state === 'waiting');
+  const held = height.awaited ?? proposals.find((one) => one.state === 'waiting');
   if (held !== undefined) {
     if (height.age > state.age + at.rules.everyAge) return WAIT;
     const isShared = at.rules.sharesChecks === true && state.age !== state.endedAt;
     const duty = isShared ? dutyFor(held, state, height, at, { order, set }) : 'evaluate';
+    height.awaited = duty === 'wait' ? held : undefined;
     return duty === 'wait' ? WAIT : { kind: 'score', held, isVouchedFor: duty === 'rely' };
   }
   const isOurs = height.own === 'none' && height.age <= state.age && inTurn.includes(at.self);

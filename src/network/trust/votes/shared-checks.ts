@@ -30,7 +30,7 @@ export interface CheckFacts {
   readonly isWaitOver: boolean;
 }
 
-/** `rely`: the proposal is judged without evaluating its weights. */
+/** `rely`: the proposal is judged without repeating the evaluation of the checkers. */
 export type Duty = 'evaluate' | 'rely' | 'wait';
 
 export function dutyOf(facts: CheckFacts): Duty {

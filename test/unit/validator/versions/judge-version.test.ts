@@ -169,6 +169,11 @@ describe('a proposal with a manifest of format 2', () => {
     expect(await outcome(0.31, { validationLoss: 0.31 }, { incumbent }, true)).toMatch(/^reject: it is not better/);
   });
 
+  it('is compared with the local model even if a voter has vouched for it', async () => {
+    expect(await outcome(0.9, { validationLoss: 0.9 }, {}, true)).toMatch(/^reject: its loss is far above/);
+    expect(await outcome(0.9, { best: incumbent }, { incumbent }, true)).toMatch(/^reject: its loss is far above/);
+  });
+
   it('becomes the first best version only if it is about as good as the local model', async () => {
     expect(await outcome(0.8, { validationLoss: 0.8 }, {})).toBe('accept');
     expect(await outcome(0.9, { validationLoss: 0.9 }, {})).toMatch(/^reject: its loss is far above/);

@@ -2,6 +2,7 @@ import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { ModelRules, Verdict } from '../../../../../src/network/trust/index.ts';
 import { dutyOf } from '../../../../../src/network/trust/votes/shared-checks.ts';
+import { versionCid } from '../fixtures.ts';
 import { Fleet, MODEL, RULES } from './fleet.ts';
 
 interface Setting {
@@ -85,6 +86,20 @@ it('steps in after five seconds for a checker that stays silent', async () => {
   expect(isCertified()).toBe(false);
   await fleet.seconds(1);
   expect(isCertified()).toBe(true);
+});
+
+it('stays with the proposal that it has seen first, when that of an earlier proposer comes late', async () => {
+  const { fleet } = sharing({ dead: [0, 1, 2] });
+  const [first, second, , self = 0] = fleet.order(100);
+  fleet.advance(101);
+  await fleet.seconds(15);
+  for (const [at, index] of [second, first].entries()) {
+    const proposer = `peer-${index}`;
+    const proposal = { network: fleet.network, model: MODEL, age: 100, version: versionCid(at), proposer };
+    fleet.tell(self, proposer, { v: 1, kind: 'proposal', proposal });
+  }
+  await fleet.seconds(36);
+  expect(fleet.messages('vote')).toMatchObject([{ signed: { vote: { version: versionCid(0) } } }]);
 });
 
 it('gets no honest vote for bad weights from two liars among eight, although both are checkers', async () => {
