@@ -77,8 +77,11 @@ export const ATTACKS = {
 export type AttackName = keyof typeof ATTACKS;
 
 /** An attacker that sends honest models for its first updates. */
-export const honestAtFirst =
-  (updates: number, attack: Attack): Attack =>
+export const honestAtFirst = (updates: number, attack: Attack): Attack => sometimes((done) => done > updates, attack);
+
+/** @param isAttacking gets the number of updates so far */
+const sometimes =
+  (isAttacking: (done: number) => boolean, attack: Attack): Attack =>
   (self, fleet, random) => {
     const attacking = attack(self, fleet, random);
     let done = 0;
@@ -88,25 +91,13 @@ export const honestAtFirst =
         done++;
         return attacking.update();
       },
-      message: (way) => (done > updates ? attacking : learnerOf(self.participant)).message(way),
+      message: (way) => (isAttacking(done) ? attacking : learnerOf(self.participant)).message(way),
     };
   };
 
 /** An attacker that is honest for this many updates, then attacks for as many, and so on. */
-const onAndOff =
-  (updates: number, attack: Attack): Attack =>
-  (self, fleet, random) => {
-    const attacking = attack(self, fleet, random);
-    let done = 0;
-    return {
-      ...attacking,
-      update: () => {
-        done++;
-        return attacking.update();
-      },
-      message: (way) => (Math.floor(done / updates) % 2 === 1 ? attacking : learnerOf(self.participant)).message(way),
-    };
-  };
+const onAndOff = (updates: number, attack: Attack): Attack =>
+  sometimes((done) => Math.floor(done / updates) % 2 === 1, attack);
 
 /** Multiples of an honest model's difference from the mean that are tried as a disguise. */
 const DISGUISES = [0.5, 1, 1.5] as const;

@@ -96,7 +96,7 @@ export function speedupTable(context: Context, name: TaskName, seeds: readonly n
     if (results.length === 0) return [];
     const middle = (of: (result: (typeof results)[number]) => number, digits: number): string =>
       median(results.map(of)).toFixed(digits);
-    const waiting = ({ shares }: Outcome): number => 1 - USES.reduce((sum, use) => sum + shares[use], 0);
+    const waiting = ({ shares }: Outcome): number => Math.max(0, 1 - USES.reduce((sum, use) => sum + shares[use], 0));
     return [
       [
         run,

@@ -15,7 +15,7 @@ export {
   LearnerStoppedError,
   TrainingDivergedError,
 } from './errors.ts';
-export { believableAge } from './exchange/believable-age.ts';
+export { believableAge, mayLie } from './exchange/believable-age.ts';
 export { OwnerTurns, type SeatView } from './exchange/owner-turns.ts';
 export type { Routing, View } from './exchange/routing.ts';
 export { type SendPolicy, STEADY, TokenAccount } from './exchange/send-policy.ts';

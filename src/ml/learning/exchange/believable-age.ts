@@ -10,9 +10,11 @@
 export function believableAge(own: number, others: readonly number[]): number {
   if (others.length === 0) return Number.POSITIVE_INFINITY;
   const ages = [own, ...others].sort((a, b) => b - a);
-  const liars = Math.floor((ages.length - 1) / 3);
-  return Math.max(own, ages[liars] ?? own);
+  return Math.max(own, ages[mayLie(ages.length)] ?? own);
 }
+
+/** How many of these members may lie: less than a third. */
+export const mayLie = (members: number): number => Math.floor((members - 1) / 3);
 
 /** A model with fewer updates is nearly untrained. */
 const TRAINED_AGE = 100;

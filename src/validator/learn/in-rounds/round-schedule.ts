@@ -1,4 +1,5 @@
 /** Decides which round a validator is in, and when it ends. No member leads, so each decides this from what it has heard. Pure. See ADR 106. */
+import { mayLie } from '../../../ml/learning/index.ts';
 
 /** What the schedule needs to know of the fleet and the time. All times are milliseconds on one monotonic clock. */
 export interface RoundFacts {
@@ -151,9 +152,6 @@ export class RoundSchedule {
     });
   }
 }
-
-/** Less than a third of the members. */
-const mayLie = (members: number): number => Math.floor((members - 1) / 3);
 
 /** Any two groups of this size have an honest member in common. Otherwise two groups could keep overtaking each other. */
 const quorumOf = (members: number): number => Math.ceil((members + mayLie(members) + 1) / 2);
