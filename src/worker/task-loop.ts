@@ -1,5 +1,6 @@
 import { errorMessage, sleep } from '../lib/base/index.ts';
 import { realDisk } from '../lib/disk/index.ts';
+import { widenHeap } from '../lib/threads/index.ts';
 import { MAX_BATCHES_BYTES, MAX_SETUP_BYTES, readTaskSetup, rowsOfTask } from '../ml/learning/index.ts';
 import { type Assignment, type HostLink, MAX_WORK_BYTES } from '../network/overlay/index.ts';
 import { type BaseOptions, type CachedBase, openBase } from './base-cache.ts';
@@ -134,6 +135,7 @@ export class TaskLoop implements AsyncDisposable {
     const child = this.#process;
     // The task is given up, or the host would take the time for loading as the speed of this computer.
     if (child === undefined) return this.#load(setup, link);
+    widenHeap();
     const startedAt = clock.monotonic();
     const result = await child.compute(task, assigned.timeoutMs + GRACE_MS).catch(async (error: unknown) => {
       this.#setup = undefined;

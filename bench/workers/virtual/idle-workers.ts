@@ -1,5 +1,7 @@
 /** The process of transfers.ts whose workers answer each task at once. It answers each message of its parent with its CPU time. */
+
 import { once } from 'node:events';
+import { widenHeap } from '../../../src/lib/threads/index.ts';
 import { connectToHost, type HostLink, MAX_WORK_BYTES } from '../../../src/network/overlay/index.ts';
 import { processCpuMs } from '../../../src/worker/cpu-budget.ts';
 
@@ -27,6 +29,8 @@ async function work(link: HostLink): Promise<never> {
   for (let setup: string | undefined; ; ) {
     const next = await link.next(setup, MAX_WORK_BYTES);
     if (next.kind === 'setup') setup = next.digest;
+    // The program of a worker does this for each task.
+    widenHeap();
     if (next.kind === 'task') await link.submit(setup ?? '', next, result);
   }
 }

@@ -1,9 +1,11 @@
 /** Measures what it costs to move tasks and results: a real host and real links on loopback, with nothing to compute. */
+
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { systemClock } from '../../../src/lib/base/index.ts';
+import { widenHeap } from '../../../src/lib/threads/index.ts';
 import { generateIdentity } from '../../../src/network/membership/index.ts';
 import { listenForWorkers, setupDigest } from '../../../src/network/overlay/index.ts';
 import { PROBATION_TASKS } from '../../../src/validator/workers/plan.ts';
@@ -62,7 +64,11 @@ export async function measureTransfers(bytes: TaskBytes): Promise<{ readonly hos
   };
   const before = { worker: await cpuOfWorkers(config), host: processCpuMs() };
   const done = (): number => host.book.total.tasks + host.book.total.late + WORKERS * PROBATION_TASKS;
-  while (done() < TASKS) await host.update(() => sleep(100, { age: 0, loss: 0 }));
+  while (done() < TASKS) {
+    await host.update(() => sleep(100, { age: 0, loss: 0 }));
+    // A validator does this after each update.
+    widenHeap();
+  }
   return {
     host: (processCpuMs() - before.host) / done(),
     worker: ((await cpuOfWorkers('cpu')) - before.worker) / done(),
