@@ -73,13 +73,18 @@ export class Member {
     const report = (): void => {
       this.report = { age: trainer.engine.age, ...this.#passes.report() } as ModelReport;
     };
+    const background = (): Promise<void> => {
+      const { perSecond, seconds } = NETWORK_PRICES.compiling;
+      const price = NETWORK_PRICES.background + (clock.now <= 1000 * seconds ? perSecond : 0);
+      return this.machine.onMain('background', (price * BACKGROUND_MS) / 1000);
+    };
     report();
     await Promise.all([
       this.#loop.run(signal),
       every(EVALUATE_MS, report),
       every(TICK_MS, () => this.voter.certifier.tick()),
       every(TICK_MS, () => this.#passes.look()),
-      every(BACKGROUND_MS, () => this.machine.onMain('background', (NETWORK_PRICES.background * BACKGROUND_MS) / 1000)),
+      every(BACKGROUND_MS, () => void background()),
     ]);
   }
 

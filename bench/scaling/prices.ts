@@ -15,19 +15,24 @@ export const TASK_PRICES = {
   'code-gpt2': { step: 23, trainedToken: 5.17, evaluatedToken: 2.33, encode: 0.88, merge: 0.95 },
 } as const satisfies Readonly<Record<string, Prices>>;
 
-/** From `npm run bench -- messages` and `npm run bench -- votes`. */
+/**
+ * They are fitted to the CPU times of `--only wall` with one, two and four validators and seed 2. `npm run bench -- messages` finds less for a message,
+ * since its code is compiled by then, and no long step empties the caches before it.
+ */
 export const NETWORK_PRICES = {
-  /** For each side of a request with its answer, with the garbage collection, compiling and wake-ups beside it. */
-  request: 0.8,
+  /** For each side of a request with its answer, with the garbage collection and wake-ups beside it. */
+  request: 1.8,
   megabyte: 2,
   /** A call to the training thread. */
-  call: 0.19,
+  call: 0.5,
   /** For each side of a gossiped proposal, vote or certificate, with its duplicates. */
-  gossip: 1,
-  sign: 1,
-  verify: 2,
-  /** Storing a version, with the syncs of its files. */
-  version: 10,
+  gossip: 2,
+  sign: 1.8,
+  verify: 2.8,
+  /** Storing a version, and the reports and deletions that follow from it. */
+  version: 50,
   /** Reports, checkpoints and timers, in each second. */
-  background: 60,
+  background: 35,
+  /** V8 optimizes the code of a new process. This comes on top of each of the first seconds. */
+  compiling: { perSecond: 150, seconds: 8 },
 } as const;
