@@ -1,5 +1,6 @@
 import type { KindName } from '../../../src/api/index.ts';
 import { type Random, seeded, seedOf } from '../../../src/lib/base/random.ts';
+import { mountedConfigMaps } from '../../../src/operator/objects/pod-volumes.ts';
 import type { TestApi } from '../../apiserver/harness.ts';
 import { refusalProblems } from './check-refusal.ts';
 import { isKeptSize } from './check-results.ts';
@@ -217,7 +218,15 @@ class StepRun {
     // Values that can only grow, and their consequences, stay as they are.
     if (this.#scenario.some((line) => line.startsWith('no way back'))) return [];
     if (after.of('validatornodes').some(isKeptSize)) return [];
-    return differences(this.#base, after).filter((line) => !this.#isRetained(line));
+    return differences(this.#base, after).filter((line) => !this.#isRetained(line) && !this.#isKeptMount(line, after));
+  }
+
+  /** Whether the difference is the ConfigMap of a deleted Model, which a pod keeps instead of restarting. See ADR 61. */
+  #isKeptMount(line: string, after: Snapshot): boolean {
+    const [, name = '', field = ''] = /^(?:pods|validatornodes)\/([^.]+)\.(.*)$/.exec(line) ?? [];
+    const [was, is] = [this.#base.get('pods', name), after.get('pods', name)];
+    if (!was || !is || mountedConfigMaps(is).length <= mountedConfigMaps(was).length) return false;
+    return /^annotations\.murmuration\.dev\/(pod-hash|replace-pod):|\+ \{"name":"configmap-/.test(field);
   }
 
   /** Whether the difference is a retained volume or key. */
