@@ -42,7 +42,7 @@ export interface TrainingEvaluationFacts extends Turn {
 export interface VersionMeasurementFacts extends Turn {
   /** Whether only its own figures will do: training has stopped, the target seems to be reached, or the gate waits for a verdict. */
   readonly needsOwn: boolean;
-  /** Whether the Model has a gate. Each validator then needs its own score of each version that serves, to compare later runs with. */
+  /** Whether the Model has a gate. Each validator then needs a recent score of its own, to compare later runs with. */
   readonly hasGate: boolean;
   /** Whether a validator with a lower rank has reported its metrics. */
   readonly isReported: boolean;
@@ -50,6 +50,8 @@ export interface VersionMeasurementFacts extends Turn {
   readonly bestForMs: number;
   /** The time since this validator last measured a version with `score`, or else since the start of its training. */
   readonly sinceScoreMs: number;
+  /** The time since the start of its training. */
+  readonly trainedMs: number;
 }
 
 /**
@@ -89,8 +91,9 @@ export function trainingEvaluationAtMs(facts: TrainingEvaluationFacts): number {
  * that is replaced at once is measured by nobody.
  */
 export function versionMeasurementOf(facts: VersionMeasurementFacts): VersionMeasurement {
-  const { rank, costMs, needsOwn, hasGate, isReported, bestForMs, sinceScoreMs } = facts;
+  const { rank, costMs, needsOwn, hasGate, isReported, bestForMs, sinceScoreMs, trainedMs } = facts;
   if (needsOwn || !isWorthSharing(costMs) || sinceScoreMs >= OWN_SCORE_FACTOR * costMs) return 'score';
-  if (hasGate && bestForMs >= costMs) return 'score';
+  // A model gains most of its lead early, so a score from half of the training is good enough until it stops.
+  if (hasGate && bestForMs >= costMs && 2 * sinceScoreMs >= trainedMs) return 'score';
   return !isReported && bestForMs >= costMs + rank * turnMs(costMs) ? 'metrics' : 'wait';
 }

@@ -102,6 +102,7 @@ export class SharedEvaluation {
       isReported: metrics !== undefined,
       bestForMs,
       sinceScoreMs: this.#nowMs() - this.#scoredAtMs,
+      trainedMs: this.#nowMs(),
     });
   }
 

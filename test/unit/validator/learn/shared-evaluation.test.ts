@@ -227,6 +227,18 @@ it('with a gate, each validator scores a best version that lasts', async () => {
   expect(fleet.passes.score.toSorted()).toEqual(NAMES);
 });
 
+it('with a gate, each validator scores a later version once the time of training has doubled', async () => {
+  const fleet = new Fleet({ spec: { serving: { version: 'best', gate: {} } } });
+  await fleet.run(90);
+  [fleet.best, fleet.approved] = [FIRST, FIRST];
+  await fleet.run(10);
+  [fleet.best, fleet.approved] = [SECOND, SECOND];
+  await fleet.run(90);
+  expect([fleet.passes.score.length, fleet.passes.metrics.length]).toEqual([4, 1]);
+  await fleet.run(10);
+  expect(fleet.validators.map(({ versions }) => versions.scoreOf(`${SECOND.cid}`))).not.toContain(undefined);
+});
+
 it('does not wait for the turns of validators of release 0.4.0', async () => {
   const fleet = new Fleet();
   const order = proposerOrder(fleet.model.uid, 0, NAMES);
