@@ -79,5 +79,5 @@ function whyNotRunning(pod: Pod): string {
     return `Pod ${name} cannot pull its image: ${detail}. Correct code.image, the image of the runtime, or imagePullSecrets of the validator.`;
   if (blocked !== undefined)
     return `Container ${blocked.name} of pod ${name} cannot be created: ${detail}. Create the missing object, or correct podTemplate of the runtime.`;
-  return `Pod ${name} is starting. If this lasts, see kubectl describe pod ${nameOf(pod)}`;
+  return `Pod ${name} is starting, or waits for uploaded code. If this lasts, see the condition Replicated, and kubectl describe pod ${nameOf(pod)}`;
 }

@@ -77,6 +77,7 @@ describe('a Model with code', () => {
     ['remove resources.gpu', { phase: 'Pending', conditions: unscheduled }],
     ['cannot pull its image: not found', { phase: 'Pending', containerStatuses: waitingFor('ErrImagePull') }],
     ['correct podTemplate', { phase: 'Pending', containerStatuses: waitingFor('CreateContainerConfigError') }],
+    ['or waits for uploaded code', { phase: 'Pending' }],
     ['exit code 127', exited(127)],
     ['Raise resources.limits.memory', exited(137, NOW, { reason: 'OOMKilled' })],
     ['was stopped: Preempted', { phase: 'Failed', message: 'Preempted' }],
