@@ -196,7 +196,10 @@ export class DoppelgangerProtection {
     const past = await this.#stateOf(history.publicKey);
     if (past.elsewhere !== undefined) return;
     const recorded = past.models[vote.model];
-    if (recorded === undefined) {
+    // A copy of a stopped volume looks complete, although the key has voted since it was made.
+    const mayBeLost =
+      typeof recorded === 'number' && recorded < vote.age && vote.age <= (floor.of(vote.model) ?? vote.age);
+    if (recorded === undefined || mayBeLost) {
       log.warn(
         vote,
         'heard a vote of the local stake key that its signer does not know: listening before voting again',

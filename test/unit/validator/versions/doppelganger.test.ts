@@ -176,6 +176,27 @@ describe('the stake key of a validator', () => {
     world.expectNoDoubleVote();
   });
 
+  it('takes its own later vote for no doppelganger, after a copy of the stopped volume was restored', async () => {
+    const world = new World();
+    const volume = new Volume();
+    const first = await world.start(volume);
+    await first.own.prepare(KEY);
+    expect(await world.live(first.own, 4, 1)).toHaveLength(1);
+    await first.store.stop();
+    const copy = { disk: volume.disk.copy(), past: volume.past } as Volume;
+    await world.live((await world.start(volume)).own, 2, 1);
+
+    const { own, problems } = await world.start(copy);
+    const heard = () => own.heard({ network: 'n', model: 'digits', age: world.age, version: versionCid(1) });
+    // The newest certificate has this vote.
+    await heard();
+    expect(problems.list()).toEqual([]);
+    expect(await world.live(own, 4, 2)).toEqual([world.age]);
+    world.age += EVERY;
+    await heard();
+    expect(problems.list()).toMatchObject([{ reason: 'KeyUsedElsewhere' }]);
+  });
+
   it('stops when the key votes elsewhere, says so, and listens again after a restart', async () => {
     const world = new World();
     const volume = new Volume();
