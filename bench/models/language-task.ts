@@ -2,7 +2,6 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import type { Lora } from '../../src/api/index.ts';
-import { seeded } from '../../src/lib/base/index.ts';
 import { elementsOf } from '../../src/ml/graph/index.ts';
 import { PIECE_TOKENS, tokenize } from '../../src/ml/learning/thread/lora/sequences.ts';
 import type { NamedTensor } from '../../src/ml/learning/types.ts';
@@ -75,14 +74,7 @@ function codeForGpt2(context: Context): Material {
   return { base: context.model('distilgpt2'), lora: LORA, rows: code(context).rows, heldOutRows: 48 };
 }
 
-/** The same rows, each cut to between a tenth and all of its length. Conversations differ at least as much. */
-function unevenCode(context: Context): Material {
-  const material = code(context);
-  const random = seeded(1);
-  return { ...material, rows: material.rows.map((row) => row.slice(0, Math.ceil(row.length * 0.1 ** random()))) };
-}
-
-const MATERIALS = { code, 'code-uneven': unevenCode, 'code-gpt2': codeForGpt2 } as const;
+const MATERIALS = { code, 'code-gpt2': codeForGpt2 } as const;
 export type TaskName = keyof typeof MATERIALS;
 
 export async function languageTask(context: Context, name: TaskName): Promise<LanguageTask> {
@@ -99,7 +91,7 @@ export async function languageTask(context: Context, name: TaskName): Promise<La
   const tokens = heldOut.reduce((sum, { predicted }) => sum + predicted.length, 0);
   context.log(`${training.length} rows, and ${tokens} held-out tokens`);
   const network = decoderNetwork(model, lora);
-  const options = await loadOptions('onnxruntime', context.folder(), name === 'code-gpt2' ? availableParallelism() : 1);
+  const options = await loadOptions('onnxruntime', context.folder(), name === 'code' ? 1 : availableParallelism());
   const session = await loadAdapterSession(network, PIECE_TOKENS, options);
   const length = network.parameters.reduce((sum, { shape }) => sum + elementsOf(shape), 0);
   const byName = network.parameters.toSorted((a, b) => (a.name < b.name ? -1 : 1));

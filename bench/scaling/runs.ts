@@ -56,6 +56,7 @@ export const TASKS: Readonly<Record<TaskName, TaskSettings>> = {
     rows: 8192,
     tuning: (run) => ({
       ...shared(32, run),
+      localSteps: run.size < 4 ? 1 : 2,
       momentum: 0.92,
       rate: run.size === 1 ? 0.014 : 0.01 * Math.sqrt(run.size),
     }),
