@@ -15,13 +15,13 @@ export interface Prices {
   readonly workerTransfer: number;
 }
 
-/** The output of `npm run bench -- workers prices` on a busy 2.4 GHz AMD EPYC. They are saved so that a seed always gives the same time. */
+/** The output of `npm run bench -- workers prices` on an idle 2.4 GHz AMD EPYC. They are saved so that a seed always gives the same time. */
 export const PRICES: Prices = {
-  step: 2.8,
-  trainedToken: 0.0335,
-  evaluatedToken: 0.0164,
-  issue: 0.35,
-  merge: 0.2,
-  hostTransfer: 5.6,
-  workerTransfer: 4.8,
+  step: 2.33,
+  trainedToken: 0.0251,
+  evaluatedToken: 0.00975,
+  issue: 0.5,
+  merge: 0.77,
+  hostTransfer: 4.86,
+  workerTransfer: 3.83,
 };
