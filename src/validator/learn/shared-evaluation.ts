@@ -41,6 +41,8 @@ export class SharedEvaluation {
     | { readonly atMs: number; readonly age: number; readonly costMs: number; readonly isAtTarget: boolean }
     | undefined;
   #scoredAtMs = 0;
+  /** The age of the weights in training when a version was last scored here. */
+  #scoredAtAge: number | undefined;
 
   constructor(options: SharedEvaluationOptions) {
     this.#options = options;
@@ -50,6 +52,7 @@ export class SharedEvaluation {
   /** The time until the weights in training are to be evaluated here, as things stand; 0 if that is now. */
   dueInMs(): number {
     const { self, model, progress, isFresh } = this.#options;
+    if (this.#lacksLastFigures()) return 0;
     const colleagues = this.#colleagues();
     // A validator of release 0.4.0 has a loss without saying what it has evaluated. Nothing can be borrowed from it.
     const takingTurns = [...colleagues].filter(([, { loss, evaluation }]) => loss === null || evaluation !== undefined);
@@ -109,6 +112,7 @@ export class SharedEvaluation {
   /** A version was measured here, and so was the baseline. */
   scored(): void {
     this.#scoredAtMs = this.#nowMs();
+    this.#scoredAtAge = this.#options.progress().age;
   }
 
   /** The metrics that a colleague has measured for the best version, to be shown here. They never meet the target. */
@@ -125,6 +129,12 @@ export class SharedEvaluation {
   #isTraining(): boolean {
     const { gate, model } = this.#options;
     return (gate?.state(model().uid) ?? 'train') === 'train';
+  }
+
+  /** After the end of training, the figures of earlier weights would stay for minutes. The last version goes first, since users wait for it. */
+  #lacksLastFigures(): boolean {
+    const { age } = this.#options.progress();
+    return !this.#isTraining() && this.#scoredAtAge === age && this.#own?.age !== age;
   }
 
   #needsOwn(): boolean {

@@ -27,6 +27,8 @@ interface Best {
 /** Four validators whose weights always have the loss 3. Each sees the reports of the others at once. */
 class Fleet {
   now = 0;
+  /** It grows by one each second of training. */
+  age = 0;
   isTraining = true;
   best: Best | undefined;
   approved: Best | undefined;
@@ -49,6 +51,7 @@ class Fleet {
   async run(seconds: number): Promise<void> {
     for (let second = 0; second < seconds; second++) {
       this.now += 1000;
+      if (this.isTraining) this.age++;
       for (const [name, said] of this.faulty) this.#report(name, said);
       for (const validator of this.#honest()) await validator.work();
     }
@@ -65,7 +68,7 @@ class Fleet {
 
   #report(name: string, fields: Partial<ModelReport>): void {
     const unknown = { loss: null, accuracy: null, divergence: null };
-    this.#reports.set(name, { uid: this.model.uid, age: this.now / 1000, ...unknown, ...fields });
+    this.#reports.set(name, { uid: this.model.uid, age: this.age, ...unknown, ...fields });
   }
 
   #validator(name: string, isFresh: boolean) {
@@ -74,7 +77,7 @@ class Fleet {
     const shared = new SharedEvaluation({
       ...{ self: name, isFresh, monotonic, members: () => NAMES, isAlike: () => true },
       model: () => this.model,
-      progress: () => ({ age: this.now / 1000, ...figures }),
+      progress: () => ({ age: this.age, ...figures }),
       reportOf: (peer) => this.#reports.get(peer),
       gate: { state: () => (this.isTraining ? 'train' : 'paused') },
     });
@@ -93,7 +96,7 @@ class Fleet {
     };
     const versions = new VersionReports({ stored: stored as never, task: () => task as never, monotonic, log: silent });
     const work = async (): Promise<void> => {
-      const age = this.now / 1000;
+      const { age } = this;
       if (shared.dueInMs() === 0) {
         this.passes.training.push(name);
         shared.evaluated({ loss: 3 }, age, this.#costMs);
@@ -156,6 +159,18 @@ describe('the weights in training', () => {
     fleet.faulty.set('a', { loss: 1, evaluation: { age: 100, milliseconds: 8000 } });
     await fleet.run(100);
     expect([fleet.passes.training, fleet.shown(({ loss }) => loss)]).toEqual([NAMES.slice(1), [3, 3, 3]]);
+  });
+
+  it('are evaluated once more after the end of training, as soon as the last version is scored', async () => {
+    const fleet = new Fleet({ isFresh: false });
+    await fleet.run(30);
+    fleet.isTraining = false;
+    await fleet.run(10);
+    expect(fleet.shown(({ evaluation }) => evaluation?.age)).toEqual([2, 2, 2, 2]);
+    fleet.best = FIRST;
+    await fleet.run(10);
+    expect(fleet.shown(({ evaluation }) => evaluation?.age)).toEqual([30, 30, 30, 30]);
+    expect(fleet.passes.training).toHaveLength(2 * NAMES.length);
   });
 
   it('keep their turns apart after all have evaluated at once', () => {
