@@ -48,7 +48,7 @@ export interface TaskSettings {
   readonly tuning: (run: Run) => Tuning;
 }
 
-/** All validators together take this many rows in a step. So all runs of a task have a version after the same numbers of rows. */
+/** All validators together take this many rows in a step, and certify after 32 steps. So all runs of a task have a version after the same rows. */
 const shared = (rows: number, { size }: Run) => ({ batchSize: rows / size, localSteps: 1, everyAge: 32 });
 
 export const TASKS: Readonly<Record<TaskName, TaskSettings>> = {

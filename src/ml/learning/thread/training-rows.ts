@@ -47,7 +47,7 @@ export class TrainingRows {
   }
 
   /** @param age the age that the step leads to */
-  next(age = 0): Examples {
+  next(age: number): Examples {
     return this.#batches.next(age);
   }
 

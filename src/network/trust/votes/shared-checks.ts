@@ -63,7 +63,8 @@ function checkersOf(facts: CheckFacts): readonly CheckingVoter[] {
 function areEnough(checkers: readonly CheckingVoter[], { total, rules }: CheckFacts): boolean {
   const { numerator, denominator } = parseQuorum(rules.quorum);
   const weight = weightOf(checkers);
-  // Two quorums have this share in common, so the Model is meant to withstand liars with less.
+  // Two quorums have this share in common, so the Model is meant to withstand liars with less. With a quorum of 3/4, the share is
+  // one half, and five of eight equal voters evaluate.
   const isAboveOverlap = weight * BigInt(denominator) > total * BigInt(2 * numerator - denominator);
   return 3n * weight > total && isAboveOverlap && checkers.length >= Math.max(2, rules.minimumVoters);
 }

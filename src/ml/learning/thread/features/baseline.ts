@@ -91,8 +91,8 @@ export class Baseline {
     if (this.#isDone || until <= this.#steps) return;
     compiled.write(this.#weights);
     while (this.#steps < until) {
-      const { features, labels } = rows.next();
-      compiled.step(features, labels, ++this.#steps);
+      const { features, labels } = rows.next(++this.#steps);
+      compiled.step(features, labels, this.#steps);
     }
     const isSound = compiled.read(this.#weights);
     if (isSound) this.#best?.observe(this.#weights, this.#steps);
