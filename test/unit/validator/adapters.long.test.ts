@@ -83,7 +83,8 @@ beforeAll(async () => {
     tuned: {
       ...llama({ lora: { rank: 4, targetModules: ['all-linear'] } }),
       data: { source: claim('rows.jsonl'), split: { testRows: 4, validationRows: 4 } },
-      learning: { epochs: 1, waitMilliseconds: 30 },
+      // With the default rate, two validators can drift so far apart that one rejects the version of the other. A later height is certified then.
+      learning: { epochs: 1, waitMilliseconds: 30, optimizer: { name: 'adam', learningRate: '0.0002' } },
       serving: { version: 'best' },
     },
   };
