@@ -71,7 +71,8 @@ test.runIf(hasHistory())(
     await home.done('pull', life.name, '--version', String(earlier.age), '--out', join(home.folder, 'earlier'));
     expect((await home.done('versions', life.name, '-o', 'wide')).out).toContain(served.cid);
     await patchModel(life, { serving: { version: served.cid } });
-    await patchModel(life, { serving: { gate: null }, versions: { history: null }, learning: { resumeFrom: null } });
+    const learning = { resumeFrom: null, inRounds: null };
+    await patchModel(life, { serving: { gate: null }, versions: { history: null }, learning });
     await old.done(...up);
     onTestFinished(() => old.client.close());
     await expectAnswers(life, served.cid);
