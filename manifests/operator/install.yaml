@@ -3373,7 +3373,7 @@ spec:
                       maximum: 86400
                       format: int32
                     completeRounds:
-                      description: "true: each round waits for all working validators, as FedAvg does. Default: only in a joint network. Elsewhere, one that keeps being late skips rounds, and its last change stands in for it."
+                      description: "true: each round waits for all working validators, as FedAvg does. Default: only in a joint network, and where learning.fanout does not reach all validators. Elsewhere, one that keeps being late skips rounds, and its last change stands in for it."
                       type: boolean
                     loss:
                       description: "Which metric of the code is its loss. Default: loss, or the only one with loss in its name."

@@ -43,7 +43,7 @@ const fields = z.object({
     .boolean()
     .optional()
     .describe(
-      'true: each round waits for all working validators, as FedAvg does. Default: only in a joint network. Elsewhere, one that keeps being late skips rounds, and its last change stands in for it.',
+      'true: each round waits for all working validators, as FedAvg does. Default: only in a joint network, and where learning.fanout does not reach all validators. Elsewhere, one that keeps being late skips rounds, and its last change stands in for it.',
     ),
   loss: z
     .string()

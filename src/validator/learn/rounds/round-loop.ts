@@ -270,11 +270,15 @@ export class RoundLoop {
     while (!signal.aborted && isWaiting()) await this.#wakeup.sleep(RECHECK_MS, signal);
   }
 
-  /** Without a known end, a slow validator would train the rounds that it has skipped after the others have finished. */
+  /**
+   * Without a known end, a slow validator would train the rounds that it has skipped after the others have finished. With partners that change,
+   * its work would stand in only for some, and it could fall so far behind that it misses the last round.
+   */
   #hasDeadline(age: number): boolean {
     const { model, joint, plannedRounds } = this.#options;
     if (model.spec.code?.completeRounds === true || joint() !== undefined || plannedRounds === undefined) return false;
-    return age <= this.#lastAge() - COMPLETE_ROUNDS;
+    const hearsAll = this.#sendersOf('fleet', age).length === this.#others().length;
+    return hearsAll && age <= this.#lastAge() - COMPLETE_ROUNDS;
   }
 
   #sendersOf(circle: Circle, age: number): readonly string[] {

@@ -2,7 +2,7 @@
 import { expect } from 'vitest';
 import { seeded } from '../../../../src/lib/base/index.ts';
 import { numbersOfFrame } from '../../../../src/ml/learning/index.ts';
-import { type Member, type Schedule, simulate, weightOfFedAvg } from './simulated-rounds.ts';
+import { type Member, type Schedule, type Simulated, simulate, weightOfFedAvg } from './simulated-rounds.ts';
 
 const ROUND_MS = 3_000;
 
@@ -51,12 +51,13 @@ function scheduleOf(seed: number): Schedule {
 
 /**
  * All honest members that are still there must end the run. If nobody lies and all are there for the last two rounds, they must have
- * the same bits. Otherwise some have merged a frame of the last round that others have not, so they may differ by about one round.
+ * the same bits. Otherwise some have merged a frame of the last round that others have not, so they may differ by about one round. So may
+ * members whose partners change, after a restart: they can be so far apart that they clip each other, or give each other up.
  * @returns whether they have the same bits
  */
 export async function checkSchedule(seed: number): Promise<boolean> {
   const schedule = scheduleOf(seed);
-  const { members, rounds } = schedule;
+  const { members, rounds, fanout } = schedule;
   const states = await simulate(schedule);
   const honest = states.filter(({ loop }, at) => loop !== undefined && members[at]!.lie === undefined);
   const about = `seed ${seed}`;
@@ -69,13 +70,12 @@ export async function checkSchedule(seed: number): Promise<boolean> {
   const spreads = members.map(
     (_, at) => Math.max(...weights.map((own) => own[at]!)) - Math.min(...weights.map((own) => own[at]!)),
   );
+  const hearsAll = fanout! >= members.length - 1;
+  const hasSettledEarly = (round: number, { trained, loop }: Simulated): boolean =>
+    round < rounds - 2 && trained.filter((one) => one >= rounds - 1).join() === (loop ? `${rounds - 1},${rounds}` : '');
   const isUndisturbed = members.every(
     ({ lie, crash }, at) =>
-      lie === undefined &&
-      (crash === undefined ||
-        (states[at]!.trained.filter((round) => round >= rounds - 1).join() ===
-          (states[at]!.loop ? `${rounds - 1},${rounds}` : '') &&
-          crash.round < rounds - 2)),
+      lie === undefined && (crash === undefined || (hearsAll && hasSettledEarly(crash.round, states[at]!))),
   );
   expect(Math.max(...spreads), about).toBeLessThanOrEqual(isUndisturbed ? 0 : 0.15);
 

@@ -78,4 +78,8 @@ describe('rounds', () => {
   it('end with reunited replicas in schedules with lost, late, lying and restarted members', async () => {
     for (let seed = 1; seed <= 24; seed++) await checkSchedule(seed);
   });
+
+  it('keep the work of a slow member, also in the last round, if partners change', async () => {
+    for (const seed of [248, 344]) await checkSchedule(seed);
+  });
 });
