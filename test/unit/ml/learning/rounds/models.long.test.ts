@@ -21,8 +21,8 @@ async function distanceFromHost(host: Engine, base?: string): Promise<number> {
   const { start } = taskOf(host);
   const [rows, labels]: [number[][], number[]] = [[], []];
   const { next } = TrainingRows.prototype;
-  using spy = vi.spyOn(TrainingRows.prototype, 'next').mockImplementation(function (this: TrainingRows) {
-    const batch = next.call(this);
+  using spy = vi.spyOn(TrainingRows.prototype, 'next').mockImplementation(function (this: TrainingRows, age) {
+    const batch = next.call(this, age);
     const columns = batch.features.length / batch.labels.length;
     for (const [at, label] of batch.labels.entries()) {
       const row = [...batch.features.subarray(at * columns, (at + 1) * columns)];
