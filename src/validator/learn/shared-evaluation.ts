@@ -131,7 +131,11 @@ export class SharedEvaluation {
     return (gate?.state(model().uid) ?? 'train') === 'train';
   }
 
-  /** After the end of training, the figures of earlier weights would stay for minutes. The last version goes first, since users wait for it. */
+  /**
+   * Whether training has stopped, and the last weights should be evaluated now. The next regular evaluation can be minutes away, and until then
+   * the status would show the loss of an early update. This is false until a version has been scored since the last update, because
+   * `murmur train` waits for that score, and both use the same thread.
+   */
   #lacksLastFigures(): boolean {
     const { age } = this.#options.progress();
     return !this.#isTraining() && this.#scoredAtAge === age && this.#own?.age !== age;

@@ -271,8 +271,9 @@ export class RoundLoop {
   }
 
   /**
-   * Without a known end, a slow validator would train the rounds that it has skipped after the others have finished. With partners that change,
-   * its work would stand in only for some, and it could fall so far behind that it misses the last round.
+   * Whether this round may end without a slow validator. That needs a known last round, or the slow one would train the rounds that it has
+   * skipped after the others have finished. It also needs all validators to be partners. For example, with five validators and a fanout of 2,
+   * only two get the late change. The slow one's rows would count less, and it could fall so far behind that it misses the last round.
    */
   #hasDeadline(age: number): boolean {
     const { model, joint, plannedRounds } = this.#options;
