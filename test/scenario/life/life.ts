@@ -41,10 +41,12 @@ export class Life extends WatchedModel {
 
   get manifest(): string {
     const { name, rows, replicas, learningRate, batchSize, from } = this.written;
+    // With 8 bits, the first exchange would round the restored weights, and move the answers of a steep model by a tenth.
+    const compression = from && { bits: 32 };
     const model = {
       architecture: { from },
       data: { source: { configMap: { name: 'rows' } }, label: 'label', split: { testRows: TEST_ROWS } },
-      learning: { localSteps: 40, batchSize, optimizer: { learningRate } },
+      learning: { localSteps: 40, batchSize, optimizer: { learningRate }, compression },
       versions: { everyAge: 400, minimumVoters: 1 },
       shards: { replicas: 1 },
     };

@@ -67,8 +67,7 @@ async function pullAndRestore(life: Life, origin: string): Promise<void> {
   for (const { predictions, classes } of await life.ask(life.unseen)) {
     deepEqual(classes, saved.classes);
     const apart = Math.max(...predictions.map((row, at) => Math.abs(row[0]! - saved.predictions[at]![0]!)));
-    // Validators exchange weights with 8 bits.
-    ok(apart < 0.1, `a restored probability differs by ${apart}`);
+    ok(apart < 0.01, `a restored probability differs by ${apart}`);
   }
   await editedSpec(life);
 }
