@@ -53,11 +53,11 @@ export const flock = (): void => {
         });
         expect(seen.name).toBe('digits');
       }
-      const model = await eventually('the model to be Converged', 60, async () => {
+      // Training goes on, and the condition stays true a little below the target.
+      await eventually('the model to be Converged, with an accuracy of 0.945', 60, async () => {
         const seen = await cluster.get('mdl', 'digits');
-        return condition(seen, 'Converged').status === 'True' && seen;
+        return condition(seen, 'Converged').status === 'True' && Number(seen?.status.accuracy) >= 0.945;
       });
-      expect(Number(model.status.accuracy)).toBeGreaterThanOrEqual(0.945);
     });
 
     test('stores three copies of each chunk of a certified version', async () => {
@@ -75,13 +75,16 @@ export const flock = (): void => {
     });
 
     test('shows its state in kubectl get, without -o yaml', async () => {
-      const [vnHead = '', ...vn] = (await cluster.kubectl('get', 'vn')).trimEnd().split('\n');
+      const [vnHead = '', ...vn] = await eventually('the figures of all validators', 30, async () => {
+        const lines = (await cluster.kubectl('get', 'vn')).trimEnd().split('\n');
+        for (const line of lines.slice(1))
+          expect(line).toMatch(/^flock-\d\s+default\s+yes\s+3\s+\d+\/\d+\s+\d+\s+0\.9\d*\s+0\.\d+\s/);
+        return lines;
+      });
       expect(vnHead.split(/\s{2,}/)).toEqual(
         'NAME NETWORK READY PEERS CHUNKS UPDATES ACCURACY REPUTATION VERSION AGE'.split(' '),
       );
       expect(vn).toHaveLength(4);
-      for (const line of vn)
-        expect(line).toMatch(/^flock-\d\s+default\s+yes\s+3\s+\d+\/\d+\s+\d+\s+0\.9\d*\s+0\.\d+\s/);
       const mdl = await eventually('the figures of a served version', 30, async () => {
         const table = await cluster.kubectl('get', 'mdl');
         return /yes\s+0\.9\d*\s+0\.\d+\s+\d[\d.]*\s+\d+\s/.test(table) && table;

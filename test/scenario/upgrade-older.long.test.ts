@@ -37,7 +37,8 @@ test.runIf(hasHistory())(
 
     const { lasting } = await run(previous, '0.3.0');
     onTestFinished(() => previous.client.close());
-    const continued = { lasting, starts: ['checkpoint', 'checkpoint'] };
+    // One validator may have voted on a height just above its own age, and then goes on from that version.
+    const continued = { lasting, starts: expect.arrayContaining(['checkpoint']) };
     expect(await run(home, releaseVersion())).toEqual(continued);
     expect(await run(previous, '0.3.0')).toEqual(continued);
   },

@@ -209,7 +209,10 @@ test.runIf(hasHistory())(
     ]) {
       const step = `with ${program.release}`;
       await murmur.done(...up);
-      expect(await rolledOut(home, program.release), step).toEqual(['checkpoint', 'checkpoint']);
+      // A validator can vote on a height just above its own age, and then goes on from that version. Its proposer cannot be behind.
+      const starts = await rolledOut(home, program.release);
+      expect(starts, step).toContain('checkpoint');
+      expect(starts, step).not.toContain('scratch');
       accepted = await expectWorkerToContribute(home, program, other, accepted);
       await expectNewVersionOnServer(home);
       expect(await lastingState(home), step).toEqual(lasting);

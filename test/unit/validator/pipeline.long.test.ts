@@ -164,10 +164,12 @@ test('with split learning, validators train and certify an adapter, and no stage
   // A validator stops, and saves its adapter, while a step waits for a stage without a holder.
   await flock.stop('flock-1');
   await eventually('a refusal', 60, async () => (await complete(flock, 'digits')).status === 503 || undefined);
-  const [{ age }, bird] = [await statusOf(), flock.birds.get('flock-0')!];
+  const [{ age, certified }, bird] = [await statusOf(), flock.birds.get('flock-0')!];
   await flock.stop('flock-0');
   await flock.stop('flock-2');
   await flock.start(bird);
-  expect(await eventually('the next start', 60, async () => (await statusOf())?.startedFrom)).toBe('checkpoint');
+  // The others may have certified a height that this validator had not reached.
+  const origins = certified.age > age ? ['checkpoint', 'certified'] : ['checkpoint'];
+  expect(origins).toContain(await eventually('the next start', 60, async () => (await statusOf())?.startedFrom));
   expect((await statusOf()).startedAtAge).toBeGreaterThanOrEqual(age);
 });
