@@ -86,6 +86,21 @@ export function trainingEvaluationAtMs(facts: TrainingEvaluationFacts): number {
   return firstAt + cycleMs * Math.max(0, Math.ceil((lastAtMs + pause - firstAt) / cycleMs));
 }
 
+/** The ages of the weights in training: now, when a version was last scored here, and when they were last evaluated here. */
+export interface EvaluatedAges {
+  readonly age: number;
+  readonly scoredAtAge: number | undefined;
+  readonly evaluatedAge: number | undefined;
+}
+
+/**
+ * Whether a validator that has stopped training should evaluate its last weights now. The next regular evaluation can be minutes away, and
+ * until then the status would show the loss of an early update. This is false until a version has been scored since the last update, because
+ * `murmur train` waits for that score, and both use the same thread.
+ */
+export const lacksLastFigures = ({ age, scoredAtAge, evaluatedAge }: EvaluatedAges): boolean =>
+  scoredAtAge === age && evaluatedAge !== age;
+
 /**
  * What a validator does now about a best version that it has not scored. The first in turn waits for as long as a pass takes, so a version
  * that is replaced at once is measured by nobody.

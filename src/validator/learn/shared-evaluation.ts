@@ -5,6 +5,7 @@ import { proposerOrder } from '../../network/trust/index.ts';
 import {
   ASSUMED_EVALUATION_MS,
   isWorthSharing,
+  lacksLastFigures,
   pauseAfter,
   trainingEvaluationAtMs,
   type VersionMeasurement,
@@ -52,7 +53,8 @@ export class SharedEvaluation {
   /** The time until the weights in training are to be evaluated here, as things stand; 0 if that is now. */
   dueInMs(): number {
     const { self, model, progress, isFresh } = this.#options;
-    if (this.#lacksLastFigures()) return 0;
+    const ages = { age: progress().age, scoredAtAge: this.#scoredAtAge, evaluatedAge: this.#own?.age };
+    if (!this.#isTraining() && lacksLastFigures(ages)) return 0;
     const colleagues = this.#colleagues();
     // A validator of release 0.4.0 has a loss without saying what it has evaluated. Nothing can be borrowed from it.
     const takingTurns = [...colleagues].filter(([, { loss, evaluation }]) => loss === null || evaluation !== undefined);
@@ -129,16 +131,6 @@ export class SharedEvaluation {
   #isTraining(): boolean {
     const { gate, model } = this.#options;
     return (gate?.state(model().uid) ?? 'train') === 'train';
-  }
-
-  /**
-   * Whether training has stopped, and the last weights should be evaluated now. The next regular evaluation can be minutes away, and until then
-   * the status would show the loss of an early update. This is false until a version has been scored since the last update, because
-   * `murmur train` waits for that score, and both use the same thread.
-   */
-  #lacksLastFigures(): boolean {
-    const { age } = this.#options.progress();
-    return !this.#isTraining() && this.#scoredAtAge === age && this.#own?.age !== age;
   }
 
   #needsOwn(): boolean {
