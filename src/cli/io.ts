@@ -36,6 +36,7 @@ export function processIo(source: SignalSource = process): Io {
     note: (line) => void process.stderr.write(`${line}\n`),
     readInput: async () => decodeText(await buffer(process.stdin)),
     readBytes: () => buffer(process.stdin),
+    readParts: () => process.stdin,
     // Only commands that ask open the standard input.
     get askHidden() {
       return process.stdin.isTTY ? hiddenPrompt(process.stdin, process.stderr) : undefined;

@@ -18,4 +18,6 @@ export interface InputIo extends ClientIo {
   readonly readInput: () => Promise<string>;
   /** All of standard input as it is. */
   readonly readBytes?: () => Promise<Uint8Array>;
+  /** Standard input as it arrives. */
+  readonly readParts?: () => AsyncIterable<Uint8Array>;
 }

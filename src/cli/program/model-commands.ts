@@ -6,6 +6,9 @@ import type { Io } from '../io.ts';
 import { plotFormats } from '../plot/formats.ts';
 import { withReading } from './reading-flags.ts';
 
+const THRESHOLD_HELP =
+  'choose this class if it has at least this probability, such as fraud=0.2 (default: the most probable class)';
+
 export function addPredict(program: Command, io: Io): void {
   const predict = program
     .command('predict')
@@ -30,6 +33,9 @@ export function addPredict(program: Command, io: Io): void {
       'number or CID of a stored version, or base (default: the one that the Model serves)',
     )
     .option('--sheet <name>', 'sheet of an Excel workbook')
+    .option('--keep <columns>', 'columns of the table to copy to the output, such as an id', readNames)
+    .addOption(new Option('--keep-all', 'copy all columns of the table to the output').conflicts('keep'))
+    .option('--threshold <class=probability>', THRESHOLD_HELP)
     .option('--verify', 'accept only a signed answer, and compute it again here from the certified version')
     .addOption(
       new Option('--save-receipts <folder>', 'save each receipt with its request; implies --verify').implies({
@@ -48,7 +54,7 @@ export function addPredict(program: Command, io: Io): void {
     );
   withExamples(withCluster(withApiKey(predict)), [
     ['murmur predict digits --file samples/seven.json', 'class and probability for each row'],
-    ['murmur predict churn --file customers.xlsx -o csv', 'columns are found by their names; as CSV'],
+    ['murmur predict churn --file customers.xlsx --keep id -o csv', 'as CSV, with the column id of the file'],
     ["murmur predict tickets --text 'Where is my card?'", 'a text, with a pretrained model'],
     ['murmur predict digits --file samples/seven.json --verify', 'check the signed answer on this machine'],
     ['murmur predict digits --file - -o json < rows.json', "the validator's answer as JSON"],

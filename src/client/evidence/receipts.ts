@@ -13,7 +13,7 @@ import type { Connection } from '../cluster/connection.ts';
 import { failed, fileReason } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import type { Answer, Predictions, ReceiptReader, Verified } from '../predict/instances.ts';
-import { firstAnswer, type Question } from '../predict/predict.ts';
+import { type Question, wholeAnswer } from '../predict/predict.ts';
 import type { Chosen } from '../pull/pull-version.ts';
 import { choose } from '../pull/pull-version.ts';
 import { quoted } from '../repeated-flags.ts';
@@ -67,7 +67,7 @@ export async function verifiedAnswer(
   const { authority, connection } = options;
   const from = await choose({ model: question.model.metadata.name, authority }, connection, io.signal);
   const reader = { header: RECEIPT_HEADER, read: receiptReader(from, io.now) };
-  const { receipts = [], ...answer } = await firstAnswer(pods, question, reader);
+  const { receipts = [], ...answer } = await wholeAnswer(pods, question, reader);
   return { ...answer, verified: await verifyAnswers(receipts, from, options, io) };
 }
 

@@ -6,6 +6,7 @@ import {
   type DataBytes,
   DataError,
   type Instance,
+  instanceRecords,
   type ModelInputs,
   type UnlabelledOptions,
   type UnlabelledRecord,
@@ -16,6 +17,7 @@ import { CommandError, failed, fileReason, usageError } from '../errors.ts';
 import { namedFile } from '../folders.ts';
 import type { InputIo } from '../io.ts';
 import { readInstances } from './instances.ts';
+import { Spool } from './spool.ts';
 
 export interface InputFile {
   /** As the user gave it; `-` is standard input. */
@@ -39,7 +41,12 @@ export async function openInput(name: string, io: InputIo, { readsRequests = tru
     close: async () => undefined,
   });
   try {
-    if (name === '-') return inMemory(await (io.readBytes?.() ?? io.readInput().then((text) => Buffer.from(text))));
+    if (name === '-') {
+      const read = await standardInput(io, readsRequests);
+      if (read instanceof Uint8Array) return inMemory(read);
+      const bytes = { descriptor: read.descriptor, size: read.size };
+      return { name, bytes, instances: undefined, close: async () => read.close() };
+    }
     const path = namedFile(name, io.folder);
     const found = await stat(path);
     if (found.isDirectory())
@@ -67,6 +74,29 @@ export async function openInput(name: string, io: InputIo, { readsRequests = tru
     );
   }
 }
+
+/** Readers go through a file several times, so a long input waits in a temporary file. The JSON of a request stays in memory. */
+async function standardInput(io: InputIo, readsRequests: boolean): Promise<Uint8Array | Spool> {
+  const held: Uint8Array[] = [];
+  let size = 0;
+  let spool: Spool | undefined;
+  try {
+    for await (const part of io.readParts?.() ?? [await wholeInput(io)]) {
+      held.push(part);
+      const becomesLong = size <= MEMORY_BYTES && size + part.length > MEMORY_BYTES;
+      size += part.length;
+      if (becomesLong && !(readsRequests && isRequest(decodeText(Buffer.concat(held, HEAD_BYTES)))))
+        spool = new Spool('the standard input');
+      if (spool !== undefined) for (const bytes of held.splice(0)) spool.append(bytes);
+    }
+    return spool ?? Buffer.concat(held);
+  } catch (error) {
+    spool?.close();
+    throw error;
+  }
+}
+
+const wholeInput = async (io: InputIo): Promise<Uint8Array> => io.readBytes?.() ?? Buffer.from(await io.readInput());
 
 const isFlat = (bytes: DataBytes): boolean =>
   bytes instanceof Uint8Array && !/\[\s*\[/.test(decodeText(bytes.subarray(0, HEAD_BYTES)));
@@ -101,26 +131,33 @@ export async function* recordsOf(
   inputs: ModelInputs | undefined,
   options: ReadingOptions,
 ): AsyncGenerator<UnlabelledRecord> {
-  if (instances !== undefined && !isTable(instances, bytes, inputs)) {
-    // A flat list is one row, unless the model takes one value.
-    const [first] = instances;
-    const areScalars =
-      instances.length === 1 && Array.isArray(first) && inputs !== undefined && valuesIn(inputs) === 1 && isFlat(bytes);
-    for (const [i, instance] of (areScalars ? first.map((value: Cell) => [value]) : instances).entries())
-      yield { row: i + 1, instance };
-    return;
-  }
   const shown = name === '-' ? 'the input' : name;
-  if (inputs === undefined) {
-    throw failed(
-      `${shown} cannot be read, because validators of release 0.2.0 do not describe a model before its first certified version.`,
-      'Try again later, or give --file JSON such as {"instances": [[0, 1, 2]]}.',
-    );
-  }
   try {
+    if (instances !== undefined && !isTable(instances, bytes, inputs)) {
+      // A flat list is one row, unless the model takes one value.
+      const [first] = instances;
+      const areScalars =
+        instances.length === 1 &&
+        Array.isArray(first) &&
+        inputs !== undefined &&
+        valuesIn(inputs) === 1 &&
+        isFlat(bytes);
+      const rows = areScalars ? first.map((value: Cell) => [value]) : instances;
+      return yield* instanceRecords(rows, shown, { ...options, ...inputs });
+    }
+    if (inputs === undefined) {
+      throw failed(
+        `${shown} cannot be read, because validators of release 0.2.0 do not describe a model before its first certified version.`,
+        'Try again later, or give --file JSON such as {"instances": [[0, 1, 2]]}.',
+      );
+    }
     yield* unlabelledRecords(bytes, shown, { ...options, ...inputs });
   } catch (error) {
-    throw error instanceof DataError ? usageError(error.message) : error;
+    if (!(error instanceof DataError)) throw error;
+    // A column of nested values is read only because all are kept, so the spec cannot help.
+    const keepsAll = options.keep?.columns === 'all';
+    const advice = 'name the other columns with --keep';
+    throw usageError(keepsAll ? error.message.replace('add its name to data.ignore', advice) : error.message);
   }
 }
 

@@ -17,7 +17,7 @@ const body = z.union([
 ]);
 
 /** A record to send. Pretrained models take a text as a string. */
-export interface InputRecord extends Pick<UnlabelledRecord, 'row' | 'file'> {
+export interface InputRecord extends Omit<UnlabelledRecord, 'instance'> {
   /** Absent if `data.missing` drops the row. */
   readonly instance?: Instance | string | undefined;
 }
@@ -59,7 +59,7 @@ export interface Verified {
   readonly files?: readonly string[];
 }
 
-/** The predictions for a file. */
+/** The predictions for a file, or for a part of it. */
 export interface Answer extends Omit<Predictions, 'predictions'> {
   readonly validator: string;
   /** Null for rows that `data.missing` drops. */
@@ -68,6 +68,8 @@ export interface Answer extends Omit<Predictions, 'predictions'> {
   readonly rows?: readonly number[];
   /** For images: their paths. */
   readonly files?: readonly string[];
+  /** The columns that are copied to the output, and their cells in each row. */
+  readonly kept?: { readonly names: readonly string[]; readonly cells: readonly (readonly string[])[] };
   /** What was inferred about the file. */
   readonly notes?: readonly string[];
   readonly verified?: Verified;

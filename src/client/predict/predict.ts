@@ -1,17 +1,13 @@
-/** Has the validators of a model predict a file: the next one is asked if one cannot answer. */
-import type { Model } from '../../api/index.ts';
-import type { Connection } from '../cluster/connection.ts';
+/** Has the validators of a model predict a file, with one version: the next validator is asked if one cannot answer. */
+import type { UnlabelledOptions } from '../../ml/data/index.ts';
 import { failed, usageError, withSource } from '../errors.ts';
-import type { ClientIo } from '../io.ts';
 import { printable } from '../pod/exchange.ts';
-import { API_KEY_ADVICE } from './api-key.ts';
-import { askValidator } from './ask.ts';
-import { predictAll } from './batches.ts';
-import { describeVersion } from './describe.ts';
+import { batchesOf, joined } from './batches.ts';
+import type { Description } from './describe.ts';
 import { type InputFile, recordsOf } from './input-file.ts';
-import { type Answer, correctionOf, type ReceiptReader } from './instances.ts';
-import { RAW_BATCH_ROWS, type RawSource, rawRecords } from './raw-inputs.ts';
-import { whenFree } from './servers.ts';
+import type { Answer, InputRecord, ReceiptReader } from './instances.ts';
+import { type Asking, PinnedVersion, VersionUnavailable } from './pinned-version.ts';
+import { type RawSource, rawRecords } from './raw-inputs.ts';
 
 /** A file is started again on the same validator once, if another version begins to answer. */
 const ATTEMPTS = 2;
@@ -23,34 +19,44 @@ export interface PredictOptions {
   readonly sheet?: string;
 }
 
-/** With a `ReceiptReader`, it has the receipts of all its requests. */
-type SignedAnswer<Receipt> = Answer & { readonly receipts?: readonly Receipt[] };
-
 /** What to ask, and how. */
-export interface Question {
-  readonly connection: Pick<Connection, 'transport' | 'namespace' | 'where'>;
-  readonly model: Model;
+export interface Question extends Asking, Pick<UnlabelledOptions, 'keep'> {
   readonly input: RawSource;
-  readonly apiKey: string | undefined;
   readonly options: PredictOptions;
-  readonly signal: AbortSignal;
-  /** Without it, a busy validator is not asked again. */
-  readonly time?: Pick<ClientIo, 'now' | 'wait'>;
+}
+
+/** Takes the predictions for a file, batch after batch. */
+export interface Receiver {
+  /** The file is started, or started again with this version. What was added before no longer counts. */
+  start(description: Description): Promise<void> | void;
+  /** The next batch is not read before this has finished. */
+  add(part: Answer, records: readonly InputRecord[]): Promise<void> | void;
+  /** Whether predictions have been passed on, so that the file cannot be started again. */
+  readonly isCommitted?: boolean;
+}
+
+/** The end of a file. */
+export interface Finished<Receipt = unknown> {
+  /** The answer to the last batch, with the notes on the whole file. */
+  readonly last: Answer;
+  /** Can answer further batches. */
+  readonly version: PinnedVersion<Receipt>;
 }
 
 /**
- * The predictions of the first validator that answers for the whole file.
+ * Passes the predictions for a file to a receiver. All that count are from one version.
  * @param reader with it, only signed answers are accepted
  * @throws CommandError
  */
-export async function firstAnswer<Receipt>(
+export async function predictFile<Receipt>(
   pods: readonly string[],
   question: Question,
+  receiver: Receiver,
   reader?: ReceiptReader<Receipt>,
-): Promise<SignedAnswer<Receipt>> {
+): Promise<Finished<Receipt>> {
   const refusals: string[] = [];
   for (const pod of pods) {
-    const result = await answerOf(pod, question, reader);
+    const result = await startAt(pod, pods, question, receiver, reader);
     if (typeof result !== 'string') return result;
     refusals.push(withSource(pod, result));
   }
@@ -63,6 +69,66 @@ export async function firstAnswer<Receipt>(
   );
 }
 
+/** All predictions for a file, in memory. With a `ReceiptReader`, it has the receipts of all requests. @throws CommandError */
+export async function wholeAnswer<Receipt>(
+  pods: readonly string[],
+  question: Question,
+  reader?: ReceiptReader<Receipt>,
+): Promise<Answer & { readonly receipts?: readonly Receipt[] }> {
+  const parts: Answer[] = [];
+  const receiver: Receiver = { start: () => void parts.splice(0), add: (part) => void parts.push(part) };
+  const { last, version } = await predictFile(pods, question, receiver, reader);
+  return { ...joined(parts, last), ...(reader && { receipts: version.receipts }) };
+}
+
+/** Predicts the file with the version of this validator, or returns why that is not possible. */
+async function startAt<Receipt>(
+  pod: string,
+  pods: readonly string[],
+  question: Question,
+  receiver: Receiver,
+  reader: ReceiptReader<Receipt> | undefined,
+): Promise<Finished<Receipt> | string> {
+  const { input, options } = question;
+  const file = 'name' in input ? input.name : '-';
+  for (let attempt = 1; ; attempt++) {
+    const version = await PinnedVersion.at(pod, { ...question, pods, wanted: options.version, file, reader });
+    if (typeof version === 'string') return version;
+    await receiver.start(version.description);
+    const notes: string[] = [];
+    const records = recordsFor(question, version.description, (note) => notes.push(note));
+    let last: Answer | undefined;
+    try {
+      for await (const batch of batchesOf(records, version.maxRows)) {
+        checkKept(question, batch);
+        last = await version.predict(batch);
+        await receiver.add(last, batch);
+      }
+    } catch (error) {
+      if (!(error instanceof VersionUnavailable) || receiver.isCommitted) throw error;
+      // A validator that has answered before may only have removed the version.
+      const mayHaveAnother = error.failure.blames === 'version' || last !== undefined;
+      if (mayHaveAnother && attempt < ATTEMPTS) continue;
+      return error.failure.refusal;
+    }
+    if (last === undefined) throw usageError(`${file === '-' ? 'The input' : file} has no rows or images.`);
+    return { last: { ...last, notes: [...notes, ...version.notes].map(printable) }, version };
+  }
+}
+
+function recordsFor(
+  question: Question,
+  { inputs, raw }: Description,
+  onNote: (note: string) => void,
+): AsyncIterable<InputRecord> {
+  const { model, input, options, keep } = question;
+  const { label, ignore, missing, missingValues, dialect } = model.spec.data ?? {};
+  const reading = { missing, dialect, sheet: options.sheet, keep, onNote };
+  return raw === undefined
+    ? recordsOf(tableOf(question), inputs, { ...reading, label, ignore })
+    : rawRecords(input, { ...reading, ...raw, missingValues, columns: options.column });
+}
+
 /** The file for a model that is not pretrained. @throws CommandError */
 function tableOf({ input, options, model }: Question): InputFile {
   if ('name' in input && options.column === undefined) return input;
@@ -72,71 +138,8 @@ function tableOf({ input, options, model }: Question): InputFile {
   );
 }
 
-/** The answer of one validator, or why it has none. */
-async function answerOf<Receipt>(
-  name: string,
-  question: Question,
-  reader?: ReceiptReader<Receipt>,
-): Promise<SignedAnswer<Receipt> | string> {
-  const { connection, input, apiKey, options, signal, time } = question;
-  const { label, ignore, missing, missingValues, dialect, classes } = question.model.spec.data ?? {};
-  const model = question.model.metadata.name;
-  const pod = { transport: connection.transport, namespace: connection.namespace, pod: name };
-  const isPretrained = question.model.spec.architecture?.pretrained !== undefined;
-  const patiently = <T extends object>(ask: () => Promise<T>): Promise<T> =>
-    isPretrained && time !== undefined ? whenFree(ask, { ...time, signal }) : ask();
-  const file = 'name' in input ? input.name : '-';
-  for (let attempt = 1; ; attempt++) {
-    const described = await patiently(() => describeVersion(pod, model, options.version, signal, isPretrained));
-    if ('refusal' in described) return described.refusal;
-    const { version, task, inputs, raw } = described.value;
-    const age = version !== undefined && 'cid' in version ? version.age : undefined;
-    if (reader !== undefined && age === undefined)
-      return 'its weights in training answer, and only certified versions give receipts; choose one with --version';
-    // Version 0 would include an existing adapter.
-    const asked = options.version === 'base' ? 'base' : age;
-    const receipts: Receipt[] = [];
-    const acceptReceipt: ReceiptReader<undefined> | undefined = reader && {
-      header: reader.header,
-      read(...given) {
-        const read = reader.read(...given);
-        return typeof read === 'string' ? read : void receipts.push(read);
-      },
-    };
-    const notes: string[] = [];
-    const onNote = (note: string): void => void notes.push(printable(note));
-    if (isPretrained && raw === undefined) return 'it has not loaded the pretrained model';
-    const reading = { missing, dialect, sheet: options.sheet, onNote };
-    const outcome = await predictAll(
-      raw === undefined
-        ? recordsOf(tableOf(question), inputs, { ...reading, label, ignore })
-        : rawRecords(input, { ...reading, ...raw, missingValues, columns: options.column }),
-      {
-        version,
-        outputs: (raw ?? inputs?.schema)?.classes?.length ?? classes ?? 1,
-        maxRows: raw && RAW_BATCH_ROWS,
-        ask: (instances) =>
-          patiently(() =>
-            askValidator({ ...pod, model, age: asked, apiKey, instances, isPretrained, acceptReceipt, signal }),
-          ),
-      },
-    );
-    if ('predictions' in outcome) {
-      if (outcome.predictions.length > 0)
-        return {
-          ...outcome,
-          validator: name,
-          notes,
-          ...(reader && { receipts }),
-          isRegression: task === 'regression',
-          ...(isPretrained && { isBase: age === 0 }),
-        };
-      throw usageError(`${file === '-' ? 'The input' : file} has no rows or images.`);
-    }
-    if (outcome.blames === 'request') {
-      const fix = outcome.refusal.includes('API key') ? API_KEY_ADVICE : correctionOf(outcome.record, file);
-      throw usageError(`Model ${model} rejected the request: ${outcome.refusal}`, fix);
-    }
-    if (outcome.blames === 'validator' || attempt === ATTEMPTS) return outcome.refusal;
-  }
+/** Arrays, images and lines of text have no columns. @throws CommandError */
+function checkKept({ keep }: Question, [record]: readonly InputRecord[]): void {
+  if (keep === undefined || record?.kept !== undefined) return;
+  throw usageError(`${keep.flag} needs a table with columns, and the input is not one.`, `Leave out ${keep.flag}.`);
 }

@@ -15,6 +15,7 @@ export { originsOf } from './features.ts';
 export type { DataBytes, DataFile } from './files/data-file.ts';
 export { type DataLimits, DEFAULT_DATA_LIMITS, sizeText } from './files/limits.ts';
 export type { DataProgress, OnDataProgress } from './files/progress.ts';
+export { ScratchFile } from './files/scratch-file.ts';
 export { redactedUrl } from './files/shown-address.ts';
 export { type ArchivedFile, isContent } from './files/zip.ts';
 export { sha256OfData } from './full-digest.ts';
@@ -26,6 +27,7 @@ export type { Inspection } from './inspect/inspection.ts';
 export { type Cell, featuresOf, type Instance, isToken, MAX_INSTANCES, overflowMessage } from './instances.ts';
 export { concatTables, memoryTable } from './joined-tables.ts';
 export { concatLabels, labelsAt } from './label-arrays.ts';
+export { indexOfName, listed } from './names.ts';
 export { misfitsOf } from './own/misfits.ts';
 export { newCategories } from './own/new-categories.ts';
 export { ownFingerprint } from './own/own-fingerprint.ts';
@@ -71,6 +73,7 @@ export {
   type Tables,
   tableSpecOf,
 } from './tables.ts';
+export { instanceRecords } from './unlabelled/instance-records.ts';
 export {
   type ModelInputs,
   type UnlabelledOptions,

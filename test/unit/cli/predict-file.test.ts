@@ -2,11 +2,12 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { Model } from '../../../src/api/index.ts';
-import { answerCsv, answerFields, answerNotes, answerText } from '../../../src/cli/render/answer.ts';
+import { answerNotes, csvHeader, csvLines, layoutOf, rowFields, textColumns } from '../../../src/cli/render/answer.ts';
 import { unproxied } from '../../../src/client/pod/exchange.ts';
 import { apiKeyOf } from '../../../src/client/predict/api-key.ts';
 import { openInput } from '../../../src/client/predict/input-file.ts';
-import { firstAnswer, type Question } from '../../../src/client/predict/predict.ts';
+import type { Answer } from '../../../src/client/predict/instances.ts';
+import { type Question, wholeAnswer } from '../../../src/client/predict/predict.ts';
 import { Forbidden, type TransportRequest } from '../../../src/lib/kube/index.ts';
 import { BadInputError } from '../../../src/ml/data/index.ts';
 import { apiKeyDigestOf } from '../../../src/network/membership/index.ts';
@@ -18,6 +19,8 @@ import { model } from './fleet/objects.ts';
 
 /** Three batches of one number each. */
 const LONG = `size\n${'1\n'.repeat(2100)}`;
+
+const ALL = { rows: 1, dropped: 0 };
 
 type Before = (path: string) => readonly [status: number, body: object] | undefined;
 
@@ -44,7 +47,7 @@ async function predicted(stand: Stand, text: string, { before, apiKey, options =
   const io = fakeIo({ readInput: async () => text });
   const connection = { transport, namespace: 'default', where: '-n default' };
   const input = await openInput('-', io);
-  return firstAnswer(['flock-0'], { connection, model: model(), input, apiKey, options, signal: io.signal });
+  return wholeAnswer(['flock-0'], { connection, model: model(), input, apiKey, options, signal: io.signal });
 }
 
 const valuesOf = ({ predictions }: Awaited<ReturnType<typeof predicted>>) => [...new Set(predictions.flat())];
@@ -58,7 +61,7 @@ describe('a file to predict', () => {
     };
     const answer = await predicted(stand, LONG, { before });
     expect([batches, valuesOf(answer), answer.rows?.length, answer.rows?.at(-1)]).toEqual([3, [100], 2100, 2101]);
-    expect(answerNotes(answer)).toEqual([`Certified version 100 (${cidOf(100)}) answered.`]);
+    expect(answerNotes(answer, ALL)).toEqual([`Certified version 100 (${cidOf(100)}) answered.`]);
   });
 
   it('is started again if its version is removed', async () => {
@@ -86,7 +89,7 @@ describe('a file to predict', () => {
     ));
 
   it('says that the weights in training have answered', async () => {
-    expect(answerNotes(await predicted(new Stand(), '{"instances": [1, 2]}'))).toEqual([
+    expect(answerNotes(await predicted(new Stand(), '{"instances": [1, 2]}'), ALL)).toEqual([
       'The weights in training on flock-0 answered, not a certified version.',
     ]);
   });
@@ -176,6 +179,8 @@ describe('the API key', () => {
 });
 
 describe('predictions as CSV', () => {
+  const answerCsv = (answer: Answer) => [csvHeader(layoutOf(answer)), ...csvLines(answer, layoutOf(answer))];
+
   it('have a line for each row, and names that no spreadsheet runs', () => {
     const answer = { validator: 'v', classes: ['=1+1', 'a,"b";@c', '-1'], rows: [2, 3, 5, 6] };
     expect(answerCsv({ ...answer, predictions: [[1, 0, 0], null, [0, Math.fround(0.9), 0.1], [0, 0, 1]] })).toEqual([
@@ -190,7 +195,7 @@ describe('predictions as CSV', () => {
   it('name images by their paths, and have one number for a regression', () => {
     const answer = { validator: 'v', predictions: [[-12345.5]], files: ['+a\n.png'], isRegression: true };
     expect(answerCsv(answer)).toEqual(['file,value', "'+a .png,-12345.5"]);
-    expect(answerText(answer)[0]).toBe('FILE     VALUE');
-    expect(answerFields(answer)).toEqual({ validator: 'v', predictions: [-12345.5], files: ['+a\n.png'] });
+    expect(textColumns(layoutOf(answer)).map(({ head }) => head)).toEqual(['FILE', 'VALUE']);
+    expect(rowFields(answer, layoutOf(answer))).toEqual({ predictions: [-12345.5], files: ['+a\n.png'] });
   });
 });

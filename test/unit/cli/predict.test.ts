@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { answerText } from '../../../src/cli/render/answer.ts';
+import { layoutOf, rowsOf, textColumns } from '../../../src/cli/render/answer.ts';
+import { table } from '../../../src/cli/render/table.ts';
 import { chooseValidators } from '../../../src/client/cluster/choose.ts';
 import type { Listed } from '../../../src/client/cluster/list.ts';
 import { askValidator, type PredictRequest } from '../../../src/client/predict/ask.ts';
-import { correctionOf, readInstances } from '../../../src/client/predict/instances.ts';
+import { type Answer, correctionOf, readInstances } from '../../../src/client/predict/instances.ts';
 import type { TransportRequest, TransportResponse } from '../../../src/lib/kube/index.ts';
 import { condition, model, node, readyNode } from './fleet/objects.ts';
 
@@ -170,6 +171,8 @@ describe('one validator, asked through the API server', () => {
 });
 
 describe('predictions as text', () => {
+  const answerText = (answer: Answer) => table(textColumns(layoutOf(answer)), rowsOf(answer, layoutOf(answer)));
+
   it('name the likeliest class and the next', () => {
     expect(answerText({ validator: 'v', predictions: [[0.012, 0.9, 0.088]] })).toEqual([
       'ROW  CLASS  PROBABILITY  NEXT',

@@ -33,12 +33,17 @@ const isValue = (value: unknown): value is Value => value === null || typeof val
  * Records are objects, whose keys are the columns, or lists of values. A key that a record lacks is a missing value.
  * @throws DataError
  */
-export async function openJson(source: ByteSource, isIgnored: IsIgnored, context: ReadContext): Promise<TypedTable> {
+export async function openJson(
+  source: ByteSource,
+  isIgnored: IsIgnored,
+  context: ReadContext,
+  keepsDigits = false,
+): Promise<TypedTable> {
   const { name: file } = source;
   const keys = await keysOf(source, isIgnored, context);
   function* rowsIn(texts: readonly JsonText[]): Generator<TypedRow> {
     for (const text of texts) {
-      const record = parseRecord(text, file);
+      const record = parseRecord(text, file, keepsDigits);
       const values = keys === undefined ? record : isRecord(record) && valuesOf(record, keys);
       if (!Array.isArray(values) || !values.every(isValue)) throw otherRecord(text.row, file);
       checkWidth(values.length, file, context);

@@ -121,10 +121,15 @@ async function firstPart(source: ByteSource, { limits }: ReadContext): Promise<B
 /** A string, with the colon after it if it is a key; or the word that Python writes for a missing number. */
 const TOKEN = /("[^"\\]*(?:\\.[^"\\]*)*"?)(\s*:)?|\bNaN\b/gs;
 
+/** For JSON.parse: a whole number with more digits than a float64 has, such as an id, becomes a bigint. */
+const withAllDigits = (_key: string, value: unknown, { source = '' }: { source?: string } = {}): unknown =>
+  /^-?\d{16,40}$/.test(source) ? BigInt(source) : value;
+
 /** Parses a record. NaN is read as null. @throws DataError if it is not JSON */
-export function parseRecord({ text, row }: JsonText, file: string): unknown {
+export function parseRecord({ text, row }: JsonText, file: string, keepsDigits = false): unknown {
   try {
-    return JSON.parse(text.includes('NaN') ? text.replace(TOKEN, (token) => (token === 'NaN' ? 'null' : token)) : text);
+    const json = text.includes('NaN') ? text.replace(TOKEN, (token) => (token === 'NaN' ? 'null' : token)) : text;
+    return JSON.parse(json, keepsDigits && /(?<![.\d])\d{16}/.test(json) ? withAllDigits : undefined);
   } catch (error) {
     const fix = text.trim() === '{' ? RECORDS_ADVICE : 'Fix or remove the row.';
     throw new DataError('DataMalformed', `Row ${row} of ${file} is not valid JSON. ${fix}`, { cause: error });

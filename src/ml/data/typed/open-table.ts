@@ -11,13 +11,15 @@ export interface OpenOptions {
   readonly dialect?: (DialectSpec & { readonly sheet?: string | undefined }) | undefined;
   /** Default: no column is ignored. */
   readonly isIgnored?: IsIgnored | undefined;
+  /** Whether long whole numbers in JSON keep all their digits. By default they are rounded, as the rows of stored Models were. */
+  readonly keepsDigits?: boolean;
 }
 
 /** @throws DataError */
 export async function openTable(
   source: ByteSource,
   format: TableFormat,
-  { dialect, isIgnored = () => false }: OpenOptions,
+  { dialect, isIgnored = () => false, keepsDigits }: OpenOptions,
   context: ReadContext,
 ): Promise<CellTable> {
   const cells = (table: TypedTable) => cellTableOf(table, source, dialect?.decimal ?? 'point', context);
@@ -25,7 +27,7 @@ export async function openTable(
     case 'csv':
       return openCsv(source, dialect, context);
     case 'jsonl':
-      return cells(await openJson(source, isIgnored, context));
+      return cells(await openJson(source, isIgnored, context, keepsDigits));
     case 'parquet':
       return cells((await import('../parquet/parquet-table.ts')).openParquet(source, isIgnored, context));
     case 'xlsx':

@@ -1,6 +1,7 @@
 import type { Instance } from '../instances.ts';
 import type { TableSchema } from '../schema.ts';
 import type { CsvOptions } from '../text/csv.ts';
+import type { KeepOptions, KeptCells } from './kept-cells.ts';
 
 /** What a version of a model takes. */
 export interface ModelInputs {
@@ -14,6 +15,8 @@ export interface ModelInputs {
 export interface UnlabelledOptions extends ModelInputs, Pick<CsvOptions, 'label' | 'ignore' | 'missing' | 'dialect'> {
   /** The sheet of a workbook. */
   readonly sheet?: string | undefined;
+  /** Columns of a table whose cells accompany the records. */
+  readonly keep?: KeepOptions | undefined;
   /** Called with what was inferred rather than stated in the file. */
   readonly onNote: (note: string) => void;
 }
@@ -26,6 +29,7 @@ export interface UnlabelledRecord {
   readonly file?: string;
   /** Absent if a cell is missing and `data.missing` is `drop`. */
   readonly instance: Instance | undefined;
+  readonly kept?: KeptCells;
 }
 
 /** Number of values in an instance. A column of categories is one value, but several features. */

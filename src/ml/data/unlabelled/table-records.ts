@@ -6,13 +6,17 @@ import type { Cell } from '../instances.ts';
 import { folded, listed } from '../names.ts';
 import type { SourceColumn } from '../schema.ts';
 import type { CellTable } from '../text/cell-table.ts';
+import type { TableRecord } from '../text/cells.ts';
 import { columnFor, distinctNames, UnusedColumns } from '../text/column-names.ts';
 import { usualWidth, withoutComments } from '../text/dialect.ts';
 import { type HeaderOptions, type HeaderSplit, splitHeader } from '../text/header.ts';
 import { withoutRepeatedHeader } from '../text/repeated-header.ts';
+import { totalNotes } from '../text/row-problems.ts';
 import { type DateOrder, type Decimal, dateOf, needsOrder, orderOf, plainNumber } from '../text/values.ts';
 import { declaredTimeUnits, inTimeUnits, timeUnitNotes } from '../typed/time-units.ts';
 import { type IsIgnored, ignoring, shownName } from '../typed/typed-table.ts';
+import { GuessedCells } from './guessed-cells.ts';
+import { alsoReading, keptColumns } from './kept-cells.ts';
 import { type UnlabelledOptions, type UnlabelledRecord, valuesIn } from './model-inputs.ts';
 
 const NUMBER: SourceColumn = { kind: 'number' };
@@ -21,11 +25,11 @@ const namesOf = ({ schema }: UnlabelledOptions): readonly string[] =>
   schema?.columns.flatMap(({ name }) => name ?? []) ?? [];
 
 /** Columns that the model does not take need not be readable. */
-export function unusedColumns(options: UnlabelledOptions): IsIgnored {
+export function unusedColumns(options: UnlabelledOptions): IsIgnored | undefined {
   const names = namesOf(options);
-  if (names.length === 0) return ignoring(options.ignore);
   const isUsed = ignoring(names.flatMap((name) => [name, name.replace(/\[\d+\]$|\.\d+$/, '')]));
-  return (name) => !isUsed(name);
+  const isUnused = names.length === 0 ? ignoring(options.ignore) : (name: string) => !isUsed(name);
+  return alsoReading(options.keep?.columns ?? [], isUnused);
 }
 
 /** @throws DataError that names the row and the fix */
@@ -34,13 +38,19 @@ export async function* tableRecords(stored: CellTable, options: UnlabelledOption
   const header = headerOf(stored, namesOf(options), options.dialect?.header);
   const table = withoutRepeatedHeader(inTimeUnits(stored, declaredTimeUnits(options.schema)), header);
   const width = header.names?.length ?? usualWidth(header.below);
-  const places = byName(header.names, file, options) ?? byPlace(header.names, width, file, options);
+  const kept = keptColumns(options.keep, { file, names: header.names, width });
+  const places = byName(header.names, file, options, kept.places) ?? byPlace(header.names, width, file, options);
   const columns = places.map((_, i) => options.schema?.columns[i] ?? NUMBER);
   const buffer = new Float32Array(columns.reduce((most, column) => Math.max(most, widthOf(column)), 1));
   const needed = places.reduce((most, at) => Math.max(most, at + 1), 0);
   for (const note of [...header.notes, ...timeUnitNotes(table)]) options.onNote(note);
+  const shownColumns = places.map((at) => shownName(header.names?.[at] || String(at + 1)));
+  const guessed = new GuessedCells();
+  let rows = 0;
+  let last: TableRecord | undefined;
   for await (const records of table.records()) {
-    for (const { cells, row } of records) {
+    for (const record of records) {
+      const { cells, row } = record;
       if (row <= Math.max(header.above, table.above) || (!table.hasNames && cells.every((cell) => cell === '')))
         continue;
       const wrong = (what: string) => new DataError('DataMalformed', `Row ${row} of ${file} ${what}`);
@@ -61,7 +71,7 @@ export async function* tableRecords(stored: CellTable, options: UnlabelledOption
           0,
         );
         const found = (): string =>
-          `has ${cell === '' ? 'an empty cell' : `"${shownName(cell)}"`} in column ${shownName(header.names?.[at] || String(at + 1))}`;
+          `has ${cell === '' ? 'an empty cell' : `"${shownName(cell)}"`} in column ${shownColumns[i]}`;
         if (problem === undefined) {
           if (column.kind !== 'date' || dates !== undefined || !needsOrder(cell) || orderOf(cell) !== undefined) {
             return plainValue(cell, column, dialect.decimal, dates);
@@ -70,17 +80,21 @@ export async function* tableRecords(stored: CellTable, options: UnlabelledOption
         }
         // As in training, an unknown category is a missing value.
         const isAbsent = problem === 'missing' || column.kind === 'category';
-        if (isAbsent && column.fill !== undefined) return '';
-        if (!isAbsent || options.missing !== 'drop') {
+        if (!isAbsent || (column.fill === undefined && options.missing !== 'drop')) {
           throw wrong(`${found()}, which must be ${expectedValue(column)}. Fix or remove the row.`);
         }
-        isDropped = true;
+        const kind = problem === 'missing' ? problem : 'unknown';
+        guessed.add({ kind, column: shownColumns[i] ?? '', cell, row, source: column });
+        isDropped ||= column.fill === undefined;
         return '';
       });
-      yield { row, instance: isDropped ? undefined : instance };
+      rows++;
+      last = record;
+      yield { row, instance: isDropped ? undefined : instance, ...kept.of(cells) };
     }
   }
   for (const note of table.notes) options.onNote(note.replace('set data.dialect.sheet', 'add --sheet'));
+  for (const note of [...guessed.notes(rows), ...totalNotes(last)]) options.onNote(note);
 }
 
 /** @param names the columns that the model takes */
@@ -110,11 +124,15 @@ export function headerOf(
   return isRecord && filled.length === 1 ? { below: filled, above: 0, notes: [] } : split;
 }
 
-/** The places of the model's columns; undefined if the table or the model has no names. */
+/**
+ * The places of the model's columns; undefined if the table or the model has no names.
+ * @param wantedToo places of further columns that the user has asked for
+ */
 function byName(
   given: readonly string[] | undefined,
   file: string,
   options: UnlabelledOptions,
+  wantedToo: readonly number[],
 ): readonly number[] | undefined {
   if (given === undefined || namesOf(options).length === 0) return undefined;
   const names = distinctNames(given);
@@ -128,7 +146,7 @@ function byName(
       `${file} lacks columns that the model needs: ${listed(lacking.map(shownName))}. Its columns are ${listed(names.map(shownName))}. Add or rename them.`,
     );
   }
-  const taken = new Set(places);
+  const taken = new Set([...places, ...wantedToo]);
   const isExpected = ignoring(['', options.schema?.label ?? '', ...(options.ignore ?? [])]);
   const others = names.filter((name, at) => !taken.has(at) && !isExpected(name));
   if (others.length > 0)

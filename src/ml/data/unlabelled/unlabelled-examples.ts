@@ -4,23 +4,27 @@ import { DataError } from '../errors.ts';
 import type { DataBytes } from '../files/data-file.ts';
 import { ImageDecoder } from '../images/image-decoder.ts';
 import type { CellTable } from '../text/cell-table.ts';
-import { columnFor, distinctNames, indexOfColumn } from '../text/column-names.ts';
+import type { TableRecord } from '../text/cells.ts';
+import { columnFor, distinctNames, indexOfColumn, nameOfColumn } from '../text/column-names.ts';
 import type { CsvOptions } from '../text/csv.ts';
 import { usualWidth } from '../text/dialect.ts';
 import { withoutRepeatedHeader } from '../text/repeated-header.ts';
+import { totalNotes } from '../text/row-problems.ts';
 import { allBut, joinedText } from '../text/text-columns.ts';
-import type { UnlabelledOptions } from './model-inputs.ts';
+import { GuessedCells } from './guessed-cells.ts';
+import { alsoReading, keptColumns } from './kept-cells.ts';
+import type { UnlabelledOptions, UnlabelledRecord } from './model-inputs.ts';
 import { headerOf } from './table-records.ts';
 import { readUnlabelled, USER_CONTEXT } from './unlabelled-records.ts';
 
 export interface UnlabelledExampleOptions
-  extends Pick<UnlabelledOptions, 'dialect' | 'missing' | 'sheet' | 'onNote'>,
+  extends Pick<UnlabelledOptions, 'dialect' | 'missing' | 'sheet' | 'keep' | 'onNote'>,
     Pick<CsvOptions, 'missingValues'> {
   /** The columns with text, as in the description of the model. Absent: the file must have images. */
   readonly text?: readonly string[] | undefined;
 }
 
-export interface UnlabelledExample {
+export interface UnlabelledExample extends Pick<UnlabelledRecord, 'kept'> {
   /** The number by which the user finds it in the file. */
   readonly row: number;
   /** For an image: its path. */
@@ -49,7 +53,7 @@ export function unlabelledExamples(
     );
   };
   return readUnlabelled<UnlabelledExample>(file, name, options, context, {
-    isIgnored: text && allBut(text),
+    isIgnored: text && alsoReading(options.keep?.columns ?? [], allBut(text)),
     async *table(table, reopen) {
       if (text === undefined) return refuse();
       // In a table of one column, blanks and commas belong to the texts.
@@ -70,13 +74,19 @@ export function unlabelledExamples(
 async function* textsIn(
   table: CellTable,
   text: readonly string[],
-  { dialect, missing, missingValues, onNote }: UnlabelledExampleOptions,
+  { dialect, missing, missingValues, keep, onNote }: UnlabelledExampleOptions,
 ): AsyncGenerator<UnlabelledExample> {
   const { name: file } = table;
   const header = headerOf(table, text, dialect?.header);
   const width = header.names?.length ?? usualWidth(header.below);
   const names = header.names && distinctNames(header.names);
   const places = text.map((column) => columnFor(column, 'data.text', { file, names, width }));
+  const kept = keptColumns(keep, { file, names, width });
+  const column = places.map((at) => nameOfColumn(names, at)).join(' + ');
+  const source = { kind: 'category', ...(missing === 'fill' && { fill: '' }) } as const;
+  const guessed = new GuessedCells();
+  let rows = 0;
+  let last: TableRecord | undefined;
   for (const note of header.notes) onNote(note);
   for await (const records of withoutRepeatedHeader(table, header).records()) {
     for (const record of records) {
@@ -88,10 +98,15 @@ async function* textsIn(
       if (cells.length < width - 1 || cells.slice(width).some(Boolean))
         throw wrong(`has ${cells.length} columns, but the table has ${width}`);
       const input = joinedText(record, places, missingValues);
-      if (input !== '' || missing === 'fill') yield { row, input };
-      else if (missing === 'drop') yield { row, input: undefined };
-      else throw wrong('has no text');
+      if (input === '') {
+        if (missing !== 'fill' && missing !== 'drop') throw wrong('has no text');
+        guessed.add({ kind: 'missing', column, cell: cells[places[0] ?? 0] ?? '', row, source });
+      }
+      rows++;
+      last = record;
+      yield { row, input: input === '' && missing === 'drop' ? undefined : input, ...kept.of(cells) };
     }
   }
   for (const note of table.notes) onNote(note.replace('set data.dialect.sheet', 'add --sheet'));
+  for (const note of [...guessed.notes(rows), ...totalNotes(last)]) onNote(note);
 }

@@ -39,7 +39,7 @@ import { tableRecords, unusedColumns } from './table-records.ts';
 export const USER_CONTEXT: ReadContext = { limits: { ...DEFAULT_DATA_LIMITS, pixels: 52_000_000 }, scratch: tmpdir() };
 
 type Images = AsyncIterable<ArchivedFile> | Iterable<ArchivedFile>;
-type FileOptions = Pick<UnlabelledOptions, 'dialect' | 'sheet' | 'onNote'>;
+type FileOptions = Pick<UnlabelledOptions, 'dialect' | 'sheet' | 'keep' | 'onNote'>;
 
 /** What is made of each kind of file. */
 interface Readers<T> {
@@ -128,7 +128,12 @@ async function* recordsIn<T>(
     encoding: options.dialect?.encoding,
   };
   const open = (separator?: DialectSpec['separator']) =>
-    openTable(source, format, { dialect: { ...dialect, separator }, isIgnored }, context);
+    openTable(
+      source,
+      format,
+      { dialect: { ...dialect, separator }, isIgnored, keepsDigits: options.keep !== undefined },
+      context,
+    );
   yield* table(await open(), open);
 }
 
@@ -139,7 +144,12 @@ async function* recordsInParts<T>(
 ): AsyncGenerator<T> {
   const dialect = { sheet: options.sheet, decimal: options.dialect?.decimal, encoding: options.dialect?.encoding };
   const open = (separator?: DialectSpec['separator']) =>
-    joinParts(parts, { format: 'auto', dialect: { ...dialect, separator }, isIgnored });
+    joinParts(parts, {
+      format: 'auto',
+      dialect: { ...dialect, separator },
+      isIgnored,
+      keepsDigits: options.keep !== undefined,
+    });
   yield* table(await open(), open);
 }
 

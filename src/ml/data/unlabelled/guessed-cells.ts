@@ -1,0 +1,66 @@
+/** Counts the cells of a file to predict that the model cannot take as they are, and writes notes on them. Pure. */
+import type { SourceColumn } from '../schema.ts';
+import { quotedCell } from '../text/control-characters.ts';
+
+/** Notes of each kind. Further columns are only counted. */
+const MAX_NOTES = 8;
+
+/** A cell that is missing, or has a category that the model does not know. */
+export interface GuessedCell {
+  readonly kind: 'missing' | 'unknown';
+  /** The name of its column, as messages show it. */
+  readonly column: string;
+  readonly cell: string;
+  readonly row: number;
+  /** How the model reads the column. Without `fill`, the row gets no prediction. */
+  readonly source: Pick<SourceColumn, 'kind' | 'fill'>;
+}
+
+interface Counted {
+  readonly first: GuessedCell;
+  count: number;
+}
+
+export class GuessedCells {
+  readonly #byColumn = { unknown: new Map<string, Counted>(), missing: new Map<string, Counted>() };
+
+  add(guessed: GuessedCell): void {
+    const columns = this.#byColumn[guessed.kind];
+    const counted = columns.get(guessed.column);
+    if (counted === undefined) columns.set(guessed.column, { first: guessed, count: 1 });
+    else counted.count++;
+  }
+
+  /** A note for each column and kind, the most frequent first. @param rows number of all records */
+  notes(rows: number): readonly string[] {
+    return Object.values(this.#byColumn).flatMap((columns) => {
+      const sorted = [...columns.values()].sort((a, b) => b.count - a.count);
+      const notes = sorted.slice(0, MAX_NOTES).map((counted) => noteOn(counted, rows));
+      const others = sorted.slice(MAX_NOTES);
+      const [next] = others;
+      if (next === undefined) return notes;
+      const cells = others.reduce((sum, { count }) => sum + count, 0);
+      return [
+        ...notes,
+        `Further columns with ${PROBLEMS[next.first.kind]}: ${others.length}, with ${cells} such cells.`,
+      ];
+    });
+  }
+}
+
+const PROBLEMS = { missing: 'a missing value', unknown: 'a category that the model does not know' } as const;
+
+function noteOn({ first: { kind, column, cell, row, source }, count }: Counted, rows: number): string {
+  const example = cell === '' ? `the empty cell in row ${row}` : `${quotedCell(cell)} in row ${row}`;
+  const result =
+    source.fill === undefined ? 'Such rows get no prediction.' : `Such cells are read as ${fillOf(source)}.`;
+  return `Column ${column} has ${PROBLEMS[kind]} in ${count} of ${rows} rows, such as ${example}. ${result}`;
+}
+
+/** The imputed value as a user would write it. */
+function fillOf({ kind, fill }: GuessedCell['source']): string {
+  if (typeof fill !== 'number') return fill === '' ? 'empty' : quotedCell(String(fill));
+  if (kind === 'date') return new Date(Math.round(fill) * 1000).toISOString();
+  if (kind === 'boolean' && (fill === 0 || fill === 1)) return String(fill === 1);
+  return String(Number(fill.toPrecision(7)));
+}

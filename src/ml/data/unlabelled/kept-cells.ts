@@ -1,0 +1,43 @@
+/** Cells that accompany a record to the output, such as its id. Pure. */
+import { type Columns, columnFor, distinctNames } from '../text/column-names.ts';
+import { isPlace } from '../text/text-columns.ts';
+import { type IsIgnored, ignoring } from '../typed/typed-table.ts';
+
+export interface KeepOptions {
+  /** Names, numbers from 1 on, `first` or `last`. */
+  readonly columns: readonly string[] | 'all';
+  /** The flag that has named them, for messages. */
+  readonly flag: string;
+}
+
+/** Cells as they are in the file. All records of a file have the same names. */
+export interface KeptCells {
+  readonly names: readonly string[];
+  readonly cells: readonly string[];
+}
+
+/** The columns of a table that are kept. */
+export interface KeptColumns {
+  readonly places: readonly number[];
+  /** The field `kept` of a record, if columns are kept. */
+  of(cells: readonly string[]): { readonly kept?: KeptCells };
+}
+
+/** A column without a name is called by its number, as in `column_1`. @throws DataError if the table lacks a column */
+export function keptColumns(keep: KeepOptions | undefined, table: Columns): KeptColumns {
+  if (keep === undefined) return { places: [], of: () => ({}) };
+  const columns = { ...table, names: table.names && distinctNames(table.names) };
+  const places =
+    keep.columns === 'all'
+      ? Array.from({ length: table.width }, (_, at) => at)
+      : [...new Set(keep.columns.map((name) => columnFor(name, keep.flag, columns)))];
+  const names = distinctNames(places.map((at) => columns.names?.[at] || `column_${at + 1}`));
+  return { places, of: (cells) => ({ kept: { names, cells: places.map((at) => cells[at] ?? '') } }) };
+}
+
+/** Formats with types read only the columns that are not ignored. This adds further columns to those that are read. */
+export function alsoReading(columns: KeepOptions['columns'], isIgnored: IsIgnored | undefined): IsIgnored | undefined {
+  if (isIgnored === undefined || columns === 'all' || columns.some(isPlace)) return undefined;
+  const isWanted = ignoring(columns.flatMap((name) => [name, name.replace(/\[\d+\]$|\.\d+$/, '')]));
+  return (name) => isIgnored(name) && !isWanted(name);
+}
