@@ -13,6 +13,7 @@ import {
   readConversations,
   readExamples,
   readTable,
+  reviewTable,
   suggestArchitecture,
   suggestSchema,
   type TableSpec,
@@ -55,7 +56,7 @@ export async function data(flags: DataFlags, io: Io): Promise<void> {
     throw usageError('--base names a language model.', 'Set --task generation, or leave it out.');
   const spec = specOf(flags);
   const ownReading = ownReadingOf(flags);
-  const shared = await readFile(flags.file, spec, io, flags.labels);
+  const shared = await readReviewed(flags, spec, io);
   try {
     if (flags.schema === true) return printSchema(shared, spec, flags, io);
     const reading = withName(await summaryOf(shared, spec), basename(flags.file));
@@ -218,3 +219,16 @@ async function sizeOf(path: string): Promise<number> {
 /** Reads a file as a validator does. @throws CommandError that says why the file is invalid */
 const readFile = (file: string, spec: TableSpec, io: Io, labels?: string): Promise<Table> =>
   withFile<Table>({ file, spec, labels }, io, spec.text === undefined ? readTable : readExamples);
+
+/** A table gets the notes on its rows and columns that `murmur train` has too. */
+async function readReviewed({ file, labels }: DataFlags, spec: TableSpec, io: Io): Promise<Table> {
+  const table = await readFile(file, spec, io, labels);
+  if (spec.text === undefined && !table.schema?.columns.length) return table;
+  try {
+    const notes = await withFile({ file, spec, labels }, io, (...opened) => reviewTable(...opened, table.notes ?? []));
+    return { ...table, notes };
+  } catch (error) {
+    table.close();
+    throw error;
+  }
+}

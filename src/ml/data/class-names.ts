@@ -2,6 +2,7 @@ import { DataError } from './errors.ts';
 import { folded, plainText, preview } from './names.ts';
 import { looksLikeQuantity, quantityOf } from './quantities.ts';
 import { MAX_CLASSES } from './schema-shape.ts';
+import { SEVERAL_LABELS_ADVICE, severalLabelsIn } from './several-labels.ts';
 import { caseNotes } from './text/column-names.ts';
 import { escapeInvisible, hasControlCharacter, isGarbled } from './text/control-characters.ts';
 import { type Decimal, numberOf } from './text/values.ts';
@@ -185,12 +186,14 @@ export class ClassNames {
       sorted.length < classes && !isCounted
         ? [`The labels have only ${sorted.length} classes, but data.classes is ${classes}.`]
         : [];
+    const several = severalLabelsIn(texts);
     const order = new Map(sorted.map((name, i) => [name, i]));
     return {
       classes,
       names: sorted,
       relabelled: texts.map((text, i) => order.get(areNumbers ? String(numbers[i]) : text) ?? 0),
       notes: [
+        ...(several ? [`${several}, and each combination is a class of its own. ${SEVERAL_LABELS_ADVICE}`] : []),
         `Classes are numbered as follows: ${preview(sorted.map((name, i) => `${name} is ${i}`))}.`,
         ...few,
         ...caseNotes('Classes', sorted),
@@ -247,6 +250,13 @@ export class ClassNames {
     const numbers = texts.map(numberIn);
     if (!numbers.some(Number.isNaN)) return this.#outOfRange(texts, numbers, classes);
     if (classes === MAX_CLASSES && this.#isQuantity(texts)) return this.#quantity(texts);
+    const several = severalLabelsIn(texts);
+    if (several !== undefined) {
+      return new DataError(
+        'LabelOutOfRange',
+        `${several}, so ${file} has more than ${classes} classes. ${SEVERAL_LABELS_ADVICE}`,
+      );
+    }
     return new DataError(
       'LabelOutOfRange',
       `Row ${row} of ${file} has class "${text.slice(0, 100)}", but data.classes is ${classes}, and the rows above already have ` +

@@ -24,6 +24,7 @@ export { decodePhoto } from './images/photo.ts';
 export { cubic, type Resampling, resampled } from './images/resample.ts';
 export { inspectData } from './inspect/inspect-data.ts';
 export type { Inspection } from './inspect/inspection.ts';
+export { reviewTable } from './inspect/review-table.ts';
 export { type Cell, featuresOf, type Instance, isToken, MAX_INSTANCES, overflowMessage } from './instances.ts';
 export { concatTables, memoryTable } from './joined-tables.ts';
 export { concatLabels, labelsAt } from './label-arrays.ts';

@@ -26,6 +26,14 @@ export const folded = (name: string): string => normalized(plainText(name), 'NFK
 export const listed = (names: readonly string[], maxLength = 200): string =>
   names.slice(0, 8).join(', ').slice(0, maxLength) + (names.length > 8 ? ', ...' : '');
 
+const MAX_FULL_NAMES = 30;
+
+/** For names that the user must learn of. Of very many, it says how many it does not show. */
+export function listedInFull(names: readonly string[]): string {
+  const more = names.length - MAX_FULL_NAMES;
+  return names.slice(0, MAX_FULL_NAMES).join(', ') + (more > 0 ? ` and ${more} more` : '');
+}
+
 /** Like `listed`, with room for longer names. */
 export const preview = (names: readonly string[]): string => listed(names, 300);
 

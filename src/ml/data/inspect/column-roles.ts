@@ -2,13 +2,19 @@
 import { DataError } from '../errors.ts';
 import { listed } from '../names.ts';
 import { looksLikeQuantity, quantityOf } from '../quantities.ts';
+import type { CellTable } from '../text/cell-table.ts';
+import type { TableRecord } from '../text/cells.ts';
 import { determines, ID_NAME, isCorrelated } from '../text/column-notes.ts';
 import { LIKELY_NAME } from '../text/label-column.ts';
+import type { Layout } from '../text/layout.ts';
+import { hasAllColumns } from '../text/row-writer.ts';
 import { MAX_CATEGORIES } from '../text/survey.ts';
-import { type Decimal, isMissing, isNullWord, kindOf } from '../text/values.ts';
+import { type Decimal, isListed, isMissing, isNullWord, kindOf } from '../text/values.ts';
 
 /** In fewer rows, a column may be unique or match the label by chance. */
 const MIN_ROWS = 20;
+/** Names and addresses have fewer words. */
+export const SENTENCE_WORDS = 6;
 const FEW_CLASSES = 20;
 /** Names that features have as often as labels. */
 const VAGUE_NAME = /^(class(es)?|category|result|response|y)$/i;
@@ -42,6 +48,10 @@ export class SampledColumn {
     if (numbers.length < 0.9 * this.#present.filter((cell) => !isNullWord(cell)).length) return false;
     const rowsOf = new Map([...Map.groupBy(numbers, (value) => value)].map(([value, { length }]) => [value, length]));
     return !numbers.every(Number.isInteger) || rowsOf.size > 4 * MAX_CATEGORIES || looksLikeQuantity(rowsOf);
+  }
+
+  get isEmpty(): boolean {
+    return this.#distinct === 0;
   }
 
   get hasFewClasses(): boolean {
@@ -89,6 +99,24 @@ export class SampledColumn {
     return this.#distinct >= MIN_ROWS && this.#distinct >= share * this.#present.length;
   }
 }
+
+/** The columns of these records, by their index. */
+export function columnsIn(
+  table: CellTable,
+  layout: Layout,
+  records: readonly TableRecord[],
+  missingValues?: readonly string[],
+): (at: number) => SampledColumn {
+  const whole = records.filter((record) => hasAllColumns(record, layout));
+  return (at) => {
+    const cells = whole.map(({ cells: { [at]: cell = '' } }) => (isListed(cell, missingValues) ? '' : cell));
+    // In a spec, `last` is always a position.
+    const name = layout.names?.[at]?.replace(/^last$/, '') || String(at + 1);
+    return new SampledColumn(name, cells, table.dialect.decimal);
+  };
+}
+
+export const namesOf = (columns: readonly SampledColumn[]): readonly string[] => columns.map(({ name }) => name);
 
 /** The only column that is named like a label, or else the last one if it has classes. @throws DataError if that is in doubt */
 export function guessLabel(file: string, columns: readonly SampledColumn[]): SampledColumn {

@@ -4,21 +4,23 @@ import { suggestArchitecture } from '../bins/suggest-bins.ts';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { readTextExamples } from '../examples/text-examples.ts';
-import { listed } from '../names.ts';
+import { listedInFull } from '../names.ts';
+import { SEVERAL_LABELS_ADVICE, severalLabelsIn } from '../several-labels.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import type { TableRecord } from '../text/cells.ts';
 import { columnFor, indexOfColumn } from '../text/column-names.ts';
 import { type CsvOptions, noRows, openedTable, readCells } from '../text/csv.ts';
 import type { Layout } from '../text/layout.ts';
-import { hasAllColumns } from '../text/row-writer.ts';
 import { isPlace } from '../text/text-columns.ts';
-import { isListed } from '../text/values.ts';
-import { guessLabel, leaks, SampledColumn } from './column-roles.ts';
+import { columnsIn, guessLabel, leaks, namesOf, type SampledColumn, SENTENCE_WORDS } from './column-roles.ts';
+import { hasOverlookedHeader } from './doubtful-headers.ts';
+import { taskNotes } from './doubtful-task.ts';
 import { classNames, type Inspection, type InspectOptions } from './inspection.ts';
+import { checkListLabel, listLabelNotes } from './list-labels.ts';
+import { RowReview } from './review-table.ts';
 import { sampleTable } from './sample-table.ts';
+import { besideTextNotes, constantNotes } from './unused-columns.ts';
 
-/** Names and addresses have fewer words. */
-const SENTENCE_WORDS = 6;
 const TITLE_WORDS = 3;
 /** A table with more features than this besides its texts is learned from those. */
 const MAX_BESIDE_TEXTS = 3;
@@ -33,18 +35,34 @@ export async function inspectTable(
   options: InspectOptions,
   context: ReadContext,
 ): Promise<Inspection> {
+  checkListLabel(table, given.label);
+  if (options.isSettled === true || given.beside !== undefined || !hasOverlookedHeader(table, given))
+    return inspectRows(table, given, options, context);
+  const dialect = { ...options.spec.dialect, header: 'present' } as const;
+  const found = await inspectRows(table, { ...given, dialect }, options, context);
+  const note = 'The first row is read as a header. If it is a record, set data.dialect.header to absent.';
+  return { ...found, data: { ...found.data, dialect }, notes: [...found.notes, note] };
+}
+
+async function inspectRows(
+  table: CellTable,
+  given: CsvOptions,
+  options: InspectOptions,
+  context: ReadContext,
+): Promise<Inspection> {
   // A separate file of labels is matched with the rows by position, so these cannot be sampled.
   const isWhole = given.beside !== undefined;
   const isSettled = options.isSettled === true || isWhole;
   const label = given.label ?? (isSettled ? undefined : await labelOf(table, given, context));
   const present = options.isSettled === true && given.ignore ? { ignore: stillIgnored(table, given, context) } : {};
   const { source, layout } = openedTable(table, { ...given, ...present, label }, context);
-  const { rows, records } = await sampleTable(source, layout, context);
+  const review = new RowReview(table, layout, given);
+  const { rows, records } = await sampleTable(source, layout, context, (record) => review.add(record));
+  const isSampled = !isWhole && records.length < rows;
   const guess: Guess = isSettled
     ? { task: given.task === 'regression' ? given.task : 'classification', data: present, notes: [] }
-    : guessSettings(table, layout, records, options);
+    : guessSettings(table, layout, records, { ...options, isSampled });
   const wanted = { ...given, ...guess.data, task: guess.task };
-  const isSampled = !isWhole && records.length < rows;
   const sample = isSampled
     ? {
         ...table,
@@ -62,14 +80,25 @@ export async function inspectTable(
     classes: classNames(read.classes, read.schema?.classes),
     columns: wanted.text ?? read.schema?.columns.map(({ name = '' }) => name) ?? [],
     ...('shape' in read && { shape: read.shape, ...suggestArchitecture(read) }),
-    notes: [
+    notes: review.before([
       ...(given.label === undefined && !isSettled ? [`To predict another column than ${label}, set data.label.`] : []),
+      ...listLabelNotes(layout),
       ...guess.notes,
+      ...besideTextNotes(table, wanted, context, stepsToColumns(options)),
       ...(isSampled ? [`A sample of ${records.length} rows was checked. Validators check all.`] : []),
       ...(read.notes ?? []),
-    ],
+      // A sample lacks the repeated headers that these tell of.
+      ...source.notes,
+    ]),
   };
 }
+
+/** What it takes to learn from columns instead of texts. A Model that exists keeps its kind of input. */
+const stepsToColumns = ({ spec, isPretrained, isSettled }: InspectOptions): readonly string[] => [
+  ...(spec.text !== undefined && isSettled !== true ? ['leave out data.text'] : []),
+  ...(isPretrained === true ? ['leave out --base'] : []),
+  'choose a new --name',
+];
 
 /** A new export need not have the columns that were left out. */
 function stillIgnored(
@@ -80,21 +109,6 @@ function stillIgnored(
   const { names = [] } = openedTable(table, { ...given, label: given.label ?? 'last' }, context).layout;
   const left = ignore.filter((name) => isPlace(name) || indexOfColumn(names, name) >= 0);
   return left.length === 0 ? undefined : left;
-}
-
-function columnsIn(
-  table: CellTable,
-  layout: Layout,
-  records: readonly TableRecord[],
-  missingValues?: readonly string[],
-): (at: number) => SampledColumn {
-  const whole = records.filter((record) => hasAllColumns(record, layout));
-  return (at) => {
-    const cells = whole.map(({ cells: { [at]: cell = '' } }) => (isListed(cell, missingValues) ? '' : cell));
-    // In a spec, `last` is always a position.
-    const name = layout.names?.[at]?.replace(/^last$/, '') || String(at + 1);
-    return new SampledColumn(name, cells, table.dialect.decimal);
-  };
 }
 
 async function labelOf(table: CellTable, given: CsvOptions, context: ReadContext): Promise<string> {
@@ -112,7 +126,7 @@ function guessSettings(
   table: CellTable,
   layout: Layout,
   records: readonly TableRecord[],
-  options: InspectOptions,
+  options: InspectOptions & { readonly isSampled: boolean },
 ): Guess {
   const { spec, keep = [], isPretrained } = options;
   const columnAt = columnsIn(table, layout, records, spec.missingValues);
@@ -121,11 +135,14 @@ function guessSettings(
     spec.task === undefined ? spec.classes === undefined && label.isQuantity : spec.task === 'regression';
   const task = isRegression ? 'regression' : 'classification';
   if (!isRegression && spec.task === undefined && label.isUnique(0.9) && label.isFreeText) {
+    const several = label.hasWords(SENTENCE_WORDS) ? undefined : severalLabelsIn([...new Set(label.cells)]);
     throw new DataError(
       'LabelOutOfRange',
-      `Nearly every row of ${table.name} has another text in column ${label.name}, so these are no classes. Set data.label to another column.`,
+      `Nearly every row of ${table.name} has another text in column ${label.name}, so these are no classes. ` +
+        (several === undefined ? 'Set data.label to another column.' : `${several}. ${SEVERAL_LABELS_ADVICE}`),
     );
   }
+  const doubts = (spec.task ?? spec.classes) === undefined ? taskNotes(label, isRegression) : [];
   const kept = keep.map((name) => columnFor(name, '--keep', { ...layout, file: table.name }));
   const features = layout.features.filter((at) => !kept.includes(at)).map(columnAt);
   const firstRowsAt = columnsIn(table, layout, layout.sample);
@@ -141,23 +158,29 @@ function guessSettings(
   const isText = isPretrained === true || others === 0 || (sentences.length > 0 && others <= MAX_BESIDE_TEXTS);
   const text = spec.text ?? (isText ? textColumns(table.name, features) : undefined);
   if (text !== undefined)
-    return { task, data: { label: label.name, text: [...text], missing: spec.missing ?? 'drop' }, notes: [] };
+    return { task, data: { label: label.name, text: [...text], missing: spec.missing ?? 'drop' }, notes: doubts };
 
   const used = features.filter((one) => !unused.includes(one));
-  const categories = extended(
-    spec.categories,
-    used.filter((one) => one.hasMixedCodes),
-  );
+  const codes = used.filter((one) => one.hasMixedCodes && !spec.categories?.includes(one.name));
+  const categories = extended(spec.categories, codes);
   const missing = spec.missing ?? missingFor(table.name, label, used);
   return {
     task,
     data: defined({ label: label.name, ignore: extended(spec.ignore, unused), categories, missing }),
     leaks: namesOf(used.filter((one) => leaks(one, label, isRegression))),
     notes: [
+      ...doubts,
       ...(unused.length === 0
         ? []
-        : [`Left out as identifiers, or as texts with too many values: ${listed(namesOf(unused))}.`]),
+        : [`Left out as identifiers, or as texts with too many values: ${listedInFull(namesOf(unused))}.`]),
       ...sentences.slice(0, 1).map(({ name }) => `To learn from the texts instead, set data.text to ${name}.`),
+      ...(codes.length === 0
+        ? []
+        : [
+            `Used as categories, since they have words among their numbers: ${listedInFull(namesOf(codes))}. ` +
+              'If a word means a missing number, add it to data.missingValues.',
+          ]),
+      ...(options.isSampled ? [] : constantNotes(used)),
     ],
   };
 }
@@ -175,8 +198,6 @@ function missingFor(file: string, label: SampledColumn, features: readonly Sampl
       `${Math.round((100 * lost) / labelled.length)} % of the others that have missing cells.`,
   );
 }
-
-const namesOf = (columns: readonly SampledColumn[]): readonly string[] => columns.map(({ name }) => name);
 
 /** A list of the spec with further columns. It must not be empty. */
 const extended = (given: string[] | undefined, columns: readonly SampledColumn[]): string[] | undefined =>

@@ -5,7 +5,7 @@ export interface Inspection {
   readonly kind: 'table' | 'texts' | 'arrays' | 'images' | 'conversations';
   readonly task: 'classification' | 'regression' | 'generation';
   /** Fields of `spec.data` that were guessed. */
-  readonly data: Pick<TableSpec, 'label' | 'text' | 'ignore' | 'categories' | 'missing'>;
+  readonly data: Pick<TableSpec, 'label' | 'text' | 'ignore' | 'categories' | 'missing' | 'dialect'>;
   readonly rows: number;
   /** Empty unless the task is classification. */
   readonly classes: readonly string[];

@@ -25,8 +25,17 @@ export interface TableSample {
 const bytesOf = ({ cells }: TableRecord): number =>
   cells.reduce((sum, { length }) => sum + length + BYTES_PER_CELL, 4 * BYTES_PER_CELL);
 
-/** The same table gives the same sample. @throws DataError if it has too many rows */
-export async function sampleTable(table: CellTable, layout: Layout, { limits }: ReadContext): Promise<TableSample> {
+/**
+ * The same table gives the same sample.
+ * @param onRecord gets all records
+ * @throws DataError if it has too many rows
+ */
+export async function sampleTable(
+  table: CellTable,
+  layout: Layout,
+  { limits }: ReadContext,
+  onRecord: (record: TableRecord) => void,
+): Promise<TableSample> {
   const random = seeded(1);
   const isUnusual = unusualRecords(table, layout);
   const unusual: TableRecord[] = [];
@@ -37,6 +46,7 @@ export async function sampleTable(table: CellTable, layout: Layout, { limits }: 
       if (record.row <= layout.above || isBlank(record)) continue;
       if (++rows > limits.rows)
         throw new DataError('DataTooLarge', `${table.name} has more than ${limits.rows} rows, the limit. Use fewer.`);
+      onRecord(record);
       // Records are copied, because a cell keeps the whole block of text in memory that it was cut from.
       if (unusualBytes < MAX_BYTES && isUnusual(record)) {
         unusual.push(structuredClone(record));

@@ -7,6 +7,7 @@ import {
   checkWidth,
   type IsIgnored,
   itemNames,
+  listAdvice,
   nestedColumn,
   shownName,
   type TypedRow,
@@ -120,7 +121,8 @@ function measure(key: Key, value: unknown, row: number, file: string): number {
   if (length !== 'single' && key.length !== 'single') throw unevenList(row, file, key.name, length, key.length);
   throw new DataError(
     'DataMalformed',
-    `Row ${row} of ${file} has ${length === 'single' ? 'no' : 'a'} list in column "${shownName(key.name)}", unlike the rows above. Fix or remove the row.`,
+    `Row ${row} of ${file} has ${length === 'single' ? 'no' : 'a'} list in column "${shownName(key.name)}", unlike the rows above. ` +
+      listAdvice(length === 'single' ? Number(key.length) : length, 'fix or remove the row'),
   );
 }
 

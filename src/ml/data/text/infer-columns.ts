@@ -2,6 +2,7 @@
 
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
+import { listedInFull } from '../names.ts';
 import { MAX_OCCURRENCES, type Problems } from '../problems.ts';
 import type { SourceColumn } from '../schema.ts';
 import type { CellTable } from './cell-table.ts';
@@ -64,7 +65,7 @@ export async function inferColumns(
   }
   const notes = [
     ...layout.notes,
-    ...(empty.length === 0 ? [] : [`Empty columns are left out: ${empty.join(', ').slice(0, 200)}.`]),
+    ...(empty.length === 0 ? [] : [`Empty columns are left out: ${listedInFull(empty)}.`]),
     ...warnings,
   ];
   return { layout: { ...layout, features: left, notes }, columns };

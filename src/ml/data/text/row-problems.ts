@@ -6,6 +6,7 @@ import type { TableRecord } from './cells.ts';
 import { nameOfColumn } from './column-names.ts';
 import { quotedCell } from './control-characters.ts';
 import type { Layout } from './layout.ts';
+import { totalWordIn } from './total-rows.ts';
 import { mayBeCategory } from './values.ts';
 
 /** A cell of a file. */
@@ -60,11 +61,13 @@ export const wrongWidth = (file: string, { width, standard }: Layout, { cells, r
   message: `Row ${row} of ${file} has ${cells.length} columns, but ${standard} has ${width}. Fix or remove the row.`,
 });
 
+const TOTAL_ADVICE = 'If it sums up the table, remove it.';
+
 /** A warning if the last record is the total that spreadsheets have below a table. Its label would be an outlier. */
 export function totalNotes(last: TableRecord | undefined): readonly string[] {
   const first = last?.cells.find((cell) => cell !== '') ?? '';
-  if (!/^(grand )?(totals?|sum|summe|average|mean):?$/i.test(first)) return [];
-  return [
-    `Row ${last?.row} starts with ${quotedCell(first)}, but is used as a record. If it sums up the table, remove it.`,
-  ];
+  if (totalWordIn(first) === undefined) return [];
+  return [`Row ${last?.row} starts with ${quotedCell(first)}, but is used as a record. ${TOTAL_ADVICE}`];
 }
+
+export const isTotalNote = (note: string): boolean => note.endsWith(TOTAL_ADVICE);

@@ -6,6 +6,7 @@ import { type ByteSource, storedSize, unpackedTooLarge } from '../files/byte-sou
 import { unpackedLimit } from '../files/limits.ts';
 import { folded } from '../names.ts';
 import type { TimeUnits } from '../schema.ts';
+import { SEVERAL_LABELS_ADVICE } from '../several-labels.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import type { TableRecord } from '../text/cells.ts';
 import { escapeInvisible } from '../text/control-characters.ts';
@@ -131,11 +132,20 @@ export const nestedColumn = (name: string, file: string): DataError =>
     `Column "${shownName(name)}" of ${file} has nested values, which cannot be features. Split it into columns, or add its name to data.ignore.`,
   );
 
+/** Longer lists are not the labels of a row. */
+const MAX_LABELS_IN_LIST = 20;
+
+/** The end of a message about a column of lists. The readers of formats do not know which column has the labels. */
+export const listAdvice = (length: number, fix: string): string =>
+  length > MAX_LABELS_IN_LIST
+    ? `To read the column, ${fix}.`
+    : `If it is the label column, rows have several labels. ${SEVERAL_LABELS_ADVICE} For another column, ${fix}.`;
+
 export const unevenList = (row: number, file: string, name: string, found: number, usual: number): DataError =>
   new DataError(
     'DataShapeMismatch',
     `Row ${row} of ${file} has ${found} values in column "${shownName(name)}", but the rows above have ${usual}. ` +
-      'Give all lists of the column the same length, or add its name to data.ignore.',
+      listAdvice(Math.min(found, usual), 'give all its lists the same length, or add its name to data.ignore'),
   );
 
 /** Names of columns take much more memory than their cells, so there may be fewer than in a table without names. */

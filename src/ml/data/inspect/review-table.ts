@@ -1,0 +1,74 @@
+/** Warns the user of rows that are no records, and of columns that a Model of texts does not use. */
+import type { ReadContext } from '../dataset.ts';
+import type { DataFile } from '../files/data-file.ts';
+import { readFile, type TableSpec } from '../tables.ts';
+import type { CellTable } from '../text/cell-table.ts';
+import type { TableRecord } from '../text/cells.ts';
+import { type CsvOptions, openedTable } from '../text/csv.ts';
+import type { Layout } from '../text/layout.ts';
+import { isTotalNote } from '../text/row-problems.ts';
+import { isBlank } from '../text/row-writer.ts';
+import { allBut } from '../text/text-columns.ts';
+import { TotalRows } from '../text/total-rows.ts';
+import { FurtherHeaders, firstRowNotes } from './doubtful-headers.ts';
+import { besideTextNotes } from './unused-columns.ts';
+
+/** Of a wider table, the first columns and the label are looked at. */
+const MAX_COLUMNS = 32;
+
+/** Sees all records of a table, also those that a sample lacks or that are left out for missing cells. */
+export class RowReview {
+  readonly #labelAt: number;
+  readonly #totals: TotalRows;
+  readonly #headers: FurtherHeaders;
+  readonly #firstRowNotes: readonly string[];
+
+  constructor(table: CellTable, layout: Layout, wanted: CsvOptions) {
+    this.#labelAt = layout.labelAt;
+    this.#totals = new TotalRows(table.dialect.decimal);
+    this.#headers = new FurtherHeaders(layout.names);
+    this.#firstRowNotes = firstRowNotes(table, layout, wanted);
+  }
+
+  add({ row, cells }: TableRecord): void {
+    const label = this.#labelAt < MAX_COLUMNS ? [] : [cells[this.#labelAt] ?? ''];
+    const record = { row, cells: cells.slice(0, MAX_COLUMNS).concat(label) };
+    this.#totals.add(record);
+    this.#headers.add(record);
+  }
+
+  /** Its notes, and then those of a reader. That has looked for a total in the last row only. */
+  before(notes: readonly string[]): readonly string[] {
+    const own = [...this.#totals.notes(), ...this.#headers.notes(), ...this.#firstRowNotes];
+    return [...new Set([...own, ...notes.filter((note) => !isTotalNote(note))])];
+  }
+}
+
+/**
+ * Goes through a table once more, and adds to the notes that reading it gave.
+ * @throws DataError
+ */
+export async function reviewTable(
+  file: DataFile,
+  name: string,
+  spec: TableSpec,
+  context: ReadContext,
+  notes: readonly string[],
+): Promise<readonly string[]> {
+  let reviewed = notes;
+  await readFile(file, name, spec, context, {
+    isIgnored: spec.text && allBut([...spec.text, spec.label ?? 'last']),
+    async table(table, wanted) {
+      const { source, layout } = openedTable(table, wanted, context);
+      const review = new RowReview(table, layout, wanted);
+      for await (const records of source.records()) {
+        for (const record of records) if (record.row > layout.above && !isBlank(record)) review.add(record);
+      }
+      reviewed = review.before([...besideTextNotes(table, wanted, context, ['remove data.text']), ...notes]);
+      return {};
+    },
+    images: async () => ({}),
+    arrays: async () => ({}),
+  });
+  return reviewed;
+}
