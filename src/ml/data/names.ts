@@ -1,4 +1,5 @@
 /** Compares the names of columns, categories and classes, and lists them for messages. Pure. */
+import { escapeInvisible } from './text/control-characters.ts';
 
 /** Invisible characters, such as direction marks. Joiners are not included. */
 const INVISIBLE = /[\u00ad\u200b\u200e\u200f\u202a-\u202e\u2060\u2066-\u2069\ufeff]/g;
@@ -31,7 +32,8 @@ const MAX_FULL_NAMES = 30;
 /** For names that the user must learn of. Of very many, it says how many it does not show. */
 export function listedInFull(names: readonly string[]): string {
   const more = names.length - MAX_FULL_NAMES;
-  return names.slice(0, MAX_FULL_NAMES).join(', ') + (more > 0 ? ` and ${more} more` : '');
+  const shown = names.slice(0, MAX_FULL_NAMES).map((name) => escapeInvisible(name.slice(0, 100)));
+  return shown.join(', ') + (more > 0 ? ` and ${more} more` : '');
 }
 
 /** Like `listed`, with room for longer names. */

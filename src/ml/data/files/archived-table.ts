@@ -1,6 +1,6 @@
 import type { Dataset, ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
-import { preview } from '../names.ts';
+import { listedInFull, preview } from '../names.ts';
 import { headOf } from '../text/records.ts';
 import { readSeparateLabels, type SeparateLabels, withClassNames } from '../text/separate-labels.ts';
 import { archiveEntries } from './archive.ts';
@@ -19,6 +19,8 @@ const TABLES = [
 ] as const;
 /** Files that describe a table. */
 const TEXTS = /(^|\/)(readme|licen[cs]e|about|notes?|changelog|citation|index)[^/]*$/i;
+/** Such a file is named as not used also if its name keeps it from being chosen, as notes.csv or more.json. */
+const DATA_FILE = /\.(csv|tsv|parquet|xlsx?|jsonl?)(\.gz)?$/i;
 const TRAINING = /(^|[^a-z])train(ing)?([^a-z]|$)/i;
 export const MAX_TABLES = 10_000;
 
@@ -48,15 +50,16 @@ export async function readArchivedTable<T extends Pick<Dataset, 'notes'>>(
   context: ReadContext,
   read: (table: ByteSource, companions: Companions) => Promise<T>,
 ): Promise<T> {
-  const names = await tablesIn(source, context);
+  const { names, skipped } = await tablesIn(source, context);
   const split = splitTableIn(names);
   const { path, left } =
     split === undefined ? chosen(names, source.name) : { path: split.records, left: othersIn(names, split) };
   const companions = split === undefined ? {} : await companionsOf(split, source, context);
   return inArchive(source, path, context, async (file) => {
     const table = await read(file, companions);
-    if (left.length === 0) return table;
-    const note = `The table is ${path} in ${source.name}. Not used: ${preview(left)}.`;
+    const unused = [...left, ...skipped];
+    if (unused.length === 0) return table;
+    const note = `The table is ${path} in ${source.name}. Not used: ${listedInFull(unused)}.`;
     return { ...table, notes: [note, ...(table.notes ?? [])] };
   });
 }
@@ -98,10 +101,13 @@ async function companionsOf(split: SplitTable, source: ByteSource, context: Read
   };
 }
 
-async function tablesIn(source: ByteSource, context: ReadContext): Promise<string[]> {
+async function tablesIn(source: ByteSource, context: ReadContext): Promise<{ names: string[]; skipped: string[] }> {
   const names: string[] = [];
+  const skipped: string[] = [];
   for await (const entry of archiveEntries(source, context)) {
     if (mayBeTable(entry)) names.push(entry.path);
+    else if (isContent(entry.path) && DATA_FILE.test(entry.path) && skipped.length < MAX_TABLES)
+      skipped.push(entry.path);
     if (names.length > MAX_TABLES) {
       throw new DataError(
         'DataMalformed',
@@ -109,7 +115,7 @@ async function tablesIn(source: ByteSource, context: ReadContext): Promise<strin
       );
     }
   }
-  return names;
+  return { names, skipped };
 }
 
 /** The files that are most certainly tables to learn from. */

@@ -46,7 +46,8 @@ export function firstRowNotes(table: CellTable, layout: Layout, { dialect }: Csv
   if (table.hasNames || dialect?.header !== undefined || first === undefined || !hasOnlyWords(first, table)) return [];
   if (names === undefined)
     return [`${shown(first)} is read as a record. If it is a header, set data.dialect.header to present.`];
-  if (names.some(isUsualName) || names.every((name) => name.split(' ').length < SENTENCE_WORDS)) return [];
+  if (above === 0 || names.some(isUsualName) || names.every((name) => name.split(' ').length < SENTENCE_WORDS))
+    return [];
   const header = shown({ row: above, cells: names });
   return [`${header} is read as a header. If it is a record, set data.dialect.header to absent.`];
 }

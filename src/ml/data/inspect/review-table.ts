@@ -56,8 +56,9 @@ export async function reviewTable(
   notes: readonly string[],
 ): Promise<readonly string[]> {
   let reviewed = notes;
+  const label = spec.labels === undefined ? [spec.label ?? 'last'] : [];
   await readFile(file, name, spec, context, {
-    isIgnored: spec.text && allBut([...spec.text, spec.label ?? 'last']),
+    isIgnored: spec.text && allBut([...spec.text, ...label]),
     async table(table, wanted) {
       const { source, layout } = openedTable(table, wanted, context);
       const review = new RowReview(table, layout, wanted);

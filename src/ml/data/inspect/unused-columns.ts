@@ -3,6 +3,7 @@ import type { ReadContext } from '../dataset.ts';
 import { listedInFull } from '../names.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import { ID_NAME } from '../text/column-notes.ts';
+import { escapeInvisible } from '../text/control-characters.ts';
 import { type CsvOptions, openedTable } from '../text/csv.ts';
 import { columnsIn, namesOf, type SampledColumn, SENTENCE_WORDS } from './column-roles.ts';
 
@@ -20,7 +21,9 @@ export function besideTextNotes(
   const { layout } = openedTable(table, wanted, context);
   const columnAt = columnsIn(table, layout, layout.sample, wanted.missingValues);
   const label = layout.labelAt < 0 ? undefined : columnAt(layout.labelAt).name;
-  const dialect = { ...wanted.dialect, header: layout.names === undefined ? 'absent' : 'present' } as const;
+  // The names in data.text may be all that shows the header.
+  const hasHeader = layout.names !== undefined && wanted.columnNames === undefined;
+  const dialect = hasHeader ? { ...wanted.dialect, header: 'present' as const } : wanted.dialect;
   const { features } = openedTable(
     table,
     { ...wanted, text: undefined, schema: undefined, label, dialect },
@@ -37,7 +40,7 @@ export function besideTextNotes(
   if (usable.length === 0) return [note];
   const texts = namesOf([...layout.features.map(columnAt), ...sentences]);
   const these = usable.length === others.length ? 'these columns' : listedInFull(namesOf(usable));
-  const advice = new Intl.ListFormat('en').format([`add ${texts.join(',')} to data.ignore`, ...steps]);
+  const advice = new Intl.ListFormat('en').format([`add ${escapeInvisible(texts.join(','))} to data.ignore`, ...steps]);
   return [`${note} To learn from ${these} instead, ${advice}.`];
 }
 

@@ -3,11 +3,12 @@ import { data } from '../../../../src/cli/commands/data.ts';
 import { type InspectFlags, inspectFile } from '../../../../src/cli/train/inspect.ts';
 import { seeded } from '../../../../src/lib/base/index.ts';
 import { severalLabelsIn } from '../../../../src/ml/data/several-labels.ts';
+import { zip } from '../../ml/data/data-files.ts';
 import { AGE, CHURN, type Columns, csv, homeWith } from './files.ts';
 
 type Flags = Partial<InspectFlags>;
 
-async function inspect(content: string, { file = 'rows.csv', ...flags }: Flags = {}) {
+async function inspect(content: string | Uint8Array, { file = 'rows.csv', ...flags }: Flags = {}) {
   return inspectFile({ file, ...flags }, await homeWith({ [file]: content }));
 }
 const notesOf = async (content: string, flags?: Flags) => (await inspect(content, flags)).notes.join('\n');
@@ -212,4 +213,15 @@ it('names constant columns, guessed categories and all empty columns', async () 
   expect(notes).toContain('the same value in all rows: year.');
   expect(notes).toContain('words among their numbers: doors.');
   expect(notes).toContain('an empty column 29 and 2 more.');
+});
+
+it('names the data files of an archive that their names keep from being used', async () => {
+  const archive = zip({ 'rows.csv': csv(CHURN), 'notes.csv': csv(CHURN), 'more.json': '[]', 'README.txt': 'Rows' });
+  expect((await inspect(archive, { file: 'rows.zip' })).notes[0]).toContain('Not used: notes.csv, more.json.');
+});
+
+it('escapes the names of unused columns', async () => {
+  const io = await homeWith({ 'rows.jsonl': jsonl({ text, 'a\u001b[2J': oneOf(1, 2), label: oneOf('a', 'b') }) });
+  await data({ file: 'rows.jsonl', text: ['text'] }, io);
+  expect(io.written.out()).toContain('Not used: a\\u001b[2J.');
 });
