@@ -10,5 +10,7 @@ find "$1/@tensorflow" -path '*/dist/*' -type f \( -name '*.es2017*' -o -name '*.
 rm -rf "$1/typescript" "$1/@typescript" "$1/.bin/tsc" "$1/viem/_cjs" "$1/ox/_cjs" "$1/viem/trusted-setups"
 # Node loads only the CommonJS copies of the AWS SDK.
 rm -rf "$1"/@aws-sdk/*/dist-es "$1"/@smithy/*/dist-es
+# libvips is started without its libraries for HEIF, JPEG XL and SVG.
+rm -f "$1"/wasm-vips/lib/vips-*.wasm
 find "$1" -type d \( -name .github -o -name __tests__ -o -name docs \) -prune -exec rm -rf {} +
 find "$1" -type d -empty -delete

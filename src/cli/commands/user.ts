@@ -175,7 +175,7 @@ async function readTable(file: string, io: Io): Promise<DataFile> {
   } catch (error) {
     throw usageError(
       `The file ${file} cannot be read: ${fileReason(error)}.`,
-      'Set --data to a table, or to a folder with one folder of PNG or JPEG images per class.',
+      'Set --data to a table, or to a folder with one folder of PNG, JPEG or WebP images per class.',
     );
   }
 }

@@ -4,18 +4,19 @@ import { decodeText, isRecord } from '../../lib/base/index.ts';
 import {
   type DataBytes,
   DataError,
+  smallerPhoto,
   type UnlabelledExample,
   type UnlabelledExampleOptions,
   unlabelledExamples,
 } from '../../ml/data/index.ts';
 import { usageError } from '../errors.ts';
-import { parseJson, printable } from '../pod/exchange.ts';
+import { parseJson } from '../pod/exchange.ts';
 import type { InputFile } from './input-file.ts';
 import type { InputRecord } from './instances.ts';
 
 /** Inputs of one request. A transformer answers them within seconds. */
 export const RAW_BATCH_ROWS = 32;
-/** In base64, this fits into the 4 MiB of a request. */
+/** In base64, this fits into the 4 MiB of a request. Larger files are scaled down. */
 const MAX_IMAGE_BYTES = 3_000_000;
 const MAX_LINE_LENGTH = 1024 * 1024;
 const TABLE_NAME = /\.(csv|tsv|jsonl?|ndjson|parquet|xlsx)(\.gz)?$/i;
@@ -33,7 +34,10 @@ export interface RawOptions extends UnlabelledExampleOptions {
 export async function* rawRecords(source: RawSource, options: RawOptions): AsyncGenerator<InputRecord> {
   const { modality, columns } = options;
   if (modality === 'image' && ('texts' in source || columns !== undefined))
-    throw usageError('The model takes images, not texts.', 'Give --file a PNG or JPEG file, a folder or an archive.');
+    throw usageError(
+      'The model takes images, not texts.',
+      'Give --file a PNG, JPEG or WebP file, a folder or an archive.',
+    );
   if ('texts' in source) return yield* source.texts.map((instance, i) => ({ row: i + 1, instance }));
   const given = columns === undefined ? requestIn(source) : undefined;
   if (given !== undefined) return yield* given.map((instance, i) => ({ row: i + 1, instance }));
@@ -41,7 +45,8 @@ export async function* rawRecords(source: RawSource, options: RawOptions): Async
   const text = columns ?? (/\.txt$/i.test(name) ? undefined : options.text);
   if (modality === 'text' && text === undefined) return yield* lineRecords(source.bytes, name);
   try {
-    for await (const example of unlabelledExamples(source.bytes, name, { ...options, text })) yield recordOf(example);
+    for await (const example of unlabelledExamples(source.bytes, name, { ...options, text }))
+      yield await recordOf(example);
   } catch (error) {
     if (!(error instanceof DataError)) throw error;
     throw usageError(columns === undefined ? error.message : error.message.replaceAll('data.text', '--column'));
@@ -56,13 +61,10 @@ function requestIn({ instances, bytes }: InputFile): readonly InputRecord['insta
   return Array.isArray(value) && value.every((one) => typeof one === 'string') ? value : undefined;
 }
 
-function recordOf({ input, ...place }: UnlabelledExample): InputRecord {
+async function recordOf({ input, ...place }: UnlabelledExample): Promise<InputRecord> {
   if (!(input instanceof Uint8Array)) return { ...place, instance: input };
-  if (input.length <= MAX_IMAGE_BYTES) return { ...place, instance: { b64: Buffer.from(input).toString('base64') } };
-  throw usageError(
-    `${printable(place.file ?? '')} has more than 3 MB, which do not fit into a request.`,
-    'Scale it down. The model uses only a few hundred pixels of each side.',
-  );
+  const file = input.length <= MAX_IMAGE_BYTES ? input : await smallerPhoto(input);
+  return { ...place, instance: { b64: Buffer.from(file).toString('base64') } };
 }
 
 /** Empty lines are left out. */

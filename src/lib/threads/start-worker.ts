@@ -23,7 +23,10 @@ interface StartOptions {
 }
 
 /** @param entry a source file. The built package runs the compiled one instead */
-export function startWorker(entry: URL, { name, heapMb, workerData }: StartOptions): WorkerHandle {
+export function startWorker(
+  entry: URL,
+  { name, heapMb, workerData }: StartOptions,
+): WorkerHandle & Pick<Worker, 'ref' | 'unref'> {
   // A worker cannot do this itself: it has only a copy of the environment, which onnxruntime does not see.
   process.env.ORT_DISABLE_TELEMETRY = '1';
   // It must exist before the worker can inherit it.

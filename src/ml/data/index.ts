@@ -22,6 +22,7 @@ export { sha256OfData } from './full-digest.ts';
 export { filesIn } from './images/image-files.ts';
 export { decodePhoto } from './images/photo.ts';
 export { cubic, type Resampling, resampled } from './images/resample.ts';
+export { smallerPhoto } from './images/smaller-photo.ts';
 export { inspectData } from './inspect/inspect-data.ts';
 export type { Inspection } from './inspect/inspection.ts';
 export { reviewTable } from './inspect/review-table.ts';

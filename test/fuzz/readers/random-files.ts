@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import { idx, npy, npyOfTexts, png, rarePng, tar, zip } from '../../unit/ml/data/data-files.ts';
 import { jpeg } from '../../unit/ml/data/images/jpeg-files.ts';
+import { webp } from '../../unit/ml/data/images/webp-files.ts';
 import { CALCULATED, fixture, workbookParts } from '../../unit/ml/data/typed/fixtures.ts';
 import { type Draw, mutated, mutatedPng, mutatedTar, oneOf } from './mutations.ts';
 import type { Input } from './timed-reader.ts';
@@ -32,7 +33,8 @@ const PNGS = [
   rarePng(1, 1, [SIX], { colour: 2, depth: 16, chunks: { tRNS: SIX, gAMA: [0, 0, 1, 0] } }),
   rarePng(2, 2, [[1], [2], [3, 4]], { colour: 0, depth: 8, isInterlaced: true }),
 ];
-const JPEGS = (['baseline', 'progressive', 'turned', 'grey'] as const).map(jpeg);
+const JPEGS = (['baseline', 'progressive', 'turned', 'grey', 'printed'] as const).map(jpeg);
+const WEBPS = (['lossless', 'lossy', 'turned', 'transparent', 'animated'] as const).map(webp);
 const ARCHIVED = [
   { 'a/': Buffer.alloc(0), 'a/1.png': GREY, [`b/${'2'.repeat(100)}.png`]: GREY },
   { 'set/train.csv': NUMBERS, 'set/test.csv.gz': gzipSync(NUMBERS) },
@@ -106,6 +108,7 @@ const MAKERS = {
   }),
   png: (draw) => images(oneOf([mutated, mutatedPng, mutatedPng], draw)(oneOf(PNGS, draw), draw)),
   jpeg: (draw) => images(mutated(oneOf(JPEGS, draw), draw)),
+  webp: (draw) => images(oneOf([mutated, overwritten], draw)(oneOf(WEBPS, draw), draw)),
   parquet: (draw) => ({
     file: oneOf([mutated, overwritten, overwritten], draw)(oneOf(PARQUET, draw), draw),
     spec: { missing: 'fill', ignore: oneOf([undefined, undefined, ['place', 'tags']], draw) },

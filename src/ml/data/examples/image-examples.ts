@@ -6,13 +6,14 @@ import type { ImageSource } from '../images/image-files.ts';
 import { imageLayout } from '../images/image-layout.ts';
 import { noImages } from '../images/image-table.ts';
 import { visitImages } from '../images/images.ts';
+import { releaseJpegDecoder } from '../images/jpeg.ts';
 import { labelSchema } from '../label-reader.ts';
 import type { CsvOptions } from '../text/csv.ts';
 import { DIGEST_SHAPE, digestOfExample, ExampleStore } from './example-store.ts';
 import type { RawExamples } from './types.ts';
 
 /**
- * Reads labelled images as their files. Only their headers are checked.
+ * Reads labelled images as their files. Those that cannot be decoded are left out.
  * @param labels the table that `data.labels` names
  * @throws DataError
  */
@@ -33,7 +34,7 @@ export async function readImageExamples(
   const builder = new TableBuilder({ file, shape: DIGEST_SHAPE, classes, task, kind: 'uint8' }, context);
   try {
     const { left } = await visitImages(folders, layout, source, context, async (entry, label) => {
-      const { bytes } = await decoder.read(entry);
+      const { bytes } = await decoder.check(entry);
       store.add(bytes, entry.path);
       builder.next.set(digestOfExample(bytes));
       builder.add(label);
@@ -53,5 +54,7 @@ export async function readImageExamples(
     builder.discard();
     store.discard();
     throw error;
+  } finally {
+    releaseJpegDecoder();
   }
 }

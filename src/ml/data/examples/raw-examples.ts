@@ -71,6 +71,8 @@ export function readExamples(
         ? readImageExamples(source, labels, spec, context)
         : refuse('has images, but data.text names columns of a table. Remove data.text, or use a table.'),
     arrays: () =>
-      refuse('has arrays of numbers, but a pretrained model reads texts or images. Use a table, or PNG or JPEG files.'),
+      refuse(
+        'has arrays of numbers, but a pretrained model reads texts or images. Use a table, or PNG, JPEG or WebP files.',
+      ),
   });
 }

@@ -14,7 +14,7 @@ export interface RawExamples {
   readonly digests: Dataset;
   /** Where the user finds a row, for messages: `Row 7 of train.csv`. */
   placeOf(row: number): string;
-  /** The text of a row, or the bytes of its PNG or JPEG file. @throws DataError */
+  /** The text of a row, or the bytes of its PNG, JPEG or WebP file. @throws DataError */
   read(row: number): Promise<string | Uint8Array>;
   close(): void;
 }

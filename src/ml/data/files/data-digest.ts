@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { type FileHandle, lstat, open, readdir } from 'node:fs/promises';
 import path from 'node:path';
-import { isImage } from '../images/image-index.ts';
+import { isPngOrJpeg } from '../images/image-index.ts';
 
 const BLOCKS = 256;
 const BLOCK_BYTES = 4096;
@@ -34,7 +34,7 @@ export async function folderDigest(folder: string): Promise<string> {
     .sort();
   const hash = createHash('sha256').update(JSON.stringify(files));
   const step = Math.ceil(files.length / MAX_SIZES);
-  const isOfImages = files.some(isImage);
+  const isOfImages = files.some(isPngOrJpeg);
   for (const [i, file] of files.entries()) {
     if (i % step !== 0) continue;
     const found = await lstat(path.join(folder, file));

@@ -3,7 +3,7 @@ import { isIdx } from '../arrays/idx.ts';
 import { isNpy } from '../arrays/npy.ts';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
-import { isImage } from '../images/image-index.ts';
+import { isImage, isPngOrJpeg } from '../images/image-index.ts';
 import { isJson } from '../json/json-values.ts';
 import { isText, strayCharacter } from '../text/control-characters.ts';
 import { archiveEntries } from './archive.ts';
@@ -43,7 +43,7 @@ const NAMES: Readonly<Record<Container, string>> = {
   unknown: 'of an unknown format',
 };
 const ADVICE =
-  'Use a table (CSV, Parquet, JSON Lines or XLSX), a file from numpy.savez, IDX files, or a zip or tar of PNG or JPEG images';
+  'Use a table (CSV, Parquet, JSON Lines or XLSX), a file from numpy.savez, IDX files, or a zip or tar of PNG, JPEG or WebP images';
 
 /**
  * Detects the format of a file from its content, not from its name.
@@ -154,6 +154,7 @@ async function formatOfArchive(
   context: ReadContext,
 ): Promise<FoundFormat> {
   let hasTable = false;
+  let hasWebp = false;
   let inner: string | undefined;
   for await (const entry of archiveEntries(source, context)) {
     if (container === 'zip' && entry.path === 'xl/workbook.xml') return 'xlsx';
@@ -161,10 +162,12 @@ async function formatOfArchive(
     if (foreign !== undefined) throw unsupported(source.name, foreign);
     if (ARCHIVE.test(entry.path) && isContent(entry.path)) inner ??= entry.path;
     if (container === 'zip' && entry.path.endsWith('.npy') && isContent(entry.path)) return 'npz';
-    if (isImage(entry.path) && !/^(docProps|xl\/media)\//.test(entry.path)) return 'images';
+    if (isPngOrJpeg(entry.path) && !/^(docProps|xl\/media)\//.test(entry.path)) return 'images';
     hasTable ||= mayBeTable(entry);
+    hasWebp ||= isImage(entry.path) && !isPngOrJpeg(entry.path);
   }
   if (hasTable) return 'archivedTable';
+  if (hasWebp) return 'images';
   if (inner !== undefined) {
     throw new DataError(
       'DataFormatUnknown',

@@ -32,7 +32,11 @@ const BINARY: readonly (readonly [string | RegExp, string, string])[] = [
   ['\x80\x05', 'a Python pickle', withPandas('read_pickle')],
   [/^RD[XA][23]\n/, 'an R data file', 'Save its table with write.csv.'],
   ['$FL2', 'an SPSS file', withPandas('read_spss')],
-  [/^(\x89PNG|\xff\xd8\xff)/, 'a single image', 'Use a zip, tar or folder with a folder of images for each class.'],
+  [
+    /^(\x89PNG|\xff\xd8\xff|RIFF.{4}WEBP)/s,
+    'a single image',
+    'Use a zip, tar or folder with a folder of images for each class.',
+  ],
   ['BZh', 'a bzip2 file', UNPACK],
   ['\xfd7zXZ\0', 'an xz file', UNPACK],
   ['\x28\xb5\x2f\xfd', 'a Zstandard file', UNPACK],

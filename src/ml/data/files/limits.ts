@@ -10,8 +10,10 @@ export interface DataLimits {
   readonly rows: number;
   /** Maximum number of columns. */
   readonly columns: number;
-  /** Pixels of an image before it is resized. Decoding takes up to 18 bytes for each. */
+  /** Pixels of an image that is decoded at its full size. That takes up to 18 bytes for each. */
   readonly pixels: number;
+  /** Pixels of a larger image, which is scaled down while it is decoded. */
+  readonly largePixels: number;
   /** Maximum size of the features in memory. Larger tables are written to the scratch volume. */
   readonly memoryBytes: number;
   /** Maximum size of the features on the scratch volume. */
@@ -34,6 +36,8 @@ export const DEFAULT_DATA_LIMITS: DataLimits = {
   columns: mebibyte,
   // A photo of 4032 x 3024.
   pixels: 13_000_000,
+  // A photo of 9248 x 6936.
+  largePixels: 65_000_000,
   memoryBytes: 64 * mebibyte,
   scratchBytes: 16 * gibibyte,
 };

@@ -11,7 +11,7 @@ import { openTable } from '../typed/open-table.ts';
 import { ignoring } from '../typed/typed-table.ts';
 import type { Folder } from './class-folders.ts';
 import { filesIn, type ImageSource } from './image-files.ts';
-import { IMAGES, ImageIndex, isImage } from './image-index.ts';
+import { ImageIndex, isImage, isLinkedImage, isOtherImage } from './image-index.ts';
 import { type ImageLabels, readLabelTable } from './label-table.ts';
 
 /** Folders of a dataset that is already split. */
@@ -102,13 +102,15 @@ async function listingOf(source: ImageSource, context: ReadContext): Promise<Lis
     hasLooseImages: false,
   };
   let characters = 0;
-  for await (const entry of filesIn(source, (path) => IMAGES.test(path), context)) {
+  for await (const entry of filesIn(source, isLinkedImage, context)) {
     if (mayBeTable(entry) && listing.tables.length < MAX_LISTED.tables) listing.tables.push(entry.path);
-    if (entry.linkTo === '' || !isImage(entry.path)) continue;
+    if (entry.linkTo === '' || !(isImage(entry.path) || isOtherImage(entry.path))) continue;
     characters += entry.path.length;
     if ((listing.images?.push(entry.path) ?? 0) > MAX_LISTED.images || characters > MAX_LISTED.characters) {
       listing.images = undefined;
     }
+    // A table may name it, but it says nothing about the classes.
+    if (isOtherImage(entry.path)) continue;
     const folder = folderOf(entry.path);
     if (folder === undefined) listing.hasLooseImages = true;
     else if (SPLITS.test(folder.name)) listing.splits.add(folder.name.toLowerCase());

@@ -3,7 +3,8 @@ import { type Dataset, type ReadContext, TableBuilder } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { labelSchema, type ReadLabels } from '../label-reader.ts';
 import { copyPixels } from './copy-pixels.ts';
-import { type DecodedImage, maxRecordPixels } from './image-decoder.ts';
+import { maxRecordPixels } from './decode.ts';
+import type { DecodedImage } from './image-decoder.ts';
 import { resized } from './resize.ts';
 
 /** The pixel format of a table, if the spec does not set it. It depends on the images read so far. */
@@ -125,7 +126,7 @@ export const noImages = (archive: string, left: readonly string[]): DataError =>
   new DataError(
     'DataMalformed',
     [
-      `${archive} has no PNG or JPEG images.`,
+      `${archive} has no PNG, JPEG or WebP images.`,
       ...left,
       'Use a folder, zip or tar with a folder of images for each class.',
     ].join(' '),

@@ -6,13 +6,14 @@ import type { CsvOptions } from '../text/csv.ts';
 import { ClassFolders } from './class-folders.ts';
 import { ImageDecoder } from './image-decoder.ts';
 import { filesIn, type ImageSource } from './image-files.ts';
-import { checkImageFormat, IMAGES, isImage } from './image-index.ts';
+import { isImage, isLinkedImage, isOtherImage, otherFormatError } from './image-index.ts';
 import { folderOf, type ImageLayout, imageLayout, SPLITS, TABLE_ADVICE } from './image-layout.ts';
 import { ImageTable, type PixelFormat } from './image-table.ts';
 import { releaseJpegDecoder } from './jpeg.ts';
+import { UnreadableImages } from './unreadable.ts';
 
 /**
- * Reads PNG and JPEG images from a zip, a tar (also gzipped) or a folder on disk. The folder of an image is its class, unless a table has
+ * Reads PNG, JPEG and WebP images from a zip, a tar (also gzipped) or a folder on disk. The folder of an image is its class, unless a table has
  * the labels.
  * @param labels the table that `data.labels` names
  * @throws DataError
@@ -70,7 +71,11 @@ class LeftOut {
   }
 }
 
-/** Passes each image that has a label to `add`, until that asks for another pixel format. @throws DataError */
+/**
+ * Passes each image that has a label to `add`, until that asks for another pixel format. Images for which it throws UnreadableImageError are
+ * left out.
+ * @throws DataError, also if too many images are unreadable, or all of a class
+ */
 export async function visitImages(
   folders: ClassFolders,
   layout: ImageLayout,
@@ -82,6 +87,8 @@ export async function visitImages(
   const splits = new Set<string>();
   const classOf = (path: string): number | undefined => {
     const folder = folderOf(path);
+    // Such as a logo beside the folders.
+    if (folder === undefined && isOtherImage(path)) return undefined;
     if (folder === undefined) {
       throw new DataError(
         'DataMalformed',
@@ -96,24 +103,46 @@ export async function visitImages(
     folders.add(folder);
     return folders.use(name);
   };
-  for await (const entry of filesIn(source, (path) => IMAGES.test(path), context)) {
+  const unreadable = new UnreadableImages();
+  /** For each folder of a class, how many of its images were read. */
+  const counts = new Map<string, number>();
+  let readable = 0;
+  const visit = async (entry: ArchivedFile): Promise<PixelFormat | undefined> => {
+    const { path } = entry;
+    const label = layout.table === undefined ? classOf(path) : layout.table.byPath.get(path);
+    if (label === undefined) return void unlabelled.add(path);
+    const folder = layout.table === undefined ? folderOf(path)?.name : undefined;
+    const before = readable;
+    try {
+      if (isOtherImage(path)) throw otherFormatError(path, source.name);
+      const wider = await add(entry, label);
+      if (wider !== undefined) return wider;
+      readable++;
+    } catch (error) {
+      unreadable.add(path, error);
+    }
+    if (folder !== undefined) counts.set(folder, (counts.get(folder) ?? 0) + readable - before);
+    return undefined;
+  };
+  for await (const entry of filesIn(source, isLinkedImage, context)) {
     const { path } = entry;
     if (!isContent(path)) continue;
     if (entry.linkTo === '') {
       if (isImage(path)) links.add(path);
     } else if (path.endsWith('/')) {
       folders.add(folderOf(`${path}file`) ?? { name: '', parent: undefined });
-    } else if (!IMAGES.test(path)) {
-      checkImageFormat(path, source.name);
-    } else if (!entry.isFolder) {
-      const label = layout.table === undefined ? classOf(path) : layout.table.byPath.get(path);
-      if (label === undefined) unlabelled.add(path);
-      const wider = label === undefined ? undefined : await add(entry, label);
+    } else if (!entry.isFolder && (isImage(path) || isOtherImage(path))) {
+      const wider = await visit(entry);
       if (wider !== undefined) return { wider, left: [] };
     }
   }
+  unreadable.checkShare(readable, source.name);
+  const [lost] = [...counts].find(([, count]) => count === 0) ?? [];
+  if (lost !== undefined)
+    unreadable.refuse(`No image in the folder ${lost.slice(0, 100)} of ${source.name} can be read.`);
   return {
     left: [
+      ...unreadable.notes(),
       ...links.notes(`Links to files that are missing or outside of ${source.name}`),
       ...unlabelled.notes('Images without a label'),
       ...(splits.size < 2

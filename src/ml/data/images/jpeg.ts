@@ -1,17 +1,18 @@
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import type { JpegDecoder } from '@jsquash/jpeg/codec/dec/mozjpeg_dec.js';
-import { DataError } from '../errors.ts';
 import type { ImageHeader, Picture } from './picture.ts';
+import { isOutOfMemory, UnreadableImageError } from './unreadable.ts';
 
 /** Second bytes of markers. The first byte is 0xff. */
-const MARKER = { start: 0xd8, end: 0xd9, scan: 0xda } as const;
+const MARKER = { start: 0xd8, end: 0xd9, scan: 0xda, progressive: 0xc2 } as const;
 /** Types of frames that can be decoded: baseline, extended and progressive. */
 const FRAMES = new Set([0xc0, 0xc1, 0xc2]);
 /** Other types of frames: lossless, hierarchical, or with arithmetic coding. */
 const OTHER_FRAMES = new Set([0xc3, 0xc5, 0xc6, 0xc7, 0xc9, 0xca, 0xcb, 0xcd, 0xce, 0xcf]);
 /** Progressive images have about ten scans. More are refused, since a scan of few bytes can take as long as decoding the whole image. */
 const MAX_SCANS = 200;
+const COEFFICIENT_BYTES = 2;
 
 /** Whether a file starts like a JPEG. */
 export const isJpeg = (bytes: Buffer): boolean =>
@@ -19,11 +20,13 @@ export const isJpeg = (bytes: Buffer): boolean =>
 
 /**
  * Reads size and colours of a JPEG, before it is rotated according to its EXIF data.
- * @throws DataError if it is incomplete, or of a kind that cannot be decoded
+ * @throws UnreadableImageError if it is incomplete, or of a kind that cannot be decoded
  */
 export function jpegHeader(bytes: Buffer, name: string): ImageHeader {
   let header: ImageHeader | undefined;
   let scans = 0;
+  let isReadByLines = true;
+  let colours = 0;
   for (let at = 2; ; ) {
     at = bytes.indexOf(0xff, at);
     const marker = bytes[at + 1];
@@ -34,34 +37,52 @@ export function jpegHeader(bytes: Buffer, name: string): ImageHeader {
     else if (marker === MARKER.end) break;
     else {
       if (at + 4 > bytes.length) throw truncated(name);
-      if (FRAMES.has(marker)) header ??= frameOf(bytes, at + 4, name);
+      if (FRAMES.has(marker) && header === undefined) {
+        header = frameOf(bytes, at + 4, name);
+        colours = bytes.readUInt8(at + 9);
+      }
+      // The first pixel is known only at the end if scans refine the image, or have only some of its colours.
+      if (marker === MARKER.progressive || (marker === MARKER.scan && bytes[at + 4] !== colours)) isReadByLines = false;
       if (OTHER_FRAMES.has(marker)) throw unsupported(name, 'of an unusual kind');
       if (marker === MARKER.scan && ++scans > MAX_SCANS) throw unsupported(name, `with more than ${MAX_SCANS} scans`);
       at += 2 + bytes.readUInt16BE(at + 2);
     }
   }
-  if (header === undefined || scans === 0) throw new DataError('DataMalformed', `${name} is a JPEG without an image.`);
-  return header;
+  if (header === undefined || scans === 0)
+    throw new UnreadableImageError('DataMalformed', `${name} is a JPEG without an image.`);
+  return isReadByLines ? { ...header, heldBytesPerPixel: 0 } : header;
 }
 
 function frameOf(bytes: Buffer, at: number, name: string): ImageHeader {
   if (at + 6 > bytes.length) throw truncated(name);
   const [bits, colours] = [bytes[at], bytes[at + 5]];
   if (bits !== 8) throw unsupported(name, `with ${bits} bits a colour`);
-  if (colours !== 1 && colours !== 3)
-    throw unsupported(name, colours === 4 ? 'with CMYK colours' : `with ${colours} colour channels`);
-  return { height: bytes.readUInt16BE(at + 1), width: bytes.readUInt16BE(at + 3), isGrey: colours === 1 };
+  if (colours !== 1 && colours !== 3 && colours !== 4) throw unsupported(name, `with ${colours} colour channels`);
+  // Each colour has three bytes. The second one has its horizontal and vertical sampling factors.
+  const samples = Array.from({ length: colours }, (_, colour) => {
+    const factors = bytes[at + 7 + 3 * colour] ?? 0;
+    return Math.max(1, (factors >> 4) * (factors & 15));
+  });
+  return {
+    format: 'JPEG',
+    height: bytes.readUInt16BE(at + 1),
+    width: bytes.readUInt16BE(at + 3),
+    isGrey: colours === 1,
+    isCmyk: colours === 4,
+    heldBytesPerPixel: (COEFFICIENT_BYTES * samples.reduce((a, b) => a + b)) / Math.max(...samples),
+  };
 }
 
-const truncated = (name: string): DataError => new DataError('DataTruncated', `${name} is incomplete. Copy it again.`);
-const unsupported = (name: string, what: string): DataError =>
-  new DataError(
+const truncated = (name: string): UnreadableImageError =>
+  new UnreadableImageError('DataTruncated', `${name} is incomplete. Copy it again.`);
+const unsupported = (name: string, what: string): UnreadableImageError =>
+  new UnreadableImageError(
     'DataFormatUnknown',
     `${name} is a JPEG ${what}, which cannot be read. Save it as a baseline JPEG, or as PNG.`,
   );
 
 /** Warnings of the decoder that are treated as errors: it would replace missing parts by grey. */
-const FATAL_WARNINGS = /premature end|bad huffman/i;
+export const FATAL_WARNINGS = /premature end|bad huffman/i;
 const MAX_KEPT_BYTES = 4 * 1024 * 1024;
 let codec: Promise<Codec> | undefined;
 let hasGrown = false;
@@ -92,7 +113,7 @@ async function load(): Promise<Codec> {
 
 /**
  * Decodes a JPEG and rotates it according to its EXIF data. Check its size first.
- * @throws DataError if it is damaged
+ * @throws UnreadableImageError if it is damaged
  */
 export async function decodeJpeg(bytes: Buffer, name: string): Promise<Picture> {
   codec ??= load();
@@ -104,6 +125,7 @@ export async function decodeJpeg(bytes: Buffer, name: string): Promise<Picture> 
   } catch (error) {
     // The decoder cannot be used after an error. The next image gets a new one.
     codec = undefined;
+    if (isOutOfMemory(error)) throw error;
     throw damaged(name, warnings[0] ?? String(error), error);
   }
   hasGrown ||= (picture?.data.length ?? 0) > MAX_KEPT_BYTES;
@@ -112,5 +134,9 @@ export async function decodeJpeg(bytes: Buffer, name: string): Promise<Picture> 
   return { width: picture.width, height: picture.height, data: picture.data, maxValue: 255 };
 }
 
-const damaged = (name: string, why: string, cause?: unknown): DataError =>
-  new DataError('DataMalformed', `${name} is a damaged JPEG (${why.slice(0, 200)}). Save or copy it again.`, { cause });
+const damaged = (name: string, why: string, cause?: unknown): UnreadableImageError =>
+  new UnreadableImageError(
+    'DataMalformed',
+    `${name} is a damaged JPEG (${why.slice(0, 200)}). Save or copy it again.`,
+    { cause },
+  );

@@ -8,7 +8,7 @@ import { columnFor, indexOfColumn } from '../text/column-names.ts';
 import type { CsvOptions } from '../text/csv.ts';
 import { isMissing, plainNumber } from '../text/values.ts';
 import { shownName } from '../typed/typed-table.ts';
-import { IMAGES, type ImageIndex } from './image-index.ts';
+import { type ImageIndex, PNG_OR_JPEG } from './image-index.ts';
 
 export interface ImageLabels {
   /** The label of each image that has one, by its path. Classes are provisional: see `relabelled`. */
@@ -41,7 +41,7 @@ export async function readLabelTable(
   const fileAt = fileColumn(head, find);
   if (first === undefined || fileAt === undefined) return undefined;
   const cell = first.cells[fileAt] ?? '';
-  const isName = find(cell).length === 0 && !IMAGES.test(cell) && Number.isNaN(plainNumber(cell));
+  const isName = find(cell).length === 0 && !PNG_OR_JPEG.test(cell) && Number.isNaN(plainNumber(cell));
   const hasHeader = table.hasNames || (wanted.dialect?.header ?? (isName ? 'present' : 'absent')) === 'present';
   const names = hasHeader ? first.cells : undefined;
   const labelAt = labelColumn({ file, names, width: first.cells.length }, fileAt, wanted);
@@ -94,7 +94,7 @@ function fileColumn(head: readonly TableRecord[], find: (cell?: string) => reado
     const found = head.map(({ cells }) => cells[at] ?? '').filter((cell) => find(cell).length > 0);
     const count = new Set(found).size;
     // A column without a name is the index of pandas.
-    return found.some((cell) => IMAGES.test(cell)) ? count + SAMPLE_SIZE : name === '' ? count / 2 : count;
+    return found.some((cell) => PNG_OR_JPEG.test(cell)) ? count + SAMPLE_SIZE : name === '' ? count / 2 : count;
   });
   const best = Math.max(0, ...scores);
   return best === 0 ? undefined : scores.indexOf(best);

@@ -1,7 +1,6 @@
 import { BadInputError, DataError } from '../errors.ts';
 import { DEFAULT_DATA_LIMITS } from '../files/limits.ts';
-import { decodeImage } from './decode.ts';
-import { checkedHeader, checkFileSize } from './image-decoder.ts';
+import { checkedImage, checkFileSize, decodeImage } from './decode.ts';
 import { releaseJpegDecoder } from './jpeg.ts';
 import type { Picture } from './picture.ts';
 
@@ -15,15 +14,14 @@ export interface Photo {
 }
 
 /**
- * Decodes an untrusted PNG or JPEG file. Transparent parts become white, as in transformers.
+ * Decodes an untrusted PNG, JPEG or WebP file. Transparent parts become white, as in transformers.
  * @throws BadInputError if it is damaged or too large
  */
 export async function decodePhoto(file: Uint8Array): Promise<Photo> {
   const bytes = Buffer.from(file.buffer, file.byteOffset, file.byteLength);
   try {
     checkFileSize(bytes.length, NAME);
-    checkedHeader(bytes, NAME, DEFAULT_DATA_LIMITS);
-    return onWhite(await decodeImage(bytes, NAME));
+    return onWhite(await decodeImage(checkedImage(bytes, NAME, DEFAULT_DATA_LIMITS)));
   } catch (error) {
     if (!(error instanceof DataError)) throw error;
     throw new BadInputError(error.message, { cause: error });

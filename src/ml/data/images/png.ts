@@ -1,8 +1,8 @@
 import { inflateSync } from 'node:zlib';
 import { PNG } from 'pngjs';
 import { errorMessage } from '../../../lib/base/index.ts';
-import { DataError } from '../errors.ts';
 import type { ImageHeader, Picture } from './picture.ts';
+import { isOutOfMemory, UnreadableImageError } from './unreadable.ts';
 
 const SIGNATURE = Buffer.from([0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a]);
 /** Signature and first chunk. */
@@ -25,21 +25,26 @@ const PASSES = [
 /** Whether a file starts like a PNG. */
 export const isPng = (bytes: Buffer): boolean => bytes.subarray(0, SIGNATURE.length).equals(SIGNATURE);
 
-/** Reads size and colours of a PNG. @throws DataError if the header is incomplete */
+/** Reads size and colours of a PNG. @throws UnreadableImageError if the header is incomplete */
 export function pngHeader(bytes: Buffer, name: string): ImageHeader {
   if (bytes.length < HEADER_BYTES) {
-    throw new DataError('DataTruncated', `${name} is incomplete. Copy it again.`);
+    throw new UnreadableImageError('DataTruncated', `${name} is incomplete. Copy it again.`);
   }
+  const is16Bit = bytes[24] === 16;
+  const isInterlaced = bytes[28] !== 0;
   return {
+    format: 'PNG',
     width: bytes.readUInt32BE(16),
     height: bytes.readUInt32BE(20),
     isGrey: bytes[25] === 0 || bytes[25] === 4,
+    is16Bit,
+    heldBytesPerPixel: isInterlaced ? 4 * (is16Bit ? 2 : 1) : 0,
   };
 }
 
 /**
  * Decodes a PNG. Check its size first. Pixels of the transparent colour keep their colour.
- * @throws DataError if it is damaged
+ * @throws UnreadableImageError if it is damaged
  */
 export function decodePng(bytes: Buffer, name: string): Picture {
   try {
@@ -53,11 +58,15 @@ export function decodePng(bytes: Buffer, name: string): Picture {
     if (transparent !== undefined) clear(picture, transparent, bytes[25] === 0, depth);
     return picture;
   } catch (error) {
-    if (error instanceof DataError) throw error;
+    if (error instanceof UnreadableImageError || isOutOfMemory(error)) throw error;
     const why = errorMessage(error);
-    throw new DataError('DataMalformed', `${name} is a damaged PNG (${why.slice(0, 200)}). Save or copy it again.`, {
-      cause: error,
-    });
+    throw new UnreadableImageError(
+      'DataMalformed',
+      `${name} is a damaged PNG (${why.slice(0, 200)}). Save or copy it again.`,
+      {
+        cause: error,
+      },
+    );
   }
 }
 

@@ -9,10 +9,15 @@ import type { ImageSource } from '../images/image-files.ts';
 import { imageLayout } from '../images/image-layout.ts';
 import { noImages } from '../images/image-table.ts';
 import { visitImages } from '../images/images.ts';
-import { readFile, type TableSpec } from '../tables.ts';
+import type { ImageHeader } from '../images/picture.ts';
+import { hasWebpBesideTables } from '../images/webp-set.ts';
+import { readFile, sourceOf, type TableSpec } from '../tables.ts';
 import { allBut } from '../text/text-columns.ts';
 import { inspectTable } from './inspect-table.ts';
 import { classNames, type Inspection, type InspectOptions } from './inspection.ts';
+
+/** Fewer images beside a table only illustrate it. */
+const MIN_IMAGES = 10;
 
 /** @throws DataError if validators would refuse the file, or its label is in doubt */
 export async function inspectData(
@@ -29,10 +34,17 @@ export async function inspectData(
     for await (const _ of readConversations(file, name, spec, context)) rows++;
     return { kind: 'conversations', task: 'generation', data: {}, rows, classes: [], notes: [] };
   }
+  const records = 'records' in file ? file.records : file;
+  const source = 'folder' in records ? { folder: records.folder, name } : sourceOf(records, name);
+  const isFormatOpen = spec.format === 'auto' && text === undefined && options.isSettled !== true;
+  if (isFormatOpen && (await hasWebpBesideTables(source, MIN_IMAGES, context))) {
+    const found = await inspectData(file, name, { ...options, spec: { ...spec, format: 'images' } }, context);
+    return { ...found, data: { ...found.data, format: 'images' } };
+  }
   return readFile<Inspection>(file, name, spec, context, {
     isIgnored: text && allBut([...text, label ?? 'last']),
     table: (table, wanted) => inspectTable(table, wanted, options, context),
-    images: (source, labels) => inspectImages(source, labels, spec, context),
+    images: (images, labels) => inspectImages(images, labels, spec, context),
     async arrays(read) {
       const table = await read();
       table.close();
@@ -51,7 +63,7 @@ const labelled = (
   data: {},
 });
 
-/** Decodes the first image, and checks the headers of the others. */
+/** Checks each image as validators do. */
 async function inspectImages(
   source: ImageSource,
   labels: ByteSource | undefined,
@@ -61,15 +73,29 @@ async function inspectImages(
   const layout = await imageLayout(source, labels, spec, context);
   const folders = new ClassFolders(source.name, spec);
   const decoder = new ImageDecoder(source, context);
-  let rows = 0;
-  let shape: readonly number[] = [];
+  const sizes: Size[] = [];
   const { left } = await visitImages(folders, layout, source, context, async (entry) => {
-    if (rows++ === 0) shape = await decoder.decode(entry).then(({ height, width }) => [height, width]);
-    else await decoder.read(entry);
-    context.onProgress?.({ file: source.name, step: 'reading', rows });
+    const { height, width } = (await decoder.check(entry)).header;
+    sizes.push({ height, width });
+    context.onProgress?.({ file: source.name, step: 'reading', rows: sizes.length });
     return undefined;
   });
-  if (rows === 0) throw noImages(source.name, left);
+  const usual = medianOf(sizes);
+  if (usual === undefined) throw noImages(source.name, left);
   const { classes, names } = layout.table?.labels ?? folders.finish();
-  return { kind: 'images', ...labelled(classes, names), rows, shape, notes: left };
+  return {
+    kind: 'images',
+    ...labelled(classes, names),
+    rows: sizes.length,
+    shape: [usual.height, usual.width],
+    notes: left,
+  };
+}
+
+type Size = Pick<ImageHeader, 'height' | 'width'>;
+
+/** The size in the middle, by the longer side. A few icons among photos do not change it. */
+function medianOf(sizes: readonly Size[]): Size | undefined {
+  const longer = ({ height, width }: Size): number => Math.max(height, width);
+  return sizes.toSorted((a, b) => longer(a) - longer(b))[Math.floor(sizes.length / 2)];
 }

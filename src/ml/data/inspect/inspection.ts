@@ -5,13 +5,15 @@ export interface Inspection {
   readonly kind: 'table' | 'texts' | 'arrays' | 'images' | 'conversations';
   readonly task: 'classification' | 'regression' | 'generation';
   /** Fields of `spec.data` that were guessed. */
-  readonly data: Pick<TableSpec, 'label' | 'text' | 'ignore' | 'categories' | 'missing' | 'dialect'>;
+  readonly data: Pick<TableSpec, 'label' | 'text' | 'ignore' | 'categories' | 'missing' | 'dialect'> & {
+    readonly format?: 'images';
+  };
   readonly rows: number;
   /** Empty unless the task is classification. */
   readonly classes: readonly string[];
   /** Names of a table's feature columns. */
   readonly columns?: readonly string[];
-  /** Of a record, or of the first image. */
+  /** Of a record, or the usual height and width of the images. */
   readonly shape?: readonly number[];
   /** For a table that it can take. */
   readonly architecture?: { readonly preset: 'tabular' };

@@ -10,7 +10,7 @@ import { splitTableIn } from '../files/table-companions.ts';
 import { unpackedFile } from '../files/unpacked-file.ts';
 import { type ArchivedFile, isContent } from '../files/zip.ts';
 import { filesIn, type ImageSource } from '../images/image-files.ts';
-import { isImage } from '../images/image-index.ts';
+import { isPngOrJpeg } from '../images/image-index.ts';
 import { listed } from '../names.ts';
 import { shownName } from '../typed/typed-table.ts';
 import { partsAmong } from './find-parts.ts';
@@ -114,7 +114,7 @@ async function tablesIn(
   for await (const entry of entriesOf(source, context)) {
     const { linkTo, ...file } = entry;
     const { path } = file;
-    if (mayBeImages && isContent(path) && isImage(path)) return undefined;
+    if (mayBeImages && isContent(path) && isPngOrJpeg(path)) return undefined;
     if (TRANSACTION_LOG.test(path)) refusal = HAS_TRANSACTION_LOG;
     if (!collect(file) || BOOKKEEPING.test(path)) continue;
     if (linkTo !== undefined)

@@ -1,7 +1,7 @@
 import { DataError } from '../errors.ts';
 import { forTraining, mayBeData, mayBeTable } from '../files/archived-table.ts';
 import { isContent } from '../files/zip.ts';
-import { isImage } from '../images/image-index.ts';
+import { isImage, isPngOrJpeg } from '../images/image-index.ts';
 import { BOOKKEEPING, HAS_TRANSACTION_LOG, TRANSACTION_LOG } from '../parts/table-parts.ts';
 import type { RemoteFile } from './source.ts';
 
@@ -37,8 +37,8 @@ export function neededFiles(
   const files = all.filter((file) => isPlainPath(file.path) && matches(file));
   files.sort((a, b) => (a.path < b.path ? -1 : 1));
   const tables = files.filter(mayHaveRows);
-  const images = files.filter(({ path }) => isImage(path));
-  if (images.length > (tables.length === 0 ? 0 : MAX_ILLUSTRATIONS)) return files;
+  if (tables.length === 0 && files.some(({ path }) => isImage(path))) return files;
+  if (files.filter(({ path }) => isPngOrJpeg(path)).length > MAX_ILLUSTRATIONS) return files;
   const [other] = tables.length === 0 ? files.filter(({ path }) => mayBeData({ path, isFolder: false })) : [];
   if (other !== undefined && !BOOKKEEPING.test(other.path)) {
     throw new DataError(

@@ -2,6 +2,7 @@
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { DataBytes } from '../files/data-file.ts';
+import { DEFAULT_DATA_LIMITS } from '../files/limits.ts';
 import { ImageDecoder } from '../images/image-decoder.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import type { TableRecord } from '../text/cells.ts';
@@ -15,6 +16,7 @@ import { GuessedCells } from './guessed-cells.ts';
 import { alsoReading, keptColumns } from './kept-cells.ts';
 import type { UnlabelledOptions, UnlabelledRecord } from './model-inputs.ts';
 import { headerOf } from './table-records.ts';
+import { readableImages } from './unlabelled-images.ts';
 import { readUnlabelled, USER_CONTEXT } from './unlabelled-records.ts';
 
 export interface UnlabelledExampleOptions
@@ -29,7 +31,7 @@ export interface UnlabelledExample extends Pick<UnlabelledRecord, 'kept'> {
   readonly row: number;
   /** For an image: its path. */
   readonly file?: string;
-  /** The text, or the bytes of a PNG or JPEG file. Absent if the text is missing and `data.missing` is `drop`. */
+  /** The text, or the bytes of a PNG, JPEG or WebP file. Absent if the text is missing and `data.missing` is `drop`. */
   readonly input: string | Uint8Array | undefined;
 }
 
@@ -48,12 +50,13 @@ export function unlabelledExamples(
     throw new DataError(
       'DataShapeMismatch',
       text === undefined
-        ? `The model takes images. Use PNG or JPEG files instead of ${name}.`
+        ? `The model takes images. Use PNG, JPEG or WebP files instead of ${name}.`
         : `The model takes texts. Use a table with the columns ${text.join(', ')} instead of ${name}.`,
     );
   };
   return readUnlabelled<UnlabelledExample>(file, name, options, context, {
     isIgnored: text && alsoReading(options.keep?.columns ?? [], allBut(text)),
+    takesImages: text === undefined,
     async *table(table, reopen) {
       if (text === undefined) return refuse();
       // In a table of one column, blanks and commas belong to the texts.
@@ -62,10 +65,10 @@ export function unlabelledExamples(
     },
     async *images(images, source) {
       if (text !== undefined) return refuse();
-      const decoder = new ImageDecoder(source, context);
-      let row = 0;
-      for await (const entry of images)
-        yield { row: ++row, file: entry.path, input: (await decoder.read(entry)).bytes };
+      // A validator decodes these files, so its limits apply.
+      const decoder = new ImageDecoder(source, { ...context, limits: DEFAULT_DATA_LIMITS });
+      for await (const { image, ...place } of readableImages(images, source, options, (entry) => decoder.check(entry)))
+        yield { ...place, input: image.bytes };
     },
     array: refuse,
   });

@@ -14,15 +14,13 @@ import type { DataBytes } from '../files/data-file.ts';
 import { formatOf, type TableFormat, tableFormatOf } from '../files/file-format.ts';
 import { DEFAULT_DATA_LIMITS } from '../files/limits.ts';
 import { unpackedFile } from '../files/unpacked-file.ts';
-import { type ArchivedFile, isContent } from '../files/zip.ts';
 import { copyPixels } from '../images/copy-pixels.ts';
+import { startsLikeImage } from '../images/decode.ts';
 import { ImageDecoder } from '../images/image-decoder.ts';
-import { filesIn, type ImageSource } from '../images/image-files.ts';
-import { checkImageFormat, isImage } from '../images/image-index.ts';
+import type { ImageSource } from '../images/image-files.ts';
 import { isImageShape } from '../images/image-table.ts';
-import { isJpeg } from '../images/jpeg.ts';
-import { isPng } from '../images/png.ts';
 import { resized } from '../images/resize.ts';
+import { hasWebpBesideTables } from '../images/webp-set.ts';
 import { listed } from '../names.ts';
 import { joinParts } from '../parts/join-parts.ts';
 import { type TableParts, tablePartsIn } from '../parts/table-parts.ts';
@@ -34,16 +32,18 @@ import { type IsIgnored, shownName } from '../typed/typed-table.ts';
 import { arrayRecords } from './array-records.ts';
 import type { UnlabelledOptions, UnlabelledRecord } from './model-inputs.ts';
 import { tableRecords, unusedColumns } from './table-records.ts';
+import { type Images, imagesIn, readableImages } from './unlabelled-images.ts';
 
-/** A user's machine has more memory than a validator, enough for photos of 50 megapixels. */
+/** A user's machine has more memory than a validator, enough to decode photos of 50 megapixels at their full size. */
 export const USER_CONTEXT: ReadContext = { limits: { ...DEFAULT_DATA_LIMITS, pixels: 52_000_000 }, scratch: tmpdir() };
 
-type Images = AsyncIterable<ArchivedFile> | Iterable<ArchivedFile>;
 type FileOptions = Pick<UnlabelledOptions, 'dialect' | 'sheet' | 'keep' | 'onNote'>;
 
 /** What is made of each kind of file. */
 interface Readers<T> {
   readonly isIgnored: IsIgnored | undefined;
+  /** Whether the model has learned from images. */
+  readonly takesImages: boolean;
   /** @param reopen opens the same file with another separator */
   table(table: CellTable, reopen: (separator: DialectSpec['separator']) => Promise<CellTable>): AsyncGenerator<T>;
   images(images: Images, source: ImageSource): AsyncGenerator<T>;
@@ -62,6 +62,7 @@ export function unlabelledRecords(
 ): AsyncGenerator<UnlabelledRecord> {
   return readUnlabelled(file, name, options, context, {
     isIgnored: unusedColumns(options),
+    takesImages: options.schema?.image !== undefined,
     table: (table) => tableRecords(table, options),
     images: (images, source) => imageRecords(images, source, options, context),
     array: (array) => arrayRecords(array, name, options, context),
@@ -78,14 +79,15 @@ export async function* readUnlabelled<T>(
 ): AsyncGenerator<T> {
   const allImages = (source: ImageSource) => readers.images(imagesIn(source, options, context), source);
   const table = (source: ByteSource, format: TableFormat) => recordsIn(source, format, options, context, readers);
+  const hasWebp = async (source: ImageSource) => readers.takesImages && hasWebpBesideTables(source, 1, context);
   if ('folder' in file) {
     const folder = { folder: file.folder, name };
+    if (await hasWebp(folder)) return yield* allImages(folder);
     const parts = await tablePartsIn(folder, { mayBeImages: true, choose: testTables }, context);
     return yield* parts === undefined ? allImages(folder) : recordsInParts(parts, options, readers);
   }
   const source = sourceOf(file, name);
-  const head = source.read(0, 8);
-  if (isPng(head) || isJpeg(head)) {
+  if (startsLikeImage(source.read(0, 12))) {
     const image = { path: name, size: source.size, isFolder: false, bytes: () => unpacked(source, context.limits) };
     return yield* readers.images([image], source);
   }
@@ -94,6 +96,7 @@ export async function* readUnlabelled<T>(
     case 'images':
       return yield* allImages(source);
     case 'archivedTable': {
+      if (await hasWebp(source)) return yield* allImages(source);
       const parts = await tablePartsIn(source, { choose: testTables }, context);
       return yield* parts === undefined
         ? archivedRecords(source, options, context, table)
@@ -188,25 +191,10 @@ async function* archivedRecords<T>(
   }
 }
 
-async function* imagesIn(
-  source: ImageSource,
-  options: FileOptions,
-  context: ReadContext,
-): AsyncGenerator<ArchivedFile> {
-  for await (const entry of filesIn(source, isImage, context)) {
-    if (entry.isFolder || !isContent(entry.path)) continue;
-    checkImageFormat(entry.path, source.name);
-    if (!isImage(entry.path)) continue;
-    if (entry.linkTo === '')
-      options.onNote(`${shownName(entry.path)} is a link to outside of ${source.name}, and is left out.`);
-    else yield entry;
-  }
-}
-
 async function* imageRecords(
   images: Images,
   source: ImageSource,
-  { schema, shape, columns }: UnlabelledOptions,
+  { schema, shape, columns, onNote }: UnlabelledOptions,
   context: ReadContext,
 ): AsyncGenerator<UnlabelledRecord> {
   const size = schema?.image ?? shape ?? [];
@@ -219,10 +207,10 @@ async function* imageRecords(
   }
   const decoder = new ImageDecoder(source, context);
   const pixels = new Float32Array(columns);
-  let row = 0;
-  for await (const entry of images) {
-    const image = await decoder.decode(entry);
+  for await (const { image, ...place } of readableImages(images, source, { onNote }, (entry) =>
+    decoder.decode(entry),
+  )) {
     copyPixels(resized(image, height, width), channels, image.isGrey, pixels);
-    yield { row: ++row, file: entry.path, instance: Array.from(pixels) };
+    yield { ...place, instance: Array.from(pixels) };
   }
 }

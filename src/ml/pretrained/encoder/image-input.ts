@@ -27,7 +27,7 @@ export async function imageInput(checkpoint: Checkpoint, network: ImageNetwork):
     isNormalized: false,
     async prepare(input) {
       if (!(input instanceof Uint8Array))
-        throw new BadInputError('This model reads images, not texts. Send a PNG or JPEG file.');
+        throw new BadInputError('This model reads images, not texts. Send a PNG, JPEG or WebP file.');
       const photo = await decodePhoto(input);
       const pixels = resampled(photo, { size: resizedSize(photo, resize), crop, filter });
       // In the order of the convolution's kernel: patch, channel, row, column.

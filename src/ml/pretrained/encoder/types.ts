@@ -4,7 +4,7 @@ import type { NamedTensor } from '../../../lib/codec/index.ts';
 import type { GraphBuilder, Tensor, Value } from '../../graph/index.ts';
 import type { AdapterInput } from '../checkpoint/index.ts';
 
-/** A text, a pair of texts, or the bytes of a PNG or JPEG file. */
+/** A text, a pair of texts, or the bytes of a PNG, JPEG or WebP file. */
 export type EncoderInput = string | readonly [string, string] | Uint8Array;
 
 /**

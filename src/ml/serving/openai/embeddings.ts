@@ -41,6 +41,6 @@ function imageIn(url: string, index: number): Uint8Array {
   const bytes = start === undefined ? undefined : bytesOfBase64(url.slice(start.length));
   if (bytes !== undefined) return bytes;
   throw new BadInputError(
-    `Input ${index} is not an image. Send a PNG or JPEG file as "data:image/png;base64,...". Other URLs are not fetched.`,
+    `Input ${index} is not an image. Send a PNG, JPEG or WebP file as "data:image/png;base64,...". Other URLs are not fetched.`,
   );
 }

@@ -47,5 +47,5 @@ function imageOf(instance: unknown, index: number): Uint8Array {
   const bytes =
     values.length === 1 && isRecord(image) && typeof image.b64 === 'string' ? bytesOfBase64(image.b64) : undefined;
   if (bytes !== undefined) return bytes;
-  throw new BadInputError(`Instance ${index} must be an image: {"b64": "<a PNG or JPEG file in base64>"}.`);
+  throw new BadInputError(`Instance ${index} must be an image: {"b64": "<a PNG, JPEG or WebP file in base64>"}.`);
 }

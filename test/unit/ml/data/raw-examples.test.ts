@@ -129,7 +129,7 @@ describe('images for a pretrained model', () => {
 
   it('are refused by name if they are not images', async () => {
     await expect(read(zip({ 'a/1.png': DARK, 'b/1.png': 'text' }), {})).rejects.toThrow(
-      /b\/1\.png in train is neither/,
+      /b\/1\.png in train is not a PNG/,
     );
   });
 });

@@ -10,6 +10,7 @@ import { DataError } from '../../../../src/ml/data/errors.ts';
 import { featuresOf } from '../learning/fleet.ts';
 import { idx, npy, npyOfTexts, png, rarePng, tar, tarGz, zip } from './data-files.ts';
 import { jpeg } from './images/jpeg-files.ts';
+import { webp } from './images/webp-files.ts';
 import { type Given, ownOf, problemOf, scratch, shown, tableOf } from './read-data.ts';
 
 const labels3 = npy([3], [0, 2, 1], { descr: '<i8' });
@@ -153,6 +154,9 @@ describe('any file gives a table or a DataError', () => {
     ['image, interlaced', interlaced, {}],
     ['image, JPEG', jpeg('baseline'), {}],
     ['image, progressive JPEG', jpeg('progressive'), {}],
+    ['image, CMYK JPEG', jpeg('printed'), {}],
+    ['image, lossy WebP', webp('lossy'), {}],
+    ['image, animated WebP', webp('animated'), {}],
     ['idx', idx([3, 2], [0, 1, 2, 3, 4, 5]), {}],
     ['idx.gz', gzipSync(idx([3, 2], [0, 1, 2, 3, 4, 5])), {}],
   ];

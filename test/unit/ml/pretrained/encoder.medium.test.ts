@@ -144,7 +144,7 @@ describe('images', () => {
 
   it.each([
     ['a text', 'a cat', 'reads images'],
-    ['another format', Buffer.from('GIF89a'), 'neither a PNG nor a JPEG'],
+    ['another format', Buffer.from('GIF89a'), 'not a PNG, JPEG or WebP'],
     ['a truncated file', png(9, 9).subarray(0, 45), 'damaged PNG'],
     ['too many pixels', huge, 'the limit is'],
     ['a thin strip', png(1, 300), 'at most 200 times'],

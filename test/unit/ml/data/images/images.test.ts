@@ -170,7 +170,7 @@ describe('images', () => {
     [
       'a file that only has the name of an image',
       zip({ '0/a.png': Buffer.from('hello') }),
-      /^DataMalformed: 0\/a\.png .*neither a PNG nor a JPEG/,
+      /^DataMalformed: 0\/a\.png .*not a PNG, JPEG or WebP/,
     ],
     ['an incomplete image', zip({ '0/a.png': dark.subarray(0, 50) }), /^DataMalformed: 0\/a\.png .*damaged PNG/],
     ['an incomplete tar', tar(files).subarray(0, 700), /^DataTruncated/],
@@ -260,7 +260,6 @@ describe('JPEG images', () => {
 
   it.each<[string, Buffer, RegExp]>([
     ['is incomplete', jpeg('baseline').subarray(0, -9), /^DataTruncated: 0\/a\.jpg in train\.bin is incomplete/],
-    ['has CMYK colours', jpeg('printed'), /^DataFormatUnknown: .*CMYK/],
     ['has no image', Buffer.from([0xff, 0xd8, 0xff, 0xd9]), /^DataMalformed: .*without an image/],
     [
       'lacks some of its tables',
@@ -276,7 +275,7 @@ describe('JPEG images', () => {
     const vast = Buffer.from(jpeg('baseline'));
     vast.fill(0xff, vast.indexOf(Buffer.from([0xff, 0xc0])) + 5, vast.indexOf(Buffer.from([0xff, 0xc0])) + 9);
     expect(await problemOf(zip({ '0/a.jpg': vast }))).toMatch(
-      /^DataTooLarge: .* is 65535 x 65535, but the limit is 13000000 pixels/,
+      /^DataTooLarge: .* is 65535 x 65535, but the limit is 65000000 pixels/,
     );
   });
 

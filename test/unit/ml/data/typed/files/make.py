@@ -87,3 +87,9 @@ noise.save("noise.png")
 with open("noise-resized.txt", "w") as file:
     for height, width in [(4, 5), (15, 2)]:
         print(json.dumps([height, width, np.asarray(noise.resize((width, height), Image.BILINEAR)).ravel().tolist()]), file=file)
+
+gradients = [Image.linear_gradient("L").resize((77, 50)), Image.radial_gradient("L").resize((77, 50))]
+photo = Image.merge("RGB", [*gradients, Image.effect_mandelbrot((77, 50), (-2, -1, 1, 1), 30)])
+turned = Image.Exif()
+turned[274] = 6
+photo.save("photo.jpg", exif=turned, optimize=True)

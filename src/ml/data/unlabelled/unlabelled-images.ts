@@ -1,0 +1,54 @@
+/** Reads the images of a file to predict. */
+import type { ReadContext } from '../dataset.ts';
+import type { ArchivedFile } from '../files/zip.ts';
+import { filesIn, type ImageSource } from '../images/image-files.ts';
+import { isImage, isOtherImage, otherFormatError } from '../images/image-index.ts';
+import { UnreadableImages } from '../images/unreadable.ts';
+import { shownName } from '../typed/typed-table.ts';
+import type { UnlabelledOptions } from './model-inputs.ts';
+
+export type Images = AsyncIterable<ArchivedFile> | Iterable<ArchivedFile>;
+type NoteOptions = Pick<UnlabelledOptions, 'onNote'>;
+
+/** The images of a folder or archive, also those in formats that cannot be read. @throws DataError */
+export async function* imagesIn(
+  source: ImageSource,
+  { onNote }: NoteOptions,
+  context: ReadContext,
+): AsyncGenerator<ArchivedFile> {
+  for await (const entry of filesIn(source, isImage, context)) {
+    if (entry.isFolder || !(isImage(entry.path) || isOtherImage(entry.path))) continue;
+    if (entry.linkTo === '')
+      onNote(`${shownName(entry.path)} is a link to outside of ${source.name}, and is left out.`);
+    else yield entry;
+  }
+}
+
+/**
+ * What `read` makes of each image. Unreadable images are left out, and listed in notes at the end.
+ * @throws DataError if none can be read
+ */
+export async function* readableImages<T>(
+  images: Images,
+  source: ImageSource,
+  { onNote }: NoteOptions,
+  read: (entry: ArchivedFile) => Promise<T>,
+): AsyncGenerator<{ readonly row: number; readonly file: string; readonly image: T }> {
+  const unreadable = new UnreadableImages();
+  let row = 0;
+  for await (const entry of images) {
+    const { path } = entry;
+    let image: T;
+    try {
+      // A single file has been recognized by its bytes, whatever its name.
+      if (isOtherImage(path) && path !== source.name) throw otherFormatError(path, source.name);
+      image = await read(entry);
+    } catch (error) {
+      unreadable.add(path, error);
+      continue;
+    }
+    yield { row: ++row, file: path, image };
+  }
+  if (row === 0) unreadable.refuse(`No image in ${source.name} can be read.`);
+  for (const note of unreadable.notes()) onNote(note);
+}
