@@ -734,6 +734,19 @@ spec:
                           minimum: 1
                           maximum: 1000000
                           format: int32
+                        group:
+                          description: Column of a table that names a patient, a machine or the like. Whole groups are held out, so the metrics are those for new ones. The column is a feature too, unless it is in data.ignore.
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                        time:
+                          description: Column of a table with dates or numbers. The newest rows are test rows, and those just before them validation rows.
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                        given:
+                          description: "Whether to use the sets that a folder or an archive comes with: files or folders named train and test, and val if there is one. All rows of test are then test rows, unless testRows is set."
+                          type: boolean
                     partition:
                       default: iid
                       description: "Which rows a validator trains on. iid: equal random parts. byLabel: parts with few labels each. With both, every validator reads the whole file. own: the validator's local data; then data.source, if set, is used for validation and testing only."
@@ -2147,6 +2160,57 @@ spec:
                 - rule: "!(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora)) || !(has(self.learning) && has(self.learning.baseline)) || !self.learning.baseline"
                   message: "learning.baseline cannot be used with architecture.pretrained.lora, since a second adapter would double the cost: remove it."
                   fieldPath: .learning.baseline
+                - rule: "!(has(self.data) && has(self.data.split) && has(self.data.split.group)) || !(has(self.data) && has(self.data.split) && has(self.data.split.time))"
+                  message: "data.split.time cannot be used with data.split.group: remove one of them."
+                  fieldPath: .data.split.time
+                - rule: "!((has(self.data) && has(self.data.split) && has(self.data.split.given)) && self.data.split.given) || !(has(self.data) && has(self.data.split) && has(self.data.split.group))"
+                  message: "data.split.group cannot be used with data.split.given: remove one of them."
+                  fieldPath: .data.split.group
+                - rule: "!((has(self.data) && has(self.data.split) && has(self.data.split.given)) && self.data.split.given) || !(has(self.data) && has(self.data.split) && has(self.data.split.time))"
+                  message: "data.split.time cannot be used with data.split.given: remove one of them."
+                  fieldPath: .data.split.time
+                - rule: "!(has(self.task) && self.task == 'generation') || !(has(self.data) && has(self.data.split) && has(self.data.split.group))"
+                  message: "data.split.group cannot be used with task: generation: remove it."
+                  fieldPath: .data.split.group
+                - rule: "!(has(self.task) && self.task == 'generation') || !(has(self.data) && has(self.data.split) && has(self.data.split.time))"
+                  message: "data.split.time cannot be used with task: generation: remove it."
+                  fieldPath: .data.split.time
+                - rule: "!(has(self.task) && self.task == 'generation') || !((has(self.data) && has(self.data.split) && has(self.data.split.given)) && self.data.split.given)"
+                  message: "data.split.given cannot be used with task: generation: remove it."
+                  fieldPath: .data.split.given
+                - rule: "!(has(self.code)) || !(has(self.data) && has(self.data.split) && has(self.data.split.group))"
+                  message: "data.split.group cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .data.split.group
+                - rule: "!(has(self.code)) || !(has(self.data) && has(self.data.split) && has(self.data.split.time))"
+                  message: "data.split.time cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .data.split.time
+                - rule: "!(has(self.code)) || !((has(self.data) && has(self.data.split) && has(self.data.split.given)) && self.data.split.given)"
+                  message: "data.split.given cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .data.split.given
+                - rule: "!(has(self.data) && has(self.data.users)) || !(has(self.data) && has(self.data.split) && has(self.data.split.group))"
+                  message: "data.split.group cannot be used with data.users, who could send rows that belong with the held-out ones: remove one of them."
+                  fieldPath: .data.split.group
+                - rule: "!(has(self.data) && has(self.data.users)) || !(has(self.data) && has(self.data.split) && has(self.data.split.time))"
+                  message: "data.split.time cannot be used with data.users, who could send rows that belong with the held-out ones: remove one of them."
+                  fieldPath: .data.split.time
+                - rule: "!(has(self.data) && has(self.data.users)) || !((has(self.data) && has(self.data.split) && has(self.data.split.given)) && self.data.split.given)"
+                  message: "data.split.given cannot be used with data.users, who could send rows that belong with the held-out ones: remove one of them."
+                  fieldPath: .data.split.given
+                - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.data) && has(self.data.split) && has(self.data.split.group))"
+                  message: "data.split.group cannot be used with learning.privacy, since one row could then decide whether many others are trained on: remove one of them."
+                  fieldPath: .data.split.group
+                - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.data) && has(self.data.split) && has(self.data.split.time))"
+                  message: "data.split.time cannot be used with learning.privacy, since one row could then decide whether many others are trained on: remove one of them."
+                  fieldPath: .data.split.time
+                - rule: "!((has(self.data) && has(self.data.partition)) && self.data.partition == 'own' && (has(self.data.source) && (has(self.data.source.builtin) || has(self.data.source.url) || has(self.data.source.configMap) || has(self.data.source.claim) || has(self.data.source.upload)))) || !(has(self.data) && has(self.data.split) && has(self.data.split.time))"
+                  message: "data.split.time cannot be used with both data.source and data.partition: own, since own rows may be newer than the held-out ones: remove it, or remove data.source and set data.schema."
+                  fieldPath: .data.split.time
+                - rule: "!(has(self.data) && has(self.data.labels)) || !((has(self.data) && has(self.data.split) && has(self.data.split.given)) && self.data.split.given)"
+                  message: "data.split.given cannot be used with data.labels, which has the labels of one file only: remove one of them."
+                  fieldPath: .data.split.given
+                - rule: "!((has(self.data) && has(self.data.source) && has(self.data.source.url)) && !self.data.source.url.matches('^http|[.](zip|tar|tgz|gz)$')) || !((has(self.data) && has(self.data.split) && has(self.data.split.given)) && self.data.split.given)"
+                  message: "data.split.given cannot be used with a folder in a bucket or on a hub, of which only the training files are read: name a zip or tar file."
+                  fieldPath: .data.split.given
                 - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(!has(self.code) && (!has(self.data) || !has(self.data.partition) || self.data.partition != 'own'))"
                   message: "learning.privacy needs data.partition: own, since the rows of data.source are public: set it, and give validators the private rows in spec.data."
                   fieldPath: .learning.privacy

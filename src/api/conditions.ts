@@ -297,6 +297,8 @@ export const REASONS = {
   RepeatedRows: 'RepeatedRows',
   /** The columns have changed, so rows that were trained on cannot be recognized. */
   ColumnsChanged: 'ColumnsChanged',
+  /** The given test or validation files have other rows now, which may have been trained on. */
+  TestFileChanged: 'TestFileChanged',
   /** It is not known which rows the model of architecture.from was trained on. */
   StartModel: 'StartModel',
   /** New held-out rows may have been trained on as own rows of validators, or as rows of users. */

@@ -95,6 +95,7 @@ export type { DataSchema } from './model/schema.ts';
 export * from './model/selectors.ts';
 export { type ServingPolicy, servingPolicyOf } from './model/serving.ts';
 export * from './model/spec-fields.ts';
+export { type SplitWay, splitWayOf } from './model/split-way.ts';
 export { mainMetricOf, parseMetrics, trainingMetricsOf } from './model/status-metrics.ts';
 export {
   type Headline,

@@ -25,6 +25,7 @@ export const isComplete = (written: unknown): boolean =>
 /** Whether some defaults of this model are not the general ones. */
 export const hasOwnDefaults = ({ architecture, data, code }: ModelSpec): boolean =>
   code !== undefined ||
+  data?.split.given === true ||
   (data !== undefined && (architecture.pretrained !== undefined || hasOwnProbe(data) || isTabular({ architecture })));
 
 /** Adds the defaults that the API server leaves out. */
@@ -49,7 +50,7 @@ function ambiguousFields(spec: ModelSpec, written: unknown): readonly string[] {
   const { architecture, learning, versions, data } = withDefaults(spec);
   if (data === undefined || !hasOwnDefaults(spec)) return [];
   const choices = {
-    ...((architecture.pretrained !== undefined || hasOwnProbe(data)) && {
+    ...((architecture.pretrained !== undefined || hasOwnProbe(data) || data.split.given) && {
       'data.split.testRows': chosen(data.split, 'testRows'),
     }),
     ...(isTabular(spec) && { 'learning.batchSize': chosen(learning, 'batchSize') }),

@@ -233,6 +233,24 @@ export const data = withRules(
             'Number of rows by which the best version is chosen. They are not test rows, and no validator trains on them. ' +
               'Default: a tenth of the other rows, at most 2000; none with serving.version latest.',
           ),
+        group: columnName
+          .optional()
+          .describe(
+            'Column of a table that names a patient, a machine or the like. Whole groups are held out, so the metrics are those for new ones. ' +
+              'The column is a feature too, unless it is in data.ignore.',
+          ),
+        time: columnName
+          .optional()
+          .describe(
+            'Column of a table with dates or numbers. The newest rows are test rows, and those just before them validation rows.',
+          ),
+        given: z
+          .boolean()
+          .optional()
+          .describe(
+            'Whether to use the sets that a folder or an archive comes with: files or folders named train and test, and val if there is one. ' +
+              'All rows of test are then test rows, unless testRows is set.',
+          ),
       })
       .prefault({})
       .describe('Which rows are held out for testing and validation.'),

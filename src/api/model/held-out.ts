@@ -11,7 +11,9 @@ export const SPLIT_FORMAT = 2;
 export const SplitRecord = z.object({
   seed: count,
   limit: count,
-  /** Digest of the columns that identify a row. */
+  /** Present unless rows are ranked by their content. See docs/adr/0114. */
+  by: z.string().max(16).exactOptional(),
+  /** Digest of the columns that identify a row, group or time. With given sets, it also covers their held-out rows. */
   columns: digest,
   /** How often the limit was given up, because hardly any rows were below it. */
   resets: count,
@@ -25,14 +27,15 @@ export type SplitRecord = Readonly<z.infer<typeof SplitRecord>>;
 /** Whether two records give each row the same rank, so that their limits can be compared. */
 export const hasSameRanks = (a: SplitRecord, b: SplitRecord): boolean => ranksOf(a) === ranksOf(b);
 
-const ranksOf = ({ seed, columns, resets, position, isInherited }: SplitRecord): string =>
-  [seed, columns, resets, position?.testRows, position?.validationRows, position?.table, isInherited].join();
+const ranksOf = ({ seed, by, columns, resets, position, isInherited }: SplitRecord): string =>
+  [seed, by, columns, resets, position?.testRows, position?.validationRows, position?.table, isInherited].join();
 
 /** Why weights may have been trained on held-out rows, the gravest first. These are also reasons of the condition HeldOut. */
 export const LEAKS = [
   'SplitChanged',
   'RepeatedRows',
   'ColumnsChanged',
+  'TestFileChanged',
   'StartModel',
   'OtherRows',
   'NoRecord',

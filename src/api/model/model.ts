@@ -33,6 +33,7 @@ import { privacyRules, privacyStatus, privacyTransition } from './privacy.ts';
 import { rowWeightsRule } from './row-weights.ts';
 import { schemaRules } from './schema-rules.ts';
 import { receiptRules, serving } from './serving.ts';
+import { splitRules } from './split-way.ts';
 import { taskRules } from './task-rules.ts';
 import { workerRules, workersStatus } from './workers.ts';
 
@@ -135,6 +136,7 @@ export const ModelSpec = withRules(
     ...pretrainedRules,
     ...loraRules,
     ...schemaRules,
+    ...splitRules,
     ...privacyRules,
     rowWeightsRule,
     ...curvatureRules,

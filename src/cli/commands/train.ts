@@ -1,4 +1,5 @@
 import { totalmem } from 'node:os';
+import { basename } from 'node:path';
 import { DEFAULT_NETWORK, type Model } from '../../api/index.ts';
 import { type Connection, withConnection } from '../../client/cluster/connection.ts';
 import { listFleets, listNetworks } from '../../client/cluster/list.ts';
@@ -15,6 +16,7 @@ import { type Cluster, confirmSending, findCluster, findModel, startCluster } fr
 import { checkAuditedEpochs, continuation, learningChanges, specToContinue } from '../train/earlier-model.ts';
 import { chooseFleet, type FleetOptions } from '../train/fleet.ts';
 import { KEEPS_GATE, whyGateIsGone, whyNoGate } from '../train/gate.ts';
+import { withTestFile } from '../train/held-out.ts';
 import type { InspectFlags } from '../train/inspect.ts';
 import type { LoraFlags } from '../train/lora-flags.ts';
 import { newModel } from '../train/new-model.ts';
@@ -40,7 +42,12 @@ export interface TrainFlags extends InspectFlags, LoraFlags, ClusterFlags, Outpu
   readonly timeout: number;
 }
 
-type Settings = TrainFlags & { readonly name: string; readonly endpoint: string | undefined };
+interface Settings extends TrainFlags {
+  readonly name: string;
+  readonly endpoint: string | undefined;
+  /** What is read and sent: `file`, or a folder with it and the test file. */
+  readonly path: string;
+}
 
 interface Run extends Prepared {
   readonly settings: Settings;
@@ -58,14 +65,15 @@ export async function train(flags: TrainFlags, io: Io): Promise<void> {
         ? {}
         : await (await import('../train/adapter.ts')).adapterDefaults(flags.adapter, flags, io);
     const settings = { ...ofAdapter, ...flags, name, endpoint: io.env.HF_ENDPOINT || undefined };
-    await (flags.dryRun === true ? printModel : trainModel)(settings, io);
+    const act = flags.dryRun === true ? printModel : trainModel;
+    await withTestFile(flags, io.folder, (path) => act({ ...settings, path }, io));
   } catch (error) {
     throw io.signal.aborted ? failed('Interrupted.', 'Run the same command again to go on.') : error;
   }
 }
 
 async function printModel(settings: Settings, io: Io): Promise<void> {
-  const prepared = await prepare(settings, undefined, io);
+  const prepared = await prepare({ ...settings, file: settings.path }, undefined, io);
   const { found, packed, isPretrained } = prepared;
   if (isPretrained)
     await (await import('../train/needs.ts')).showNeeds(newModel(found, packed.source, settings).spec, io);
@@ -85,7 +93,8 @@ async function printModel(settings: Settings, io: Io): Promise<void> {
   });
   const send = [
     'murmur train',
-    quoted(packed.source.file),
+    quoted(settings.testFile === undefined ? packed.source.file : basename(settings.file)),
+    ...given('--test-file', settings.testFile && basename(settings.testFile)),
     '--name',
     settings.name,
     ...given('-n', settings.namespace),
@@ -108,7 +117,8 @@ async function trainModel(settings: Settings, io: Io): Promise<void> {
   };
   const cluster = await findCluster(settings, io);
   const earlier = cluster.isNew ? undefined : await timed('cluster', findModel(cluster, settings.name, io));
-  const prepared = await timed('reading', prepare(settings, earlier && specToContinue(earlier, settings), io));
+  const continued = earlier && specToContinue(earlier, settings);
+  const prepared = await timed('reading', prepare({ ...settings, file: settings.path }, continued, io));
   if (cluster.isNew) {
     // Flags that give an invalid Model must not leave a cluster behind.
     newModel(prepared.found, prepared.packed.source, settings);

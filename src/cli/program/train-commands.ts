@@ -28,8 +28,21 @@ export function addTrain(program: Command, io: Io): void {
       ]),
     );
   withReading(train, 'fill; drop if labels or texts are missing')
-    .option('--keep <columns>', 'columns to use although they look like identifiers or give the label away', readNames)
+    .option(
+      '--keep <columns>',
+      'columns to use although they look like identifiers, give the label away or name the group',
+      readNames,
+    )
     .option('--test-rows <count>', 'rows held out for the metrics (default: a fifth, at most 2000)', readCount)
+    .addOption(
+      new Option('--group <column>', 'hold out whole groups, such as patients or machines').conflicts([
+        'time',
+        'testFile',
+      ]),
+    )
+    .addOption(new Option('--time <column>', 'hold out the newest rows, by dates or numbers').conflicts('testFile'))
+    .addOption(new Option('--test-file <file>', 'hold out the rows of this table').conflicts('givenSets'))
+    .option('--no-given-sets', 'hold out rows of the training files, although the folder has test files')
     .option('--workers', 'admit the computers of murmur worker invite, which see the training rows')
     .option('--no-gate', 'give a new Model no gate, so that a new version answers even if it is much worse')
     .option('--network <name>', 'network whose validators train, if there are several')
@@ -50,6 +63,7 @@ export function addTrain(program: Command, io: Io): void {
   });
   withExamples(withCode(withLora(withOutput(withCluster(train)))), [
     ['murmur train customers.csv --label churn', 'learn to predict a column'],
+    ['murmur train visits.csv --group patient', 'measure it on patients that it has not seen'],
     ['murmur train march.csv --name customers', 'go on with a new export'],
     ['murmur train chats.jsonl --epochs 3 --schedule cosine', 'fine-tune for a fixed length'],
     ['murmur train photos', 'images, with a folder for each class'],

@@ -1,9 +1,10 @@
 /** Decides whether a file is a new export for the Model that has its name. A Model is never replaced. Pure. */
-import { countsEpochsAnew, fieldAt, isTraining, type Model, type TrainingSpec } from '../../api/index.ts';
+import { countsEpochsAnew, fieldAt, isTraining, type Model, splitWayOf, type TrainingSpec } from '../../api/index.ts';
 import { type CommandError, usageError } from '../../client/errors.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import type { Description } from '../../client/predict/describe.ts';
 import { quoted } from '../../client/repeated-flags.ts';
+import { fitsFlags, heldOutText } from './held-out.ts';
 import type { FileInspection, InspectFlags } from './inspect.ts';
 import { type LoraFlags, loraFieldsOf, withLoraFlags } from './lora-flags.ts';
 
@@ -40,6 +41,9 @@ export function specToContinue(model: Model, flags: Flags): TrainingSpec {
   checkNotDeleted(model);
   if (!isTraining(spec) || spec.data.source.upload === undefined)
     throw nameTaken(model, 'does not get its data from murmur train.');
+  const way = splitWayOf(spec.data.split);
+  if (!fitsFlags(way, flags))
+    throw nameTaken(model, `holds out ${heldOutText(way)}. Another split would hold out rows that it was trained on.`);
   const fixed = [
     ['--task', flags.task, spec.task ?? 'classification'],
     ['--base', flags.base, spec.architecture.pretrained?.hub],

@@ -1,5 +1,5 @@
 /** Reads the file of `train`, and says what it has in the terms of the command line. */
-import type { TrainingSpec } from '../../api/index.ts';
+import type { SplitWay, TrainingSpec } from '../../api/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { plural } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
@@ -8,7 +8,6 @@ import { defined } from '../../lib/base/index.ts';
 import {
   DataError,
   type Inspection,
-  inspectData,
   type OnDataProgress,
   Refusal,
   type TableSpec,
@@ -16,17 +15,22 @@ import {
 } from '../../ml/data/index.ts';
 import { type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
 import type { Io } from '../io.ts';
+import type { HeldOutFlags } from './held-out.ts';
+import { inspectSplit } from './inspect-split.ts';
 
 /** Fewer leave no rows for testing and validation. */
 const MIN_ROWS = 10;
 const SHOWN_NAMES = 6;
 
-export interface InspectFlags extends ReadingFlags {
+export interface InspectFlags extends ReadingFlags, HeldOutFlags {
   readonly keep?: readonly string[];
 }
 
 /** Its `data` also has the fields that flags have set. */
-export type FileInspection = Omit<Inspection, 'data'> & { readonly data: Partial<TableSpec> };
+export type FileInspection = Omit<Inspection, 'data'> & {
+  readonly data: Partial<TableSpec>;
+  readonly splitWay?: SplitWay | undefined;
+};
 
 interface InspectFileOptions {
   /** The spec of the Model that gets the file, if that exists. Flags replace its fields. */
@@ -53,7 +57,7 @@ export async function inspectFile(
     onProgress?.(progress);
   };
   const found = await withFile({ ...flags, spec }, io, (data, name, _, context) =>
-    inspectData(data, name, options, { ...context, onProgress: watch }).catch((error: unknown) => {
+    inspectSplit({ data, name, flags }, options, { ...context, onProgress: watch }).catch((error: unknown) => {
       if (!(error instanceof DataError)) throw error;
       const lines = error instanceof Refusal ? [error.summary, ...error.problems] : [error.message];
       throw failed(lines.map(inFlags).join('\n- '));
@@ -89,6 +93,8 @@ export async function inspectFile(
 export const inFlags = (message: string): string =>
   printable(message)
     .replaceAll(/\bdata\.dialect\.(\w+)( to )?/g, (_, field, to) => `--dialect ${field}${to ? '=' : ''}`)
+    .replaceAll(/\bdata\.split\.(group|time)\b/g, '--$1')
+    .replaceAll('data.split.testRows', '--test-rows')
     .replaceAll('data.missingValues', '--missing-values')
     .replaceAll('such as [].', "such as ''.")
     .replaceAll(/\bdata\.(label|text|ignore|categories|missing|classes|format)\b/g, '--$1')

@@ -6,6 +6,7 @@ import type { PackedUpload } from '../../client/upload/pack.ts';
 import { defined } from '../../lib/base/index.ts';
 import { CHAT_MODEL } from '../data/conversations.ts';
 import { TEXT_ARCHITECTURE } from '../data/read-file.ts';
+import { splitFieldsOf } from './held-out.ts';
 import type { FileInspection } from './inspect.ts';
 import { asksForLora, inLoraFlags, type LoraFlags, loraFieldsOf, withLoraFlags } from './lora-flags.ts';
 
@@ -89,10 +90,12 @@ export function newModel(found: FileInspection, upload: PackedUpload['source'], 
   if (hub === undefined && first !== undefined)
     throw usageError(`${first.flag} is for pretrained models, and this file is learned without one.`, 'Leave it out.');
   const isLora = kind === 'conversations' || asksForLora(options);
-  // LoRA chooses the number of test rows by their cost.
-  const testRows = options.testRows ?? (isLora ? undefined : Math.min(MAX_TEST_ROWS, Math.floor(rows / 5)));
+  // LoRA chooses the number of test rows by their cost, and a test file has its own.
+  const hasOwnCount = isLora || found.splitWay?.kind === 'given';
+  const testRows = options.testRows ?? (hasOwnCount ? undefined : Math.min(MAX_TEST_ROWS, Math.floor(rows / 5)));
   if (testRows !== undefined && 2 * testRows > rows)
     throw usageError(`--test-rows is more than half of the ${rows} rows.`, 'Lower it, or leave it out.');
+  const split = { ...(testRows && { testRows }), ...splitFieldsOf(found.splitWay) };
   const model = {
     apiVersion: API_VERSION,
     kind: 'Model',
@@ -105,7 +108,7 @@ export function newModel(found: FileInspection, upload: PackedUpload['source'], 
           hub === undefined
             ? (found.architecture ?? { preset: shape.length > 1 ? 'cnn' : 'mlp' })
             : { pretrained: defined({ hub, endpoint, lora: isLora ? { rank: 8 } : undefined }) },
-        data: { source: { upload }, ...found.data, ...(testRows && { split: { testRows } }) },
+        data: { source: { upload }, ...found.data, ...(Object.keys(split).length > 0 && { split }) },
         learning: {
           pace: 'adaptive',
           ...(kind === 'conversations' && { ...GENERATION_LEARNING, ...(!options.workers && IN_ROUNDS) }),

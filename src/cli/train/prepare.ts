@@ -9,6 +9,7 @@ import type { OnDataProgress } from '../../ml/data/index.ts';
 import type { Io } from '../io.ts';
 import type { Report } from '../up/show-steps.ts';
 import { pointToScript } from './code/source.ts';
+import { heldOutText } from './held-out.ts';
 import { type FileInspection, type InspectFlags, inspectFile, taskText } from './inspect.ts';
 import { baseOf, checkName, modelNameOf } from './new-model.ts';
 import { byteProgress, detail, runStep } from './steps.ts';
@@ -56,6 +57,7 @@ export async function prepare(flags: InspectFlags, earlier: TrainingSpec | undef
   );
   const pretrained = earlier === undefined ? baseOf(found, flags.base) : earlier.architecture.pretrained?.hub;
   detail('task', taskText({ ...found, data: { label: earlier?.data.label, ...found.data } }), io);
+  if (found.splitWay !== undefined) detail('split', `holds out ${heldOutText(found.splitWay)}`, io);
   if (pretrained !== undefined) detail('base', pretrained, io);
   for (const note of found.notes) detail('note', note, io);
   return { found, packed, isPretrained: pretrained !== undefined };

@@ -26,6 +26,20 @@ export interface DivideOptions extends SplitSizes {
   readonly limit: number;
   /** Number of different keys. */
   readonly distinct: number;
+  /** Present if the keys are those of groups, or are times. */
+  readonly by?: 'group' | 'time' | undefined;
+}
+
+const timeBits = new DataView(new ArrayBuffer(8));
+
+/**
+ * The rank of a time: the later, the lower. It has the first 52 bits of the size of the number, which tell dates a millisecond apart.
+ * Stored splits refer to these ranks, so they must never change.
+ */
+function rankOfTime(time: number): number {
+  timeBits.setFloat64(0, Math.abs(time));
+  const size = timeBits.getUint32(0) * 2 ** 21 + (timeBits.getUint32(4) >>> 11);
+  return 2 ** 52 - Math.sign(time) * size;
 }
 
 /** How many of the available rows are test rows. If there are too few, both sets shrink by the same factor. */
@@ -42,18 +56,22 @@ export function divideByRank(
   keys: Float64Array,
   options: DivideOptions,
 ): (RowSets & { readonly neededLimit: number }) | undefined {
-  const { seed, testRows, validationRows } = options;
-  const bounds = withTemporary(keys.map((key) => rankOf(key, seed)).sort(), (sorted) => boundsOf(sorted, options));
+  const { seed, testRows, validationRows, by } = options;
+  const rankOfKey = (key: number): number => (by === 'time' ? rankOfTime(key) : rankOf(key, seed));
+  // The rows of a group or a time are no repeats, so each has the same chance.
+  const choose = (rows: Rows, count: number): Rows =>
+    by === undefined ? mostDifferent(rows, keys, count) : rows.slice(0, count);
+  const bounds = withTemporary(keys.map(rankOfKey).sort(), (sorted) => boundsOf(sorted, options));
   if (bounds === undefined) return undefined;
   const { cut, limit, neededLimit } = bounds;
-  const isBelow = (rank: number) => (row: number) => rankOf(keys[row] as number, seed) < rank;
+  const isBelow = (rank: number) => (row: number) => rankOfKey(keys[row] as number) < rank;
   const [isTest, isHeldOut] = [isBelow(cut), isBelow(limit)];
   return withTemporary(shuffle(allRows({ rows: keys.length }), seeded(seed)), (order) => {
     const heldOut = rowsWhere(order, isHeldOut);
     const validation = rowsWhere(heldOut, (row) => !isTest(row));
     return {
-      test: mostDifferent(rowsWhere(heldOut, isTest), keys, testRows),
-      validation: mostDifferent(validation, keys, validationRows),
+      test: choose(rowsWhere(heldOut, isTest), testRows),
+      validation: choose(validation, validationRows),
       train: rowsWhere(order, (row) => !isHeldOut(row)),
       neededLimit,
     };
@@ -65,9 +83,9 @@ function boundsOf(
   sorted: Float64Array,
   options: DivideOptions,
 ): Record<'cut' | 'limit' | 'neededLimit', number> | undefined {
-  const { testRows, validationRows, distinct } = options;
-  const testEnd = endOfSet(sorted, 0, testRows, distinct);
-  const neededLimit = sorted[endOfSet(sorted, testEnd, validationRows, distinct)] ?? Number.MAX_SAFE_INTEGER;
+  const { testRows, validationRows } = options;
+  const testEnd = endOfSet(sorted, 0, testRows, options);
+  const neededLimit = sorted[endOfSet(sorted, testEnd, validationRows, options)] ?? Number.MAX_SAFE_INTEGER;
   const limit = Math.min(options.limit, neededLimit);
   const available = sorted.findIndex((rank) => rank >= limit);
   if (available < 0) return undefined;
@@ -76,13 +94,15 @@ function boundsOf(
 }
 
 /** Where a set of `wanted` rows ends in the sorted ranks. */
-function endOfSet(sorted: Float64Array, start: number, wanted: number, distinct: number): number {
-  const enough = Math.max(wanted, sorted.length * MAX_UNUSED_SHARE);
+function endOfSet(sorted: Float64Array, start: number, wanted: number, { distinct, by }: DivideOptions): number {
+  // The newest rows are the most useful ones to train on, so no more of them are given up than necessary.
+  const enough = by === 'time' ? wanted : Math.max(wanted, sorted.length * MAX_UNUSED_SHARE);
+  const maxWeight = by === 'time' ? sorted.length : (MAX_WEIGHT * sorted.length) / distinct;
   let end = start;
   for (let different = 0, rows = 0; end < sorted.length && different < wanted && rows < enough; different++) {
     const first = end;
     while (sorted[end] === sorted[first]) end++;
-    rows += Math.min(end - first, (MAX_WEIGHT * sorted.length) / distinct);
+    rows += Math.min(end - first, maxWeight);
   }
   return end;
 }

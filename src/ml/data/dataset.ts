@@ -1,4 +1,4 @@
-import type { TaskName } from '../../api/index.ts';
+import type { SplitWay, TaskName } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
 import { elementsOf } from '../../lib/codec/index.ts';
 import { DataError } from './errors.ts';
@@ -34,12 +34,21 @@ export interface Dataset {
   readonly identities?: Int32Array | undefined;
   /** The key of each row, if it cannot be computed from the features. See row-keys.ts. */
   readonly keys?: Float64Array | undefined;
+  /** Present with `data.split.group`, `time` or `given`. */
+  readonly splitBy?: SplitBy | undefined;
   /** If rows of the file were split into pieces, which follow each other: for each piece, a number for its row. */
   readonly pieceOf?: Int32Array | undefined;
   /** Copies the features of these rows, unscaled, one row after another. */
   read(rows: Int32Array): Float32Array;
   /** Deletes the scratch file. */
   close(): void;
+}
+
+/** What decides whether a row is held out. */
+export interface SplitBy {
+  readonly kind: SplitWay['kind'];
+  /** For each row: a hash of its group, its time (dates in seconds since 1970), or one of GIVEN_SETS. */
+  readonly values: Float64Array;
 }
 
 /** One label for each row: classes from 0 to classes - 1, or quantities as the file has them. */

@@ -19,6 +19,7 @@ export { ScratchFile } from './files/scratch-file.ts';
 export { redactedUrl } from './files/shown-address.ts';
 export { type ArchivedFile, isContent } from './files/zip.ts';
 export { sha256OfData } from './full-digest.ts';
+export { GIVEN_SETS } from './given-split.ts';
 export { filesIn } from './images/image-files.ts';
 export { decodePhoto } from './images/photo.ts';
 export { cubic, type Resampling, resampled } from './images/resample.ts';
@@ -66,6 +67,7 @@ export { suggestSchema } from './suggest-schema.ts';
 export {
   asOwn,
   type DataSpec,
+  givenPartsOf,
   noOwnData,
   OWN_DATA,
   ownSpec,
@@ -88,5 +90,5 @@ export {
   unlabelledExamples,
 } from './unlabelled/unlabelled-examples.ts';
 export { unlabelledRecords } from './unlabelled/unlabelled-records.ts';
-export { defaultValidationRows, holdOut, identitiesOf } from './validation-rows.ts';
+export { defaultValidationRows, holdOut, identitiesOf, MAX_DEFAULT_VALIDATION_ROWS } from './validation-rows.ts';
 export { withoutRepeats } from './without-repeats.ts';

@@ -4,6 +4,8 @@ import type { SplitRecord } from '../../api/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
 import { divideByRank, type RowSets, type SplitSizes, testRowsAmong } from './content-split.ts';
 import type { Dataset } from './dataset.ts';
+import { DataError } from './errors.ts';
+import { divideAsGiven, keysIn } from './given-split.ts';
 import { withTemporary } from './row-arrays.ts';
 import { keyColumnsOf, keysOf } from './row-keys.ts';
 import { concatRows, splitRows } from './split.ts';
@@ -15,6 +17,14 @@ const MIN_ROWS = 20;
 const USUAL_REPEATS = 16;
 /** With fewer different rows than this, twice is enough. */
 const FEW_ROWS = 64;
+
+const NOTHING_LEFT = {
+  group:
+    'The held-out groups leave no group to train on. Lower data.split.testRows, or set data.split.group to a column with more values.',
+  time: 'The held-out rows leave no earlier row to train on. Lower data.split.testRows, or set data.split.time to a column with more values.',
+  given:
+    'The test files have no usable rows, or the training files have too few other rows. Use files with different rows.',
+} as const;
 
 /** What a split continues: nothing, an earlier split, or the split by position, which is all that releases up to 0.3.0 know. */
 export type SplitBasis = 'none' | 'position' | SplitRecord;
@@ -31,6 +41,8 @@ export interface StableSplitOptions extends SplitSizes {
   readonly hasPieces?: boolean;
   /** The columns that texts were joined from. */
   readonly text?: unknown;
+  /** The column that `splitBy` of the table comes from. */
+  readonly column?: string | undefined;
 }
 
 /** What a validator needs to know of a split. */
@@ -59,6 +71,7 @@ interface Choice extends RowSets, Pick<SplitSummary, 'record' | 'neededLimit'> {
 interface Context extends StableSplitOptions {
   readonly table: Dataset;
   readonly keys: Float64Array;
+  /** Number of different keys, or of different groups. */
   readonly distinct: number;
   readonly columns: string;
 }
@@ -66,12 +79,21 @@ interface Context extends StableSplitOptions {
 /**
  * Splits a table. If the record of the result has the same ranks as the basis, no held-out row was a training row in any split that
  * led to that basis. With that record as the basis, the result is the same again. The sizes must leave rows to train on.
+ * @throws DataError if the groups, times or given sets of the table leave none
  */
 export function stableSplit(table: Dataset, options: StableSplitOptions): RowSets & { readonly summary: SplitSummary } {
   const keys = keysOf(table);
   const [distinct, rows] = withTemporary(distinctOf(keys), (all) => [all.length, digestOf(all)] as const);
-  const columns = digestOf(JSON.stringify([keyColumnsOf(table), options.text]));
-  const context = { ...options, table, keys, columns, distinct };
+  const { splitBy } = table;
+  const groups =
+    splitBy?.kind === 'group' ? withTemporary(distinctOf(splitBy.values), ({ length }) => length) : undefined;
+  const context = {
+    ...options,
+    table,
+    keys,
+    columns: columnsDigestOf(table, keys, options),
+    distinct: groups ?? distinct,
+  };
   const initial = initialSplit(context, 0);
   const { record, neededLimit, isAsWritten = false, ...sets } = continued(context) ?? initial;
   const [testRows, validationRows] = [sets.test.length, sets.validation.length];
@@ -79,17 +101,30 @@ export function stableSplit(table: Dataset, options: StableSplitOptions): RowSet
     ...{ record, neededLimit, testRows, validationRows },
     isByPosition: isAsWritten && (options.isConstant === true || isInheritedSplit(record)),
     isInitial: deepEqual(record, initial.record),
-    isShort: testRows < options.testRows || validationRows < options.validationRows,
+    isShort:
+      splitBy?.kind === 'given'
+        ? record.limit < neededLimit && validationRows < options.validationRows
+        : testRows < options.testRows || validationRows < options.validationRows,
     hasRepeats: record.position !== undefined && hasRepeats(keys, sets),
     rows,
   };
   return { ...sets, summary };
 }
 
+/** See SplitRecord.columns. Groups and times keep their ranks when other columns change. */
+function columnsDigestOf(table: Dataset, keys: Float64Array, { text, column }: StableSplitOptions): string {
+  const { splitBy } = table;
+  const ofKeys = JSON.stringify([keyColumnsOf(table), text]);
+  if (splitBy === undefined) return digestOf(ofKeys);
+  if (splitBy.kind !== 'given') return digestOf(JSON.stringify([splitBy.kind, column?.toLowerCase()]));
+  return digestOf(ofKeys, distinctOf(keysIn(keys, splitBy.values, ['test', 'validation'])));
+}
+
 /** Undefined if the basis says nothing about this table. */
 function continued(context: Context): Choice | undefined {
   const { basis, testRows, validationRows } = context;
   if (basis === 'position') {
+    if (context.table.splitBy !== undefined) return undefined;
     const split = byPosition(context, context);
     return context.isConstant ? split : { ...split, record: { ...split.record, isInherited: true } };
   }
@@ -106,13 +141,23 @@ function continued(context: Context): Choice | undefined {
 
 function initialSplit(context: Context, resets: number): Choice {
   const { table, distinct, seed, columns, isConstant, hasPieces } = context;
+  const unlimited = { seed, columns, resets, limit: Number.MAX_SAFE_INTEGER };
+  if (table.splitBy !== undefined) {
+    const split = byContent(context, { ...unlimited, by: table.splitBy.kind });
+    if (split !== undefined && split.test.length > 0) return split;
+    throw new DataError('DataMalformed', NOTHING_LEFT[table.splitBy.kind]);
+  }
   const hasFewInputs = !hasPieces && table.rows >= distinct * (distinct < FEW_ROWS ? 2 : USUAL_REPEATS);
   if (hasFewInputs || (isConstant && distinct === table.rows)) return byPosition(context, context);
-  return byContent(context, { seed, columns, resets, limit: Number.MAX_SAFE_INTEGER }) ?? byPosition(context, context);
+  return byContent(context, unlimited) ?? byPosition(context, context);
 }
 
 function byContent(context: Context, basis: SplitRecord): Choice | undefined {
-  const divided = divideByRank(context.keys, { ...context, seed: basis.seed, limit: basis.limit });
+  const { keys, table } = context;
+  const { kind, values = keys } = table.splitBy ?? {};
+  const options = { ...context, seed: basis.seed, limit: basis.limit };
+  const divided =
+    kind === 'given' ? divideAsGiven(keys, values, options) : divideByRank(values, { ...options, by: kind });
   return divided && { ...divided, record: { ...basis, limit: Math.min(basis.limit, divided.neededLimit) } };
 }
 

@@ -1,5 +1,12 @@
 import { tmpdir } from 'node:os';
-import { hasOwnProbe, type ModelData, type OwnReading, type TaskName } from '../../api/index.ts';
+import {
+  hasOwnProbe,
+  type ModelData,
+  type OwnReading,
+  type SplitWay,
+  splitWayOf,
+  type TaskName,
+} from '../../api/index.ts';
 import { readIdx } from './arrays/idx.ts';
 import { readNpy, readNpz } from './arrays/npz.ts';
 import type { Dataset, ReadContext } from './dataset.ts';
@@ -14,6 +21,7 @@ import { DEFAULT_DATA_LIMITS } from './files/limits.ts';
 import type { ImageSource } from './images/image-files.ts';
 import { readImages } from './images/images.ts';
 import { readOwnCells } from './own/read-own-cells.ts';
+import { givenPartsIn, noGivenSets } from './parts/given-parts.ts';
 import { joinParts } from './parts/join-parts.ts';
 import { type TableParts, tablePartsIn } from './parts/table-parts.ts';
 import type { TableSchema, TimeUnits } from './schema.ts';
@@ -121,10 +129,12 @@ export async function prepareData(init: DataInit, context: ReadContext): Promise
  * @throws DataError if `data.schema` contradicts itself
  */
 export function tableSpecOf(data: DataSpec, task: TaskName | undefined, inferred?: TableSchema): TableSpec {
-  if (data.schema === undefined) return { ...data, task, schema: inferred };
+  const splitWay = splitWayOf(data.split);
+  if (data.schema === undefined) return { ...data, task, splitWay, schema: inferred };
   return {
     ...data,
     task,
+    splitWay,
     schema: declaredSchema(data.schema, data),
     classes: data.schema.classes?.length,
     isDeclared: true,
@@ -145,7 +155,9 @@ export function asOwn<S extends Pick<TableSpec, 'label' | 'dialect'>>(spec: S, o
 }
 
 /** How the validator's own table is read: its columns and classes are matched with those of the shared table. */
-export function ownSpec(spec: TableSpec, schema: TableSchema | undefined, own?: OwnReading): TableSpec {
+export function ownSpec(shared: TableSpec, schema: TableSchema | undefined, own?: OwnReading): TableSpec {
+  // It has no held-out rows. Its groups are needed, so that those which the shared table holds out are not trained on.
+  const spec = { ...shared, splitWay: shared.splitWay?.kind === 'group' ? shared.splitWay : undefined };
   if (schema === undefined) return asOwn(spec, own);
   const { label, ...rest } = spec;
   // `label` may be a position, which is valid for the shared table only.
@@ -171,6 +183,8 @@ export interface TableSpec
   readonly timeUnits?: TimeUnits | undefined;
   /** Whether `schema` is that of `data.schema`. Then other columns are left out. */
   readonly isDeclared?: boolean | undefined;
+  /** How rows are held out; absent: by their content. */
+  readonly splitWay?: SplitWay | undefined;
   /** Present for a validator's own file. */
   readonly own?: OwnReading | undefined;
 }
@@ -225,9 +239,17 @@ export async function readFile<T extends Pick<Dataset, 'notes'>>(
 ): Promise<T> {
   const { records, labels } = 'records' in file ? file : { records: file, labels: undefined };
   const labelFile = labels === undefined || 'folder' in labels ? undefined : labelsSource(labels, spec);
-  const options = { format: spec.format, dialect: spec.dialect, isIgnored: readers.isIgnored ?? ignoring(spec.ignore) };
+  const isUnused = readers.isIgnored ?? ignoring(spec.ignore);
+  const isSplitColumn = ignoring([spec.splitWay?.column ?? []].flat());
+  const isIgnored = (column: string): boolean => isUnused(column) && !isSplitColumn(column);
+  const options = { format: spec.format, dialect: spec.dialect, isIgnored };
   const readParts = async (parts: TableParts): Promise<T> =>
     readers.table(await joinParts(parts, options), await tableSpec(spec, labelFile, context));
+  if (spec.splitWay?.kind === 'given') {
+    const parts = await givenPartsOf(records, name, spec, context);
+    if (parts === undefined) throw noGivenSets(name);
+    return readParts(parts);
+  }
   if ('folder' in records) {
     const mayBeTable = spec.format === 'auto' || isTable(spec.format);
     const parts =
@@ -274,6 +296,20 @@ export async function readFile<T extends Pick<Dataset, 'notes'>>(
       }
       return readers.arrays(() => readIdx(source, labelFile, spec, context));
   }
+}
+
+/** The tables for training, validation and testing; undefined unless the file is a folder or an archive with such. @throws DataError */
+export async function givenPartsOf(
+  file: DataBytes,
+  name: string,
+  { format }: Pick<TableSpec, 'format'>,
+  context: ReadContext,
+): Promise<TableParts | undefined> {
+  if ('folder' in file) return givenPartsIn({ ...file, name }, format === 'auto', context);
+  const source = watchedSource(sourceOf(file, name), context.onProgress);
+  return (await formatOf(source, format, context)) === 'archivedTable'
+    ? givenPartsIn(source, false, context)
+    : undefined;
 }
 
 /** The spec for a table, with the labels if they are in a separate file. */

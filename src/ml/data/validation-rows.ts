@@ -5,7 +5,7 @@ import type { Rows } from './split.ts';
 /** By default this share of the training rows is held out for validation, */
 const DEFAULT_SHARE = 0.1;
 /** but at most this many: more rows make the comparison of versions slower, and hardly more reliable. */
-const MAX_DEFAULT_ROWS = 2000;
+export const MAX_DEFAULT_VALIDATION_ROWS = 2000;
 /** Rows that are read at once. */
 const READ_ROWS = 256;
 /** Number of counters for equal rows. A power of two. */
@@ -13,7 +13,7 @@ const COUNTERS = 1 << 20;
 
 /** Default number of validation rows among this many rows that are not test rows. */
 export const defaultValidationRows = (rows: number): number =>
-  Math.min(MAX_DEFAULT_ROWS, Math.max(1, Math.round(rows * DEFAULT_SHARE)), rows - 1);
+  Math.min(MAX_DEFAULT_VALIDATION_ROWS, Math.max(1, Math.round(rows * DEFAULT_SHARE)), rows - 1);
 
 /**
  * Holds out `count` of the training rows for validation: those with the lowest hash of their features. It belongs to the split

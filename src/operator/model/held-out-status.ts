@@ -6,12 +6,13 @@ const NEW_MODEL = 'Measure it on new rows, or create the Model again.';
 
 const CAUSES: Readonly<Record<Leak, string>> = {
   SplitChanged:
-    'rows that it was trained on may be held out now. The data or data.split changed under weights of release 0.3.0 or earlier, or ' +
-    `too few of the rows that it never saw are left. ${NEW_MODEL}`,
+    'rows that it was trained on may be held out now. The data or data.split changed under weights of release 0.3.0 or earlier, ' +
+    `data.split has another group, time or given, or too few of the rows that it never saw are left. ${NEW_MODEL}`,
   RepeatedRows:
     'training rows repeat held-out rows, or are pieces of the same text. The data have too few different rows to keep them apart, ' +
     'or were split by release 0.3.0 or earlier. Measure it on new rows, or create the Model again with more different rows.',
   ColumnsChanged: `the columns have changed, so the rows that it was trained on cannot be recognized. ${NEW_MODEL}`,
+  TestFileChanged: `the test or validation files have changed, and their new rows may have been among earlier training rows. ${NEW_MODEL}`,
   StartModel:
     'the existing adapter or the model of architecture.from may have been trained on the held-out rows. Measure it on new rows.',
   OtherRows: `the data have changed, and new held-out rows may have been among the rows of validators or users. ${NEW_MODEL}`,

@@ -422,6 +422,8 @@ const LISTED: Readonly<Record<string, Sample>> = {
   'Model.data.sha256': { valid: [SHA], nonsense: ['E'.repeat(64), 'abc'] },
   'Model.data.label': { valid: ['class', 'ümlaut "quoted"'], nonsense: ['\n', '\u0000'] },
   'Model.data.ignore': { valid: [['id'], ['first', '3']], nonsense: [[], [''], ['\n']] },
+  'Model.data.split.group': { valid: ['patient', '3'], nonsense: ['', '\n'] },
+  'Model.data.split.time': { valid: ['day', 'first'], nonsense: ['', '\n'] },
   'Model.data.split.explicit': { valid: [['testRows']], nonsense: [['seed']] },
   'Model.learning.explicit': { valid: [['batchSize'], ['fanout']], nonsense: [['seed']] },
   'Model.learning.optimizer.explicit': { valid: [['learningRate']], nonsense: [['seed']] },

@@ -3,6 +3,7 @@ import { labelReader } from '../label-reader.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import { type CsvOptions, noRows, openedTable } from '../text/csv.ts';
 import { RowWriter } from '../text/row-writer.ts';
+import { splitColumnOf } from '../text/split-column.ts';
 import { joinedText } from '../text/text-columns.ts';
 import { DIGEST_SHAPE, digestOfExample, ExampleStore } from './example-store.ts';
 import type { RawExamples } from './types.ts';
@@ -22,6 +23,7 @@ export async function readTextExamples(
   const { name: file } = source;
   const { decimal } = source.dialect;
   const { task, classes = 0, missing, missingValues, beside } = wanted;
+  const split = await splitColumnOf(opened);
   const store = new ExampleStore(file, context);
   const builder = new TableBuilder({ file, shape: DIGEST_SHAPE, classes, task, kind: 'uint8' }, context);
   const writer = new RowWriter({
@@ -42,6 +44,7 @@ export async function readTextExamples(
       isNamed: beside !== undefined || (wanted.label ?? 'last') !== 'last',
     }),
     problems,
+    split,
     beside,
   });
   try {

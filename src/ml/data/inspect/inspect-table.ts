@@ -13,6 +13,7 @@ import { type CsvOptions, noRows, openedTable, readCells } from '../text/csv.ts'
 import type { Layout } from '../text/layout.ts';
 import { isPlace } from '../text/text-columns.ts';
 import { columnsIn, guessLabel, leaks, namesOf, type SampledColumn, SENTENCE_WORDS } from './column-roles.ts';
+import { dependenceNotes, splitNotes } from './dependent-rows.ts';
 import { hasOverlookedHeader } from './doubtful-headers.ts';
 import { taskNotes } from './doubtful-task.ts';
 import { classNames, type Inspection, type InspectOptions } from './inspection.ts';
@@ -73,6 +74,8 @@ async function inspectRows(
     : table;
   const read = await (wanted.text === undefined ? readCells : readTextExamples)(sample, wanted, context);
   read.close();
+  const { splitBy } = 'digests' in read ? read.digests : read;
+  const isRandom = splitBy === undefined && !isSettled;
   return {
     ...guess,
     kind: wanted.text === undefined ? 'table' : 'texts',
@@ -84,6 +87,8 @@ async function inspectRows(
       ...(given.label === undefined && !isSettled ? [`To predict another column than ${label}, set data.label.`] : []),
       ...listLabelNotes(layout),
       ...guess.notes,
+      ...(splitBy === undefined ? [] : splitNotes(splitBy)),
+      ...(isRandom ? dependenceNotes(layout, columnsIn(table, layout, records, given.missingValues), guess.task) : []),
       ...besideTextNotes(table, wanted, context, stepsToColumns(options)),
       ...(isSampled ? [`A sample of ${records.length} rows was checked. Validators check all.`] : []),
       ...(read.notes ?? []),

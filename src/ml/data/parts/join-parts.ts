@@ -2,6 +2,7 @@
 import type { ModelData } from '../../../api/index.ts';
 import { DataError, NoRowsError } from '../errors.ts';
 import { tableFormatOf } from '../files/file-format.ts';
+import { GIVEN_SETS, type GivenSet } from '../given-split.ts';
 import { listed } from '../names.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import type { TableRecord } from '../text/cells.ts';
@@ -19,6 +20,7 @@ type Names = readonly string[];
 
 interface OpenPart {
   readonly table: CellTable;
+  readonly set: GivenSet | undefined;
   readonly partitions: ReturnType<typeof partitionsOf>;
 }
 
@@ -36,6 +38,8 @@ export async function joinParts(parts: TableParts, options: Options): Promise<Ce
   const notes = new Set([...parts.notes, ...(from === 0 ? [] : ['The first column has no name. It is left out.'])]);
   let isValidText = true;
   let current: CellTable | undefined;
+  /** The first row of each given set. Sets come in the order of their numbers. */
+  const starts: number[] = [];
 
   async function* records(): AsyncGenerator<Iterable<TableRecord>> {
     if (names !== undefined) yield [{ row: 0, cells: [...added(first).map(([name]) => name), ...names.slice(from)] }];
@@ -46,6 +50,7 @@ export async function joinParts(parts: TableParts, options: Options): Promise<Ce
     })) {
       const table = inTimeUnits(part.table, timeUnits);
       const { above, order } = columnsOf(table, names, first.table.name);
+      if (part.set !== undefined) starts[GIVEN_SETS[part.set]] ??= row + 1;
       const values = added(part).map(([, value]) => value);
       function* joined(group: Iterable<TableRecord>): Generator<TableRecord> {
         for (const record of group) {
@@ -75,6 +80,7 @@ export async function joinParts(parts: TableParts, options: Options): Promise<Ce
     get notes() {
       return [...notes];
     },
+    setOf: (row) => starts.findLastIndex((start) => start <= row),
     isValidText: () => isValidText && current?.isValidText() !== false,
     records,
   };
@@ -82,10 +88,10 @@ export async function joinParts(parts: TableParts, options: Options): Promise<Ce
 
 /** Programs also write parts without rows. */
 async function* openParts(parts: TableParts, options: Options): AsyncGenerator<OpenPart> {
-  for await (const { path, source, context } of parts.each()) {
+  for await (const { path, source, context, set } of parts.each()) {
     try {
       const format = await tableFormatOf(source, context, options.format);
-      yield { table: await openTable(source, format, options, context), partitions: partitionsOf(path) };
+      yield { table: await openTable(source, format, options, context), set, partitions: partitionsOf(path) };
     } catch (error) {
       if (!(error instanceof NoRowsError)) throw error;
     }

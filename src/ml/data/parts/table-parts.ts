@@ -9,6 +9,7 @@ import { tooLarge } from '../files/store-bytes.ts';
 import { splitTableIn } from '../files/table-companions.ts';
 import { unpackedFile } from '../files/unpacked-file.ts';
 import { type ArchivedFile, isContent } from '../files/zip.ts';
+import type { GivenSet } from '../given-split.ts';
 import { filesIn, type ImageSource } from '../images/image-files.ts';
 import { isPngOrJpeg } from '../images/image-index.ts';
 import { listed } from '../names.ts';
@@ -25,6 +26,8 @@ export const BOOKKEEPING = /(^|\/)_[^/=]*(\/|$)/;
 export interface Part {
   readonly path: string;
   readonly source: ByteSource;
+  /** Present with `data.split.given`. */
+  readonly set?: GivenSet;
   /** With this part's share of the limits. */
   readonly context: ReadContext;
 }

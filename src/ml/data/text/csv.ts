@@ -1,3 +1,4 @@
+import type { SplitWay } from '../../../api/index.ts';
 import { defined } from '../../../lib/base/index.ts';
 import { elementsOf } from '../../../lib/codec/index.ts';
 import { columnsOf, type Dataset, type ReadContext, TableBuilder } from '../dataset.ts';
@@ -20,6 +21,7 @@ import { headOf, recordsOf } from './records.ts';
 import { headerIn, withoutRepeatedHeader } from './repeated-header.ts';
 import { RowWriter } from './row-writer.ts';
 import type { SeparateLabels } from './separate-labels.ts';
+import { splitColumnOf } from './split-column.ts';
 import { type DateOrder, type Decimal, isListed, kindOf } from './values.ts';
 
 /** What the spec says about a table. All fields are optional. */
@@ -32,6 +34,8 @@ export interface CsvOptions extends LabelOptions {
   readonly text?: readonly string[] | undefined;
   /** Columns to leave out. */
   readonly ignore?: readonly string[] | undefined;
+  /** How rows are held out; absent: by their content. */
+  readonly splitWay?: SplitWay | undefined;
   /** Numeric columns that are categorical. */
   readonly categories?: readonly string[] | undefined;
   /** How rows with missing cells are handled; absent: `refuse`. */
@@ -241,6 +245,7 @@ async function rowsOf(opened: Opened, columns: readonly SourceColumn[]): Promise
     isValidText: wanted.beside === undefined ? source.isValidText : undefined,
     isNamed: wanted.beside !== undefined || (wanted.label !== undefined && wanted.label !== 'last'),
   });
+  const split = await splitColumnOf(opened);
   const builder = new TableBuilder({ file, shape: arranged, classes: classes ?? 0, task, kind: 'float32' }, context);
   const writer = new RowWriter({
     file,
@@ -255,6 +260,7 @@ async function rowsOf(opened: Opened, columns: readonly SourceColumn[]): Promise
     builder,
     labels,
     problems,
+    split,
     beside: wanted.beside,
   });
   try {

@@ -1,5 +1,5 @@
 /** Determines which columns of a table are features, which is the label, and which are ignored. Pure. */
-import type { TaskName } from '../../../api/index.ts';
+import type { SplitWay, TaskName } from '../../../api/index.ts';
 import { DataError } from '../errors.ts';
 import { listed } from '../names.ts';
 import { Problems } from '../problems.ts';
@@ -22,6 +22,7 @@ export interface ColumnOptions {
   readonly text?: readonly string[] | undefined;
   /** Columns to leave out. */
   readonly ignore?: readonly string[] | undefined;
+  readonly splitWay?: SplitWay | undefined;
   readonly header?: 'present' | 'absent' | undefined;
   /** The columns of the model's table, if this is a different table. */
   readonly schema?: TableSchema | undefined;
@@ -47,6 +48,8 @@ export interface Layout {
   readonly features: readonly number[];
   /** Index of the label column; -1 if the labels are in another file. */
   readonly labelAt: number;
+  /** Index of the column of `data.split.group` or `data.split.time`. */
+  readonly splitAt?: number | undefined;
   readonly notes: readonly string[];
   /** The first records. */
   readonly sample: readonly TableRecord[];
@@ -84,6 +87,8 @@ export function layoutOf(
   const index = names !== undefined && (isNumbered || isIndex(names[0] ?? '', below)) ? 0 : -1;
   if (index === 0) notes.push('The first column has no name and only numbers the rows. It is left out.');
   const columns = { file, names, width };
+  const { kind, column } = options.splitWay ?? {};
+  const splitAt = column === undefined ? undefined : columnFor(column, `data.split.${kind}`, columns);
   const ignored = new Set(
     (options.ignore ?? []).flatMap((name) => {
       // A validator's own table need not have the columns that are left out.
@@ -101,7 +106,8 @@ export function layoutOf(
     options.hasLabelsBeside === true ? -1 : labelOf(options, { ...columns, given }, candidates, below, notes);
   const features = candidates.filter((at) => at !== labelAt);
   const standard = names === undefined ? `row ${below[0]?.row ?? 1}` : 'the header';
-  if (texts !== undefined) return { above, width, standard, names, features: texts, labelAt, notes, sample: below };
+  const common = { above, width, standard, names, labelAt, splitAt, notes, sample: below };
+  if (texts !== undefined) return { ...common, features: texts };
   if (schema === undefined || schema.columns.length === 0) {
     // A short record ends every count, so only the columns that all records have are examined.
     const shortest = below.reduce((least, { cells }) => Math.min(least, cells.length), width);
@@ -109,10 +115,10 @@ export function layoutOf(
       const [note] = [...countingNote(at, names, below), ...numericIdNotes(names?.[at] ?? '', at, below)];
       if (note !== undefined) notes.push(note);
     }
-    return { above, width, standard, names, features, labelAt, notes, sample: below };
+    return { ...common, features };
   }
   const matched = matchedColumns(schema, columns, features, options.isDeclared === true);
-  return { above, width, standard, names, features: matched, labelAt, notes, sample: below };
+  return { ...common, features: matched };
 }
 
 /** The names that a header has, if the spec or the schema gives some. */

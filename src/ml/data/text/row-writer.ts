@@ -12,6 +12,7 @@ import { MissingCells } from './missing-cells.ts';
 import { invalidCell, missingCell, totalNotes, wrongWidth } from './row-problems.ts';
 import type { SeparateLabels } from './separate-labels.ts';
 import { isSign } from './signs.ts';
+import type { SplitColumn } from './split-column.ts';
 import { joinedText } from './text-columns.ts';
 import { type Decimal, isListed, isMissing, isNullWord, plainNumber } from './values.ts';
 
@@ -36,6 +37,7 @@ export interface RowOptions {
   /** The labels, if they are in another file. */
   readonly beside: SeparateLabels | undefined;
   readonly problems: Problems;
+  readonly split?: SplitColumn | undefined;
 }
 
 /** Converts text records to rows of numbers, and keeps the range of each column. After a problem, it only checks the records. */
@@ -95,6 +97,7 @@ export class RowWriter {
       problems.add('width', row, () => wrongWidth(file, layout, record));
       return;
     }
+    if (this.#options.split?.read(record) === false) return;
     const { features } = layout;
     const into = builder.next;
     this.#keys.begin();
@@ -122,7 +125,7 @@ export class RowWriter {
 
   /** @throws DataError with all problems of the table */
   finish(schema: Omit<TableSchema, 'classes'>, notes: readonly string[]): Dataset {
-    const { builder, labels, file, beside, problems } = this.#options;
+    const { builder, labels, file, beside, problems, split } = this.#options;
     try {
       if (beside !== undefined && beside.count !== this.#records) {
         throw new DataError(
@@ -133,6 +136,7 @@ export class RowWriter {
       // The labels as a whole can only be judged if nearly all of them were read.
       if (this.#hasWrongLabel || this.#labelled <= 0.9 * (this.#records - this.#dropped)) problems.check();
       if (this.#labelled === 0) {
+        split?.checkNotEmpty();
         const why = this.#dropped === 0 ? 'a header but no rows' : 'no row without missing cells';
         const advice = this.#missing.notes(0, this.#dropped).slice(-1)[0] ?? 'Use a CSV file with one record per row.';
         throw new DataError('DataMalformed', `${file} has ${why}. ${advice}`);
@@ -150,7 +154,8 @@ export class RowWriter {
           ...this.#missing.notes(builder.rows, this.#dropped),
         ],
       });
-      return this.#options.columns.length === 0 ? table : { ...table, keys: this.#keys.finish() };
+      const keyed = this.#options.columns.length === 0 ? table : { ...table, keys: this.#keys.finish() };
+      return split?.finish(keyed) ?? keyed;
     } catch (error) {
       this.discard();
       throw problems.endedBy(error);
@@ -238,6 +243,7 @@ export class RowWriter {
     if (!problems.isEmpty) return;
     builder.add(value);
     this.#keys.end();
+    this.#options.split?.keep();
   }
 
   /** Whether a label that usually means a missing one is a class. */

@@ -97,6 +97,7 @@ async function tableOf(examples: RawExamples, parts: readonly Part[], context: E
       ...builder.finish({ schema, notes }),
       identities: identitiesOf(examples.digests),
       keys: keysOf(examples.digests),
+      splitBy: examples.digests.splitBy,
     };
   } catch (error) {
     builder.discard();

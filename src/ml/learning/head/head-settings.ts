@@ -62,7 +62,7 @@ function optimizerOf(given: Optimizer): Optimizer {
 
 function splitOf(spec: LearnableModelSpec, rows: number): LearnableModelSpec['data']['split'] {
   const { split, partition } = spec.data;
-  if (hasOwnProbe(spec.data)) return split;
+  if (hasOwnProbe(spec.data) || split.given === true) return split;
   const most = Math.ceil(rows * MAX_TEST_SHARE[partition === 'own' ? 'own' : 'shared']);
   const testRows = chosenTestRows(split) ?? Math.min(DEFAULT_TEST_ROWS, most);
   const left = rows - testRows;

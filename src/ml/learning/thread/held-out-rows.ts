@@ -1,10 +1,12 @@
-import { chosenTestRows, hasOwnProbe, hasValidationRows, servingPolicyOf } from '../../../api/index.ts';
+import { chosenTestRows, hasOwnProbe, hasValidationRows, servingPolicyOf, splitWayOf } from '../../../api/index.ts';
 import {
   checkTestRows,
   concatRows,
   DataError,
   type Dataset,
   defaultValidationRows,
+  GIVEN_SETS,
+  MAX_DEFAULT_VALIDATION_ROWS,
   type Rows,
   referenceRows,
   rowsWhere,
@@ -41,9 +43,16 @@ export function heldOutRows(
   const { spec, probeSeed } = model;
   const { data } = spec;
   const isNeeded = hasValidationRows(spec, servingPolicyOf(spec));
-  const sizes = { seed: data.split.seed, ...sizesOf(table.rows, spec, isNeeded) };
+  const way = splitWayOf(data.split);
+  if (way !== undefined && table.splitBy?.kind !== way.kind)
+    throw new DataError('DataMalformed', `data.split.${way.kind} is for tables, but the data are none. Remove it.`);
+  const counts =
+    table.splitBy?.kind === 'given'
+      ? givenSizesOf(table.splitBy.values, spec, isNeeded)
+      : sizesOf(table.rows, spec, isNeeded);
+  const sizes = { seed: data.split.seed, ...counts };
   const split = stableSplit(table, {
-    ...{ ...sizes, basis, text: data.text },
+    ...{ ...sizes, basis, text: data.text, column: way?.column },
     isConstant: data.source?.builtin !== undefined,
     hasPieces: spec.task === 'generation',
   });
@@ -86,6 +95,23 @@ function sizesOf(
     `The data have ${left} rows besides the test rows and data.split.validationRows is ${validationRows}, so nothing is left to ` +
       'train on. Set it to about a tenth of the rows, or remove it.',
   );
+}
+
+/** All rows of the test files are used, unless the spec asks for fewer. */
+function givenSizesOf(
+  sets: Float64Array,
+  { data }: LearnableModelSpec,
+  isValidated: boolean,
+): Pick<SplitSummary, 'testRows' | 'validationRows'> {
+  const rowsIn = (set: number): number => sets.reduce((rows, one) => rows + Number(one === set), 0);
+  const [train, validation] = [rowsIn(GIVEN_SETS.train), rowsIn(GIVEN_SETS.validation)];
+  const isOwn = hasOwnProbe(data);
+  const drawn = isOwn ? probeSizeOf(train) : defaultValidationRows(train);
+  const usual = validation > 0 ? Math.min(validation, MAX_DEFAULT_VALIDATION_ROWS) : drawn;
+  return {
+    testRows: chosenTestRows(data.split) ?? sets.length,
+    validationRows: data.split.validationRows ?? (isOwn || isValidated ? usual : 0),
+  };
 }
 
 const probeSizeOf = (rows: number): number =>

@@ -46,12 +46,19 @@ export function leadsTo(basis: SplitBasis, { record, neededLimit, isInitial, isB
   return hasSameRanks(basis, record) && Math.min(basis.limit, neededLimit) === record.limit;
 }
 
+/** Why two records give rows different ranks. */
+function causeOfChange(before: SplitRecord, now: SplitRecord): Leak {
+  if (before.by !== now.by || before.columns === now.columns) return 'SplitChanged';
+  if (now.by === undefined) return 'ColumnsChanged';
+  return now.by === 'given' ? 'TestFileChanged' : 'SplitChanged';
+}
+
 /** Why weights with this history may have seen the held-out rows of a split, whatever its limit is. */
 export function leaksAfter(history: HeldOutHistory | undefined, { record, rows }: SplitSummary): readonly Leak[] {
   if (history === undefined) return [];
   const { split, leak, compared = rows } = history;
   const leaks: Leak[] = leak === undefined ? [] : [leak];
-  if (!hasSameRanks(split, record)) leaks.push(split.columns === record.columns ? 'SplitChanged' : 'ColumnsChanged');
+  if (!hasSameRanks(split, record)) leaks.push(causeOfChange(split, record));
   if (compared !== rows) leaks.push('OtherRows');
   return leaks;
 }

@@ -6,6 +6,7 @@ import {
   hasOwnProbe,
   type Leak,
   type SplitRecord,
+  splitWayOf,
 } from '../../../api/index.ts';
 import { deepEqual } from '../../../lib/base/index.ts';
 import type { SplitBasis, SplitSummary } from '../../../ml/data/index.ts';
@@ -173,10 +174,13 @@ export class SplitKeeper {
 
   #agreed(): SplitBasis {
     const { knowSplits, voters } = this.#options;
-    const [own, isInherited] = [this.#history?.split, this.#isInherited()];
-    if (hasOwnProbe(this.#started().model.spec.data)) return own ?? (isInherited ? 'position' : 'none');
+    const { data } = this.#started().model.spec;
+    // Releases that split by position refuse a Model with another way to split, so there is nothing to keep for them.
+    const hasWay = splitWayOf(data.split) !== undefined;
+    const [own, isInherited] = [this.#history?.split, !hasWay && this.#isInherited()];
+    if (hasOwnProbe(data)) return own ?? (isInherited ? 'position' : 'none');
     const certified = this.#certified?.heldOut?.split;
-    return basisOf({ knowSplits: knowSplits(), certified, isInherited, voters: voters(own) });
+    return basisOf({ knowSplits: hasWay || knowSplits(), certified, isInherited, voters: voters(own) });
   }
 
   /** See FleetSplits. */

@@ -129,7 +129,9 @@ export async function encoderTables(
       builder.discard();
       throw error;
     }
-    return { table: { ...builder.finish({ schema, notes }), keys: keysOf(examples.digests) }, tokens, longest };
+    const { digests } = examples;
+    const table = { ...builder.finish({ schema, notes }), keys: keysOf(digests), splitBy: digests.splitBy };
+    return { table, tokens, longest };
   };
   try {
     const table = await read(shared, options.dataName ?? fileNameOf(data.source));

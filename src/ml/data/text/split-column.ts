@@ -1,0 +1,178 @@
+/** Reads what decides whether a row is held out: its group, its time, or the file that it came from. */
+import type { SplitWay } from '../../../api/index.ts';
+import type { Dataset } from '../dataset.ts';
+import { DataError } from '../errors.ts';
+import { repeatNotes } from '../given-split.ts';
+import { folded } from '../names.ts';
+import type { Problems } from '../problems.ts';
+import { free, withTemporary } from '../row-arrays.ts';
+import { keyOfText } from '../row-keys.ts';
+import type { CellTable } from './cell-table.ts';
+import type { TableRecord } from './cells.ts';
+import { nameOfColumn } from './column-names.ts';
+import { quotedCell } from './control-characters.ts';
+import type { Layout } from './layout.ts';
+import {
+  type DateOrder,
+  type Decimal,
+  dateOf,
+  isListed,
+  isMissing,
+  isNullWord,
+  needsOrder,
+  numberOf,
+  orderOf,
+} from './values.ts';
+
+const YEAR_AND_MONTH = /^\d{4}-\d{2}$/;
+
+interface SplitSource {
+  readonly source: CellTable;
+  readonly layout: Layout;
+  readonly problems: Problems;
+  readonly wanted: {
+    readonly splitWay?: SplitWay | undefined;
+    readonly missing?: string | undefined;
+    readonly missingValues?: readonly string[] | undefined;
+    readonly dialect?: { readonly dates?: DateOrder | undefined } | undefined;
+  };
+}
+
+/** Undefined if rows are held out by their content. @throws DataError if the column has the labels, or the order of day and month is in doubt */
+export async function splitColumnOf(table: SplitSource): Promise<SplitColumn | undefined> {
+  const { splitWay, dialect } = table.wanted;
+  if (splitWay === undefined) return undefined;
+  const { labelAt, splitAt, names } = table.layout;
+  if (splitAt === labelAt) {
+    throw new DataError(
+      'DataMalformed',
+      `Column ${nameOfColumn(names, labelAt)} has the labels. Set data.split.${splitWay.kind} or data.label to another column.`,
+    );
+  }
+  return new SplitColumn(table, splitWay.kind, dialect?.dates ?? (await dateOrderOf(table)));
+}
+
+/** The order that the first date with a day above 12 shows. */
+async function dateOrderOf({ source, layout, wanted }: SplitSource): Promise<DateOrder | undefined> {
+  const { splitAt: at, sample, names } = layout;
+  if (at === undefined || !sample.some(({ cells }) => needsOrder(cells[at] ?? ''))) return undefined;
+  for await (const records of source.records()) {
+    for (const { cells } of records) {
+      const order = orderOf(cells[at] ?? '');
+      if (order !== undefined) return order;
+    }
+  }
+  if (wanted.splitWay?.kind !== 'time') return undefined;
+  throw new DataError(
+    'DataMalformed',
+    `Column ${nameOfColumn(names, at)} of ${source.name} has no day above 12, so the order of its dates is not clear. ` +
+      'Set data.dialect.dates to dayFirst or monthFirst.',
+  );
+}
+
+/** A date in seconds since 1970, also a month such as 2024-03; NaN for anything else. */
+export const secondsOfDate = (cell: string, order: DateOrder | undefined): number =>
+  dateOf(YEAR_AND_MONTH.test(cell) ? `${cell}-01` : cell, order);
+
+/** Exports spell a group differently: `M07` and `m07`, or `7` and `7.0`. Stored splits refer to these keys, so they must never change. */
+function keyOfGroup(cell: string, decimal: Decimal, order: DateOrder | undefined): number {
+  const number = numberOf(cell, decimal);
+  // Longer numbers would lose the digits in which they differ.
+  if (Math.abs(number) <= Number.MAX_SAFE_INTEGER) return keyOfText(String(number));
+  const seconds = secondsOfDate(cell, order);
+  return keyOfText(Number.isNaN(seconds) ? folded(cell) : `date ${seconds}`);
+}
+
+/** Collects `Dataset.splitBy`. Call `read` for each record, and then `keep` if it has become a row. */
+export class SplitColumn {
+  readonly #table: SplitSource;
+  readonly #kind: SplitWay['kind'];
+  readonly #order: DateOrder | undefined;
+  #values = new Float64Array(1024);
+  #rows = 0;
+  #value = 0;
+  #emptyRows = 0;
+  /** The first time decides, since dates and numbers cannot be compared. */
+  #hasDates: boolean | undefined;
+
+  constructor(table: SplitSource, kind: SplitWay['kind'], order: DateOrder | undefined) {
+    this.#table = table;
+    this.#kind = kind;
+    this.#order = order;
+  }
+
+  /** @returns false if the record has no usable value, and is left out or reported */
+  read({ cells, row }: TableRecord): boolean {
+    const { source, layout, wanted } = this.#table;
+    if (layout.splitAt === undefined) {
+      this.#value = source.setOf?.(row) ?? 0;
+      return true;
+    }
+    const cell = cells[layout.splitAt] ?? '';
+    if (this.#isEmpty(cell)) {
+      if ((wanted.missing ?? 'refuse') !== 'refuse') this.#emptyRows++;
+      else this.#report(row, `no ${this.#kind}`, 'Fix or remove the row, or set data.missing to drop.');
+      return false;
+    }
+    this.#value = this.#kind === 'group' ? keyOfGroup(cell, source.dialect.decimal, this.#order) : this.#timeOf(cell);
+    if (!Number.isNaN(this.#value)) return true;
+    const fix =
+      'All times must be dates such as 2024-01-31, or all must be numbers. Fix them, or set data.split.time to another column.';
+    this.#report(row, quotedCell(cell), fix);
+    return false;
+  }
+
+  keep(): void {
+    if (this.#rows === this.#values.length) {
+      const larger = new Float64Array(2 * this.#rows);
+      larger.set(this.#values);
+      free(this.#values);
+      this.#values = larger;
+    }
+    this.#values[this.#rows++] = this.#value;
+  }
+
+  /** @throws DataError if no row is left because the column is empty */
+  checkNotEmpty(): void {
+    if (this.#rows > 0 || this.#emptyRows === 0) return;
+    throw new DataError(
+      'DataMalformed',
+      `Column ${this.#name} of ${this.#table.source.name} is empty. Set data.split.${this.#kind} to another column.`,
+    );
+  }
+
+  /** The table with the values of its rows. Can be called once. */
+  finish(table: Dataset): Dataset {
+    const values = withTemporary(this.#values, (all) => all.slice(0, this.#rows));
+    const empty = `Rows without a ${this.#kind} in column ${this.#name} are left out: ${this.#emptyRows}.`;
+    const notes = [
+      ...(this.#emptyRows === 0 ? [] : [empty]),
+      ...(this.#kind === 'given' ? repeatNotes(table, values) : []),
+      ...(table.notes ?? []),
+    ];
+    return { ...table, splitBy: { kind: this.#kind, values }, ...(notes.length > 0 && { notes }) };
+  }
+
+  get #name(): string {
+    const { names, splitAt = 0 } = this.#table.layout;
+    return nameOfColumn(names, splitAt);
+  }
+
+  #isEmpty(cell: string): boolean {
+    const { missingValues } = this.#table.wanted;
+    if (cell === '' || isListed(cell, missingValues)) return true;
+    return this.#kind === 'time' ? isMissing(cell) || isNullWord(cell) : missingValues === undefined && isMissing(cell);
+  }
+
+  #timeOf(cell: string): number {
+    const { decimal } = this.#table.source.dialect;
+    this.#hasDates ??= Number.isNaN(numberOf(cell, decimal));
+    return this.#hasDates ? secondsOfDate(cell, this.#order) : numberOf(cell, decimal);
+  }
+
+  #report(row: number, what: string, fix: string): void {
+    const { source, problems } = this.#table;
+    const message = () => `Row ${row} of ${source.name} has ${what} in column ${this.#name}. ${fix}`;
+    problems.add(`split ${fix}`, row, () => ({ message: message() }));
+  }
+}

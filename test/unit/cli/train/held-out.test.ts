@@ -1,0 +1,114 @@
+import { describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
+import { Model } from '../../../../src/api/index.ts';
+import { specToContinue } from '../../../../src/cli/train/earlier-model.ts';
+import { seeded } from '../../../../src/lib/base/index.ts';
+import { type Columns, csv, homeWith, train } from './files.ts';
+
+const random = seeded(5);
+const draws = Array.from({ length: 1000 }, random);
+/** A number that depends only on the value and the column. */
+const traitOf = (value: number, column: number): number => Math.round(100 * draws[100 * column + value]!);
+const noise = (): string => (10 * random()).toFixed(2);
+const day = (row: number): string => new Date(row * 86_400_000).toISOString().slice(0, 10);
+const wave = (row: number): string => (50 * Math.sin(row / 20) + 10 * random()).toFixed(2);
+
+const owner = (row: number): number => row % 40;
+const ofOwner = { y: (row: number) => traitOf(owner(row), 0) + Number(noise()) };
+const traits: Columns = { built: (row) => 1900 + traitOf(owner(row), 1), power: (row) => traitOf(owner(row), 2) };
+const MACHINES: Columns = { machine: (row) => `M${owner(row)}`, ...traits, heat: noise, ...ofOwner };
+const PRICES: Columns = { day, volume: noise, y: wave };
+
+async function dryRun(files: Readonly<Record<string, Columns>>, ...words: string[]) {
+  const home = await homeWith(Object.fromEntries(Object.entries(files).map(([name, one]) => [name, csv(one, 240)])));
+  const { out, err, code } = await train(home, ...words, '--label', 'y', '--dry-run');
+  return { code, out, err: err.replaceAll(/\s+/g, ' '), data: code === 0 ? parse(out).spec.data : undefined };
+}
+const onRows = (columns: Columns, ...words: string[]) => dryRun({ 'rows.csv': columns }, 'rows.csv', ...words);
+
+describe('the flags for held-out rows', () => {
+  it('leave a group out of the features, unless it is kept', async () => {
+    const { data } = await onRows(MACHINES, '--group', 'machine');
+    expect(data).toMatchObject({ ignore: ['machine'], split: { testRows: 48, group: 'machine' } });
+    expect((await onRows(MACHINES, '--group', 'machine', '--keep', 'machine')).data.ignore).toBeUndefined();
+  });
+
+  it('send a test file with the other, and say how to send both again', async () => {
+    const { data, out } = await dryRun({ 'a.csv': PRICES, 'b.csv': PRICES }, 'a.csv', '--test-file', 'b.csv');
+    expect(data.split).toEqual({ given: true });
+    expect(out).toContain('murmur train a.csv --test-file b.csv --name a');
+  });
+
+  it('are not needed for a folder that has its sets', async () => {
+    const files = { 'set/train.csv': PRICES, 'set/test.csv': PRICES };
+    expect((await dryRun(files, 'set')).data.split).toEqual({ given: true });
+    expect((await dryRun(files, 'set', '--no-given-sets')).data.split).toEqual({ testRows: 48 });
+  });
+
+  it('say why a test file without labels is not used', async () => {
+    const { data, err } = await dryRun({ 'set/train.csv': PRICES, 'set/test.csv': { day, volume: noise } }, 'set');
+    expect(data.split).toEqual({ testRows: 48 });
+    expect(err).toContain('Random rows are held out, since the test files cannot be used');
+  });
+
+  it.each([
+    [['--group', 'machin'], 'Set --group to one of them'],
+    [['--group', 'y'], 'Column y has the labels'],
+    [['--time', 'machine'], 'set --time to another column'],
+    [['--group', 'machine', '--time', 'built'], 'cannot be used with'],
+  ])('refuse %j', async (words, message) => {
+    expect((await onRows(MACHINES, ...words)).err).toContain(message);
+  });
+
+  it('cannot change how an existing Model is split', async () => {
+    const model = Model.parse(parse((await onRows(PRICES, '--time', 'day')).out));
+    expect(specToContinue(model, { file: 'new.csv' }).data.split.time).toBe('day');
+    expect(() => specToContinue(model, { file: 'new.csv', group: 'day' })).toThrow('holds out the newest rows by day');
+  });
+});
+
+describe('the notes on rows that belong together', () => {
+  const ADVICE = /set (--group|--time) to (\w+)/;
+
+  it.each<[string, Columns]>([
+    ['--group machine', MACHINES],
+    ['--group subject_no', { subject_no: owner, heat: noise, ...ofOwner }],
+    ['--group turbine', { turbine: (row) => `T${owner(row)}`, ...traits, ...ofOwner }],
+    ['--time day', PRICES],
+    ['--time day', { day: (row) => day((row * 7) % 240), y: (row) => (((row * 7) % 240) % 60 < 30 ? 'up' : 'down') }],
+  ])('advise %s, which ends the note', async (advice, columns) => {
+    const [, flag = '', column = ''] = ADVICE.exec((await onRows(columns)).err) ?? [];
+    expect(`${flag} ${column}`).toBe(advice);
+    const { code, err } = await onRows(columns, flag, column);
+    expect([code, ADVICE.test(err)]).toEqual([0, false]);
+  });
+
+  it('notice an order without dates', async () => {
+    expect((await onRows({ volume: noise, y: wave })).err).toContain('Neighbouring rows have similar labels');
+  });
+
+  it.each<[string, Columns]>([
+    ['a category that decides the label', { shade: (row) => `s${owner(row)}x`, heat: noise, ...ofOwner }],
+    ['countries with their properties', { country: (row) => `C${owner(row)}`, ...traits, ...ofOwner }],
+    ['an age', { patient_age: owner, ...traits, ...ofOwner }],
+    ['customers whose rows have nothing in common', { customer: (row) => `c${owner(row)}`, heat: noise, y: noise }],
+    ['dates that say nothing', { day, heat: noise, y: noise }],
+    [
+      'a file that is sorted by class',
+      { day: (row) => day(row % 30), heat: noise, y: (row) => (row < 120 ? 'a' : 'b') },
+    ],
+    ['a file that is sorted by a feature', { size: (row) => 30.5 + row, y: (row) => row / 4 + 30 * random() }],
+  ])('are silent on %s', async (_, columns) => {
+    const { code, err } = await onRows(columns);
+    expect([code, ADVICE.exec(err)?.[0]]).toEqual([0, undefined]);
+  });
+
+  it.each([
+    [2, 'need at least 3 different groups'],
+    [6, 'There are only 6 groups'],
+  ])('speak of only %i groups', async (groups, message) => {
+    expect((await onRows({ ...MACHINES, machine: (row) => row % groups }, '--group', 'machine')).err).toContain(
+      message,
+    );
+  });
+});
