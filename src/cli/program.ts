@@ -12,7 +12,7 @@ import { addHelp, debugAnywhere, pointToHelp } from './program/help.ts';
 import { addJob } from './program/job-commands.ts';
 import { addKey } from './program/key-commands.ts';
 import { addDoctor, addDrain, addLogs, addPeers, addSupportBundle } from './program/maintenance-commands.ts';
-import { addData, addPlot, addPredict, addPull, addSearch } from './program/model-commands.ts';
+import { addData, addEvaluate, addPlot, addPredict, addPull, addSearch } from './program/model-commands.ts';
 import { addNetwork } from './program/network-commands.ts';
 import { addCheckGpu, addCluster, addCode, addOperator, addSigner, addValidator } from './program/pod-commands.ts';
 import { addChat, addEmbed } from './program/pretrained-commands.ts';
@@ -60,6 +60,7 @@ export function createProgram(io: Io): Command {
   addData(program, io);
   addOwnData(program, io);
   addPredict(program, io);
+  addEvaluate(program, io);
   addEmbed(program, io);
   addChat(program, io);
   addPlot(program, io);

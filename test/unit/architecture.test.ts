@@ -58,6 +58,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'pod',
     'cluster',
     'predict',
+    'evaluate',
     'chat',
     'embed',
     'search',

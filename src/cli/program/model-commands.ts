@@ -61,6 +61,39 @@ export function addPredict(program: Command, io: Io): void {
   ]).action(async (model, flags) => (await import('../commands/predict.ts')).predict({ ...flags, model }, io));
 }
 
+export function addEvaluate(program: Command, io: Io): void {
+  const evaluate = program
+    .command('evaluate')
+    .description('Score a version of a model on a labelled file, with confidence intervals and figures for each class.')
+    .argument('<model>', 'name of the Model')
+    .argument('<file>', 'a table, arrays, or a folder or archive of images, with labels; - reads standard input')
+    .option('--version <version>', 'number or CID of a stored version (default: the one that the Model serves)')
+    .option('--compare <version>', 'another stored version to compare it with, on the same rows')
+    .option('--label <column>', 'column or array with the labels (default: that of the Model)')
+    .option('--labels <file>', 'file with the labels, if they are not in the first one')
+    .option('--group <column>', 'rows with the same value here, such as a patient, are not independent')
+    .option('--importance', 'show which columns matter, by shuffling each of them')
+    .option('--threshold <class=probability>', THRESHOLD_HELP)
+    .option(
+      '--require <condition>',
+      "exit with code 1 unless it holds, such as 'accuracy>=0.9' or 'recall:fraud>0.5'; can be repeated",
+      (condition, earlier: readonly string[] = []) => [...earlier, condition],
+    )
+    .option(
+      '--column <columns>',
+      'columns with the text for a pretrained model (default: those of data.text)',
+      readNames,
+    )
+    .option('--sheet <name>', 'sheet of an Excel workbook');
+  withExamples(withOutput(withCluster(withApiKey(evaluate))), [
+    ['murmur evaluate churn march.csv', 'metrics beside the baseline, and for each class'],
+    ['murmur evaluate churn march.csv --compare 400', 'whether the served version is better than version 400'],
+    ["murmur evaluate churn march.csv --require 'auc>=0.8'", 'exit code 1 if it is not met'],
+  ]).action(async (model, file, flags) =>
+    (await import('../commands/evaluate.ts')).evaluate({ ...flags, model, file }, io),
+  );
+}
+
 export function addData(program: Command, io: Io): void {
   const data = withReading(program.command('data'), 'refuse')
     .description('Show how validators will read a data file, and what to write into the Model. Needs no cluster.')

@@ -28,12 +28,23 @@ export interface InputFile {
   close(): Promise<void>;
 }
 
+export interface InputOptions {
+  /** Whether JSON can be a request with instances. Default: true. */
+  readonly readsRequests?: boolean;
+  /** What to do if the file cannot be read. Default: what to give --file. */
+  readonly advice?: string;
+}
+
 const HEAD_BYTES = 4096;
 /** Larger files are read in parts, unless they are the JSON of a request. */
 const MEMORY_BYTES = 16 * 1024 * 1024;
 
 /** @throws CommandError if the file cannot be read, or is invalid JSON for a request */
-export async function openInput(name: string, io: InputIo, { readsRequests = true } = {}): Promise<InputFile> {
+export async function openInput(
+  name: string,
+  io: InputIo,
+  { readsRequests = true, advice }: InputOptions = {},
+): Promise<InputFile> {
   const inMemory = (bytes: Uint8Array): InputFile => ({
     name,
     bytes,
@@ -68,9 +79,10 @@ export async function openInput(name: string, io: InputIo, { readsRequests = tru
     if (error instanceof CommandError) throw error;
     throw usageError(
       `The file ${name} cannot be read: ${fileReason(error)}.`,
-      readsRequests
-        ? 'Give --file a table, an array, images, or JSON with rows.'
-        : 'Give --file texts, a table or images.',
+      advice ??
+        (readsRequests
+          ? 'Give --file a table, an array, images, or JSON with rows.'
+          : 'Give --file texts, a table or images.'),
     );
   }
 }

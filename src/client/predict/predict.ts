@@ -20,7 +20,7 @@ export interface PredictOptions {
 }
 
 /** What to ask, and how. */
-export interface Question extends Asking, Pick<UnlabelledOptions, 'keep'> {
+export interface Question extends Asking, Pick<UnlabelledOptions, 'keep' | 'labelled'> {
   readonly input: RawSource;
   readonly options: PredictOptions;
 }
@@ -121,11 +121,11 @@ function recordsFor(
   { inputs, raw }: Description,
   onNote: (note: string) => void,
 ): AsyncIterable<InputRecord> {
-  const { model, input, options, keep } = question;
+  const { model, input, options, keep, labelled } = question;
   const { label, ignore, missing, missingValues, dialect } = model.spec.data ?? {};
-  const reading = { missing, dialect, sheet: options.sheet, keep, onNote };
+  const reading = { label, ignore, missing, dialect, sheet: options.sheet, keep, labelled, onNote };
   return raw === undefined
-    ? recordsOf(tableOf(question), inputs, { ...reading, label, ignore })
+    ? recordsOf(tableOf(question), inputs, reading)
     : rawRecords(input, { ...reading, ...raw, missingValues, columns: options.column });
 }
 

@@ -2,7 +2,7 @@ import type { ClientIo } from '../io.ts';
 import { count, measure } from '../numbers.ts';
 import type { Receiver } from './predict.ts';
 
-const INTERVAL_MS = 10_000;
+export const PROGRESS_INTERVAL_MS = 10_000;
 
 /** A receiver that also says every ten seconds how many rows were answered. The length of a file is not known before its end. */
 export function withProgress(receiver: Receiver, { now, note }: Pick<ClientIo, 'now' | 'note'>): Receiver {
@@ -19,7 +19,7 @@ export function withProgress(receiver: Receiver, { now, note }: Pick<ClientIo, '
       // The first batch may have waited for the model to be loaded.
       if (rows === 0) saidAt = now();
       rows += records.length;
-      if (now() - saidAt >= INTERVAL_MS) {
+      if (now() - saidAt >= PROGRESS_INTERVAL_MS) {
         saidAt = now();
         note(`${count(rows)} rows are answered, ${measure((1000 * rows) / (saidAt - startedAt))} each second.`);
       }

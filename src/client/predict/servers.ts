@@ -30,7 +30,7 @@ export async function whenFree<T extends object>(
   }
 }
 
-type Verb = 'embed' | 'chat' | 'predict';
+type Verb = 'embed' | 'chat' | 'predict' | 'evaluate';
 
 /** Refuses a model that this command cannot ask. @throws CommandError */
 export function checkCommand({ metadata: { name }, spec }: Model, command: Verb): void {
@@ -41,7 +41,12 @@ export function checkCommand({ metadata: { name }, spec }: Model, command: Verb)
     );
   const { task = 'classification' } = spec;
   const right = task === 'embedding' ? 'embed' : task === 'generation' ? 'chat' : 'predict';
-  if (right === command) return;
+  if (right === (command === 'evaluate' ? 'predict' : command)) return;
+  if (command === 'evaluate' && task === 'generation')
+    throw usageError(
+      `murmur evaluate cannot use model ${name}: it is a language model, and predicts no labels.`,
+      `See the perplexity of its versions on held-out rows: murmur versions ${name}`,
+    );
   throw usageError(`murmur ${command} cannot use model ${name}: its task is ${task}.`, `Use: murmur ${right} ${name}`);
 }
 

@@ -78,6 +78,8 @@ export {
   tableSpecOf,
 } from './tables.ts';
 export { instanceRecords } from './unlabelled/instance-records.ts';
+export { type KnownLabelOptions, KnownLabels } from './unlabelled/known-labels.ts';
+export { type BesideOptions, type LabelsBeside, labelsBeside } from './unlabelled/labels-beside.ts';
 export {
   type ModelInputs,
   type UnlabelledOptions,

@@ -16,7 +16,7 @@ const main = fileURLToPath(new URL('../../../src/cli/main.ts', import.meta.url))
 const commands = [
   ...['up', 'down', 'status', 'top', 'predict', 'search', 'pull', 'user join', 'user leave', 'key export'],
   ...['train', 'own-data', 'user invite', 'operator', 'validator', 'signer', 'check-gpu'],
-  ...['versions', 'rollback', 'promote', 'code prepare', 'code relay'],
+  ...['evaluate', 'versions', 'rollback', 'promote', 'code prepare', 'code relay'],
   ...['upgrade status', 'upgrade pause', 'upgrade resume', 'upgrade undo'],
   ...['init', 'propose', 'sign', 'join', 'approve', 'status', 'block', 'leave', 'verify'].map(
     (one) => `network ${one}`,

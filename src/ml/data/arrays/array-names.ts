@@ -76,6 +76,15 @@ export function recordsName(names: readonly string[], file: string): string {
   );
 }
 
+/**
+ * The array with the labels of these records: y_test for x_test.
+ * @param trained the array of labels in the training data, which is preferred if it is of the same split
+ */
+export function labelsName(names: readonly string[], records: string, trained = ''): string | undefined {
+  const same = names.filter((name) => name !== records && partsOf(name).part === partsOf(records).part);
+  return same.includes(trained) ? trained : usualLabel(records === UNNAMED[0] ? names : same);
+}
+
 function usualLabel(names: readonly string[]): string | undefined {
   const usual = LABELS.find((name) => names.includes(name));
   if (usual !== undefined) return usual;

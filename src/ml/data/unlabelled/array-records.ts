@@ -7,6 +7,7 @@ import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { diskSource } from '../files/byte-source.ts';
 import { ScratchFile } from '../files/scratch-file.ts';
+import { columnFor } from '../text/column-names.ts';
 import { type UnlabelledOptions, type UnlabelledRecord, valuesIn } from './model-inputs.ts';
 
 /**
@@ -19,7 +20,10 @@ export async function* arrayRecords(
   options: UnlabelledOptions,
   context: ReadContext,
 ): AsyncGenerator<UnlabelledRecord> {
-  const values = new Float64Array(valuesIn(options));
+  const count = valuesIn(options);
+  // The last value is the label, if it is wanted and the records have one.
+  const values = new Float64Array(count + 1);
+  let hasLabels = false;
   const bytes = new Uint8Array(values.buffer);
   const scratch = new ScratchFile(context.scratch, file);
   try {
@@ -32,8 +36,9 @@ export async function* arrayRecords(
         );
       }
       const { shape, labelAt } = layoutOf(array.shape, name, options);
+      hasLabels = options.labelled !== undefined && elementsOf(shape.slice(1)) > count;
       await eachRow({ ...array, shape }, context, (view, at, row) => {
-        for (let i = 0; i < values.length; i++) {
+        for (let i = 0; i < count; i++) {
           const value = element.get(view, at + (i < labelAt ? i : i + 1));
           if (!Number.isFinite(Math.fround(value))) {
             throw new DataError(
@@ -43,13 +48,15 @@ export async function* arrayRecords(
           }
           values[i] = value;
         }
+        if (hasLabels) values[count] = element.get(view, at + labelAt);
         scratch.append(bytes);
       });
     });
     const stored = diskSource(file, scratch.descriptor, scratch.size);
     for (let row = 0; row * bytes.length < stored.size; row++) {
       bytes.set(stored.read(row * bytes.length, bytes.length));
-      yield { row: row + 1, instance: Array.from(values) };
+      const label = hasLabels ? { label: { text: String(values[count]), decimal: 'point' as const } } : {};
+      yield { row: row + 1, instance: Array.from(values.subarray(0, count)), ...label };
     }
   } finally {
     scratch.close();
@@ -74,7 +81,12 @@ function layoutOf(
   if (shape.length > 0 && fits(sides)) return { shape, labelAt: count };
   if (fits(shape)) return { shape: [1, ...shape], labelAt: count };
   if (sides.length === 1 && sides[0] === count + 1) {
-    const { label = 'last', schema } = options;
+    const { label = 'last', schema, labelled } = options;
+    if (labelled?.column !== undefined)
+      return {
+        shape,
+        labelAt: columnFor(labelled.column, '--label', { file: name, names: undefined, width: count + 1 }),
+      };
     const place = label === 'first' ? 0 : Number(label) - 1;
     return { shape, labelAt: schema?.labelAt ?? (Number.isInteger(place) && place >= 0 ? place : count) };
   }

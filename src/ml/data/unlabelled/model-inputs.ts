@@ -1,6 +1,7 @@
 import type { Instance } from '../instances.ts';
 import type { TableSchema } from '../schema.ts';
 import type { CsvOptions } from '../text/csv.ts';
+import type { Decimal } from '../text/values.ts';
 import type { KeepOptions, KeptCells } from './kept-cells.ts';
 
 /** What a version of a model takes. */
@@ -17,8 +18,16 @@ export interface UnlabelledOptions extends ModelInputs, Pick<CsvOptions, 'label'
   readonly sheet?: string | undefined;
   /** Columns of a table whose cells accompany the records. */
   readonly keep?: KeepOptions | undefined;
+  /** With it, the records of a table or an array get their labels. `column` replaces the label column of the model. */
+  readonly labelled?: (Pick<CsvOptions, 'task'> & { readonly column?: string | undefined }) | undefined;
   /** Called with what was inferred rather than stated in the file. */
   readonly onNote: (note: string) => void;
+}
+
+/** A label as it is in the file. */
+export interface LabelCell {
+  readonly text: string;
+  readonly decimal: Decimal;
 }
 
 /** A record of a file to predict. */
@@ -30,6 +39,7 @@ export interface UnlabelledRecord {
   /** Absent if a cell is missing and `data.missing` is `drop`. */
   readonly instance: Instance | undefined;
   readonly kept?: KeptCells;
+  readonly label?: LabelCell;
 }
 
 /** Number of values in an instance. A column of categories is one value, but several features. */

@@ -17,6 +17,7 @@ import { declaredTimeUnits, inTimeUnits, timeUnitNotes } from '../typed/time-uni
 import { type IsIgnored, ignoring, shownName } from '../typed/typed-table.ts';
 import { GuessedCells } from './guessed-cells.ts';
 import { alsoReading, keptColumns } from './kept-cells.ts';
+import { alsoReadingLabels, type LabelledTable, labelPlace } from './label-place.ts';
 import { type UnlabelledOptions, type UnlabelledRecord, valuesIn } from './model-inputs.ts';
 
 const NUMBER: SourceColumn = { kind: 'number' };
@@ -29,7 +30,7 @@ export function unusedColumns(options: UnlabelledOptions): IsIgnored | undefined
   const names = namesOf(options);
   const isUsed = ignoring(names.flatMap((name) => [name, name.replace(/\[\d+\]$|\.\d+$/, '')]));
   const isUnused = names.length === 0 ? ignoring(options.ignore) : (name: string) => !isUsed(name);
-  return alsoReading(options.keep?.columns ?? [], isUnused);
+  return alsoReading(options.keep?.columns ?? [], alsoReadingLabels(options, isUnused));
 }
 
 /** @throws DataError that names the row and the fix */
@@ -39,7 +40,11 @@ export async function* tableRecords(stored: CellTable, options: UnlabelledOption
   const table = withoutRepeatedHeader(inTimeUnits(stored, declaredTimeUnits(options.schema)), header);
   const width = header.names?.length ?? usualWidth(header.below);
   const kept = keptColumns(options.keep, { file, names: header.names, width });
-  const places = byName(header.names, file, options, kept.places) ?? byPlace(header.names, width, file, options);
+  const named = byName(header.names, file, options);
+  const found = named === undefined ? byPlace(header.names, width, file, options) : { inputs: named };
+  const places = found.inputs;
+  const labelAt = labelPlace({ file, names: header.names, width, below: header.below, ...found }, options);
+  if (named !== undefined) noteUnused(header.names ?? [], [...places, ...kept.places, labelAt ?? -1], options);
   const columns = places.map((_, i) => options.schema?.columns[i] ?? NUMBER);
   const buffer = new Float32Array(columns.reduce((most, column) => Math.max(most, widthOf(column)), 1));
   const needed = places.reduce((most, at) => Math.max(most, at + 1), 0);
@@ -90,7 +95,8 @@ export async function* tableRecords(stored: CellTable, options: UnlabelledOption
       });
       rows++;
       last = record;
-      yield { row, instance: isDropped ? undefined : instance, ...kept.of(cells) };
+      const label = labelAt !== undefined && { label: { text: cells[labelAt] ?? '', decimal: dialect.decimal } };
+      yield { row, instance: isDropped ? undefined : instance, ...kept.of(cells), ...label };
     }
   }
   for (const note of table.notes) options.onNote(note.replace('set data.dialect.sheet', 'add --sheet'));
@@ -124,15 +130,11 @@ export function headerOf(
   return isRecord && filled.length === 1 ? { below: filled, above: 0, notes: [] } : split;
 }
 
-/**
- * The places of the model's columns; undefined if the table or the model has no names.
- * @param wantedToo places of further columns that the user has asked for
- */
+/** The places of the model's columns; undefined if the table or the model has no names. */
 function byName(
   given: readonly string[] | undefined,
   file: string,
   options: UnlabelledOptions,
-  wantedToo: readonly number[],
 ): readonly number[] | undefined {
   if (given === undefined || namesOf(options).length === 0) return undefined;
   const names = distinctNames(given);
@@ -146,12 +148,16 @@ function byName(
       `${file} lacks columns that the model needs: ${listed(lacking.map(shownName))}. Its columns are ${listed(names.map(shownName))}. Add or rename them.`,
     );
   }
-  const taken = new Set([...places, ...wantedToo]);
+  return places;
+}
+
+/** @param used the places of the model's columns, and of those that the user has asked for */
+function noteUnused(names: readonly string[], used: readonly number[], options: UnlabelledOptions): void {
+  const taken = new Set(used);
   const isExpected = ignoring(['', options.schema?.label ?? '', ...(options.ignore ?? [])]);
-  const others = names.filter((name, at) => !taken.has(at) && !isExpected(name));
+  const others = distinctNames(names).filter((name, at) => !taken.has(at) && !isExpected(name));
   if (others.length > 0)
     options.onNote(`Columns that the model does not take are left out: ${listed(others.map(shownName))}.`);
-  return places;
 }
 
 /** The table has the features only; or the columns of the training data, with or without the label and the ignored ones. */
@@ -160,10 +166,16 @@ function byPlace(
   width: number,
   file: string,
   options: UnlabelledOptions,
-): readonly number[] {
+): Pick<LabelledTable, 'inputs' | 'byPlace'> {
   const count = valuesIn(options);
   // An index from pandas has no name.
   const start = names?.[0] === '' && width > count ? 1 : 0;
+  const column = options.labelled?.column;
+  if (column !== undefined && width - start === count + 1) {
+    const label = columnFor(column, '--label', { file, names, width });
+    const inputs = Array.from({ length: count + 1 }, (_, at) => start + at).filter((at) => at !== label);
+    if (inputs.length === count) return { inputs };
+  }
   const ignored = ignoredIn(options, { file, names: undefined, width: count + 1 + (options.ignore?.length ?? 0) });
   const layoutsWith = (others: readonly number[]) => {
     const all = Array.from({ length: count + 1 + others.length }, (_, at) => at);
@@ -171,6 +183,7 @@ function byPlace(
     const label = used[options.schema?.labelAt ?? (options.label === 'first' ? 0 : count)];
     return [all.filter((at) => at !== label), all].map((present) => ({
       width: present.length,
+      label: present === all ? start + (label ?? 0) : ('absent' as const),
       places: present.flatMap((at, place) => (at === label || others.includes(at) ? [] : [start + place])),
     }));
   };
@@ -178,7 +191,7 @@ function byPlace(
   const layouts = ignored === undefined ? layoutsWith([]).slice(0, 1) : [...layoutsWith([]), ...layoutsWith(ignored)];
   const [layout, other] = layouts.filter((one) => one.width === width - start);
   if (layout !== undefined && (other === undefined || other.places.join() === layout.places.join()))
-    return layout.places;
+    return { inputs: layout.places, byPlace: (other ?? layout).label === layout.label ? layout.label : 'absent' };
   throw new DataError(
     'DataShapeMismatch',
     layout === undefined

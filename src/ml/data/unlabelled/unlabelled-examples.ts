@@ -14,19 +14,23 @@ import { totalNotes } from '../text/row-problems.ts';
 import { allBut, joinedText } from '../text/text-columns.ts';
 import { GuessedCells } from './guessed-cells.ts';
 import { alsoReading, keptColumns } from './kept-cells.ts';
+import { alsoReadingLabels, labelPlace } from './label-place.ts';
 import type { UnlabelledOptions, UnlabelledRecord } from './model-inputs.ts';
 import { headerOf } from './table-records.ts';
 import { readableImages } from './unlabelled-images.ts';
 import { readUnlabelled, USER_CONTEXT } from './unlabelled-records.ts';
 
 export interface UnlabelledExampleOptions
-  extends Pick<UnlabelledOptions, 'dialect' | 'missing' | 'sheet' | 'keep' | 'onNote'>,
+  extends Pick<
+      UnlabelledOptions,
+      'dialect' | 'missing' | 'sheet' | 'keep' | 'labelled' | 'label' | 'ignore' | 'onNote'
+    >,
     Pick<CsvOptions, 'missingValues'> {
   /** The columns with text, as in the description of the model. Absent: the file must have images. */
   readonly text?: readonly string[] | undefined;
 }
 
-export interface UnlabelledExample extends Pick<UnlabelledRecord, 'kept'> {
+export interface UnlabelledExample extends Pick<UnlabelledRecord, 'kept' | 'label'> {
   /** The number by which the user finds it in the file. */
   readonly row: number;
   /** For an image: its path. */
@@ -55,8 +59,8 @@ export function unlabelledExamples(
     );
   };
   return readUnlabelled<UnlabelledExample>(file, name, options, context, {
-    isIgnored: text && alsoReading(options.keep?.columns ?? [], allBut(text)),
     takesImages: text === undefined,
+    isIgnored: text && alsoReading(options.keep?.columns ?? [], alsoReadingLabels(options, allBut(text))),
     async *table(table, reopen) {
       if (text === undefined) return refuse();
       // In a table of one column, blanks and commas belong to the texts.
@@ -77,14 +81,16 @@ export function unlabelledExamples(
 async function* textsIn(
   table: CellTable,
   text: readonly string[],
-  { dialect, missing, missingValues, keep, onNote }: UnlabelledExampleOptions,
+  options: UnlabelledExampleOptions,
 ): AsyncGenerator<UnlabelledExample> {
+  const { dialect, missing, missingValues, keep, onNote } = options;
   const { name: file } = table;
   const header = headerOf(table, text, dialect?.header);
   const width = header.names?.length ?? usualWidth(header.below);
   const names = header.names && distinctNames(header.names);
   const places = text.map((column) => columnFor(column, 'data.text', { file, names, width }));
   const kept = keptColumns(keep, { file, names, width });
+  const labelAt = labelPlace({ file, names, width, below: header.below, inputs: places }, options);
   const column = places.map((at) => nameOfColumn(names, at)).join(' + ');
   const source = { kind: 'category', ...(missing === 'fill' && { fill: '' }) } as const;
   const guessed = new GuessedCells();
@@ -107,7 +113,8 @@ async function* textsIn(
       }
       rows++;
       last = record;
-      yield { row, input: input === '' && missing === 'drop' ? undefined : input, ...kept.of(cells) };
+      const label = labelAt !== undefined && { label: { text: cells[labelAt] ?? '', decimal: table.dialect.decimal } };
+      yield { row, input: input === '' && missing === 'drop' ? undefined : input, ...kept.of(cells), ...label };
     }
   }
   for (const note of table.notes) onNote(note.replace('set data.dialect.sheet', 'add --sheet'));

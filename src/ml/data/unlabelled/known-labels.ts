@@ -1,0 +1,60 @@
+/** Reads labels as training does, for a model whose classes are known. A label that training would refuse is reported instead. Pure. */
+import { DataError } from '../errors.ts';
+import { type LabelOptions, type LabelReader, labelReader } from '../label-reader.ts';
+import { type Decimal, isListed, isMissing, isNullWord } from '../text/values.ts';
+import type { LabelCell } from './model-inputs.ts';
+
+/** So many different texts are remembered. A column of ids, given by mistake, has more. */
+const MAX_REMEMBERED = 10_000;
+
+export interface KnownLabelOptions extends LabelOptions {
+  readonly missingValues?: readonly string[] | undefined;
+}
+
+/** The number of a class, or a quantity. `unknown` is none of the classes, or not a number with the right unit. */
+export type KnownLabel = number | 'missing' | 'unknown';
+
+export class KnownLabels {
+  readonly #options: KnownLabelOptions;
+  readonly #classes = new Map<string, KnownLabel>();
+  #quantities: LabelReader | undefined;
+
+  constructor(options: KnownLabelOptions) {
+    this.#options = options;
+  }
+
+  read({ text, decimal }: LabelCell): KnownLabel {
+    if (text === '' || isListed(text, this.#options.missingValues)) return 'missing';
+    if (this.#options.task === 'regression') return this.#quantity(text, decimal);
+    const label = this.#classes.get(text) ?? this.#class(text, decimal);
+    if (this.#classes.size < MAX_REMEMBERED) this.#classes.set(text, label);
+    return label;
+  }
+
+  #quantity(text: string, decimal: Decimal): KnownLabel {
+    if (isMissing(text) || isNullWord(text)) return 'missing';
+    const reader = this.#quantities ?? labelReader('', this.#options, { decimal });
+    this.#quantities = reader;
+    return unlessRefused(() => reader.add(text, 0));
+  }
+
+  #class(text: string, decimal: Decimal): KnownLabel {
+    const { schema = { columns: [] }, missingValues } = this.#options;
+    if (missingValues === undefined && isMissing(text) && !schema.classes?.includes(text)) return 'missing';
+    // A reader judges its labels as a whole, so each text gets its own.
+    const reader = labelReader('', { ...this.#options, schema }, { decimal });
+    return unlessRefused(() => {
+      const id = reader.add(text, 0);
+      return reader.finish().relabelled?.[id] ?? id;
+    });
+  }
+}
+
+function unlessRefused(read: () => number): number | 'unknown' {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof DataError) return 'unknown';
+    throw error;
+  }
+}
