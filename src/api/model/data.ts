@@ -55,7 +55,7 @@ const source = withRules(
       .object({
         claimName: objectName('data.source.claim.claimName').describe('The PersistentVolumeClaim.'),
         path: filePath('data.source.claim.path', 'train.csv').describe(
-          'Path of the file in the volume, or of a folder with PNG or JPEG images or with the parts of a table.',
+          'Path of the file in the volume, or of a folder with PNG, JPEG or WebP images or with the parts of a table.',
         ),
       })
       .optional()
@@ -146,7 +146,7 @@ export const data = withRules(
       .default('auto')
       .describe(
         'csv, parquet, jsonl (JSON Lines, or an array of records), xlsx: a table with a label column. npz: NumPy arrays x and y. idx: the format of MNIST, requires data.labels. ' +
-          'images: a zip, tar or folder that has a folder of PNG or JPEG images for each class, or a table of labels. auto: detected from the content.',
+          'images: a zip, tar or folder that has a folder of PNG, JPEG or WebP images for each class, or a table of labels. auto: detected from the content.',
       ),
     shape: z
       .array(integer(1, 65_536))

@@ -81,7 +81,7 @@ export const pretrainedRules: readonly Rule[] = [
   ...refuse(['data.source.builtin'], WITH_PRETRAINED, ', which reads texts or images: use another source.'),
   {
     cel: `!${IS_PRETRAINED} || !${has('data.format')} || (self.data.format != 'npz' && self.data.format != 'idx')`,
-    says: 'data.format npz and idx cannot be used with architecture.pretrained: use a table with texts, or PNG or JPEG files.',
+    says: 'data.format npz and idx cannot be used with architecture.pretrained: use a table with texts, or PNG, JPEG or WebP files.',
     at: '.data.format',
   },
   ...refuse(

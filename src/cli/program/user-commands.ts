@@ -17,7 +17,7 @@ export function addUser(program: Command, io: Io): void {
     .argument('<model>', 'name of the Model; its spec has to have data.users')
     .requiredOption(
       '--data <file>',
-      "your rows, with the columns of the model's data: CSV, NumPy arrays, PNG or JPEG images",
+      "your rows, with the columns of the model's data: CSV, NumPy arrays, PNG, JPEG or WebP images",
     )
     .addOption(
       new Option(

@@ -524,7 +524,7 @@ spec:
                               x-kubernetes-validations:
                                 - rule: self.matches(r'^[A-Za-z0-9_-][A-Za-z0-9._-]*(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*$')
                                   message: data.source.claim.path must be the path of a file within the volume, such as "train.csv".
-                              description: Path of the file in the volume, or of a folder with PNG or JPEG images or with the parts of a table.
+                              description: Path of the file in the volume, or of a folder with PNG, JPEG or WebP images or with the parts of a table.
                           required:
                             - claimName
                             - path
@@ -559,7 +559,7 @@ spec:
                           message: data.sha256 must be 64 lower-case hex digits, as sha256sum prints them.
                     format:
                       default: auto
-                      description: "csv, parquet, jsonl (JSON Lines, or an array of records), xlsx: a table with a label column. npz: NumPy arrays x and y. idx: the format of MNIST, requires data.labels. images: a zip, tar or folder that has a folder of PNG or JPEG images for each class, or a table of labels. auto: detected from the content."
+                      description: "csv, parquet, jsonl (JSON Lines, or an array of records), xlsx: a table with a label column. npz: NumPy arrays x and y. idx: the format of MNIST, requires data.labels. images: a zip, tar or folder that has a folder of PNG, JPEG or WebP images for each class, or a table of labels. auto: detected from the content."
                       type: string
                       enum:
                         - auto
@@ -2029,7 +2029,7 @@ spec:
                   message: "data.source.builtin cannot be used with architecture.pretrained, which reads texts or images: use another source."
                   fieldPath: .data.source.builtin
                 - rule: "!(has(self.architecture) && has(self.architecture.pretrained)) || !(has(self.data) && has(self.data.format)) || (self.data.format != 'npz' && self.data.format != 'idx')"
-                  message: "data.format npz and idx cannot be used with architecture.pretrained: use a table with texts, or PNG or JPEG files."
+                  message: "data.format npz and idx cannot be used with architecture.pretrained: use a table with texts, or PNG, JPEG or WebP files."
                   fieldPath: .data.format
                 - rule: "!(has(self.task) && self.task == 'generation') || !(has(self.data) && has(self.data.label))"
                   message: "data.label cannot be used with task: generation, which has no labels: remove it."
