@@ -84,7 +84,7 @@ export async function evaluateFile(
     importance,
     requirements: results,
     warnings: [...fileWarnings(scored, scores), ...scoreWarnings(scores)],
-    notes: scored.notes,
+    notes: [...scored.notes, ...(other === undefined ? [] : comparisonNotes(scored, other))],
   };
 }
 
@@ -119,6 +119,16 @@ function comparisonOf(ours: ScoredFile, theirs: ScoredFile): Comparison {
     rows: ourRows.length,
     differences: differencesOf(rowsAt(ours.rows, ourRows), rowsAt(theirs.rows, theirRows), groups),
   };
+}
+
+/** What the other version reads differently, such as a category that it does not know. */
+function comparisonNotes(ours: ScoredFile, theirs: ScoredFile): readonly string[] {
+  const age = theirs.version.description.version?.age;
+  if (age === ours.version.description.version?.age)
+    return [`Version ${age} is compared with itself. Choose another one with --version or --compare.`];
+  const notesOf = ({ notes, leftOut, outputs }: ScoredFile) => [...notes, ...leftOut.sentences(outputs.classes)];
+  const said = new Set(notesOf(ours));
+  return notesOf(theirs).flatMap((note) => (said.has(note) ? [] : `For version ${age}: ${note}`));
 }
 
 function fileWarnings({ leftOut, outputs, trainingImages }: ScoredFile, { rows, metrics }: Scores): readonly string[] {

@@ -227,7 +227,7 @@ class Collector {
       return await labelsBeside({ name: this.#fileName, bytes: input.bytes }, record.file !== undefined, options);
     } catch (error) {
       if (!(error instanceof DataError)) throw error;
-      throw usageError(error.message.replaceAll('data.labels.file', '--labels').replaceAll('data.label', '--label'));
+      throw usageError(error.message.replace(/data\.(labels?)(\.file)?/g, '--$1'));
     }
   }
 }

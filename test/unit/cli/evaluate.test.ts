@@ -156,9 +156,14 @@ describe('an evaluation', () => {
       predict: ([size]: unknown[]) => (Number(size) >= 5 ? [0, 0, 1] : [0, 1, 0]),
     };
     const both = new MockValidators({ 1: ravensFrom(8), 2: newer });
-    const { rows, comparison } = await evaluated(both, file.replace('\n', '\nn,9,0,crow\n'), { compare: '1' });
+    const { rows, comparison, notes } = await evaluated(both, file.replace('\n', '\nn,9,0,crow\n'), { compare: '1' });
     expect([rows, comparison?.rows, comparison?.differences.accuracy?.other]).toEqual([61, 60, 0.7]);
     expect(comparison?.differences.f1).toBeUndefined();
+    expect(notes.at(-1)).toMatch(/^For version 1: Rows whose label is none .* "crow" in row 2/);
+  });
+
+  it('says so if a version is compared with itself', async () => {
+    expect((await evaluated(fleet, file, { compare: '2' })).notes.join()).toContain('compared with itself');
   });
 
   it('shows the column that matters, and no change for one that does not', async () => {

@@ -46,6 +46,8 @@ export async function labelsBeside(
 ): Promise<LabelsBeside> {
   const labels = options.labels && fileOf(options.labels);
   if (areImages) return imageLabels(file, labels, options);
+  if (labels !== undefined && options.column !== undefined)
+    throw new DataError('DataMalformed', `The labels are in ${labels.name}, so --label has no effect. Leave it out.`);
   if (labels !== undefined) return labelsInFile(labels, options);
   const source = fileOf(file);
   const names = (await formatOf(source, 'auto', USER_CONTEXT)) === 'npz' ? await namesIn(source, USER_CONTEXT) : [];
