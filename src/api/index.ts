@@ -33,6 +33,7 @@ export {
   OwnReading,
   ownFileOf,
 } from './model/data.ts';
+export * from './model/classes.ts';
 export * from './model/evaluation.ts';
 export { chosen } from './model/explicit.ts';
 export { conflictsOf } from './model/features.ts';

@@ -1,5 +1,6 @@
 /** What the page shows, as JSON between server and browser. Types only, so that the page can import them. */
 import type {
+  ClassSummary,
   Confusion,
   DepositStatus,
   Headline,
@@ -18,6 +19,7 @@ import type {
 import type { TableSchema } from '../ml/data/index.ts';
 
 export type {
+  ClassSummary,
   Confusion,
   ListedVersion,
   MetricName,
@@ -111,6 +113,7 @@ export interface ShownModel extends VersionsOfModel {
   readonly health: Health;
   readonly isConverged: boolean;
   readonly task: TaskName;
+  readonly classes?: ClassSummary;
   readonly pretrained?: {
     /** The repository, or the claim with the path in it. */
     readonly source: string;

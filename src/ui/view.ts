@@ -169,6 +169,7 @@ function modelOf(
     isOnlyHeldBack: (isReady && promoted?.status === 'False' && own.length === 1) || undefined,
     isConverged: findCondition(model, 'Converged')?.status === 'True',
     task: spec.task ?? 'classification',
+    classes: status?.classes,
     pretrained: pretrainedOf(model),
     isServingOnly: !isTrained(spec) || undefined,
     code: codeOf(model),

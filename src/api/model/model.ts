@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { ClassSummary } from './classes.ts';
 import { ready, statusBase } from '../conditions.ts';
 import { label, object, plainName } from '../metadata.ts';
 import { ANNOTATIONS, DEFAULT_NETWORK, NAME_MAX } from '../names.ts';
@@ -303,6 +304,7 @@ const modelStatus = z.object({
   metrics: metrics
     .optional()
     .describe('Metrics of the weights in training on the test rows: the worst of all validators.'),
+  classes: ClassSummary.optional().describe('The classes of the present data, for a classification.'),
   alone: metrics
     .optional()
     .describe(

@@ -26,6 +26,7 @@ import {
   type ValidatorFleet,
   type ValidatorNode,
   type VersionsOfModel,
+  type ClassSummary,
   versionsOfModel,
   type WorkersStatus,
   type WorkStatus,
@@ -57,6 +58,7 @@ export interface ModelLine extends VersionsOfModel {
   readonly ready: boolean;
   readonly converged: boolean;
   readonly task: TaskName;
+  readonly classes?: ClassSummary;
   /** Name of the built-in data set, if it is trained on one. */
   readonly builtinData?: string;
   readonly pretrained?: PretrainedLine;
@@ -239,6 +241,7 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
     ready: isCurrent && isReady(model),
     converged: converged?.status === 'True',
     task: model.spec.task ?? 'classification',
+    classes: status?.classes,
     builtinData: model.spec.data?.source.builtin,
     pretrained: pretrainedLine(model),
     servingOnly: !isTrained(model.spec) || undefined,

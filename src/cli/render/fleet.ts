@@ -74,8 +74,8 @@ function detailsText(model: ModelLine, width: number): readonly string[] {
   const lines = [...(pretrained === undefined ? [] : pretrainedText(pretrained)), ...servedText(model)];
   const isInHeadline = (name: string): boolean =>
     headlineOf(model).version === undefined && (name === 'accuracy' || name === 'loss');
-  if (!Object.keys(metrics).every(isInHeadline)) lines.push(`  training  ${metricsText(metrics)}`);
-  if (model.alone !== undefined) lines.push(`  alone     ${metricsText(model.alone)}`);
+  if (!Object.keys(metrics).every(isInHeadline)) lines.push(`  training  ${metricsText(metrics, model.classes)}`);
+  if (model.alone !== undefined) lines.push(`  alone     ${metricsText(model.alone, model.classes)}`);
   if (model.workers !== undefined) lines.push(`  workers   ${workersText(model.workers)}`);
   if (model.privacy !== undefined) {
     const { epsilon, delta, steps, spentEpsilon, spentSteps } = model.privacy;
@@ -142,7 +142,7 @@ function learningText(model: ModelLine): string {
   const { version } = headlineOf(model);
   const updates = plural(model.updates ?? 0, 'update');
   if (version === undefined) return `${headlineText(model)}, ${updates}, ${versionText(model)}`;
-  const training = metricText(model.mainMetric, model.metrics);
+  const training = metricText(model.mainMetric, model.metrics, model.classes);
   return `version ${version.age} has ${headlineText(model)}, in training ${training} after ${updates}`;
 }
 
@@ -168,8 +168,8 @@ export function progress(model: ModelLine): number {
 }
 
 /** Of the weights in training, by which the target is judged: `accuracy 0.874 of 0.95`, or without a target `R² 0.871`. */
-export function targetText({ mainMetric, metrics, target }: ModelLine): string {
-  return `${metricText(mainMetric, metrics)}${target === undefined ? '' : ` of ${target.value}`}`;
+export function targetText({ mainMetric, metrics, classes, target }: ModelLine): string {
+  return `${metricText(mainMetric, metrics, classes)}${target === undefined ? '' : ` of ${target.value}`}`;
 }
 
 /** The same for the served version. Figures of the weights in training say so wherever a version is named beside them. */

@@ -149,7 +149,7 @@ function trainingText(model: Model): string {
   const best = parseMetrics(model.status?.bestVersion?.metrics);
   return [
     plural(model.status?.updates ?? 0, 'update'),
-    metricText(metric, trainingMetricsOf(model)),
-    ...(best[metric] === undefined ? [] : [`best version: ${metricText(metric, best)}`]),
+    metricText(metric, trainingMetricsOf(model), model.status?.classes),
+    ...(best[metric] === undefined ? [] : [`best version: ${metricText(metric, best, model.status?.classes)}`]),
   ].join(', ');
 }

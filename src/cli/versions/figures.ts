@@ -19,7 +19,7 @@ export function versionText(model: Model, version: Pick<StoredVersionStatus, 'ci
   const stored = storedVersionNamed(model, version.cid);
   const [metric, metrics] = [mainMetricOf(model.spec), parseMetrics(stored?.metrics ?? version.metrics)];
   const details = [
-    ...(metrics[metric] === undefined ? [] : [metricText(metric, metrics)]),
+    ...(metrics[metric] === undefined ? [] : [metricText(metric, metrics, model.status?.classes)]),
     ...(stored?.data?.name === undefined ? [] : [`from ${printable(stored.data.name)}`]),
   ];
   return details.length === 0 ? String(version.age) : `${version.age} (${details.join(', ')})`;

@@ -12,7 +12,7 @@ import {
 import { count, duration, unknown } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import { defined } from '../../lib/base/index.ts';
-import { METRIC_LABELS, metricValue } from '../render/metrics.ts';
+import { metricLabel, metricValue } from '../render/metrics.ts';
 import { type Column, table } from '../render/table.ts';
 import { heldBackJson, heldBackText } from './figures.ts';
 import {
@@ -75,7 +75,7 @@ export function versionsTable(model: Model, { now, isWide = false }: TableOption
     { head: isCode ? 'CODE' : 'DATA', cell: ({ data }) => (data === undefined ? unknown : dataText(data)) },
     ...(!isTrained(model.spec) ? [] : [...metrics]).map(
       (metric): Column<StoredVersionStatus> => ({
-        head: METRIC_LABELS[metric].toUpperCase(),
+        head: metricLabel(metric, model.status?.classes).toUpperCase(),
         cell: (version) => metricValue(metric, parseMetrics(version.metrics)[metric]),
       }),
     ),
@@ -162,6 +162,7 @@ export function versionsJson(model: Model): object {
   return defined({
     model: model.metadata.name,
     namespace: model.metadata.namespace,
+    classes: model.status?.classes,
     policy: serving?.policy,
     rolledBack: isRolledBack(model),
     servedVersion: served && { cid: served.cid, age: served.age },

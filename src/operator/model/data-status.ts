@@ -8,7 +8,7 @@ interface DataReport {
   readonly node: string;
   /** Its stake. */
   readonly weight: number;
-  readonly report: Pick<ModelReport, 'notes' | 'data'>;
+  readonly report: Pick<ModelReport, 'notes' | 'classes' | 'data'>;
 }
 
 /** More validators than this are counted, not named. */
@@ -31,6 +31,26 @@ export function dataStatus(reports: readonly DataReport[], before: ModelStatus |
   const [first] = [...byNotes.values()].toSorted((a, b) => b.votes - a.votes);
   if (first === undefined) return before?.data === undefined ? {} : { data: before.data };
   return first.notes.length === 0 ? {} : { data: { notes: [...first.notes] } };
+}
+
+/** The classes that the validators with the most votes have read. They too stay as they are while no validator says anything. */
+export function classesStatus(
+  reports: readonly DataReport[],
+  before: ModelStatus | undefined,
+): Pick<ModelStatus, 'classes'> {
+  // A validator of an earlier release has notes but no classes. What others once said may no longer be true of its data.
+  const informed = reports.filter(({ report }) => (report.notes ?? report.classes) !== undefined);
+  if (informed.length === 0) return before?.classes === undefined ? {} : { classes: before.classes };
+  const votesOf = (group: readonly DataReport[]): number => group.reduce((sum, { weight }) => sum + weight, 0);
+  const groups = Map.groupBy(
+    informed.filter(({ report }) => report.classes !== undefined),
+    ({ report: { classes } }) => `${classes?.count} ${classes?.positive}`,
+  );
+  const [most] = [...groups.values()].toSorted((a, b) => votesOf(b) - votesOf(a));
+  const classes = most?.[0]?.report.classes;
+  if (classes === undefined) return {};
+  const { count, positive } = classes;
+  return { classes: positive === undefined ? { count } : { count, positive: positive.replace(UNPRINTABLE, ' ') } };
 }
 
 /**

@@ -20,7 +20,7 @@ import { updateConditions } from '../reconcile/conditions.ts';
 import { formatMeasurement, mean } from '../reconcile/numbers.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { isReplicated, modelConditions } from './conditions.ts';
-import { dataStatus } from './data-status.ts';
+import { classesStatus, dataStatus } from './data-status.ts';
 import { shardCountOf } from './division.ts';
 import { heldOutStatus } from './held-out-status.ts';
 import { improvingCondition } from './improving.ts';
@@ -109,6 +109,7 @@ export function modelStatus(
           ...measured,
           ...defined({ servedMetrics: servedMetricsOf(roles, measured, model) }),
           ...dataStatus(reports, before),
+          ...classesStatus(reports, before),
           ...heldOutStatus(reports, before),
           ...goal,
         }

@@ -1,14 +1,14 @@
 /** The learning curves of a model: thin lines for validators, a bold one for their mean, and marks for the target and the served version. */
-import type { MetricName, ModelCurves } from '../page-state.ts';
+import type { MetricName, ModelCurves, ShownModel } from '../page-state.ts';
 import { drawingOf, margin, valueAt } from './curve-lines.ts';
 import type { DrawnMark, MarkedVersions } from './curve-marks.ts';
-import { el, set, svg, whenChanged } from './dom.ts';
+import { el, set, svg, whenChanged, setText } from './dom.ts';
 import { duration } from './format.ts';
 import { metricLabel, metricNames, metricTitle, metricValue } from './metrics.ts';
 
 export interface Chart {
   readonly element: HTMLElement;
-  show(curves: ModelCurves, versions: MarkedVersions): void;
+  show(curves: ModelCurves, model: MarkedVersions & Pick<ShownModel, 'classes'>): void;
 }
 
 const height = 220;
@@ -33,7 +33,8 @@ export function makeChart(model: string, first: MetricName): Chart {
       metric = option;
       draw();
     });
-    return { option, label: el('label', { hidden: option !== first }, input, el('span', {}, metricTitle(option))) };
+    const title = el('span', {}, metricTitle(option));
+    return { option, title, label: el('label', { hidden: option !== first }, input, title) };
   });
   const choice = el(
     'fieldset',
@@ -109,7 +110,8 @@ export function makeChart(model: string, first: MetricName): Chart {
   element.append(choice, frame, note);
   return {
     element,
-    show(next, { servedVersion, heldBack }) {
+    show(next, { servedVersion, heldBack, classes }) {
+      for (const { option, title } of options) setText(title, metricTitle(option, classes));
       showVersions({ ...(servedVersion && { servedVersion }), ...(heldBack && { heldBack }) });
       showCurves(next);
     },

@@ -1,5 +1,5 @@
 /** Names and formats of metrics. Pure; the server uses it too. */
-import type { MetricName, Metrics } from '../page-state.ts';
+import type { ClassSummary, MetricName, Metrics } from '../page-state.ts';
 import { measure, share } from './format.ts';
 
 /** All metrics in the order in which they are shown. A score is at most 1, and higher is better. */
@@ -19,19 +19,24 @@ export const metricNames = Object.keys(METRICS) as readonly MetricName[];
 
 export const isScore = (metric: MetricName): boolean => METRICS[metric].isScore;
 
-/** The name within a sentence. */
-export const metricLabel = (metric: MetricName): string => METRICS[metric].label;
+/** The name within a sentence. F1 says what it is about, if the classes are known: `F1 of "fraud"`, or `macro F1` for more than two. */
+export function metricLabel(metric: MetricName, classes?: ClassSummary, metrics: Metrics = {}): string {
+  if (metric !== 'f1' || classes === undefined) return METRICS[metric].label;
+  if (classes.positive !== undefined) return `F1 of "${classes.positive}"`;
+  // Only two classes have an AUC. So these are the metrics of a version from earlier data, whose classes are not known.
+  return metrics.auc === undefined ? 'macro F1' : METRICS.f1.label;
+}
 
 /** The name as a heading. */
-export const metricTitle = (metric: MetricName): string =>
-  metricLabel(metric).replace(/^./, (first) => first.toUpperCase());
+export const metricTitle = (metric: MetricName, classes?: ClassSummary, metrics?: Metrics): string =>
+  metricLabel(metric, classes, metrics).replace(/^./, (first) => first.toUpperCase());
 
 export const metricValue = (metric: MetricName, value: number | undefined): string =>
   isScore(metric) ? share(value) : measure(value);
 
 /** The known metrics: `R² 0.871, RMSE 3.21`. */
-export const metricsText = (metrics: Metrics): string =>
+export const metricsText = (metrics: Metrics, classes?: ClassSummary): string =>
   metricNames
     .filter((metric) => metrics[metric] !== undefined)
-    .map((metric) => `${metricLabel(metric)} ${metricValue(metric, metrics[metric])}`)
+    .map((metric) => `${metricLabel(metric, classes, metrics)} ${metricValue(metric, metrics[metric])}`)
     .join(', ');

@@ -87,7 +87,7 @@ function makeCard(first: ShownModel, showsErrors: boolean): Card {
     const whose = version === undefined ? 'in training' : `of version ${version.age}`;
     setText(value, isServingOnly ? '' : metricValue(mainMetric, score));
     value.className = score === undefined ? 'none' : '';
-    setText(aim, isServingOnly ? model.task : `${metricLabel(mainMetric)} ${whose}${aimed}`);
+    setText(aim, isServingOnly ? model.task : `${metricLabel(mainMetric, model.classes, metrics)} ${whose}${aimed}`);
     const isDone = isServingOnly ? model.health === 'ready' : model.isConverged || model.code?.isCompleted;
     setText(standing, standingOf(model));
     standing.className = `standing ${model.health === 'troubled' ? 'troubled' : isDone ? 'done' : ''}`;
@@ -116,12 +116,13 @@ function factsOf({
   updates,
   isServingOnly,
   code,
+  classes,
 }: ShownModel): readonly Fact[] {
   if (isServingOnly) return [];
   return [
     ...metricNames
       .filter((metric) => metric !== mainMetric && metrics[metric] !== undefined)
-      .map((metric) => ({ name: metricTitle(metric), text: metricValue(metric, metrics[metric]) })),
+      .map((metric) => ({ name: metricTitle(metric, classes, metrics), text: metricValue(metric, metrics[metric]) })),
     code === undefined
       ? { name: 'Updates', text: count(version?.updates ?? updates) }
       : { name: 'Rounds', text: `${count(code.round ?? 0)}${code.rounds ? ` of ${count(code.rounds)}` : ''}` },
@@ -148,17 +149,17 @@ function servingFactsOf(model: ShownModel): readonly Fact[] {
   const facts: Fact[] = [];
   if (policy !== undefined) facts.push({ name: 'Serving', text: servedText(model), title: servedVersion?.cid });
   if (code?.pullCommand !== undefined && servedVersion !== undefined)
-    facts.push({ name: 'To pull', text: figuresText(servedVersion, code), title: servedVersion.cid });
+    facts.push({ name: 'To pull', text: figuresText(servedVersion, model), title: servedVersion.cid });
   if (passedOver !== undefined) {
-    const text = `instead of the ${passedOver.role} ${figuresText(passedOver, code)}`;
+    const text = `instead of the ${passedOver.role} ${figuresText(passedOver, model)}`;
     facts.push({ name: 'Pinned', text, title: passedOver.cid });
   }
-  if (heldBack !== undefined) facts.push({ name: 'Held back', text: figuresText(heldBack, code), title: heldBack.cid });
+  if (heldBack !== undefined) facts.push({ name: 'Held back', text: figuresText(heldBack, model), title: heldBack.cid });
   if (lostVersion !== undefined)
     facts.push({ name: 'Lost', text: `version ${lostVersion.age} (${lostVersion.short})`, title: lostVersion.cid });
   const trained = code === undefined ? plural(updates, 'update') : plural(code.round ?? 0, 'round');
   if (headline.version !== undefined && Object.keys(metrics).length > 0)
-    facts.push({ name: 'Training', text: `after ${trained}: ${metricsText(metrics)}` });
+    facts.push({ name: 'Training', text: `after ${trained}: ${metricsText(metrics, model.classes)}` });
   return facts;
 }
 

@@ -1,5 +1,5 @@
 /** The stored versions of a model: a summary that opens to a table. */
-import type { ListedVersion, MetricName, ShownModel } from '../page-state.ts';
+import type { ClassSummary, ListedVersion, MetricName, ShownModel } from '../page-state.ts';
 import type { Panel } from './ask.ts';
 import { type Child, el, set, setText, whenChanged } from './dom.ts';
 import { count, unknown } from './format.ts';
@@ -24,22 +24,22 @@ export function makeVersions({ name, mainMetric, code }: ShownModel, isOpen: boo
   const purpose = code === undefined ? 'To let an earlier version answer again:' : 'To go back to an earlier version:';
   const advice = el('p', { class: 'rollback' }, purpose, command);
   const element = el('details', { class: 'history', open: isOpen, hidden: true }, summary, region, advice);
-  const showTable = whenChanged((versions: readonly ListedVersion[]) => {
+  const showTable = whenChanged(({ versions = [], classes }: Pick<ShownModel, 'versions' | 'classes'>) => {
     setText(summary, `Stored versions: ${versions.length}`);
-    region.replaceChildren(versionsTable(versions, mainMetric));
+    region.replaceChildren(versionsTable(versions, mainMetric, classes));
   });
   return {
     element,
-    show({ versions = [], rollbackCommand }) {
+    show({ versions = [], classes, rollbackCommand }) {
       element.hidden = versions.length === 0;
-      showTable(versions);
+      showTable({ versions, ...(classes && { classes }) });
       advice.hidden = rollbackCommand === undefined;
       setText(command, rollbackCommand ?? '');
     },
   };
 }
 
-function versionsTable(versions: readonly ListedVersion[], mainMetric: MetricName): HTMLElement {
+function versionsTable(versions: readonly ListedVersion[], mainMetric: MetricName, classes?: ClassSummary): HTMLElement {
   const others = metricNames.filter(
     (metric) => metric !== mainMetric && versions.some(({ metrics }) => metrics[metric] !== undefined),
   );
@@ -52,7 +52,8 @@ function versionsTable(versions: readonly ListedVersion[], mainMetric: MetricNam
     ...shown.map((metric) => metricValue(metric, metrics[metric])),
     count(voters),
   ]);
-  const table = tableOf(['Version', 'Role', 'Certified', 'Data', ...shown.map(metricTitle), 'Voters'], rows);
+  const titles = shown.map((metric) => metricTitle(metric, classes));
+  const table = tableOf(['Version', 'Role', 'Certified', 'Data', ...titles, 'Voters'], rows);
   for (const [index, row] of table.querySelectorAll('tbody tr').entries())
     set(row, { 'data-roles': versions[index]?.roles.join(' ') });
   return table;

@@ -63,8 +63,8 @@ function smallerThan(report: Report): Report | undefined {
   if (models.some(({ inventory }) => inventory?.length)) return { ...report, models: models.map(withoutInventory) };
   if (audits.length > MIN_AUDITS)
     return { ...report, audits: audits.slice(0, Math.max(MIN_AUDITS, audits.length >> 1)) };
-  if (models.some(({ notes }) => notes !== undefined)) {
-    return { ...report, models: models.map(({ notes, ...model }) => model) };
+  if (models.some(({ notes, classes }) => (notes ?? classes) !== undefined)) {
+    return { ...report, models: models.map(({ notes, classes, ...model }) => model) };
   }
   if (isLong) {
     return {

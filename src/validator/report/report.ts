@@ -1,4 +1,4 @@
-import { REASONS, SPLIT_FORMAT } from '../../api/index.ts';
+import { classSummaryOf, REASONS, SPLIT_FORMAT } from '../../api/index.ts';
 import { BASE_OWNER } from '../../ml/downloads/index.ts';
 import { reportedBackend } from '../../ml/learning/index.ts';
 import { type Holding, type Holdings, MANIFEST_FORMAT } from '../../network/chunks/index.ts';
@@ -255,6 +255,7 @@ function modelReport(
             ...(learner?.input?.notes ?? []),
           ]),
         }),
+    ...(learner?.input?.classes ? { classes: classSummaryOf(learner.input.classes, learner.input.schema?.classes) } : {}),
     ...(sameData.digest === undefined ? {} : { data: { generation: model.generation, digest: sameData.digest } }),
   };
 }

@@ -190,7 +190,7 @@ function printResult({ model, ending }: Trained, { where }: Connection, flags: F
     return;
   }
   const lines = [
-    `The owners have certified model ${name}.${measured === undefined ? '' : ` On your test rows: ${metricsText(metrics)}`}`,
+    `The owners have certified model ${name}.${measured === undefined ? '' : ` On your test rows: ${metricsText(metrics, model.status?.classes)}`}`,
     ...warnings.map((one) => `! ${one}`),
     ...(ending === 'heldBack'
       ? []

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import {
   BackupReport,
+  ClassSummary,
   BaseVersion,
   HeldOutReport,
   LayerRange,
@@ -152,6 +153,7 @@ const report = z.object({
         loading: z.string().max(reportLimits.loading).exactOptional(),
         split: SplitRecord.exactOptional(),
         heldOut: HeldOutReport.exactOptional(),
+        classes: ClassSummary.exactOptional(),
         notes: z.array(z.string().max(reportLimits.note)).max(reportLimits.notes).exactOptional(),
         data: z.object({ generation: count, digest: z.string().regex(/^[0-9a-f]{64}$/) }).exactOptional(),
       }),

@@ -1,5 +1,6 @@
 import type {
   BackupReport,
+  ClassSummary,
   BaseVersion,
   HeldOutReport,
   LayerRange,
@@ -164,6 +165,8 @@ export interface ModelReport {
   readonly loading?: string;
   /** What was assumed of the shared data, in sentences that are the same on all validators. Absent until the data are read. */
   readonly notes?: readonly string[];
+  /** For a classification, once the data are read. Absent before 0.5.0, and not sent to other owners. */
+  readonly classes?: ClassSummary;
   /** The shared rows that the sender has never trained on. */
   readonly split?: SplitRecord;
   /** Absent until the data are read. */

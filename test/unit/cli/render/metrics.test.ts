@@ -37,6 +37,14 @@ describe('the status of a model', () => {
   });
 
   it.each([
+    [{ count: 2, positive: 'ok' }, { f1: '0.990', auc: '0.371' }, 'F1 of "ok" 0.990, AUC 0.371'],
+    [{ count: 3 }, { f1: '0.990' }, 'macro F1 0.990'],
+    [{ count: 3 }, { f1: '0.990', auc: '0.371' }, 'F1 0.990, AUC 0.371'],
+  ])('says what F1 is about with the classes %j and the metrics %j', (classes, metrics, text) => {
+    expect(fleetText(stateOf(model({ updates: 9, metrics, classes })), 200)).toContain(`  training  ${text}`);
+  });
+
+  it.each([
     ['rmse', '24100', {}, 0.5],
     ['r2', '0.9', {}, 0.924],
     ['r2', '0.9', { servedVersion: undefined }, 0.89],

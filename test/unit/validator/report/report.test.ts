@@ -92,7 +92,7 @@ it('reports the certified version of each model first, then the newest versions,
   const loaded = {
     ...loading,
     sameData: { digest: 'a'.repeat(64) },
-    learner: { input: { columns: 1, scaling: { factor: 1 }, notes } },
+    learner: { input: { columns: 1, scaling: { factor: 1 }, notes, classes: 2, schema: { classes: ['fraud', 'ok'] } } },
   };
   const problems = new Problems();
   for (let i = 0; i < 40; i++) problems.set(`place ${i}`, { reason: `Reason${i}`, message: long + long });
@@ -121,6 +121,7 @@ it('reports the certified version of each model first, then the newest versions,
   expect(made.held).toHaveLength(12);
   expect(made.models).toMatchObject([{ age: 0, loading: 'reading large.csv, 40 %' }, { age: 0 }]);
   expect(made.models[0]).not.toHaveProperty('notes');
+  expect(made.models.map(({ classes }) => classes).slice(0, 2)).toEqual([undefined, { count: 2, positive: 'ok' }]);
   expect(made.models.map((one) => one.data)).toEqual([undefined, { generation: 1, digest: 'a'.repeat(64) }]);
   expect(made.models[1]?.notes).toHaveLength(reportLimits.notes);
   expect(made.models[1]?.notes?.[0]).toBe(`${'a'.repeat(199)}…`);
