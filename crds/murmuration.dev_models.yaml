@@ -3512,6 +3512,21 @@ spec:
                     perplexity:
                       type: string
                       maxLength: 32
+                classes:
+                  description: The classes of the present data, for a classification.
+                  type: object
+                  properties:
+                    count:
+                      type: integer
+                      minimum: 0
+                      description: Number of classes. With more than two, f1 is the mean of the classes.
+                      format: int64
+                    positive:
+                      description: "With two classes: the one that f1 is about, which is the second."
+                      type: string
+                      maxLength: 64
+                  required:
+                    - count
                 alone:
                   description: "With learning.baseline: metrics that validators reach without each other, on the test rows: the median."
                   type: object

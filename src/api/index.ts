@@ -15,6 +15,7 @@ export { type Architecture, type ArchitectureSource, LAYERS, Layers, PRESETS } f
 export { Unaudited, unauditedBySpec, WorkStatus, whyUnaudited } from './model/audit.ts';
 export { BackupReport, backupFolderOf, MAX_BACKUP_MESSAGE, SavedVersion } from './model/backup.ts';
 export type { ClassWeights } from './model/class-weights.ts';
+export * from './model/classes.ts';
 export { DEFAULT_CODE_TIMEOUT_SECONDS, MAX_LEFT_OUT, type ModelCode } from './model/code.ts';
 export { CODE_DEFAULTS } from './model/code-defaults.ts';
 export { MAX_EARLIER_RUNS, roundOfVersion } from './model/code-rounds.ts';
@@ -33,7 +34,6 @@ export {
   OwnReading,
   ownFileOf,
 } from './model/data.ts';
-export * from './model/classes.ts';
 export * from './model/evaluation.ts';
 export { chosen } from './model/explicit.ts';
 export { conflictsOf } from './model/features.ts';

@@ -82,12 +82,23 @@ const stillAnswersText = ({ name, isOnlyHeldBack, servedVersion, code }: ShownMo
     : [];
 
 /** `Version 500 has accuracy 0.874 of 0.95, about 40 s left.` Empty if nothing was measured. */
-function progressOf({ mainMetric, headline, target, taken, left, isConverged, passedOver, classes }: ShownModel): string {
+function progressOf({
+  mainMetric,
+  headline,
+  target,
+  taken,
+  left,
+  isConverged,
+  passedOver,
+  classes,
+}: ShownModel): string {
   const { metrics, version } = headline;
   const value = metrics[mainMetric];
   if (value === undefined) return '';
   const subject =
-    version === undefined ? metricTitle(mainMetric, classes) : `Version ${version.age} has ${metricLabel(mainMetric, classes, metrics)}`;
+    version === undefined
+      ? metricTitle(mainMetric, classes)
+      : `Version ${version.age} has ${metricLabel(mainMetric, classes, metrics)}`;
   const figure = `${subject} ${metricValue(mainMetric, value)}`;
   if (passedOver !== undefined) return `${figure}. The ${passedOver.role} version is ${passedOver.age}.`;
   if (isConverged) return taken === undefined ? `${figure}.` : `${figure}, after ${duration(taken)}.`;

@@ -1,5 +1,4 @@
 import { z } from 'zod';
-import { ClassSummary } from './classes.ts';
 import { ready, statusBase } from '../conditions.ts';
 import { label, object, plainName } from '../metadata.ts';
 import { ANNOTATIONS, DEFAULT_NETWORK, NAME_MAX } from '../names.ts';
@@ -8,6 +7,7 @@ import { UNSTORED_DEFAULT } from '../structural.ts';
 import { architecture } from './architecture.ts';
 import { auditRules } from './audit.ts';
 import { backup } from './backup.ts';
+import { ClassSummary } from './classes.ts';
 import { code, codeRules, codeStatus, codeTransition } from './code.ts';
 import { codeTensorsTransition } from './code-tensors.ts';
 import { curvatureRules } from './curvature.ts';

@@ -12,6 +12,7 @@ import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { yamlText } from '../render/yaml.ts';
 import { hasOutdatedResume, rollbackToEnd } from '../train/after-rollback.ts';
+import { type ClassWeightFlags, withClassWeights } from '../train/class-weights.ts';
 import { type Cluster, confirmSending, findCluster, findModel, startCluster } from '../train/cluster.ts';
 import { checkAuditedEpochs, continuation, learningChanges, specToContinue } from '../train/earlier-model.ts';
 import { chooseFleet, type FleetOptions } from '../train/fleet.ts';
@@ -28,7 +29,7 @@ import { detail } from '../train/steps.ts';
 import { applyManifest } from '../up/manifest.ts';
 
 /** Flags of `murmur train`. */
-export interface TrainFlags extends InspectFlags, LoraFlags, ClusterFlags, OutputFlags {
+export interface TrainFlags extends InspectFlags, LoraFlags, ClassWeightFlags, ClusterFlags, OutputFlags {
   readonly name?: string;
   readonly network?: string;
   readonly testRows?: number;
@@ -192,7 +193,12 @@ function changeModel(
   { settings, found, packed }: Run,
   io: Io,
 ): Promise<WrittenModel> {
-  const learning = learningChanges(earlier, settings);
+  const learning = withClassWeights(
+    learningChanges(earlier, settings),
+    settings,
+    found,
+    earlier.spec.learning.classWeights,
+  );
   // Without new data, this change alone would start another run.
   const clearsResume = earlier.spec.data?.source.upload?.cid !== packed.source.cid && hasOutdatedResume(earlier);
   if (clearsResume)

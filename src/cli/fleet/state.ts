@@ -3,6 +3,7 @@
  * function of the listed objects and the time.
  */
 import {
+  type ClassSummary,
   type Condition,
   type Conditioned,
   findCondition,
@@ -26,7 +27,6 @@ import {
   type ValidatorFleet,
   type ValidatorNode,
   type VersionsOfModel,
-  type ClassSummary,
   versionsOfModel,
   type WorkersStatus,
   type WorkStatus,

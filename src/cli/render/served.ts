@@ -54,7 +54,11 @@ function answeringText(model: ModelLine): string | undefined {
 }
 
 /** `best version 500: accuracy 0.975, loss 0.102  (bafy…lju, 450 updates)` */
-function figuresText({ code, classes }: ModelLine, { age, short, updates, metrics }: VersionFigures, name: string): string {
+function figuresText(
+  { code, classes }: ModelLine,
+  { age, short, updates, metrics }: VersionFigures,
+  name: string,
+): string {
   const measured = metricsText(metrics, classes);
   const round = roundOfVersion(code, age);
   const trained = code === undefined ? plural(updates, 'update') : round && `after round ${round}`;

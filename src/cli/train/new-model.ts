@@ -6,6 +6,7 @@ import type { PackedUpload } from '../../client/upload/pack.ts';
 import { defined } from '../../lib/base/index.ts';
 import { CHAT_MODEL } from '../data/conversations.ts';
 import { TEXT_ARCHITECTURE } from '../data/read-file.ts';
+import { type ClassWeightFlags, classWeightFields } from './class-weights.ts';
 import { splitFieldsOf } from './held-out.ts';
 import type { FileInspection } from './inspect.ts';
 import { asksForLora, inLoraFlags, type LoraFlags, loraFieldsOf, withLoraFlags } from './lora-flags.ts';
@@ -26,7 +27,7 @@ export const GENERATION_LEARNING = {
 /** Rounds need fewer rows still, but the host of workers has rounds of its own. See ADR 106. */
 const IN_ROUNDS = { inRounds: true, localSteps: 1 } as const;
 
-export interface NewModelOptions extends LoraFlags {
+export interface NewModelOptions extends LoraFlags, ClassWeightFlags {
   readonly name: string;
   readonly namespace?: string | undefined;
   readonly network?: string | undefined;
@@ -111,6 +112,7 @@ export function newModel(found: FileInspection, upload: PackedUpload['source'], 
         data: { source: { upload }, ...found.data, ...(Object.keys(split).length > 0 && { split }) },
         learning: {
           pace: 'adaptive',
+          ...classWeightFields(options, found),
           ...(kind === 'conversations' && { ...GENERATION_LEARNING, ...(!options.workers && IN_ROUNDS) }),
           ...(options.epochs === undefined && { earlyStopping: earlyStoppingOf(found, isLora) }),
           ...(options.workers && { workers: { admit: 'Invited' } }),

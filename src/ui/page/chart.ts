@@ -2,7 +2,7 @@
 import type { MetricName, ModelCurves, ShownModel } from '../page-state.ts';
 import { drawingOf, margin, valueAt } from './curve-lines.ts';
 import type { DrawnMark, MarkedVersions } from './curve-marks.ts';
-import { el, set, svg, whenChanged, setText } from './dom.ts';
+import { el, set, setText, svg, whenChanged } from './dom.ts';
 import { duration } from './format.ts';
 import { metricLabel, metricNames, metricTitle, metricValue } from './metrics.ts';
 

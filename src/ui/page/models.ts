@@ -154,7 +154,8 @@ function servingFactsOf(model: ShownModel): readonly Fact[] {
     const text = `instead of the ${passedOver.role} ${figuresText(passedOver, model)}`;
     facts.push({ name: 'Pinned', text, title: passedOver.cid });
   }
-  if (heldBack !== undefined) facts.push({ name: 'Held back', text: figuresText(heldBack, model), title: heldBack.cid });
+  if (heldBack !== undefined)
+    facts.push({ name: 'Held back', text: figuresText(heldBack, model), title: heldBack.cid });
   if (lostVersion !== undefined)
     facts.push({ name: 'Lost', text: `version ${lostVersion.age} (${lostVersion.short})`, title: lostVersion.cid });
   const trained = code === undefined ? plural(updates, 'update') : plural(code.round ?? 0, 'round');

@@ -4,7 +4,10 @@ import { plural } from './format.ts';
 import { metricsText } from './metrics.ts';
 
 /** `version 1000 (bafy…q3e, 800 updates): accuracy 0.961, loss 0.130`. The number is written as commands take it. */
-export function figuresText({ age, short, updates, metrics }: VersionFigures, { code, classes }: Pick<ShownModel, 'code' | 'classes'>): string {
+export function figuresText(
+  { age, short, updates, metrics }: VersionFigures,
+  { code, classes }: Pick<ShownModel, 'code' | 'classes'>,
+): string {
   const measured = metricsText(metrics, classes);
   const round = code?.roundsOfVersions[age];
   const trained = code === undefined ? `, ${plural(updates, 'update')}` : round && `, round ${round}`;

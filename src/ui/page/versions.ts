@@ -39,7 +39,11 @@ export function makeVersions({ name, mainMetric, code }: ShownModel, isOpen: boo
   };
 }
 
-function versionsTable(versions: readonly ListedVersion[], mainMetric: MetricName, classes?: ClassSummary): HTMLElement {
+function versionsTable(
+  versions: readonly ListedVersion[],
+  mainMetric: MetricName,
+  classes?: ClassSummary,
+): HTMLElement {
   const others = metricNames.filter(
     (metric) => metric !== mainMetric && versions.some(({ metrics }) => metrics[metric] !== undefined),
   );

@@ -255,7 +255,9 @@ function modelReport(
             ...(learner?.input?.notes ?? []),
           ]),
         }),
-    ...(learner?.input?.classes ? { classes: classSummaryOf(learner.input.classes, learner.input.schema?.classes) } : {}),
+    ...(learner?.input?.classes
+      ? { classes: classSummaryOf(learner.input.classes, learner.input.schema?.classes) }
+      : {}),
     ...(sameData.digest === undefined ? {} : { data: { generation: model.generation, digest: sameData.digest } }),
   };
 }

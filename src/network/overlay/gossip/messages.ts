@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import {
   BackupReport,
-  ClassSummary,
   BaseVersion,
+  ClassSummary,
   HeldOutReport,
   LayerRange,
   MAX_HISTORY,

@@ -1,7 +1,7 @@
 import type {
   BackupReport,
-  ClassSummary,
   BaseVersion,
+  ClassSummary,
   HeldOutReport,
   LayerRange,
   Metrics,

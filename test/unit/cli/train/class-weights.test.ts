@@ -44,6 +44,9 @@ describe('--class-weights', () => {
     ['fraud=3', { balanced: null, byClass: { '<=50K': null, Fraud: '3' } }],
   ])('%s replaces the weights of a Model that exists', (classWeights, patch) => {
     const before = { byClass: { '<=50K': '2' } };
-    expect(withClassWeights({ epochs: 2 }, { classWeights }, found, before)).toEqual({ epochs: 2, classWeights: patch });
+    expect(withClassWeights({ epochs: 2 }, { classWeights }, found, before)).toEqual({
+      epochs: 2,
+      classWeights: patch,
+    });
   });
 });
