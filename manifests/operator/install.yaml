@@ -3071,7 +3071,7 @@ spec:
                           minLength: 1
                           maxLength: 253
                         given:
-                          description: "Whether to use the sets that a folder or an archive comes with: files or folders named train and test, and val if there is one. All rows of test are then test rows, unless testRows is set."
+                          description: "Whether to use the sets that a folder or an archive comes with: files or folders named train and test, and val if there is one. All rows of test are then test rows, unless testRows is set. Of images, those of val are, if test has none with labels."
                           type: boolean
                     partition:
                       default: iid

@@ -249,7 +249,7 @@ export const data = withRules(
           .optional()
           .describe(
             'Whether to use the sets that a folder or an archive comes with: files or folders named train and test, and val if there is one. ' +
-              'All rows of test are then test rows, unless testRows is set.',
+              'All rows of test are then test rows, unless testRows is set. Of images, those of val are, if test has none with labels.',
           ),
       })
       .prefault({})

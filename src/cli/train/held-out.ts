@@ -29,7 +29,7 @@ export const splitFieldsOf = (way: SplitWay | undefined): object =>
 /** What is held out, as in "The Model holds out ...". */
 export function heldOutText(way: SplitWay | undefined): string {
   if (way === undefined) return 'random rows';
-  if (way.kind === 'given') return 'the rows of a test file';
+  if (way.kind === 'given') return 'the rows of a test file or folder';
   return printable(way.kind === 'group' ? `whole groups of ${way.column}` : `the newest rows by ${way.column}`);
 }
 

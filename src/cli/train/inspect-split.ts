@@ -5,7 +5,7 @@ import { printable } from '../../client/pod/exchange.ts';
 import {
   DataError,
   type DataFile,
-  givenPartsOf,
+  hasGivenSets,
   type Inspection,
   inspectData,
   type ReadContext,
@@ -26,14 +26,13 @@ const isSame = (a: string | undefined, b: string): boolean => a?.toLowerCase() =
 /** An existing Model keeps its way. A new one gets that of the flags, or else the sets that the data come with. @throws DataError, CommandError */
 export async function inspectSplit(file: OpenFile, options: Options, context: ReadContext): Promise<Found> {
   const { data, name, flags } = file;
-  const hasSets = async (): Promise<boolean> =>
-    !('records' in data) && (await givenPartsOf(data, name, options.spec, context)) !== undefined;
+  const hasSets = (): Promise<boolean> => hasGivenSets(data, name, options.spec, context);
   if (options.isSettled === true) {
     const { splitWay } = options.spec;
     if (splitWay?.kind === 'given' && !(await hasSets()))
       throw usageError(
-        `The Model holds out the rows of a test file, but ${name} comes without one.`,
-        'Add --test-file FILE, or give a folder with the files for training and testing.',
+        `The Model holds out the rows of a test file or folder, but ${name} comes without one.`,
+        'Give a folder with the files for training and testing. For a table, you can also add --test-file FILE.',
       );
     return { ...(await inspectData(data, name, options, context)), splitWay };
   }
@@ -67,7 +66,7 @@ async function inspectWith(
   const ignore = isLeftOut ? [...(spec.ignore ?? []), group] : spec.ignore;
   const found = await inspectData(data, name, { ...options, spec: { ...spec, ignore, splitWay } }, context);
   if (found.kind === 'table') return { ...found, splitWay, data: { ...(ignore && { ignore }), ...found.data } };
-  if (found.kind === 'texts') return { ...found, splitWay };
+  if (found.kind === 'texts' || (found.kind === 'images' && splitWay.kind === 'given')) return { ...found, splitWay };
   if (wayOfFlags(flags) === undefined) return inspectData(data, name, options, context);
   const flag = splitWay.kind === 'given' ? '--test-file' : `--${splitWay.kind}`;
   throw usageError(printable(`${flag} is for labelled tables, but ${name} has ${found.kind}.`), 'Leave it out.');

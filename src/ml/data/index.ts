@@ -67,7 +67,7 @@ export { suggestSchema } from './suggest-schema.ts';
 export {
   asOwn,
   type DataSpec,
-  givenPartsOf,
+  hasGivenSets,
   noOwnData,
   OWN_DATA,
   ownSpec,

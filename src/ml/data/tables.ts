@@ -18,6 +18,7 @@ import { type ByteSource, diskSource, memorySource, watchedSource } from './file
 import type { DataBytes, DataFile } from './files/data-file.ts';
 import { formatOf, isTable, type TableFormat, tableFormatOf } from './files/file-format.ts';
 import { DEFAULT_DATA_LIMITS } from './files/limits.ts';
+import { hasGivenFolders } from './images/given-folders.ts';
 import type { ImageSource } from './images/image-files.ts';
 import { readImages } from './images/images.ts';
 import { readOwnCells } from './own/read-own-cells.ts';
@@ -247,8 +248,10 @@ export async function readFile<T extends Pick<Dataset, 'notes'>>(
     readers.table(await joinParts(parts, options), await tableSpec(spec, labelFile, context));
   if (spec.splitWay?.kind === 'given') {
     const parts = await givenPartsOf(records, name, spec, context);
-    if (parts === undefined) throw noGivenSets(name);
-    return readParts(parts);
+    if (parts !== undefined) return readParts(parts);
+    const images = await givenImagesOf(file, name, spec, context);
+    if (images === undefined) throw noGivenSets(name);
+    return readers.images(images, labelFile);
   }
   if ('folder' in records) {
     const mayBeTable = spec.format === 'auto' || isTable(spec.format);
@@ -298,13 +301,39 @@ export async function readFile<T extends Pick<Dataset, 'notes'>>(
   }
 }
 
+/** Whether a file comes with tables or folders of images for `data.split.given`. @throws DataError */
+export async function hasGivenSets(
+  file: DataFile,
+  name: string,
+  spec: TableSpec,
+  context: ReadContext,
+): Promise<boolean> {
+  const parts = 'records' in file ? undefined : await givenPartsOf(file, name, spec, context);
+  return (parts ?? (await givenImagesOf(file, name, spec, context))) !== undefined;
+}
+
+/** Undefined unless the file has images in folders such as train and test. @throws DataError */
+async function givenImagesOf(
+  file: DataFile,
+  name: string,
+  { format }: TableSpec,
+  context: ReadContext,
+): Promise<ImageSource | undefined> {
+  if (format !== 'auto' && format !== 'images') return undefined;
+  const records = 'records' in file ? file.records : file;
+  const source =
+    'folder' in records ? { folder: records.folder, name } : watchedSource(sourceOf(records, name), context.onProgress);
+  return (await hasGivenFolders(source, 'records' in file, context)) ? source : undefined;
+}
+
 /** The tables for training, validation and testing; undefined unless the file is a folder or an archive with such. @throws DataError */
-export async function givenPartsOf(
+async function givenPartsOf(
   file: DataBytes,
   name: string,
   { format }: Pick<TableSpec, 'format'>,
   context: ReadContext,
 ): Promise<TableParts | undefined> {
+  if (format === 'images') return undefined;
   if ('folder' in file) return givenPartsIn({ ...file, name }, format === 'auto', context);
   const source = watchedSource(sourceOf(file, name), context.onProgress);
   return (await formatOf(source, format, context)) === 'archivedTable'

@@ -33,7 +33,7 @@ export async function readImageExamples(
   const store = new ExampleStore(file, context);
   const builder = new TableBuilder({ file, shape: DIGEST_SHAPE, classes, task, kind: 'uint8' }, context);
   try {
-    const { left } = await visitImages(folders, layout, source, context, async (entry, label) => {
+    const { left, splitBy } = await visitImages(folders, layout, source, context, async (entry, label) => {
       const { bytes } = await decoder.check(entry);
       store.add(bytes, entry.path);
       builder.next.set(digestOfExample(bytes));
@@ -49,7 +49,7 @@ export async function readImageExamples(
       schema: { columns: [], ...labelSchema(read) },
       notes: [...left, ...read.notes],
     });
-    return store.finish(digests, 'image');
+    return store.finish({ ...digests, ...(splitBy && { splitBy }) }, 'image');
   } catch (error) {
     builder.discard();
     store.discard();

@@ -10,6 +10,7 @@ import type { CsvOptions } from '../text/csv.ts';
 import { openTable } from '../typed/open-table.ts';
 import { ignoring } from '../typed/typed-table.ts';
 import type { Folder } from './class-folders.ts';
+import { type GivenFolders, givenFoldersIn } from './given-folders.ts';
 import { filesIn, type ImageSource } from './image-files.ts';
 import { ImageIndex, isImage, isLinkedImage, isOtherImage } from './image-index.ts';
 import { type ImageLabels, readLabelTable } from './label-table.ts';
@@ -26,6 +27,8 @@ export interface ImageLayout {
   readonly table?: ImageLabels;
   /** Whether some class folders are inside of folders such as train. */
   readonly hasSplits: boolean;
+  /** Present with `data.split.given`. */
+  readonly given?: GivenFolders;
 }
 
 interface Listing {
@@ -52,6 +55,17 @@ export function folderOf(file: string): Folder | undefined {
  * @throws DataError if the images have no labels
  */
 export async function imageLayout(
+  source: ImageSource,
+  labels: ByteSource | undefined,
+  wanted: CsvOptions,
+  context: ReadContext,
+): Promise<ImageLayout> {
+  const layout = await layoutOfLabels(source, labels, wanted, context);
+  if (wanted.splitWay?.kind !== 'given') return layout;
+  return { ...layout, given: await givenFoldersIn(source, layout.table, context) };
+}
+
+async function layoutOfLabels(
   source: ImageSource,
   labels: ByteSource | undefined,
   wanted: CsvOptions,

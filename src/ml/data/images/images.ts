@@ -1,9 +1,11 @@
-import type { Dataset, ReadContext } from '../dataset.ts';
+import type { Dataset, ReadContext, SplitBy } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { ByteSource } from '../files/byte-source.ts';
 import { type ArchivedFile, isContent } from '../files/zip.ts';
+import type { GivenSet } from '../given-split.ts';
 import type { CsvOptions } from '../text/csv.ts';
 import { ClassFolders } from './class-folders.ts';
+import { splitByOf } from './given-folders.ts';
 import { ImageDecoder } from './image-decoder.ts';
 import { filesIn, type ImageSource } from './image-files.ts';
 import { isImage, isLinkedImage, isOtherImage, otherFormatError } from './image-index.ts';
@@ -32,11 +34,13 @@ export async function readImages(
     const folders = new ClassFolders(source.name, wanted);
     const decoder = new ImageDecoder(source, context);
     try {
-      const { wider, left } = await visitImages(folders, layout, source, context, async (entry, label) =>
+      const { wider, left, splitBy } = await visitImages(folders, layout, source, context, async (entry, label) =>
         table.add(await decoder.decode(entry), label),
       );
-      if (wider === undefined)
-        return table.finish(() => layout.table?.labels ?? { ...folders.finish(), notes: [] }, left);
+      if (wider === undefined) {
+        const read = table.finish(() => layout.table?.labels ?? { ...folders.finish(), notes: [] }, left);
+        return { ...read, ...(splitBy && { splitBy }) };
+      }
       form = wider;
       table.discard();
     } catch (error) {
@@ -54,6 +58,8 @@ interface Reading {
   readonly wider?: PixelFormat;
   /** Notes on files that were skipped, and on splits that were merged. */
   readonly left: readonly string[];
+  /** Present with `data.split.given`. */
+  readonly splitBy?: SplitBy;
 }
 
 /** Files that are left out for one reason. */
@@ -83,7 +89,9 @@ export async function visitImages(
   context: ReadContext,
   add: (entry: ArchivedFile, label: number) => Promise<PixelFormat | undefined>,
 ): Promise<Reading> {
+  const { given } = layout;
   const [links, unlabelled] = [new LeftOut(), new LeftOut()];
+  const sets: GivenSet[] = [];
   const splits = new Set<string>();
   const classOf = (path: string): number | undefined => {
     const folder = folderOf(path);
@@ -109,6 +117,8 @@ export async function visitImages(
   let readable = 0;
   const visit = async (entry: ArchivedFile): Promise<PixelFormat | undefined> => {
     const { path } = entry;
+    const set = given?.setOf(path);
+    if (given !== undefined && set === undefined) return void unlabelled.add(path);
     const label = layout.table === undefined ? classOf(path) : layout.table.byPath.get(path);
     if (label === undefined) return void unlabelled.add(path);
     const folder = layout.table === undefined ? folderOf(path)?.name : undefined;
@@ -118,6 +128,7 @@ export async function visitImages(
       const wider = await add(entry, label);
       if (wider !== undefined) return wider;
       readable++;
+      if (set !== undefined) sets.push(set);
     } catch (error) {
       unreadable.add(path, error);
     }
@@ -141,11 +152,13 @@ export async function visitImages(
   if (lost !== undefined)
     unreadable.refuse(`No image in the folder ${lost.slice(0, 100)} of ${source.name} can be read.`);
   return {
+    ...(given && { splitBy: splitByOf(sets, source.name) }),
     left: [
+      ...(given?.notes ?? []),
       ...unreadable.notes(),
       ...links.notes(`Links to files that are missing or outside of ${source.name}`),
-      ...unlabelled.notes('Images without a label'),
-      ...(splits.size < 2
+      ...unlabelled.notes(given === undefined ? 'Images without a label' : 'Images without a label or a set'),
+      ...(splits.size < 2 || given !== undefined
         ? []
         : [
             `The folders ${[...splits].sort().join(', ')} are read as one set, from which data.split holds out images for testing. ` +
