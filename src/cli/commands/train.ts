@@ -12,7 +12,7 @@ import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { yamlText } from '../render/yaml.ts';
 import { hasOutdatedResume, rollbackToEnd } from '../train/after-rollback.ts';
-import { type ClassWeightFlags, withClassWeights } from '../train/class-weights.ts';
+import { type ClassWeightFlags, checkSameClassWeights } from '../train/class-weights.ts';
 import { type Cluster, confirmSending, findCluster, findModel, startCluster } from '../train/cluster.ts';
 import { checkAuditedEpochs, continuation, learningChanges, specToContinue } from '../train/earlier-model.ts';
 import { chooseFleet, type FleetOptions } from '../train/fleet.ts';
@@ -168,6 +168,7 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
     machineBytes: totalmem(),
     where: connection.where,
   });
+  if (earlier !== undefined) checkSameClassWeights(earlier, settings, found);
   if (earlier !== undefined) checkAuditedEpochs(earlier, packed.source.cid, settings);
   const how = earlier && continuation(earlier, found, await servedInputs(connection, earlier, io));
   detail('model', `${settings.name} ${how ?? 'is new'}`, io);
@@ -193,12 +194,7 @@ function changeModel(
   { settings, found, packed }: Run,
   io: Io,
 ): Promise<WrittenModel> {
-  const learning = withClassWeights(
-    learningChanges(earlier, settings),
-    settings,
-    found,
-    earlier.spec.learning.classWeights,
-  );
+  const learning = learningChanges(earlier, settings);
   // Without new data, this change alone would start another run.
   const clearsResume = earlier.spec.data?.source.upload?.cid !== packed.source.cid && hasOutdatedResume(earlier);
   if (clearsResume)

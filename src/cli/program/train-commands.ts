@@ -43,10 +43,7 @@ export function addTrain(program: Command, io: Io): void {
     .addOption(new Option('--time <column>', 'hold out the newest rows, by dates or numbers').conflicts('testFile'))
     .addOption(new Option('--test-file <file>', 'hold out the rows of this table').conflicts('givenSets'))
     .option('--no-given-sets', 'hold out rows of the training files, although the folder has test files')
-    .option(
-      '--class-weights <weights>',
-      'how much rows count by their class: balanced, none, or such as fraud=10,unclear=2',
-    )
+    .option('--class-weights <weights>', 'how much rows count by their class: balanced, or such as fraud=10,unclear=2')
     .option('--workers', 'admit the computers of murmur worker invite, which see the training rows')
     .option('--no-gate', 'give a new Model no gate, so that a new version answers even if it is much worse')
     .option('--network <name>', 'network whose validators train, if there are several')

@@ -1,12 +1,14 @@
 /** The flag `--class-weights`, and what it sets in `learning.classWeights`. Pure. */
-import type { ClassWeights } from '../../api/index.ts';
+import type { ClassWeights, Model } from '../../api/index.ts';
 import { usageError } from '../../client/errors.ts';
 import { printable } from '../../client/pod/exchange.ts';
+import { deepEqual } from '../../lib/base/index.ts';
 import { indexOfName, listed } from '../../ml/data/index.ts';
+import { nameTaken } from './earlier-model.ts';
 import type { FileInspection } from './inspect.ts';
 
 export interface ClassWeightFlags {
-  /** `balanced`, `none`, or weights by class, such as `fraud=10,unclear=2`. */
+  /** `balanced`, or weights by class, such as `fraud=10,unclear=2`. */
   readonly classWeights?: string | undefined;
 }
 
@@ -15,41 +17,29 @@ type Classes = Pick<FileInspection, 'task' | 'classes'>;
 const WEIGHT = /^\d{1,9}(\.\d{1,9})?$/;
 
 /** The fields of `spec.learning` for a new Model. @throws CommandError */
-export function classWeightFields(flags: ClassWeightFlags, found: Classes): { readonly classWeights?: ClassWeights } {
-  const classWeights = flags.classWeights === undefined ? undefined : weightsOf(flags.classWeights, found);
-  return classWeights === undefined ? {} : { classWeights };
-}
+export const classWeightFields = (flags: ClassWeightFlags, found: Classes): { readonly classWeights?: ClassWeights } =>
+  flags.classWeights === undefined ? {} : { classWeights: weightsOf(flags.classWeights, found) };
 
 /**
- * Adds the flag to the merge patch for `spec.learning` of a Model that exists. The flag replaces all its weights.
- * @throws CommandError
+ * A Model that exists keeps its class weights. It has already fitted the few rows of a rare class, so with more weight on them it
+ * overfits before it has learned to predict that class.
+ * @throws CommandError if the flag asks for other weights
  */
-export function withClassWeights(
-  patch: object | undefined,
-  flags: ClassWeightFlags,
-  found: Classes,
-  before: ClassWeights | undefined,
-): object | undefined {
-  if (flags.classWeights === undefined) return patch;
-  const wanted = weightsOf(flags.classWeights, found);
-  if (wanted === undefined) return { ...patch, classWeights: null };
-  if (before === undefined) return { ...patch, classWeights: wanted };
-  // A merge patch keeps every field that it does not set to null.
-  const removed = Object.fromEntries(Object.keys(before.byClass ?? {}).map((name) => [name, null]));
-  const byClass = wanted.byClass === undefined ? null : { ...removed, ...wanted.byClass };
-  return { ...patch, classWeights: { balanced: wanted.balanced ?? null, byClass } };
+export function checkSameClassWeights(model: Model, flags: ClassWeightFlags, found: Classes): void {
+  const [wanted, present] = [classWeightFields(flags, found).classWeights, model.spec.learning.classWeights];
+  if (wanted === undefined || deepEqual(wanted, present)) return;
+  if (present === undefined) throw nameTaken(model, 'has no --class-weights.');
+  const pairs = Object.entries(present.byClass ?? {}).map(([name, weight]) => `${name}=${weight}`);
+  throw nameTaken(model, `has --class-weights ${present.balanced ? 'balanced' : printable(pairs.join(','))}.`);
 }
 
-/** @returns undefined for `none` */
-function weightsOf(text: string, { task, classes }: Classes): ClassWeights | undefined {
+function weightsOf(text: string, { task, classes }: Classes): ClassWeights {
   if (task !== 'classification')
     throw usageError(
       `--class-weights is for classes, but the task is ${task}.`,
       task === 'regression' ? 'Leave it out. If the labels are classes, add --task classification.' : 'Leave it out.',
     );
-  const word = text.trim().toLowerCase();
-  if (word === 'none') return undefined;
-  if (word === 'balanced') return { balanced: true };
+  if (text.trim().toLowerCase() === 'balanced') return { balanced: true };
   const byClass = new Map<string, string>();
   for (const [given, weight] of pairsOf(text)) {
     const name = classes[indexOfName(classes, given)];

@@ -1,6 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { classWeightFields, withClassWeights } from '../../../../src/cli/train/class-weights.ts';
+// Loaded here, so that no test spends its time limit on it.
+import '../../../../src/cli/commands/train.ts';
+import { checkSameClassWeights, classWeightFields } from '../../../../src/cli/train/class-weights.ts';
+import { modelAt } from '../versions/objects.ts';
 import { CHURN, csv, homeWith, train } from './files.ts';
 
 const found = { task: 'classification', classes: ['<=50K', 'Fraud', 'late, unpaid'] } as const;
@@ -14,7 +17,6 @@ describe('--class-weights', () => {
 
   it.each([
     ['Balanced', { balanced: true }],
-    ['none', undefined],
     ['<=50K=2, fraud = 0.5,late, unpaid=3', { byClass: { '<=50K': '2', Fraud: '0.5', 'late, unpaid': '3' } }],
   ])('reads %j', (classWeights, expected) => {
     expect(classWeightFields({ classWeights }, found).classWeights).toEqual(expected);
@@ -37,16 +39,12 @@ describe('--class-weights', () => {
     );
   });
 
-  it.each([
-    [undefined, undefined],
-    ['none', null],
-    ['balanced', { balanced: true, byClass: null }],
-    ['fraud=3', { balanced: null, byClass: { '<=50K': null, Fraud: '3' } }],
-  ])('%s replaces the weights of a Model that exists', (classWeights, patch) => {
-    const before = { byClass: { '<=50K': '2' } };
-    expect(withClassWeights({ epochs: 2 }, { classWeights }, found, before)).toEqual({
-      epochs: 2,
-      classWeights: patch,
-    });
+  it('must be that of a Model that exists, or be left out', () => {
+    const check = (present: object | undefined, classWeights?: string) => () =>
+      checkSameClassWeights(modelAt({ spec: { learning: { classWeights: present } } }), { classWeights }, found);
+    expect(check({ byClass: { Fraud: '3' } }, 'fraud=3')).not.toThrow();
+    expect(check({ balanced: true })).not.toThrow();
+    expect(check({ byClass: { Fraud: '3' } }, 'balanced')).toThrow('has --class-weights Fraud=3.');
+    expect(check(undefined, 'balanced')).toThrow('has no --class-weights.');
   });
 });
