@@ -90,7 +90,7 @@ describe('a head on frozen embeddings', () => {
     expect(engine.evaluate().metrics?.r2).toBeGreaterThan(0.9);
   });
 
-  it('learns images of any size, and names a damaged one', async () => {
+  it('learns images of any size, and leaves out a damaged one', async () => {
     const files = Object.fromEntries(
       Array.from({ length: 20 }, (_, i) => [
         `${i % 2 ? 'day' : 'night'}/${i}.png`,
@@ -99,7 +99,10 @@ describe('a head on frozen embeddings', () => {
     );
     expect(trained(await head(specOf({}), { data: zip(files) }, 'vit')).evaluate().accuracy).toBe(1);
     const data = zip({ ...files, 'day/cut.png': files['day/1.png']!.subarray(0, 45) });
-    await expect(head(specOf({}), { data }, 'vit')).rejects.toThrow(/^day\/cut\.png in train cannot be used/);
+    const { embeddings, first } = keeper();
+    const { input } = await head(specOf({}), { data, embeddings }, 'vit');
+    expect(floatsOf(first())).toHaveLength(20 * input.columns);
+    expect(input.notes).toContainEqual(expect.stringMatching(/^Damaged images are left out \(1\): day\/cut\.png\./));
   });
 
   it('refuses data of the other kind than its encoder', async () => {
