@@ -9,7 +9,6 @@ import {
   type Dataset,
   misfitsOf,
   ownSpec,
-  type RawExamples,
   readConversations,
   readExamples,
   readTable,
@@ -26,8 +25,8 @@ import {
   summarizeConversations,
 } from '../data/conversations.ts';
 import { type DataSummary, specFor, storedName, summarize } from '../data/describe.ts';
-import { summarizeTexts, type TextSummary } from '../data/describe-texts.ts';
-import { dialectOf, type ReadingFlags, specOf, TEXT_ARCHITECTURE, withFile } from '../data/read-file.ts';
+import { summarizeTexts, type TextSummary, type TextsWithBase, withBase } from '../data/describe-texts.ts';
+import { dialectOf, type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { printJson } from '../render/json.ts';
@@ -43,7 +42,7 @@ export interface DataFlags extends ReadingFlags, OutputFlags {
   readonly schema?: boolean;
 }
 
-type Table = Dataset | RawExamples;
+type Table = Dataset | TextsWithBase;
 type Summary = DataSummary | TextSummary;
 
 const summaryOf = async (table: Table, spec: TableSpec): Promise<Summary> =>
@@ -63,7 +62,7 @@ export async function data(flags: DataFlags, io: Io): Promise<void> {
     const size = await sizeOf(resolve(io.folder, flags.file));
     const model = {
       ...(spec.task === 'regression' ? { task: spec.task } : {}),
-      ...('digests' in shared ? { architecture: TEXT_ARCHITECTURE } : suggestArchitecture(shared)),
+      ...('digests' in shared ? { architecture: { pretrained: { hub: shared.hub } } } : suggestArchitecture(shared)),
       data: specFor(shared, spec, { name: basename(flags.file), size }),
     };
     const own =
@@ -143,7 +142,7 @@ const section = (title: string, fields: object): readonly string[] => [
 function printSchema(table: Table, spec: TableSpec, { output }: DataFlags, io: Io): void {
   const {
     warnings: ofSchema,
-    architecture = spec.text && TEXT_ARCHITECTURE,
+    architecture = 'digests' in table ? { pretrained: { hub: table.hub } } : undefined,
     ...declared
   } = 'digests' in table ? suggestSchema(table.digests, true) : suggestSchema(table, false);
   const warnings = [...ofSchema, ...(table.notes ?? [])];
@@ -185,7 +184,7 @@ async function readOwn(file: string, spec: TableSpec, shared: Table, io: Io): Pr
   const reference = rowsOf(shared);
   const { classes, timeUnits } = reference;
   const wanted = ownSpec({ ...spec, classes, timeUnits }, shared.schema, spec.own);
-  const own = await readFile(file, wanted, io);
+  const own = await readFile({ file, spec: wanted }, io, 'digests' in shared ? shared.hub : undefined);
   try {
     if ('digests' in own || 'digests' in shared || own.columns === shared.columns) {
       const summary = await summaryOf(own, wanted);
@@ -216,13 +215,19 @@ async function sizeOf(path: string): Promise<number> {
   return found.isDirectory() ? Number.POSITIVE_INFINITY : found.size;
 }
 
-/** Reads a file as a validator does. @throws CommandError that says why the file is invalid */
-const readFile = (file: string, spec: TableSpec, io: Io, labels?: string): Promise<Table> =>
-  withFile<Table>({ file, spec, labels }, io, spec.text === undefined ? readTable : readExamples);
+/**
+ * Reads a file as a validator does.
+ * @param hub the base for texts, if it is chosen already
+ * @throws CommandError that says why the file is invalid
+ */
+async function readFile(wanted: Parameters<typeof withFile>[0], io: Io, hub?: string): Promise<Table> {
+  if (wanted.spec.text === undefined) return withFile(wanted, io, readTable);
+  return withBase(await withFile(wanted, io, readExamples), io, hub);
+}
 
 /** A table gets the notes on its rows and columns that `murmur train` has too. */
 async function readReviewed({ file, labels }: DataFlags, spec: TableSpec, io: Io): Promise<Table> {
-  const table = await readFile(file, spec, io, labels);
+  const table = await readFile({ file, spec, labels }, io);
   if (spec.text === undefined && !table.schema?.columns.length) return table;
   try {
     const notes = await withFile({ file, spec, labels }, io, (...opened) => reviewTable(...opened, table.notes ?? []));

@@ -2,9 +2,12 @@
 
 import { printable } from '../../client/pod/exchange.ts';
 import { cut } from '../../lib/base/index.ts';
-import type { RawExamples, TableSpec } from '../../ml/data/index.ts';
+import { type RawExamples, sampleTexts, type TableSpec } from '../../ml/data/index.ts';
+import type { Io } from '../io.ts';
 import { table } from '../render/table.ts';
 import { type DataSummary, summarize } from './describe.ts';
+import { basesFor } from './texts/bases.ts';
+import { textNotes } from './texts/notes.ts';
 
 const SHOWN_LENGTH = 200;
 
@@ -19,6 +22,19 @@ export async function summarizeTexts(examples: RawExamples, spec: TableSpec): Pr
   for (const row of labels.keys()) texts.push(cut(String(await examples.read(row)), SHOWN_LENGTH));
   const columns = (spec.text ?? []).map((name) => ({ name, kind: 'text' }));
   return { rows, columns, label, texts, labels, warnings: examples.notes ?? [] };
+}
+
+/** Texts, and the encoder that is suggested for them. */
+export type TextsWithBase = RawExamples & { readonly hub: string };
+
+/** Adds the base, and the notes on how it fits. @param given the base that was chosen for another file of the Model */
+export async function withBase(examples: RawExamples, io: Io, given?: string): Promise<TextsWithBase> {
+  const texts = await sampleTexts(examples);
+  const hub = given ?? basesFor(texts).usual.hub;
+  const stepTo = (other: string): string => `set architecture.pretrained.hub to ${other}`;
+  const isDefault = given === undefined;
+  const notes = await textNotes({ texts, rows: examples.rows, base: { hub }, isDefault, stepTo }, io);
+  return { ...examples, hub, notes: [...(examples.notes ?? []), ...notes] };
 }
 
 /** The first rows, as a table. */

@@ -15,6 +15,7 @@ import {
 import type { Io } from '../io.ts';
 import { CHAT_MODEL } from './conversations.ts';
 import { storedName } from './describe.ts';
+import { ENGLISH_BASES } from './texts/bases.ts';
 
 export interface ReadingFlags {
   readonly file: string;
@@ -33,8 +34,8 @@ export interface ReadingFlags {
   readonly dialect?: readonly string[];
 }
 
-/** What the Model gets with --text: a small encoder of English sentences. */
-export const TEXT_ARCHITECTURE = { pretrained: { hub: 'sentence-transformers/all-MiniLM-L6-v2' } };
+/** A spec with `data.text` is valid only with an encoder. */
+const TEXT_ARCHITECTURE = { pretrained: { hub: ENGLISH_BASES.usual.hub } };
 
 /** @throws CommandError for an unknown field, which validation would drop */
 export function dialectOf(pairs: readonly string[] | undefined): object | undefined {

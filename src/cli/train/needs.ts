@@ -10,6 +10,7 @@ import { hubFetcher, layoutOfHeaders } from '../../ml/downloads/index.ts';
 import { memoryText } from '../../ml/pipeline/index.ts';
 import { checkSettings, filesBytes, PretrainedError, readSourceHeader } from '../../ml/pretrained/index.ts';
 import { type EstimateOptions, estimateOf } from '../../validator/index.ts';
+import { isOffline } from '../data/texts/cut-texts.ts';
 import type { Io } from '../io.ts';
 import { adapterSource } from './adapter.ts';
 import { NEW_VALIDATOR } from './fleet.ts';
@@ -20,7 +21,6 @@ const HUB_TIMEOUT_MS = 20_000;
 
 const { memory, storage } = NEW_VALIDATOR;
 const validator = { memoryBytes: parseQuantity(memory), storageBytes: parseQuantity(storage) };
-const isOffline = ({ env }: Io): boolean => /^(1|true|yes|on)$/i.test(env.HF_HUB_OFFLINE ?? '');
 
 /** Undefined if the hub does not say. The validators then report why. */
 export async function needsOf(written: unknown, io: Io): Promise<SizeEstimate | undefined> {

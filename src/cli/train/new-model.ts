@@ -5,7 +5,7 @@ import { usageError } from '../../client/errors.ts';
 import type { PackedUpload } from '../../client/upload/pack.ts';
 import { defined } from '../../lib/base/index.ts';
 import { CHAT_MODEL } from '../data/conversations.ts';
-import { TEXT_ARCHITECTURE } from '../data/read-file.ts';
+import { basesFor } from '../data/texts/bases.ts';
 import { type ClassWeightFlags, classWeightFields } from './class-weights.ts';
 import { splitFieldsOf } from './held-out.ts';
 import type { FileInspection } from './inspect.ts';
@@ -64,9 +64,12 @@ export function checkName(name: string | undefined): void {
 }
 
 /** The pretrained model to start from, if any. @throws CommandError */
-export function baseOf({ kind, shape = [] }: FileInspection, given: string | undefined): string | undefined {
+export function baseOf(
+  { kind, shape = [], texts = [] }: FileInspection,
+  given: string | undefined,
+): string | undefined {
   if (kind === 'conversations') return given ?? CHAT_MODEL;
-  if (kind === 'texts') return given ?? TEXT_ARCHITECTURE.pretrained.hub;
+  if (kind === 'texts') return given ?? basesFor(texts).usual.hub;
   if (kind === 'images') return given ?? (Math.max(...shape) > MAX_ICON_SIDE ? PHOTO_MODEL : undefined);
   if (given === undefined) return undefined;
   throw usageError('A pretrained model reads texts or images, but the file has numbers.', 'Leave out --base.');

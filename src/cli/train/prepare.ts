@@ -6,6 +6,7 @@ import { bytes, plural } from '../../client/numbers.ts';
 import { openLocalData } from '../../client/upload/local-data.ts';
 import { type PackedUpload, packUpload } from '../../client/upload/pack.ts';
 import type { OnDataProgress } from '../../ml/data/index.ts';
+import { textNotes } from '../data/texts/notes.ts';
 import type { Io } from '../io.ts';
 import type { Report } from '../up/show-steps.ts';
 import { pointToScript } from './code/source.ts';
@@ -60,5 +61,12 @@ export async function prepare(flags: InspectFlags, earlier: TrainingSpec | undef
   if (found.splitWay !== undefined) detail('split', `holds out ${heldOutText(found.splitWay)}`, io);
   if (pretrained !== undefined) detail('base', pretrained, io);
   for (const note of found.notes) detail('note', note, io);
+  if (found.texts !== undefined) {
+    const base = earlier?.architecture.pretrained ?? { hub: pretrained };
+    const isDefault = earlier === undefined && flags.base === undefined;
+    const stepTo = (hub: string): string => `${earlier ? 'choose a new --name, and ' : ''}set --base to ${hub}`;
+    const notes = await textNotes({ texts: found.texts, rows: found.rows, base, isDefault, stepTo }, io);
+    for (const note of notes) detail('note', note, io);
+  }
   return { found, packed, isPretrained: pretrained !== undefined };
 }

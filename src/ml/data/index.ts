@@ -10,6 +10,7 @@ export type { Dataset, Labels, ReadContext } from './dataset.ts';
 export { TableBuilder } from './dataset.ts';
 export { BadInputError, DataError, type DataReason, ModelError } from './errors.ts';
 export { type RawExampleSets, readExamples, readRawExamples } from './examples/raw-examples.ts';
+export { sampleTexts } from './examples/text-sample.ts';
 export type { RawExamples } from './examples/types.ts';
 export { originsOf } from './features.ts';
 export type { DataBytes, DataFile } from './files/data-file.ts';

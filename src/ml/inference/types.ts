@@ -97,6 +97,8 @@ export interface Encoded extends Repeatable {
   readonly width: number;
   /** Tokens or image patches that were read. */
   readonly tokens: number;
+  /** How many texts were cut at the length that the model takes, if any were. */
+  readonly truncated?: number;
 }
 
 export interface CompletionRequest {

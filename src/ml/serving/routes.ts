@@ -12,6 +12,8 @@ import { splitName } from './version-names.ts';
 /** Has the CID of the version that answered, or `training`. */
 const VERSION_HEADER = 'murmuration-version';
 const WARNING_HEADER = 'murmuration-warning';
+/** Has the number of texts that were cut. */
+const TRUNCATED_HEADER = 'murmuration-truncated';
 const RETRY_AFTER_SECONDS = 2;
 
 export interface RoutesOptions {
@@ -127,11 +129,12 @@ export const asksForReceipt = ({ headers }: FastifyRequest): boolean => headers[
 
 export function setHeaders(
   reply: FastifyReply,
-  { status, served, receipt, warning }: Answer,
+  { status, served, receipt, warning, truncated }: Answer,
   drain: RoutesOptions['drain'],
 ): void {
   if (served !== undefined) reply.header(VERSION_HEADER, served);
   if (warning !== undefined) reply.header(WARNING_HEADER, warning);
+  if (truncated !== undefined) reply.header(TRUNCATED_HEADER, truncated);
   if (receipt !== undefined) reply.header(RECEIPT_HEADER, receiptHeaderOf(receipt));
   if (status === 401) reply.header('www-authenticate', 'Bearer');
   if (status === 405) reply.header('allow', 'POST');

@@ -121,4 +121,6 @@ export interface Answer extends Repeatable {
   readonly receipt?: SignedReceipt | undefined;
   /** Set if other weights have answered than those that the path names. */
   readonly warning?: string | undefined;
+  /** How many texts were cut, if any were. It is not in the body, which earlier releases compute again to check a receipt. */
+  readonly truncated?: number | undefined;
 }

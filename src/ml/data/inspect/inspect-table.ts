@@ -4,6 +4,7 @@ import { suggestArchitecture } from '../bins/suggest-bins.ts';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { readTextExamples } from '../examples/text-examples.ts';
+import { sampleTexts } from '../examples/text-sample.ts';
 import { listedInFull } from '../names.ts';
 import { SEVERAL_LABELS_ADVICE, severalLabelsIn } from '../several-labels.ts';
 import type { CellTable } from '../text/cell-table.ts';
@@ -73,6 +74,7 @@ async function inspectRows(
       }
     : table;
   const read = await (wanted.text === undefined ? readCells : readTextExamples)(sample, wanted, context);
+  const texts = 'digests' in read ? await sampleTexts(read) : undefined;
   read.close();
   const { splitBy } = 'digests' in read ? read.digests : read;
   const isRandom = splitBy === undefined && !isSettled;
@@ -83,6 +85,7 @@ async function inspectRows(
     classes: classNames(read.classes, read.schema?.classes),
     columns: wanted.text ?? read.schema?.columns.map(({ name = '' }) => name) ?? [],
     ...('shape' in read && { shape: read.shape, ...suggestArchitecture(read) }),
+    ...(texts && { texts }),
     notes: review.before([
       ...(given.label === undefined && !isSettled ? [`To predict another column than ${label}, set data.label.`] : []),
       ...listLabelNotes(layout),

@@ -15,6 +15,8 @@ export interface Inspection {
   readonly columns?: readonly string[];
   /** Of a record, or the usual height and width of the images. */
   readonly shape?: readonly number[];
+  /** A sample of the texts. */
+  readonly texts?: readonly string[] | undefined;
   /** For a table that it can take. */
   readonly architecture?: { readonly preset: 'tabular' };
   /** Columns that restate the label. */

@@ -147,7 +147,7 @@ async function resultOf(
   if (classifier !== undefined) return activated(encoded, classifier, mathOf(isExact));
   if (head === undefined) return encoded;
   const values = Float64Array.from(head(encoded.values, isExact).flat());
-  return { values, width: values.length / work.inputs.length, tokens: encoded.tokens };
+  return { ...encoded, values, width: values.length / work.inputs.length };
 }
 
 function infoOf({ kind, model }: OpenBase): BaseInfo {

@@ -8,6 +8,7 @@ interface Entry extends EncoderJob {
   readonly done: PromiseWithResolvers<EncoderOutput>;
   readonly values: Float32Array;
   tokens: number;
+  truncated: number;
 }
 
 type Batch = (EncoderInput & { readonly entry: Entry })[];
@@ -28,7 +29,8 @@ export class EncoderQueue {
   /** @throws BadInputError, or the signal's reason */
   add(encoder: LoadedEncoder, job: EncoderJob): Promise<EncoderOutput> {
     const done = Promise.withResolvers<EncoderOutput>();
-    this.#scheduler.add({ ...job, encoder, done, values: new Float32Array(job.inputs.length * job.width), tokens: 0 });
+    const values = new Float32Array(job.inputs.length * job.width);
+    this.#scheduler.add({ ...job, encoder, done, values, tokens: 0, truncated: 0 });
     return done.promise;
   }
 
@@ -49,9 +51,11 @@ export class EncoderQueue {
       return;
     }
     this.#onBatch(batch.length);
-    for (const entry of entries)
-      if (this.#scheduler.update(entry) === 'finished')
-        entry.done.resolve({ values: entry.values, width, tokens: entry.tokens });
+    for (const entry of entries) {
+      if (this.#scheduler.update(entry) !== 'finished') continue;
+      const { values, tokens, truncated } = entry;
+      entry.done.resolve({ values, width, tokens, ...(truncated > 0 && { truncated }) });
+    }
   }
 
   async #prepare(): Promise<Batch> {
@@ -63,6 +67,7 @@ export class EncoderQueue {
       try {
         const prepared = await encoderInputOf(model, entry.inputs[index] ?? '', index);
         entry.tokens += prepared.tokens;
+        entry.truncated += Number(prepared.isTruncated);
         tokens += prepared.tokens;
         batch.push({ ...prepared, entry });
       } catch (error) {

@@ -54,11 +54,13 @@ export async function encodeThrough(
 ): Promise<EncoderOutput> {
   const values = new Float32Array(inputs.length * width);
   let total = 0;
+  let truncated = 0;
   for (let first = 0; first < inputs.length; first += WINDOW_INPUTS) {
     const items: EncoderInput[] = [];
     for (const [at, raw] of inputs.slice(first, first + WINDOW_INPUTS).entries())
       items.push(await encoderInputOf(model, raw, first + at));
     for (const { tokens } of items) total += tokens;
+    truncated += items.filter(({ isTruncated }) => isTruncated).length;
     const waiting = batchesOf(items, (tokens) => tokens / BATCH_TOKENS).values();
     const lane = async (): Promise<void> => {
       for (const batch of waiting) {
@@ -75,5 +77,5 @@ export async function encodeThrough(
     };
     await Promise.all(Array.from({ length: OPEN_BATCHES }, lane));
   }
-  return { values, width, tokens: total };
+  return { values, width, tokens: total, ...(truncated > 0 && { truncated }) };
 }

@@ -22,6 +22,7 @@ export interface EncoderInput {
   readonly input: PreparedInput;
   /** Tokens or image patches. */
   readonly tokens: number;
+  readonly isTruncated: boolean;
 }
 
 /** @throws BadInputError */
@@ -29,7 +30,8 @@ export async function encoderInputOf(model: EncoderModel, raw: RawInput, index: 
   const input = await model.prepare(raw).catch((error: unknown) => {
     throw error instanceof BadInputError ? new BadInputError(`Input ${index}: ${error.message}`) : error;
   });
-  return { index, input, tokens: model.modality === 'text' ? input.length : model.maxTokens };
+  const tokens = model.modality === 'text' ? input.length : model.maxTokens;
+  return { index, input, tokens, isTruncated: model.isTruncated(raw) };
 }
 
 /** @throws BadInputError */

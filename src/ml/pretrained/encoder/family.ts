@@ -83,6 +83,8 @@ export interface Input extends Pick<EncoderModel, 'maxTokens' | 'feeds'> {
   readonly pooling: PoolingMode;
   readonly isNormalized: boolean;
   prepare(input: EncoderInput, tokenization: Tokenization): Promise<PreparedInput>;
+  /** Only for texts. */
+  isTruncated?(input: EncoderInput, tokenization: Tokenization): boolean;
   /** Adds the inputs and the network to a graph. */
   encode(layers: Layers): Pool;
 }

@@ -1,3 +1,4 @@
+import type { Tokenization } from '../../../lib/base/index.ts';
 import { BadInputError } from '../../data/index.ts';
 import type { Checkpoint, Tokenizer } from '../checkpoint/index.ts';
 import { loadTokenizer } from '../checkpoint/tokenizer.ts';
@@ -36,6 +37,11 @@ export async function textInput(checkpoint: Checkpoint, network: TextNetwork): P
     const { ids, types } = tokenizer.pair(first.slice(0, kept), second.slice(0, shared - kept));
     return known(ids).map((id, at) => (network.hasTokenTypes && types[at] === 1 ? id + vocabulary : id));
   };
+  const tokensOf = (text: string, tokenization: Tokenization): readonly number[] => {
+    const encode = (start: string): readonly number[] =>
+      tokenizer.encode(settings.isLowerCase ? start.toLowerCase() : start, { addSpecialTokens: false, tokenization });
+    return firstTokens(encode, text, maxTokens);
+  };
   return {
     maxTokens,
     pooling: settings.pooling,
@@ -45,14 +51,19 @@ export async function textInput(checkpoint: Checkpoint, network: TextNetwork): P
       // The receipt for a pair thus names a tokenization that 0.3.0 does not judge. That release would take the answer for forged.
       if (typeof input !== 'string' && tokenization === 1)
         throw new BadInputError('Tokenization 1 has no pairs. Send one text.');
-      const encode = (text: string): readonly number[] =>
-        tokenizer.encode(settings.isLowerCase ? text.toLowerCase() : text, { addSpecialTokens: false, tokenization });
-      const idsOf = (text: string): readonly number[] => firstTokens(encode, text, maxTokens);
+      const idsOf = (text: string): readonly number[] => tokensOf(text, tokenization);
       const all = Int32Array.from(
         typeof input === 'string' ? single(idsOf(input)) : pair(idsOf(input[0]), idsOf(input[1])),
       );
       if (all.length === 0) throw new BadInputError('The text has no tokens. Send a text that is not empty.');
       return all;
+    },
+    isTruncated(input, tokenization) {
+      if (input instanceof Uint8Array) return false;
+      const texts: readonly string[] = typeof input === 'string' ? [input] : input;
+      if (texts.some(({ length }) => length > Math.max(...CHARACTERS_PER_TOKEN) * maxTokens)) return true;
+      const tokens = texts.reduce((sum, text) => sum + tokensOf(text, tokenization).length, 0);
+      return tokens > (typeof input === 'string' ? room : maxTokens - tokenizer.pair([], []).ids.length);
     },
     encode(layers) {
       const { g } = layers;

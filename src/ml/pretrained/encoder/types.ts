@@ -39,6 +39,8 @@ export interface EncoderModel {
   activationBytes(tokens: number): number;
   /** @throws BadInputError if it is of the other modality, or not a valid image */
   prepare(input: EncoderInput): Promise<PreparedInput>;
+  /** Whether `prepare` leaves out the end of a text. False for images. */
+  isTruncated(input: EncoderInput): boolean;
   readonly tokenization: Tokenization;
   /** The same model, whose `prepare` follows these rules. */
   withTokenization(tokenization: Tokenization): EncoderModel;

@@ -66,10 +66,11 @@ async function predictAnswer(answering: Answering): Promise<Answer> {
   if (batch.length > most)
     throw new BadInputError(`${batch.length} instances are too many for model ${name}: send at most ${most}.`);
   const inputs = batch.map((instance, index) => rawInputOf(instance, index, { modality: info.modality, text }));
-  const { values, width, tokens, tokenization } = await predictor.encode(inputs, call);
+  const { values, width, tokens, tokenization, truncated } = await predictor.encode(inputs, call);
   usage.tokens(name, tokens, 0);
   const predictions = inputs.map((_, row) => [...values.subarray(row * width, (row + 1) * width)]);
-  return { ...versionedAnswer(version, { [resultField]: predictions, classes: classesOf(answering) }), tokenization };
+  const answer = versionedAnswer(version, { [resultField]: predictions, classes: classesOf(answering) });
+  return { ...answer, tokenization, ...(truncated !== undefined && { truncated }) };
 }
 
 function metadataAnswer(answering: Answering, specTask: CharterModel['spec']['task']): Answer {

@@ -41,6 +41,7 @@ const replySchema = z.object({
       body: z.string().refine((text) => jsonObjectIn(text) !== undefined, 'is not a JSON object'),
       served: z.union([cidText, z.literal('training')]),
       receipt: signedReceiptSchema.optional(),
+      truncated: z.int().min(1).optional(),
     })
     .optional(),
   // Not a status of `answer`, which older validators would take for a malformed reply.

@@ -6,6 +6,7 @@ import { silent, systemClock } from '../../../../src/lib/base/index.ts';
 import { localEngine, PretrainedCache } from '../../../../src/ml/inference/index.ts';
 import { describeModel } from '../../../../src/ml/learning/index.ts';
 import { type Call, Repeater } from '../../../../src/ml/serving/index.ts';
+import { decodeReply, encodeReply } from '../../../../src/ml/serving/routing/messages.ts';
 import { bodyDigest, receiptInHeader, signReceipt, verifyReceipt } from '../../../../src/network/audit/index.ts';
 import { generateIdentity, parseIdentity } from '../../../../src/network/membership/index.ts';
 import { forgeryCheck } from '../../../../src/validator/receipts/check-forgery.ts';
@@ -47,6 +48,13 @@ async function signed({ stand, base }: ReturnType<typeof standOf>, given?: Pick<
 
 describe('a pretrained model signs repeatable answers', () => {
   it('of its own classifier', () => signed(standOf('distilbert')));
+
+  it('with the number of cut texts outside of the body', async () => {
+    const body = JSON.stringify({ instances: ['a', 'a '.repeat(600), ['a', 'a'], ['a', 'a '.repeat(600)]] });
+    const answer = await signed(standOf('distilbert'), { verb: 'predict', body });
+    expect(decodeReply(encodeReply(answer))?.truncated).toBe(2);
+    expect(answer.body).not.toContain('truncated');
+  });
 
   it('with embeddings of images', () => signed(standOf('dinov2', { task: 'embedding' })));
 
