@@ -27,9 +27,13 @@ export function readingOf(own: OwnFileFlags): OwnReading {
   return defined({ label, dialect });
 }
 
-/** The spec of a Model for tables like this one. @throws CommandError */
+/** Only `murmur train` has --group and --time. */
+const withoutSplitFlags = (note: string): string =>
+  note.replace(/set --(group|time) to/, 'pass a Model with --model, and set its data.split.$1 to');
+
+/** The spec of a Model for tables like this one. It holds out random rows. @throws CommandError */
 export async function suggestSpec(flags: InspectFlags, io: Io) {
-  const found = await inspectFile(flags, io);
+  const found = await inspectFile({ ...flags, givenSets: false }, io);
   if (found.kind !== 'table') {
     throw usageError(
       `A Model is suggested only for a table of numbers and categories, which ${flags.file} is not.`,
@@ -41,7 +45,7 @@ export async function suggestSpec(flags: InspectFlags, io: Io) {
   try {
     const { schema, architecture, warnings } = suggestSchema(table, false);
     io.note(`${flags.file}: ${taskText(found)}`);
-    for (const note of [...found.notes, ...warnings]) io.note(`! ${printable(note)}`);
+    for (const note of [...found.notes.map(withoutSplitFlags), ...warnings]) io.note(`! ${printable(note)}`);
     const { label, missing, missingValues } = data;
     return {
       ...defined({ task, architecture }),

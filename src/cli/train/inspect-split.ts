@@ -40,7 +40,8 @@ export async function inspectSplit(file: OpenFile, options: Options, context: Re
   if (wanted !== undefined) return inspectWith(wanted, file, options, context);
   if (flags.givenSets === false || options.spec.task === 'generation') return inspectData(data, name, options, context);
   try {
-    if (await hasSets()) return await inspectWith({ kind: 'given' }, file, options, context);
+    if (await hasSets())
+      return await inspectWith({ kind: 'given' }, file, { ...options, isSplitGuessed: true }, context);
   } catch (error) {
     if (!(error instanceof DataError)) throw error;
     // The test file of a competition has no labels. If the training files are at fault, this throws too.

@@ -7,6 +7,8 @@ import type { Rows } from './split.ts';
 const MAX_UNUSED_SHARE = 0.1;
 /** A row counts at most this many times as often as the average one, so that a very frequent row does not fill a set. */
 const MAX_WEIGHT = 4;
+/** A set that has its rows from this many groups takes no further ones, whose rows would be lost for training. */
+export const ENOUGH_GROUPS = 50;
 
 export interface SplitSizes {
   readonly seed: number;
@@ -89,7 +91,10 @@ function boundsOf(
   const limit = Math.min(options.limit, neededLimit);
   const available = sorted.findIndex((rank) => rank >= limit);
   if (available < 0) return undefined;
-  const cut = sorted[sorted[available] === neededLimit ? testEnd : testRowsAmong(available, options)] as number;
+  // The first group or time can have more than the share of the test rows.
+  const least = options.by === undefined ? 0 : endOfSet(sorted, 0, 1, options);
+  const share = Math.max(least, testRowsAmong(available, options));
+  const cut = sorted[sorted[available] === neededLimit ? testEnd : share] as number;
   return { cut, limit, neededLimit };
 }
 
@@ -100,6 +105,7 @@ function endOfSet(sorted: Float64Array, start: number, wanted: number, { distinc
   const maxWeight = by === 'time' ? sorted.length : (MAX_WEIGHT * sorted.length) / distinct;
   let end = start;
   for (let different = 0, rows = 0; end < sorted.length && different < wanted && rows < enough; different++) {
+    if (by === 'group' && different >= ENOUGH_GROUPS && rows >= wanted) break;
     const first = end;
     while (sorted[end] === sorted[first]) end++;
     rows += Math.min(end - first, maxWeight);

@@ -27,7 +27,7 @@ function includes(sorted: Float64Array, key: number): boolean {
 }
 
 /** A row that is in several files counts as a test row, or else as a validation row. */
-function withoutOverlap(keys: Float64Array, sets: Float64Array, order: Int32Array): RowSets {
+export function withoutOverlap(keys: Float64Array, sets: Float64Array, order: Int32Array): RowSets {
   const [ofTest, ofBoth] = [keysIn(keys, sets, ['test']), keysIn(keys, sets, ['test', 'validation'])];
   const rowsOf = (set: GivenSet, taken: Float64Array): Int32Array =>
     rowsWhere(order, (row) => sets[row] === GIVEN_SETS[set] && !includes(taken, keys[row] as number));

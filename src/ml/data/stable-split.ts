@@ -122,7 +122,7 @@ function columnsDigestOf(table: Dataset, keys: Float64Array, { text, column }: S
 
 /** Undefined if the basis says nothing about this table. */
 function continued(context: Context): Choice | undefined {
-  const { basis, testRows, validationRows } = context;
+  const { basis } = context;
   if (basis === 'position') {
     if (context.table.splitBy !== undefined) return undefined;
     const split = byPosition(context, context);
@@ -131,12 +131,18 @@ function continued(context: Context): Choice | undefined {
   if (basis === 'none' || basis.columns !== context.columns) return undefined;
   const kept =
     basis.position === undefined ? byContent(context, basis) : withinPositions(context, basis, basis.position);
-  const isEnough =
-    kept !== undefined &&
-    kept.test.length > 0 &&
-    kept.validation.length >= Math.min(1, validationRows) &&
-    kept.test.length + kept.validation.length >= Math.min(MIN_ROWS, (testRows + validationRows) / 4);
-  return isEnough ? kept : initialSplit(context, basis.position === undefined ? basis.resets + 1 : 0);
+  if (kept !== undefined && isEnough(kept, context)) return kept;
+  return initialSplit(context, basis.position === undefined ? basis.resets + 1 : 0);
+}
+
+function isEnough({ test, validation, record, neededLimit }: Choice, wanted: SplitSizes): boolean {
+  if (test.length === 0) return false;
+  // Given sets can be small. If the limit takes no row from them, giving it up would gain none.
+  if (record.by === 'given' && record.limit >= neededLimit) return true;
+  return (
+    validation.length >= Math.min(1, wanted.validationRows) &&
+    test.length + validation.length >= Math.min(MIN_ROWS, (wanted.testRows + wanted.validationRows) / 4)
+  );
 }
 
 function initialSplit(context: Context, resets: number): Choice {

@@ -1,4 +1,4 @@
-import { DEFAULT_HUB, everyAgeOf, loraSettingsOf, type ModelSpec, urlsOf } from '../../api/index.ts';
+import { chosenTestRows, DEFAULT_HUB, everyAgeOf, loraSettingsOf, type ModelSpec, urlsOf } from '../../api/index.ts';
 import { isOnHosts } from '../../lib/base/index.ts';
 import { leastWeights } from './model-size.ts';
 
@@ -68,6 +68,9 @@ export function jobProblems(spec: ModelSpec, policy: SpecPolicy | undefined): re
     // The buyer chooses columns and labels, and could order as many models as it takes to reconstruct the rows.
     data?.partition === 'own' &&
       'data.partition: own cannot be used in a job, since the result would reveal private rows: use shared data.',
+    data?.split.given === true &&
+      chosenTestRows(data.split) === undefined &&
+      'data.split.given would test on a file of any length: in a job, set data.split.testRows, such as to 2000.',
     architecture.pretrained?.endpoint !== undefined &&
       'architecture.pretrained.endpoint cannot be used in a job: remove it.',
     learning.earlyStopping !== undefined &&

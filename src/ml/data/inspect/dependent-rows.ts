@@ -1,7 +1,5 @@
 /** Notices rows that belong together, as those of one patient or of one week do. A random split of such rows flatters a model. Pure. */
 import { seeded, shuffle } from '../../../lib/base/index.ts';
-import type { SplitBy } from '../dataset.ts';
-import { DataError } from '../errors.ts';
 import type { Layout } from '../text/layout.ts';
 import { secondsOfDate } from '../text/split-column.ts';
 import { orderOf } from '../text/values.ts';
@@ -28,8 +26,6 @@ const MIN_NAMED_ENTITIES = 10;
 const MAX_COLUMNS = 30;
 /** Levels of `resemblance`. */
 const [SOME, STRONG] = [0.2, 0.5];
-/** Held-out groups are about a fifth of all. */
-const FEW_GROUPS = 25;
 
 type Pair = readonly [number, number];
 
@@ -187,19 +183,4 @@ export function dependenceNotes(
   const measure = measureOf(columnAt(labelAt), task === 'regression');
   const notes = [...entityNotes(measure, columns), ...timeNotes(measure, columns)];
   return notes.length > 0 ? notes : orderNotes(measure, columns);
-}
-
-/** Notes on a table that is split by groups or time. @throws DataError if there are too few to fill three sets */
-export function splitNotes({ kind, values }: SplitBy): readonly string[] {
-  if (kind === 'given') return [];
-  const { size } = new Set(values);
-  if (size < 3) {
-    throw new DataError(
-      'DataMalformed',
-      `Training, validation and testing need at least 3 different ${kind}s, but there are only ${size}. Set data.split.${kind} to another column.`,
-    );
-  }
-  return kind === 'group' && size < FEW_GROUPS
-    ? [`There are only ${size} groups, so the metrics depend much on which of them are held out.`]
-    : [];
 }

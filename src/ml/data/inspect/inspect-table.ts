@@ -14,13 +14,14 @@ import { type CsvOptions, noRows, openedTable, readCells } from '../text/csv.ts'
 import type { Layout } from '../text/layout.ts';
 import { isPlace } from '../text/text-columns.ts';
 import { columnsIn, guessLabel, leaks, namesOf, type SampledColumn, SENTENCE_WORDS } from './column-roles.ts';
-import { dependenceNotes, splitNotes } from './dependent-rows.ts';
+import { dependenceNotes } from './dependent-rows.ts';
 import { hasOverlookedHeader } from './doubtful-headers.ts';
 import { taskNotes } from './doubtful-task.ts';
 import { classNames, type Inspection, type InspectOptions } from './inspection.ts';
 import { checkListLabel, listLabelNotes } from './list-labels.ts';
 import { RowReview } from './review-table.ts';
 import { sampleTable } from './sample-table.ts';
+import { splitNotes } from './split-notes.ts';
 import { besideTextNotes, constantNotes } from './unused-columns.ts';
 
 const TITLE_WORDS = 3;
@@ -75,9 +76,13 @@ async function inspectRows(
     : table;
   const read = await (wanted.text === undefined ? readCells : readTextExamples)(sample, wanted, context);
   const texts = 'digests' in read ? await sampleTexts(read) : undefined;
-  read.close();
-  const { splitBy } = 'digests' in read ? read.digests : read;
-  const isRandom = splitBy === undefined && !isSettled;
+  let ofSplit: readonly string[];
+  try {
+    ofSplit = splitNotes('digests' in read ? read.digests : read, { ...options, rows });
+  } finally {
+    read.close();
+  }
+  const isRandom = given.splitWay === undefined && !isSettled;
   return {
     ...guess,
     kind: wanted.text === undefined ? 'table' : 'texts',
@@ -90,7 +95,7 @@ async function inspectRows(
       ...(given.label === undefined && !isSettled ? [`To predict another column than ${label}, set data.label.`] : []),
       ...listLabelNotes(layout),
       ...guess.notes,
-      ...(splitBy === undefined ? [] : splitNotes(splitBy)),
+      ...ofSplit,
       ...(isRandom ? dependenceNotes(layout, columnsIn(table, layout, records, given.missingValues), guess.task) : []),
       ...besideTextNotes(table, wanted, context, stepsToColumns(options)),
       ...(isSampled ? [`A sample of ${records.length} rows was checked. Validators check all.`] : []),

@@ -33,6 +33,8 @@ export interface InspectOptions {
   readonly isPretrained?: boolean;
   /** Whether the spec is that of a Model, so that nothing is left to guess. */
   readonly isSettled?: boolean;
+  /** Whether `spec.splitWay` comes from the names of the files, and not from the user. */
+  readonly isSplitGuessed?: boolean;
 }
 
 export const classNames = (classes: number, names: readonly string[] | undefined): readonly string[] =>

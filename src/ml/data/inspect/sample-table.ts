@@ -10,10 +10,12 @@ import { hasAllColumns, isBlank } from '../text/row-writer.ts';
 import { MAX_CATEGORIES } from '../text/survey.ts';
 import { numberOf } from '../text/values.ts';
 
-/** Memory for the random rows, and again for the unusual ones. */
+/** Memory for the random rows, and again for the unusual ones of each given set. */
 const MAX_BYTES = 8 * 1024 * 1024;
 const BYTES_PER_CELL = 32;
 const MAX_LABELS = 2000;
+/** A random sample could miss a small test file, so it has this many of the first rows of each given set. */
+const FIRST_OF_SET = 100;
 
 export interface TableSample {
   /** Number of records in the whole table. */
@@ -37,7 +39,9 @@ export async function sampleTable(
   onRecord: (record: TableRecord) => void,
 ): Promise<TableSample> {
   const random = seeded(1);
-  const isUnusual = unusualRecords(table, layout);
+  let isUnusual = unusualRecords(table, layout);
+  let set: number | undefined;
+  let endOfFirst = 0;
   const unusual: TableRecord[] = [];
   let drawn: TableRecord[] = [];
   let [rows, rate, drawnBytes, unusualBytes] = [0, 1, 0, 0];
@@ -47,8 +51,14 @@ export async function sampleTable(
       if (++rows > limits.rows)
         throw new DataError('DataTooLarge', `${table.name} has more than ${limits.rows} rows, the limit. Use fewer.`);
       onRecord(record);
+      if (table.setOf?.(record.row) !== set) {
+        set = table.setOf?.(record.row);
+        isUnusual = unusualRecords(table, layout);
+        unusualBytes = 0;
+        endOfFirst = rows + FIRST_OF_SET;
+      }
       // Records are copied, because a cell keeps the whole block of text in memory that it was cut from.
-      if (unusualBytes < MAX_BYTES && isUnusual(record)) {
+      if (unusualBytes < MAX_BYTES && (isUnusual(record) || rows < endOfFirst)) {
         unusual.push(structuredClone(record));
         unusualBytes += bytesOf(record);
       } else if (random() < rate) {

@@ -1,6 +1,7 @@
 /** Warns of columns that are probably not meant as features: identifiers, unparsed dates, and copies of the label. Pure. */
 import type { Dataset } from '../dataset.ts';
 import { widthOf } from '../features.ts';
+import { listedInFull } from '../names.ts';
 import type { SourceColumn } from '../schema.ts';
 import type { TableRecord } from './cells.ts';
 import { quotedCell } from './control-characters.ts';
@@ -55,13 +56,26 @@ export function numericIdNotes(name: string, at: number, first: readonly TableRe
     : [];
 }
 
-/** For a column of numbers. Two digits are usually a month or an hour. */
-export function leadingZeroNotes(name: string, at: number, first: readonly TableRecord[]): readonly string[] {
-  const code = first.find(({ cells }) => /^0\d{2,}$/.test(cells[at] ?? ''))?.cells[at];
-  if (code === undefined) return [];
-  return [
-    `Column ${name} is read as numbers, so ${quotedCell(code)} is ${Number(code)}. If it has codes, add it to data.categories.`,
-  ];
+/** Further columns share one note. */
+const MAX_CODE_NOTES = 3;
+
+/** For the columns of numbers. Two digits are usually a month or an hour. */
+export function leadingZeroNotes(
+  columns: readonly { readonly name: string; readonly at: number }[],
+  first: readonly TableRecord[],
+): readonly string[] {
+  const found = columns.flatMap(({ name, at }) => {
+    const code = first.find(({ cells }) => /^0\d{2,}$/.test(cells[at] ?? ''))?.cells[at];
+    return code === undefined ? [] : [{ name, code }];
+  });
+  const notes = found
+    .slice(0, MAX_CODE_NOTES)
+    .map(
+      ({ name, code }) =>
+        `Column ${name} is read as numbers, so ${quotedCell(code)} is ${Number(code)}. If it has codes, add it to data.categories.`,
+    );
+  const others = found.slice(MAX_CODE_NOTES).map(({ name }) => name);
+  return others.length === 0 ? notes : [...notes, `These columns lose leading zeros too: ${listedInFull(others)}.`];
 }
 
 /** Limits of the sample in which leaks are looked for. */

@@ -69,7 +69,6 @@ const SEPARATORS: Readonly<Record<NonNullable<DialectSpec['separator']>, Separat
   pipe: '|',
   blanks: 'blanks',
 };
-const MAX_CODE_NOTES = 3;
 const NUMBER: SourceColumn = { kind: 'number' };
 
 /** A table whose first lines have been examined. */
@@ -285,11 +284,11 @@ function finished({ source, layout, wanted }: Opened, columns: readonly SourceCo
   if (wanted.schema !== undefined) return table;
   const nameOf = (i: number): string => nameOfColumn(layout.names, layout.features[i] as number);
   const whole = layout.sample.filter(({ cells }) => cells.length >= layout.width);
-  const codes = columns.flatMap(({ kind }, i) =>
-    kind === 'number' ? leadingZeroNotes(nameOf(i), layout.features[i] as number, whole) : [],
+  const numeric = columns.flatMap(({ kind }, i) =>
+    kind === 'number' ? [{ name: nameOf(i), at: layout.features[i] as number }] : [],
   );
   // First, because a report has room for a few notes only.
-  const warnings = [...leakNotes(table, columns, nameOf), ...codes.slice(0, MAX_CODE_NOTES)];
+  const warnings = [...leakNotes(table, columns, nameOf), ...leadingZeroNotes(numeric, whole)];
   return {
     ...table,
     ...(warnings.length > 0 && { notes: [...warnings, ...(table.notes ?? [])] }),

@@ -21,6 +21,8 @@ const CLEAR = new RegExp(`^(?:${CLEAR_WORDS})`, 'iu');
 const TOTAL = new RegExp(String.raw`^\**(${WORDS})\**(?: ?[:：](?: ?\d.*)?| \(.*\))?$`, 'iu');
 /** "North Total" or "Total 2024", but also "total loss". */
 const WITH_TOTAL = new RegExp(`^(?:${WORDS}) | (?:${WORDS}):?$`, 'iu');
+/** No quantity begins like this, and trying to parse one is slow. */
+const LETTER_FIRST = /^[A-Za-z]/;
 const MAX_WORD_LENGTH = 60;
 /** Totals are computed from numbers that are not yet rounded. */
 const TOLERANCE = 0.001;
@@ -28,10 +30,21 @@ const TOLERANCE = 0.001;
 const MIN_TERMS = 5;
 /** One more than `listed` shows. */
 const KEPT_ROWS = 9;
+/** A column with more different words has names or identifiers, which rarely come again. */
+const MAX_KNOWN_WORDS = 1000;
 
 /** The word of a cell that names a total, in lower case. */
 export const totalWordIn = (cell: string): string | undefined =>
   cell.length > MAX_WORD_LENGTH ? undefined : TOTAL.exec(cell)?.[1]?.toLowerCase();
+
+/** Whether a word names a total, only has such a word among others, or neither. */
+type WordKind = 'total' | 'withTotal' | 'other';
+
+function kindOfWord(word: string): WordKind {
+  if (word.length > MAX_WORD_LENGTH) return 'other';
+  if (TOTAL.test(word)) return 'total';
+  return WITH_TOTAL.test(word) ? 'withTotal' : 'other';
+}
 
 /** The sum of a column over some rows. */
 class Sum {
@@ -72,16 +85,31 @@ export class TotalRows {
   readonly #all: Sum[] = [];
   /** For each column, since the last total. */
   #section: Sum[] = [];
+  /** For each column, its words so far. Categories need not be examined again in each row. */
+  readonly #known: Map<string, WordKind>[] = [];
 
   constructor(decimal: Decimal) {
     this.#decimal = decimal;
   }
 
   add({ row, cells }: TableRecord): void {
-    const values = cells.map((cell) => quantityOf(cell, this.#decimal));
-    const words = cells.filter((cell, at) => cell !== '' && Number.isNaN(values[at]));
-    const named = words.find(totalWordIn);
-    const cell = named ?? words.find((word) => word.length <= MAX_WORD_LENGTH && WITH_TOTAL.test(word));
+    const values: number[] = [];
+    let firstWord: string | undefined;
+    let named: string | undefined;
+    let withTotal: string | undefined;
+    for (const text of cells) {
+      const at = values.length;
+      const words = this.#known[at];
+      const known = words !== undefined && words.size < MAX_KNOWN_WORDS ? words.get(text) : undefined;
+      const value = known !== undefined || LETTER_FIRST.test(text) ? Number.NaN : quantityOf(text, this.#decimal);
+      values.push(value);
+      if (text === '' || !Number.isNaN(value)) continue;
+      firstWord ??= text;
+      const kind = known ?? this.#examine(text, at);
+      if (kind === 'total') named ??= text;
+      if (kind === 'withTotal') withTotal ??= text;
+    }
+    const cell = named ?? withTotal;
     const hasSums = this.#hasSums(values, cell !== undefined);
     if (named === undefined && !hasSums) {
       this.#addUp(values);
@@ -89,7 +117,7 @@ export class TotalRows {
     }
     this.#section = [];
     const key = totalWordIn(named ?? '') ?? '';
-    const found = this.#candidates.get(key) ?? { cell, isLeading: cell === words[0], rows: [], count: 0, sums: 0 };
+    const found = this.#candidates.get(key) ?? { cell, isLeading: cell === firstWord, rows: [], count: 0, sums: 0 };
     this.#candidates.set(key, found);
     if (found.count++ < KEPT_ROWS) found.rows.push(row);
     if (hasSums) found.sums++;
@@ -104,9 +132,19 @@ export class TotalRows {
       .map(([, candidates]) => noteOn(candidates));
   }
 
+  #examine(word: string, at: number): WordKind {
+    const kind = kindOfWord(word);
+    this.#known[at] ??= new Map();
+    const words = this.#known[at];
+    // The word is copied, because a cell keeps the whole block of text in memory that it was cut from.
+    if (words.size < MAX_KNOWN_WORDS && word.length <= MAX_WORD_LENGTH) words.set(structuredClone(word), kind);
+    return kind;
+  }
+
   #hasSums(values: readonly number[], isNamed: boolean): boolean {
     let [numbers, sums] = [0, 0];
-    for (const [at, value] of values.entries()) {
+    for (let at = 0; at < values.length; at++) {
+      const value = values[at] as number;
       if (Number.isNaN(value) || value === 0) continue;
       numbers++;
       if (this.#all[at]?.equals(value, isNamed) || this.#section[at]?.equals(value, isNamed)) sums++;
@@ -115,13 +153,13 @@ export class TotalRows {
   }
 
   #addUp(values: readonly number[]): void {
-    for (const [at, value] of values.entries()) {
-      if (Number.isNaN(value) || value === 0) continue;
+    values.forEach((value, at) => {
+      if (Number.isNaN(value) || value === 0) return;
       this.#all[at] ??= new Sum();
       this.#all[at].add(value);
       this.#section[at] ??= new Sum();
       this.#section[at].add(value);
-    }
+    });
   }
 }
 

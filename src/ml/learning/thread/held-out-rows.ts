@@ -109,7 +109,7 @@ function givenSizesOf(
   const drawn = isOwn ? probeSizeOf(train) : defaultValidationRows(train);
   const usual = validation > 0 ? Math.min(validation, MAX_DEFAULT_VALIDATION_ROWS) : drawn;
   return {
-    testRows: chosenTestRows(data.split) ?? sets.length,
+    testRows: Math.min(chosenTestRows(data.split) ?? sets.length, rowsIn(GIVEN_SETS.test)),
     validationRows: data.split.validationRows ?? (isOwn || isValidated ? usual : 0),
   };
 }

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { Model } from '../../../../src/api/index.ts';
+import { checkOwnFile, suggestSpec } from '../../../../src/cli/network/own-table.ts';
 import { specToContinue } from '../../../../src/cli/train/earlier-model.ts';
 import { seeded } from '../../../../src/lib/base/index.ts';
 import { type Columns, csv, homeWith, train } from './files.ts';
@@ -67,6 +68,72 @@ describe('the flags for held-out rows', () => {
   });
 });
 
+describe('given sets', () => {
+  const LABELLED: Columns = { heat: noise, volume: noise, y: (row) => row % 2 };
+  const FEW_INPUTS: Columns = { shade: (row) => 'xyz'[row % 3], size: (row) => 'sm'[row % 2], y: noise };
+  const FALLBACK = 'Random rows are held out, since the test files cannot be used: ';
+
+  async function onSets(training: string, test: string, ...words: string[]) {
+    const home = await homeWith({ 'set/train.csv': training, 'set/test.csv': test });
+    const { out, err, code } = await train(home, ...(words.length > 0 ? words : ['set']), '--label', 'y', '--dry-run');
+    return { code, err: err.replaceAll(/\s+/g, ' '), split: code === 0 ? parse(out).spec.data.split : undefined };
+  }
+  const WITH_FLAG = ['set/train.csv', '--test-file', 'set/test.csv'];
+
+  it.each<[string, Columns, Columns]>([
+    ['The test files have no usable row with a label.', LABELLED, { y: () => '' }],
+    ['The test rows have only labels that no training row has: -1.', LABELLED, { y: () => -1 }],
+    ['The test rows have only labels that no training row has: -1.', { ...LABELLED, y: noise }, { y: () => -1 }],
+    ['60 of 60 training rows have the input of a test or validation row', FEW_INPUTS, {}],
+  ])('are not guessed, and are refused with the flag: %s', async (why, columns, ofTest) => {
+    const files = [csv(columns), csv({ ...columns, ...ofTest }, 20)] as const;
+    expect(await onSets(...files)).toMatchObject({
+      split: { testRows: 12 },
+      err: expect.stringContaining(FALLBACK + why),
+    });
+    expect(await onSets(...files, ...WITH_FLAG)).toMatchObject({ code: 1, err: expect.stringContaining(why) });
+  });
+
+  it('take most training rows only if the flag asks for them', async () => {
+    const files = [csv(FEW_INPUTS), csv(FEW_INPUTS, 4)] as const;
+    expect((await onSets(...files)).err).toContain(`${FALLBACK}40 of 60 training rows`);
+    expect((await onSets(...files, ...WITH_FLAG)).split).toEqual({ given: true });
+  });
+
+  it('name a class that only test rows have', async () => {
+    const { err, split } = await onSets(csv(LABELLED), csv({ ...LABELLED, y: (row) => row % 3 }));
+    expect(split).toEqual({ given: true });
+    expect(err).toContain('These classes have no training rows, so they cannot be learned: 2.');
+  });
+
+  it('are used if a small test file follows a table of which only a sample is checked', async () => {
+    const long = { ...LABELLED, remark: () => 'x'.repeat(40_000) };
+    const { err, split } = await onSets(csv(long, 450), csv(long, 1), 'set', '--ignore', 'remark');
+    expect([split, err.includes('A sample of')]).toEqual([{ given: true }, true]);
+  });
+});
+
+describe('the Model of an invitation', () => {
+  const flags = { file: 'set', label: 'y' };
+
+  it('says nothing of given sets', async () => {
+    const io = await homeWith({ 'set/train.csv': csv(PRICES), 'set/test.csv': csv(PRICES) });
+    await suggestSpec(flags, io);
+    expect(io.written.err()).not.toContain('as given');
+  });
+
+  it.each<[string, string, Columns]>([
+    ['group', 'machine', MACHINES],
+    ['time', 'day', PRICES],
+  ])('advises data.split.%s, and no flag', async (field, column, columns) => {
+    const io = await homeWith({ 'set/rows.csv': csv(columns, 240) });
+    const spec = await suggestSpec(flags, io);
+    expect(io.written.err()).toContain(`pass a Model with --model, and set its data.split.${field} to ${column}.`);
+    const advised = { ...spec, data: { ...spec.data, split: { [field]: column } } };
+    await checkOwnFile({ name: 'rows', spec: advised }, flags, io);
+  });
+});
+
 describe('the notes on rows that belong together', () => {
   const ADVICE = /set (--group|--time) to (\w+)/;
 
@@ -106,6 +173,7 @@ describe('the notes on rows that belong together', () => {
   it.each([
     [2, 'need at least 3 different groups'],
     [6, 'There are only 6 groups'],
+    [30, 'the others stay unused'],
   ])('speak of only %i groups', async (groups, message) => {
     expect((await onRows({ ...MACHINES, machine: (row) => row % groups }, '--group', 'machine')).err).toContain(
       message,

@@ -16,6 +16,12 @@ test('codes with leading zeros get a note, and are distinct categories once its 
   expect(schema?.columns.find((column) => column.name === name)?.categories).toHaveLength(5);
 });
 
+test('all columns that lose leading zeros are named', async () => {
+  const { notes = [] } = await read('a,b,c,d,e,y\n007,007,007,007,007,0\n010,010,010,010,010,1\n');
+  expect(notes.filter((note) => note.includes('is read as numbers'))).toHaveLength(3);
+  expect(notes).toContain('These columns lose leading zeros too: d, e.');
+});
+
 describe('durations', () => {
   const [ns, us] = [file('duration_ns.parquet'), file('duration_us.parquet')];
 

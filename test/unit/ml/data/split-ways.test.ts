@@ -1,10 +1,13 @@
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { type SplitRecord, TrainingSpec } from '../../../../src/api/index.ts';
+import { type SplitRecord, type SplitWay, TrainingSpec } from '../../../../src/api/index.ts';
+import { seeded } from '../../../../src/lib/base/index.ts';
 import {
   concatRows,
+  DataError,
   type DataFile,
+  type Dataset,
   DEFAULT_DATA_LIMITS,
   prepareData,
   readRawExamples,
@@ -47,6 +50,18 @@ async function splitOf(file: DataFile, split: object, basis: SplitRecord | 'none
   return { test: numbers(test), validation: numbers(validation), train: numbers(train), summary, table: shared };
 }
 
+/** A table without a file, with one row for each key. */
+function tableOf(keys: readonly number[], kind?: SplitWay['kind'], values: readonly number[] = []): Dataset {
+  return {
+    ...{ rows: keys.length, columns: 1, shape: [1], classes: 0, kind: 'float32' },
+    labels: new Float32Array(keys.length),
+    keys: Float64Array.from(keys),
+    splitBy: kind && { kind, values: Float64Array.from(values) },
+    read: (rows) => Float32Array.from(rows, (row) => keys[row]!),
+    close() {},
+  };
+}
+
 describe('data.split.group', () => {
   const split = { group: 'by', testRows: 96 };
   const machinesOf = (rows: readonly number[]) => new Set(rows.map(machine));
@@ -68,6 +83,33 @@ describe('data.split.group', () => {
     const trained = machinesOf(first.train);
     expect([...next.test, ...next.validation].filter((row) => trained.has(machine(row)))).toEqual([]);
     expect(leaksAfter({ split: first.summary.record }, next.summary)).toEqual([]);
+  });
+
+  it('gives up no more groups than the metrics need', () => {
+    const rows = range(0, 20_000);
+    const table = tableOf(
+      rows,
+      'group',
+      rows.map((row) => row % 1000),
+    );
+    const model = modelOf({ group: 'by', testRows: 400, validationRows: 400 });
+    expect(heldOutRows(table, { model, split: 'none' }).train).toHaveLength(18_000);
+  });
+
+  it('keeps its record if the only test group has nearly all held-out rows', async () => {
+    const sizes = { group: 'by', testRows: 40, validationRows: 10 };
+    const first = await splitOf(
+      csv(range(0, 240), (row) => row % 6),
+      sizes,
+    );
+    const [tested, validated] = [first.test[0]! % 6, first.validation[0]! % 6];
+    const rows = range(0, 240).filter((row) => row % 6 !== validated || row < 30);
+    const next = await splitOf(
+      csv(rows, (row) => row % 6),
+      sizes,
+      first.summary.record,
+    );
+    expect([next.summary.record.resets, new Set(next.test.map((row) => row % 6))]).toEqual([0, new Set([tested])]);
   });
 
   it('leaves the held-out groups out of own data', async () => {
@@ -159,6 +201,48 @@ describe('data.split.given', () => {
     expect(await leaksOf({ 'train.csv': train, 'test.csv': csv(range(100, 600)) })).toEqual(['TestFileChanged']);
   });
 });
+
+it.each([undefined, 'group', 'time', 'given'] as const)(
+  'gives the same split with its own record as the basis, for the way %s',
+  (kind) => {
+    const random = seeded(7);
+    const upTo = (most: number): number => 1 + Math.floor(most * random() ** 2);
+    const splitOrNothing = (...given: Parameters<typeof heldOutRows>) => {
+      try {
+        return heldOutRows(...given);
+      } catch (error) {
+        if (!(error instanceof DataError)) throw error;
+        return undefined;
+      }
+    };
+    let checked = 0;
+    for (let run = 0; run < 50; run++) {
+      const [different, groups, hasValidationFile] = [upTo(5000), 2 + upTo(30), random() < 0.5];
+      const setOf = (): number => (random() < 0.8 ? 0 : hasValidationFile && random() < 0.3 ? 1 : 2);
+      const way = kind === undefined ? {} : { [kind]: kind === 'given' || 'by' };
+      const model = modelOf({
+        ...way,
+        ...((kind !== 'given' || random() < 0.5) && { testRows: upTo(kind === 'given' ? 500 : 30) }),
+        ...(random() < 0.5 && { validationRows: upTo(kind === 'given' ? 100 : 20) }),
+      });
+      let basis: SplitRecord | 'none' = 'none';
+      for (let exports = 0; exports < 3; exports++) {
+        const keys = range(0, 10 + upTo(200)).map(() => upTo(different));
+        const table = tableOf(keys, kind, keys.map(kind === 'given' ? setOf : () => upTo(groups)));
+        const first = splitOrNothing(table, { model, split: basis });
+        if (first === undefined) continue;
+        basis = first.summary.record;
+        const again = heldOutRows(table, { model, split: basis });
+        expect(again.summary.record).toEqual(basis);
+        expect([again.test, again.validation, again.train].join(' ')).toBe(
+          [first.test, first.validation, first.train].join(' '),
+        );
+        checked++;
+      }
+    }
+    expect(checked).toBeGreaterThan(50);
+  },
+);
 
 it('reports another way to split as a leak', async () => {
   const file = csv(range(0, 300), day);

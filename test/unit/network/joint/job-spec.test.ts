@@ -51,6 +51,13 @@ describe('the spec of a job', () => {
     expect(problemsOf(raw(spec), POLICY, 'audits')).toContain(words);
   });
 
+  it('must limit the rows of a test file', () => {
+    const withSplit = (split: object) =>
+      problemsOf(encodeJobSpec({ data: { ...at('https://data.test/a.zip').data, split } }, 'sets'), POLICY, 'gain');
+    expect(withSplit({ given: true })).toContain('set data.split.testRows');
+    expect(withSplit({ given: true, testRows: 2000 })).toBe('');
+  });
+
   it.each([
     ['no JSON', Uint8Array.of(0xff, 0)],
     ['a later format', text('{"v":2,"spec":{}}')],
