@@ -25,6 +25,7 @@ import { checkArguments, type Prepared, prepare } from '../train/prepare.ts';
 import { printResult } from '../train/print-result.ts';
 import { fleetOfDryRun } from '../train/printed-network.ts';
 import { awaitTraining, sendData } from '../train/send.ts';
+import { checkSplitIsStored, checkValidatorsCanSplit } from '../train/split-support.ts';
 import { detail } from '../train/steps.ts';
 import { applyManifest } from '../up/manifest.ts';
 
@@ -170,6 +171,7 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   });
   if (earlier !== undefined) checkSameClassWeights(earlier, settings, found);
   if (earlier !== undefined) checkAuditedEpochs(earlier, packed.source.cid, settings);
+  else checkValidatorsCanSplit(run, listed.nodes, network);
   const how = earlier && continuation(earlier, found, await servedInputs(connection, earlier, io));
   detail('model', `${settings.name} ${how ?? 'is new'}`, io);
   detail('fleet', `${plural(validators, fleet ? 'new validator' : 'validator')} in network ${network}`, io);
@@ -183,6 +185,7 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   if (fleet !== undefined) await applyManifest(client, [fleet], namespace);
   if (earlier !== undefined) return changeModel(connection, earlier, run, io);
   const written = await createModel(client, model);
+  await checkSplitIsStored(run, written, io);
   const dropped = gate ? whyGateIsGone(written.model) : undefined;
   if (dropped !== undefined) detail('note', dropped, io);
   return written;

@@ -10,9 +10,13 @@ const WITHOUT_GATE = /^v?0\.[1-4]\.\d/;
 
 const WORSE_MAY_ANSWER = 'so a worse version would answer. After an upgrade, set spec.serving.gate: {}.';
 
+/** A validator of this network that runs a release up to 0.4, if the tag of its image shows that. */
+export const olderValidatorIn = (nodes: readonly ValidatorNode[], network: string): ValidatorNode | undefined =>
+  nodes.find(({ spec, status }) => spec.network === network && WITHOUT_GATE.test(status?.version ?? ''));
+
 /** Says why a new Model of this network gets no gate; undefined if it gets one. Older validators would refuse the Model. */
 export function whyNoGate(nodes: readonly ValidatorNode[], network: string): string | undefined {
-  const old = nodes.find(({ spec, status }) => spec.network === network && WITHOUT_GATE.test(status?.version ?? ''));
+  const old = olderValidatorIn(nodes, network);
   return (
     old && printable(`${old.metadata.name} runs release ${old.status?.version}, which has no gate, ${WORSE_MAY_ANSWER}`)
   );

@@ -5,6 +5,7 @@ import { printable } from '../../client/pod/exchange.ts';
 import {
   DataError,
   type DataFile,
+  formatToRead,
   hasGivenSets,
   type Inspection,
   inspectData,
@@ -26,7 +27,8 @@ const isSame = (a: string | undefined, b: string): boolean => a?.toLowerCase() =
 /** An existing Model keeps its way. A new one gets that of the flags, or else the sets that the data come with. @throws DataError, CommandError */
 export async function inspectSplit(file: OpenFile, options: Options, context: ReadContext): Promise<Found> {
   const { data, name, flags } = file;
-  const hasSets = (): Promise<boolean> => hasGivenSets(data, name, options.spec, context);
+  const hasSets = async (): Promise<boolean> =>
+    hasGivenSets(data, name, { ...options.spec, format: await formatToRead(data, name, options, context) }, context);
   if (options.isSettled === true) {
     const { splitWay } = options.spec;
     if (splitWay?.kind === 'given' && !(await hasSets()))

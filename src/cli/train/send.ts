@@ -69,7 +69,7 @@ export async function whileTraining<T>(
 }
 
 /** Its failure must not hide the error that has led here. */
-async function undo(written: WrittenModel, io: Io): Promise<void> {
+export async function undo(written: WrittenModel, io: Io): Promise<void> {
   const stays = (error: unknown): string =>
     `The Model ${written.model.metadata.name} stays, and waits for its data: ${reasonOf(error)}`;
   io.note(await written.undo().catch(stays));

@@ -34,10 +34,7 @@ export async function inspectData(
     for await (const _ of readConversations(file, name, spec, context)) rows++;
     return { kind: 'conversations', task: 'generation', data: {}, rows, classes: [], notes: [] };
   }
-  const records = 'records' in file ? file.records : file;
-  const source = 'folder' in records ? { folder: records.folder, name } : sourceOf(records, name);
-  const isFormatOpen = spec.format === 'auto' && text === undefined && options.isSettled !== true;
-  if (isFormatOpen && (await hasWebpBesideTables(source, MIN_IMAGES, context))) {
+  if ((await formatToRead(file, name, options, context)) !== spec.format) {
     const found = await inspectData(file, name, { ...options, spec: { ...spec, format: 'images' } }, context);
     return { ...found, data: { ...found.data, format: 'images' } };
   }
@@ -52,6 +49,19 @@ export async function inspectData(
       return { kind: 'arrays', ...labelled(classes, schema?.classes), rows, shape, notes };
     },
   });
+}
+
+/** The format of the spec, or `images` for a new Model of WebP images whose tables would be read otherwise. @throws DataError */
+export async function formatToRead(
+  file: DataFile,
+  name: string,
+  { spec, isSettled }: InspectOptions,
+  context: ReadContext,
+): Promise<TableSpec['format']> {
+  const records = 'records' in file ? file.records : file;
+  const source = 'folder' in records ? { folder: records.folder, name } : sourceOf(records, name);
+  const isOpen = spec.format === 'auto' && spec.text === undefined && isSettled !== true;
+  return isOpen && (await hasWebpBesideTables(source, MIN_IMAGES, context)) ? 'images' : spec.format;
 }
 
 const labelled = (

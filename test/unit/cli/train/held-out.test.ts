@@ -4,6 +4,10 @@ import { Model } from '../../../../src/api/index.ts';
 import { checkOwnFile, suggestSpec } from '../../../../src/cli/network/own-table.ts';
 import { specToContinue } from '../../../../src/cli/train/earlier-model.ts';
 import { seeded } from '../../../../src/lib/base/index.ts';
+import { webp } from '../../ml/data/images/webp-files.ts';
+import { FakeApi } from '../fake-api.ts';
+import { readyNode } from '../fleet/objects.ts';
+import { list, PATH } from '../versions/objects.ts';
 import { type Columns, csv, homeWith, train } from './files.ts';
 
 const random = seeded(5);
@@ -106,10 +110,64 @@ describe('given sets', () => {
     expect(err).toContain('These classes have no training rows, so they cannot be learned: 2.');
   });
 
+  it.each([[[]], [['--format', 'images']]])(
+    'are not seen in the tables of labels beside images, with %j',
+    async (words) => {
+      const images = Array.from({ length: 12 }, (_, at) => [`set/photos/${at}.webp`, webp('lossless')]);
+      const labels = csv({ file: (row) => `photos/${row}.webp`, label: (row) => row % 2 }, 12);
+      const home = await homeWith({
+        ...Object.fromEntries(images),
+        'set/train.csv': labels,
+        'set/test.csv': 'file\nphotos/12.webp',
+      });
+      const { code, err } = await train(home, 'set', ...words, '--dry-run');
+      expect({ code, err }).toEqual({ code: 0, err: expect.not.stringContaining('Random rows') });
+    },
+  );
+
   it('are used if a small test file follows a table of which only a sample is checked', async () => {
     const long = { ...LABELLED, remark: () => 'x'.repeat(40_000) };
     const { err, split } = await onSets(csv(long, 450), csv(long, 1), 'set', '--ignore', 'remark');
     expect([split, err.includes('A sample of')]).toEqual([{ given: true }, true]);
+  });
+});
+
+describe('a cluster of release 0.4.0', () => {
+  /** Its API server drops the new fields of `data.split`. */
+  async function trainOn(version: string, ...words: string[]) {
+    const home = await homeWith({ 'set/train.csv': csv(PRICES), 'set/test.csv': csv(PRICES) });
+    let stored: object | undefined;
+    await using api = await FakeApi.start({
+      ...Object.fromEntries(
+        ['models', 'modelshards', 'validatorfleets', 'networks'].map((kind) => [`GET ${PATH}/${kind}`, list([])]),
+      ),
+      [`GET ${PATH}/validatornodes`]: list([readyNode('flock-0', { version })]),
+      [`POST ${PATH}/models`]: (_, body) => {
+        const model = JSON.parse(body);
+        model.spec.data.split = {};
+        stored = { ...model, metadata: { ...model.metadata, uid: 'uid', resourceVersion: '1' } };
+        return { ...stored };
+      },
+      [`GET ${PATH}/models/set`]: () => stored ?? 404,
+      [`DELETE ${PATH}/models/set`]: () => stored ?? 404,
+    });
+    const kubeconfig = await api.kubeconfig(home.folder);
+    const { code, err } = await train(home, 'set', '--label', 'y', '--yes', '--kubeconfig', kubeconfig, ...words);
+    const writes = api.asked.map(({ method }) => method).filter((method) => method !== 'GET');
+    return { code, writes, err: err.replaceAll(/\s+/g, ' ') };
+  }
+
+  it('gets no Model that its validators would refuse', async () => {
+    expect(await trainOn('0.4.0')).toEqual({
+      code: 1,
+      writes: [],
+      err: expect.stringContaining('add --no-given-sets'),
+    });
+  });
+
+  it('keeps no Model that has lost its way to split', async () => {
+    const err = expect.stringMatching(/removed again.* have no data.split.time.* leave out --time/);
+    expect(await trainOn('latest', '--time', 'day')).toEqual({ code: 1, writes: ['POST', 'DELETE'], err });
   });
 });
 
@@ -130,7 +188,7 @@ describe('the Model of an invitation', () => {
     const spec = await suggestSpec(flags, io);
     expect(io.written.err()).toContain(`pass a Model with --model, and set its data.split.${field} to ${column}.`);
     const advised = { ...spec, data: { ...spec.data, split: { [field]: column } } };
-    await checkOwnFile({ name: 'rows', spec: advised }, flags, io);
+    await checkOwnFile({ name: 'rows', uid: 'uid', spec: advised }, flags, io);
   });
 });
 
