@@ -32,7 +32,7 @@ FROM scratch AS program
 COPY --from=runtime /runtime /
 WORKDIR /app
 COPY --from=packages /app/node_modules node_modules
-COPY package.json LICENSE ./
+COPY package.json LICENSE NOTICE ./
 COPY crds crds
 COPY data data
 # The init container of a training pod copies it beside the user's code.

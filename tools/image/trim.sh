@@ -4,7 +4,10 @@
 # one that its package.json names for Node. Takes 60 % of the size away.
 set -eu
 find "$1" -type f \( -name '*.map' -o -name '*.d.ts' -o -name '*.d.mts' -o -name '*.d.cts' -o -name '*.ts' \
-  -o -name '*.md' -o -name '*.markdown' -o -name '*_test.js' \) -delete
+  -o -name '*_test.js' \) -delete
+# Licences and notices must be passed on with the code.
+find "$1" -type f \( -name '*.md' -o -name '*.markdown' \) \
+  ! -iname '*licen[cs]e*' ! -iname '*notice*' ! -iname 'copying*' -delete
 find "$1/@tensorflow" -path '*/dist/*' -type f \( -name '*.es2017*' -o -name '*.fesm*' -o -name '*.min.js' \) -delete
 # npm installs the compiler as an optional peer of viem, whose CommonJS copies we never import.
 rm -rf "$1/typescript" "$1/@typescript" "$1/.bin/tsc" "$1/viem/_cjs" "$1/ox/_cjs" "$1/viem/trusted-setups"
