@@ -43,7 +43,9 @@ export function checkedImage(bytes: Buffer, name: string, limits: DataLimits): I
   }
   if (pixels <= maxRecordPixels(limits)) return { bytes, name, header, isLarge: false };
   const maxWhole = maxWholePixels(header, limits);
-  const fitting = Math.floor((limits.pixels * BYTES_PER_PIXEL) / heldBytesPerPixel);
+  // libvips has the same memory on a user's machine as on a validator.
+  const memory = Math.min(limits.pixels, DEFAULT_DATA_LIMITS.pixels) * BYTES_PER_PIXEL;
+  const fitting = Math.floor(memory / heldBytesPerPixel);
   const maxPixels = Math.max(maxWhole, Math.min(limits.largePixels, fitting));
   if (pixels <= maxPixels && Math.max(width, height) <= MAX_SIDE)
     return { bytes, name, header, isLarge: pixels > maxWhole };

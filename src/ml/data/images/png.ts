@@ -9,6 +9,7 @@ const SIGNATURE = Buffer.from([0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a]);
 const HEADER_BYTES = 29;
 /** Bytes for length, name and checksum of a chunk. */
 const CHUNK_OVERHEAD = 12;
+const PIXEL_CHUNKS = new Set(['IHDR', 'PLTE', 'tRNS', 'IDAT', 'IEND']);
 /** Samples per pixel, by colour type. */
 const SAMPLES: Readonly<Record<number, number>> = { 0: 1, 2: 3, 3: 1, 4: 2, 6: 4 };
 /** The seven Adam7 passes of an interlaced image: first column, first row, and the steps between columns and rows. */
@@ -78,14 +79,33 @@ interface Chunks {
   readonly compressed: readonly Buffer[];
 }
 
+/** The kind of each chunk, where it starts, and where it says that it ends. */
+function* placesOfChunks(
+  bytes: Buffer,
+): Generator<{ readonly kind: string; readonly at: number; readonly end: number }> {
+  for (let at = SIGNATURE.length; at + CHUNK_OVERHEAD <= bytes.length; ) {
+    const end = at + CHUNK_OVERHEAD + bytes.readUInt32BE(at);
+    yield { kind: bytes.toString('latin1', at + 4, at + 8), at, end };
+    at = end;
+  }
+}
+
+/** A PNG with only the chunks that its pixels depend on. libpng would unpack and keep texts and profiles, which can be a thousand times larger. */
+export function withoutMetadata(bytes: Buffer): Buffer {
+  const kept = Buffer.alloc(bytes.length);
+  let length = bytes.copy(kept, 0, 0, SIGNATURE.length);
+  for (const { kind, at, end } of placesOfChunks(bytes)) {
+    if (PIXEL_CHUNKS.has(kind)) length += bytes.copy(kept, length, at, Math.min(end, bytes.length));
+  }
+  return kept.subarray(0, length);
+}
+
 function chunksOf(bytes: Buffer): Chunks {
   const hasPalette = bytes[25] === 3;
   const compressed: Buffer[] = [];
   let transparent: Buffer | undefined;
   let rest = bytes;
-  for (let at = SIGNATURE.length; at + CHUNK_OVERHEAD <= bytes.length; ) {
-    const end = at + CHUNK_OVERHEAD + bytes.readUInt32BE(at);
-    const kind = bytes.toString('latin1', at + 4, at + 8);
+  for (const { kind, at, end } of placesOfChunks(bytes)) {
     // The decoder would use the size in the last header, which was not checked.
     if (kind === 'IHDR' && at > SIGNATURE.length) throw new Error('it has a second header');
     if (kind === 'IDAT') compressed.push(bytes.subarray(at + 8, end - 4));
@@ -93,7 +113,6 @@ function chunksOf(bytes: Buffer): Chunks {
       transparent = bytes.subarray(at + 8, end - 4);
       rest = Buffer.concat([bytes.subarray(0, at), bytes.subarray(end)]);
     }
-    at = end;
   }
   return { rest, transparent, compressed };
 }

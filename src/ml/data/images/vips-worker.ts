@@ -13,20 +13,51 @@ export interface VipsRequest {
 type Pixels = Picture & { readonly data: Uint8Array<ArrayBuffer> };
 
 export interface VipsAnswer {
-  /** Absent if the image is damaged. */
+  /** Absent if the image is damaged, or needs too much memory. */
   readonly picture?: Pixels | undefined;
   /** Errors, and warnings about a JPEG. */
   readonly messages: readonly string[];
+  /** Whether the image was decoded within the initial memory. Otherwise the result may depend on what earlier images have left in it. */
+  readonly hadRoom: boolean;
 }
 
-const vips = await Vips({
-  // Without the libraries for HEIF, JPEG XL and SVG.
-  dynamicLibraries: [],
-  preRun(module) {
-    // It would print warnings, without the name of the file.
-    module.ENV.VIPS_WARNING = '0';
-  },
-});
+/** The types of Node lack it. */
+declare const WebAssembly: {
+  Memory: new (pages: { initial: number; maximum: number; shared: boolean }) => { grow(pages: number): number };
+};
+
+const PAGE_BYTES = 64 * 1024;
+const pagesOf = (mebibytes: number): number => (mebibytes * 1024 * 1024) / PAGE_BYTES;
+/** What wasm-vips starts with. A page takes memory only when it is written. */
+const INITIAL_PAGES = pagesOf(256);
+/**
+ * Enough for the largest images that `checkedImage` accepts, in files of 32 MiB, since the allocator reserves more than it writes. Which files are
+ * unreadable depends on it, so it must stay.
+ */
+const MAX_PAGES = pagesOf(768);
+
+const memory = new WebAssembly.Memory({ initial: INITIAL_PAGES, maximum: MAX_PAGES, shared: true });
+const pagesNow = (): number => memory.grow(0);
+
+/** wasm-vips creates a memory that can grow to 2 GiB, and has no option for another. So it gets ours from the constructor. */
+async function startVips(): Promise<typeof Vips> {
+  const { Memory } = WebAssembly;
+  WebAssembly.Memory = new Proxy(Memory, { construct: () => memory });
+  try {
+    return await Vips({
+      // Without the libraries for HEIF, JPEG XL and SVG.
+      dynamicLibraries: [],
+      preRun(module) {
+        // It would print warnings, without the name of the file.
+        module.ENV.VIPS_WARNING = '0';
+      },
+    });
+  } finally {
+    WebAssembly.Memory = Memory;
+  }
+}
+
+const vips = await startVips();
 vips.concurrency(1);
 vips.Cache.max(0);
 
@@ -87,7 +118,7 @@ function rgbaOfCmyk(inks: ArrayLike<number>): Uint8Array<ArrayBuffer> {
 function messagesOf(error: unknown): readonly string[] {
   const [type, text]: unknown[] = Object(error).message ?? [];
   if (type !== 'vips::Error') throw error;
-  if (/out of memory|thread/i.test(String(text))) throw new Error(String(text));
+  if (/thread/i.test(String(text))) throw new Error(String(text));
   return [...new Set(String(text).trim().split('\n'))].filter((line) => !line.startsWith('unable to '));
 }
 
@@ -101,13 +132,14 @@ function takeWarnings(): readonly string[] {
   }
 }
 
-serve<VipsRequest, VipsAnswer>(
-  (request) => {
-    try {
-      return { picture: decode(request), messages: takeWarnings() };
-    } catch (error) {
-      return { messages: messagesOf(error) };
-    }
-  },
-  ({ picture }) => (picture === undefined ? [] : [picture.data.buffer]),
-);
+function answer(request: VipsRequest): VipsAnswer {
+  try {
+    return { picture: decode(request), messages: takeWarnings(), hadRoom: pagesNow() === INITIAL_PAGES };
+  } catch (error) {
+    // This throws if the machine has refused memory below the limit, which is not the fault of the file.
+    memory.grow(MAX_PAGES - pagesNow());
+    return { messages: messagesOf(error), hadRoom: false };
+  }
+}
+
+serve<VipsRequest, VipsAnswer>(answer, ({ picture }) => (picture === undefined ? [] : [picture.data.buffer]));

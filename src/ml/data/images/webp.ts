@@ -8,6 +8,8 @@ const RIFF_BYTES = 8;
 const DATA = 20;
 const HEADER_BYTES = DATA + 10;
 const ANIMATION_FLAG = 2;
+/** Only the first frame is decoded, but libvips lists all of them, in quadratic time. */
+const MAX_FRAMES = 1000;
 /** Sides of lossy and lossless images have 14 bits. */
 const SIDE_MASK = 0x3fff;
 /** What libwebp holds of each pixel while it scales an image down. */
@@ -39,9 +41,22 @@ export function webpHeader(bytes: Buffer, name: string): ImageHeader {
       // The extended format can hold either kind of image, so the more expensive one is assumed.
       const still = bytes.includes('ALPH') ? 'withAlpha' : 'lossless';
       const kind = bytes.readUInt8(DATA) & ANIMATION_FLAG ? 'animation' : still;
+      if (kind === 'animation') checkFrames(bytes, name);
       return header(1 + bytes.readUIntLE(DATA + 4, 3), 1 + bytes.readUIntLE(DATA + 7, 3), kind);
     }
     default:
       throw new UnreadableImageError('DataMalformed', `${name} is a WebP without an image. Save or copy it again.`);
+  }
+}
+
+/** Counts the name of a frame's chunk wherever it occurs, since libwebp also finds frames inside of others. @throws UnreadableImageError */
+function checkFrames(bytes: Buffer, name: string): void {
+  let frames = 0;
+  for (let at = bytes.indexOf('ANMF'); at >= 0; at = bytes.indexOf('ANMF', at + 1)) {
+    if (++frames <= MAX_FRAMES) continue;
+    throw new UnreadableImageError(
+      'DataTooLarge',
+      `${name} is an animation of more than ${MAX_FRAMES} frames. Save its first frame as an image.`,
+    );
   }
 }

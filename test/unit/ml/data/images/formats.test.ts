@@ -1,11 +1,14 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
+import { DEFAULT_DATA_LIMITS } from '../../../../../src/ml/data/files/limits.ts';
+import { checkedImage, decodeImage } from '../../../../../src/ml/data/images/decode.ts';
 import { decodePhoto } from '../../../../../src/ml/data/images/photo.ts';
 import { readTable } from '../../../../../src/ml/data/tables.ts';
 import { featuresOf } from '../../learning/fleet.ts';
 import { png, rarePng, zip } from '../data-files.ts';
 import { problemOf, shown, tableOf } from '../read-data.ts';
 import { fixture } from '../typed/fixtures.ts';
+import { animation, withCodeGroups } from './costly-files.ts';
 import { jpeg } from './jpeg-files.ts';
 import { greyJpeg, noisyPng, withGap } from './photo-files.ts';
 import { webp } from './webp-files.ts';
@@ -66,9 +69,15 @@ describe('WebP images', () => {
   it.each<[string, Buffer, RegExp]>([
     ['are incomplete', webp('lossy').subarray(0, -4), /^DataTruncated: 0\/a\.webp/],
     ['are damaged', webp('lossless').fill(0xff, 25), /^DataMalformed: .*damaged WebP/],
+    ['have too many frames', animation(1001), /^DataTooLarge: .*more than 1000 frames/],
     ['claim a vast canvas', webp('animated').fill(0x7f, 24, 30), /^DataTooLarge/],
   ])('that %s are refused', async (_, file, says) => {
     expect(await problemOf(zip({ '0/a.webp': file }))).toMatch(says);
+  });
+
+  it('that need too much memory are refused, and the next one is read', async () => {
+    const results = await Promise.allSettled([decodePhoto(withCodeGroups(208)), decodePhoto(withCodeGroups(8))]);
+    expect(results).toMatchObject([{ reason: { name: 'BadInputError' } }, { value: { width: 32 } }]);
   });
 
   it('can be named by a table of labels, with or without their extension', async () => {
@@ -82,6 +91,18 @@ describe('WebP images', () => {
     const dot = png(1, 1, [7]);
     const converted = { '1.png': dot, '2.png': dot, '3.png': dot, 'y.csv': 'file,y\n1.png,a\n2.png,b\n3.webp,a\n' };
     expect((await readTable(zip(converted), 'a.zip', { format: 'auto', missing: 'drop' })).rows).toBe(2);
+  });
+});
+
+describe('a PNG that is scaled down', () => {
+  it('is decoded from its pixels and palette alone', async () => {
+    const lines = Array.from({ length: 50 }, () => new Array<number>(80).fill(0));
+    // libpng would refuse the file if it saw the chunk in capitals, which it does not know.
+    const chunks = { NOTE: [1], PLTE: [10, 20, 30], zTXt: [97, 0, 0], tRNS: [0] };
+    const file = rarePng(80, 50, lines, { colour: 3, depth: 8, chunks });
+    const limits = { ...DEFAULT_DATA_LIMITS, columns: 4000, pixels: 2000 };
+    const { width, data } = await decodeImage(checkedImage(file, 'a.png', limits));
+    expect([width, ...data.subarray(0, 4)]).toEqual([20, 10, 20, 30, 0]);
   });
 });
 
