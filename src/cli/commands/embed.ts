@@ -36,7 +36,7 @@ export async function embed(flags: EmbedFlags, io: Io): Promise<void> {
     let [done, toldAt] = [0, io.now()];
     for await (const batch of batchesOf(rawRecords(source, { modality, columns, sheet, onNote }), RAW_BATCH_ROWS)) {
       const vectors = await servers.ask((server) => askEmbeddings(server, modelId(flags), batch, signal), signal);
-      for (const [i, record] of batch.entries()) printer.add(record, vectors[i] ?? []);
+      for (const [i, record] of batch.entries()) printer.add(record, vectors[i] ?? null);
       done += batch.length;
       if (io.now() - toldAt < PROGRESS_INTERVAL_MS) continue;
       toldAt = io.now();

@@ -9,7 +9,8 @@ import { jsonText } from '../render/json.ts';
 import { table } from '../render/table.ts';
 
 export interface Printer {
-  add(record: InputRecord, vector: readonly number[]): void;
+  /** @param vector null for an unreadable image */
+  add(record: InputRecord, vector: readonly number[] | null): void;
   end(): void;
 }
 
@@ -19,12 +20,14 @@ const TEXT_WIDTH = 40;
 /** A table with the first values of each vector. */
 export function tablePrinter({ out, err }: Pick<Io, 'out' | 'err'>, modality: string): Printer {
   const rows: { readonly row: number; readonly input: string; readonly values: string }[] = [];
-  let dimensions = 0;
+  let [embeddings, dimensions] = [0, 0];
   return {
     add({ row, file, instance }, vector) {
+      const input = file ?? cut(String(instance).slice(0, 2 * TEXT_WIDTH + 1), TEXT_WIDTH);
+      if (vector === null) return void rows.push({ row, input: printable(input), values: '-' });
+      embeddings++;
       dimensions = vector.length;
       const values = vector.slice(0, SHOWN_VALUES).map((value) => value.toFixed(4).padStart(7));
-      const input = file ?? cut(String(instance).slice(0, 2 * TEXT_WIDTH + 1), TEXT_WIDTH);
       rows.push({
         row,
         input: printable(input),
@@ -42,7 +45,7 @@ export function tablePrinter({ out, err }: Pick<Io, 'out' | 'err'>, modality: st
       );
       out.write(`${lines.join('\n')}\n`);
       err.write(
-        `${plural(rows.length, 'embedding')} of ${plural(dimensions, 'dimension')}. For all values, add -o json.\n`,
+        `${plural(embeddings, 'embedding')} of ${plural(dimensions, 'dimension')}. For all values, add -o json.\n`,
       );
     },
   };
@@ -54,7 +57,7 @@ export function jsonPrinter({ out }: Pick<Io, 'out'>, fields: object): Printer {
   return {
     add({ row, file }, vector) {
       // Nine digits identify a float32.
-      const embedding = vector.map((value) => Number(value.toPrecision(9)));
+      const embedding = vector?.map((value) => Number(value.toPrecision(9))) ?? null;
       out.write(`${before}    ${JSON.stringify({ row, file, embedding })}`);
       before = ',\n';
     },

@@ -71,7 +71,10 @@ export function addEvaluate(program: Command, io: Io): void {
     .option('--compare <version>', 'another stored version to compare it with, on the same rows')
     .option('--label <column>', 'column or array with the labels (default: that of the Model)')
     .option('--labels <file>', 'file with the labels, if they are not in the first one')
-    .option('--group <column>', 'rows with the same value here, such as a patient, are not independent')
+    .option(
+      '--group <column>',
+      'rows with the same value here, such as a patient, are not independent (default: data.split.group)',
+    )
     .option('--importance', 'show which columns matter, by shuffling each of them')
     .option('--threshold <class=probability>', THRESHOLD_HELP)
     .option(

@@ -135,14 +135,17 @@ export interface RowCounts {
 
 /** How the file was read, and which weights have answered. */
 export function answerNotes(answer: Answer, { rows, dropped }: RowCounts): readonly string[] {
-  const { notes = [], version, validator, isBase, verified } = answer;
+  const { notes = [], version, validator, isBase, verified, files } = answer;
   const weights =
     version === undefined || 'training' in version
       ? `The weights in training on ${validator} answered, not a certified version.`
       : isBase
         ? `The pretrained model (${version.cid}) answered.`
         : `Certified version ${version.age} (${version.cid}) answered.`;
-  const without = `No prediction for ${plural(dropped, 'row')} of ${count(rows)}: cells are missing or unknown, and data.missing is drop.`;
+  const without =
+    files === undefined
+      ? `No prediction for ${plural(dropped, 'row')} of ${count(rows)}: cells are missing or unknown, and data.missing is drop.`
+      : `No prediction for ${plural(dropped, 'unreadable image')} of ${count(rows)}.`;
   return [...notes, ...(dropped === 0 ? [] : [without]), weights, ...verifiedNotes(verified)];
 }
 

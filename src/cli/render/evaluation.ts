@@ -54,8 +54,10 @@ export function evaluationText(evaluation: FileEvaluation): string {
 }
 
 /** `accuracy>=0.9 (it is 0.8996)`. More digits than elsewhere show why a close value fails. */
-export const requirementText = ({ requirement, value }: CheckedRequirement): string =>
-  `${requirement} (it is ${value === undefined ? 'not defined for these rows' : Number(value.toPrecision(6))})`;
+export function requirementText({ requirement, value, reason }: CheckedRequirement): string {
+  const shown = value === undefined ? 'not defined for these rows' : Number(value.toPrecision(6));
+  return `${requirement} (it is ${shown}${reason === undefined ? '' : `, but ${reason}`})`;
+}
 
 function headLines({ model, version, file, rows, groups, threshold }: FileEvaluation): readonly string[] {
   const source = file === '-' ? 'the input' : printable(file);

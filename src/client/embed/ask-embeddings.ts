@@ -13,19 +13,21 @@ const inputOf = ({ instance }: InputRecord): unknown =>
     ? `data:image/${String(instance.b64).startsWith('/9j/') ? 'jpeg' : 'png'};base64,${instance.b64}`
     : instance;
 
-/** One vector for each record. Throws only when `signal` is aborted. */
+/** One vector for each record; null for an unreadable image. Throws only when `signal` is aborted. */
 export async function askEmbeddings(
   server: Server,
   model: string,
   records: readonly InputRecord[],
   signal: AbortSignal,
-): Promise<Result<readonly (readonly number[])[]>> {
+): Promise<Result<readonly (readonly number[] | null)[]>> {
+  const asked = records.filter(({ instance }) => instance !== undefined);
+  if (asked.length === 0) return { value: records.map(() => null) };
   try {
     const { status, bytes } = await exchange(server, {
       path: '/v1/embeddings',
       accept: 'application/json',
       headers: keyHeaders(server.apiKey),
-      body: JSON.stringify({ model, input: records.map(inputOf) }),
+      body: JSON.stringify({ model, input: asked.map(inputOf) }),
       maxBytes: MAX_JSON_BYTES,
       timeoutMs: INFERENCE_TIMEOUT_MS,
       isSlow: true,
@@ -34,8 +36,9 @@ export async function askEmbeddings(
     if (status !== 200) return { refusal: refusalOf(status, bytes) };
     const vectors = answer.safeParse(parseJson(bytes)).data?.data.map(({ embedding }) => embedding);
     const isComplete =
-      vectors?.length === records.length && vectors.every(({ length }) => length === server.metadata.dimensions);
-    return isComplete ? { value: vectors } : { refusal: 'its answer has an unexpected format' };
+      vectors?.length === asked.length && vectors.every(({ length }) => length === server.metadata.dimensions);
+    if (!isComplete) return { refusal: 'its answer has an unexpected format' };
+    return { value: records.map(({ instance }) => (instance === undefined ? null : (vectors.shift() ?? null))) };
   } catch (error) {
     signal.throwIfAborted();
     return { refusal: reasonOf(error) };

@@ -11,6 +11,7 @@ import {
 import { usageError } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import { plural, share } from '../numbers.ts';
+import { printable } from '../pod/exchange.ts';
 import type { AnsweringVersion } from '../predict/instances.ts';
 import { PROGRESS_INTERVAL_MS } from '../predict/progress.ts';
 import type { Threshold } from '../predict/threshold.ts';
@@ -63,7 +64,7 @@ export async function evaluateFile(
   const sample = question.importance === true ? new ImportanceSample() : undefined;
   const scored = await scoreFile(pods, question, io, sample);
   const scores = scoresOf(scored.rows, scored.groups);
-  const results = requirements.map((requirement) => checked(requirement, scores));
+  const results = requirements.map((requirement) => checked(requirement, scores, scored.leftOut.counts));
   const importance = await sample?.measure(scored, columnProgress(io));
   const other =
     compare === undefined
@@ -83,7 +84,7 @@ export async function evaluateFile(
     comparison,
     importance,
     requirements: results,
-    warnings: [...fileWarnings(scored, scores), ...scoreWarnings(scores)],
+    warnings: [...fileWarnings(scored, scores), ...groupWarnings(question, scored), ...scoreWarnings(scores)],
     notes: [...scored.notes, ...(other === undefined ? [] : comparisonNotes(scored, other))],
   };
 }
@@ -129,6 +130,15 @@ function comparisonNotes(ours: ScoredFile, theirs: ScoredFile): readonly string[
   const notesOf = ({ notes, leftOut, outputs }: ScoredFile) => [...notes, ...leftOut.sentences(outputs.classes)];
   const said = new Set(notesOf(ours));
   return notesOf(theirs).flatMap((note) => (said.has(note) ? [] : `For version ${age}: ${note}`));
+}
+
+function groupWarnings({ model }: EvaluateQuestion, { groups }: ScoredFile): readonly string[] {
+  const column = model.spec.data?.split?.group;
+  if (column === undefined || groups !== undefined) return [];
+  return [
+    `The Model holds out whole groups, but the file lacks their column "${printable(column)}". The intervals take the rows as independent, ` +
+      'and may be too narrow. If another column has the groups, name it with --group.',
+  ];
 }
 
 function fileWarnings({ leftOut, outputs, trainingImages }: ScoredFile, { rows, metrics }: Scores): readonly string[] {

@@ -2,7 +2,9 @@
 import { indexOfName, listed } from '../../ml/data/index.ts';
 import { CLASS_SCORE_NAMES, SCORE_NAMES, type ScoredRows, type Scores } from '../../ml/learning/index.ts';
 import { usageError } from '../errors.ts';
+import { plural } from '../numbers.ts';
 import { printable } from '../pod/exchange.ts';
+import type { LeftOutCounts } from './left-out-rows.ts';
 
 const COMPARISONS = {
   '>=': (value: number, limit: number) => value >= limit,
@@ -26,6 +28,8 @@ export interface CheckedRequirement {
   /** Absent if the metric is not defined for these rows. Then the requirement is not met. */
   readonly value: number | undefined;
   readonly isMet: boolean;
+  /** Why it is not met whatever its value. */
+  readonly reason?: string;
 }
 
 /** @throws CommandError */
@@ -57,11 +61,34 @@ export function checkMetric({ metric, class: name }: Requirement, task: ScoredRo
   );
 }
 
-/** Compares the value itself, and not its interval. @throws CommandError if the model lacks the class */
-export function checked(requirement: Requirement, scores: Scores): CheckedRequirement {
+/** Compares the value itself, and not its interval. @throws CommandError if the model lacks the class, or the class is unclear */
+export function checked(requirement: Requirement, scores: Scores, leftOut: LeftOutCounts): CheckedRequirement {
+  checkClassOfF1(requirement, scores);
   const { text, comparison, limit } = requirement;
   const value = requiredValue(requirement, scores);
+  const reason = incompleteness(leftOut);
+  if (reason !== undefined) return { requirement: text, value, isMet: false, reason };
   return { requirement: text, value, isMet: value !== undefined && COMPARISONS[comparison](value, limit) };
+}
+
+/** The model may be wrong on exactly the rows that could not be scored. Rows without a label say nothing about it. */
+function incompleteness({ unknownLabel, withoutPrediction }: LeftOutCounts): string | undefined {
+  const kinds = [
+    ...(unknownLabel === 0 ? [] : [`${plural(unknownLabel, 'row')} with an unknown label`]),
+    ...(withoutPrediction === 0 ? [] : [`${plural(withoutPrediction, 'row')} without a prediction`]),
+  ];
+  return kinds.length === 0 ? undefined : `it leaves out ${kinds.join(' and ')}`;
+}
+
+/** The F1 of the more frequent class is high even for a model that never predicts the other one. @throws CommandError */
+function checkClassOfF1({ metric, class: name, comparison, limit }: Requirement, { metrics, classes }: Scores): void {
+  const meant = classes.find((one) => one.name === metrics.f1?.class);
+  const rarer = meant && classes.find(({ rows }) => rows < meant.rows);
+  if (name !== undefined || indexOfName(['f1'], metric) < 0 || meant === undefined || rarer === undefined) return;
+  throw usageError(
+    `--require names f1, which would be that of ${meant.name}, the more frequent class. A model can meet that and never predict ${rarer.name}.`,
+    `Name the class: --require 'f1:${rarer.name}${comparison}${limit}'`,
+  );
 }
 
 function requiredValue({ metric, class: name }: Requirement, { metrics, classes }: Scores): number | undefined {

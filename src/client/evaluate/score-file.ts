@@ -30,7 +30,7 @@ export interface ScoreQuestion extends Omit<Question, 'input' | 'keep' | 'labell
   readonly label?: string | undefined;
   /** Another file with the labels. */
   readonly labels?: InputFile | undefined;
-  /** The column whose equal cells make rows a group. */
+  /** The column whose equal cells make rows a group. Default: `data.split.group`, if the file has it. */
   readonly group?: string | undefined;
   readonly threshold?: Threshold | undefined;
 }
@@ -64,7 +64,7 @@ export async function scoreFile(
   io: Pick<ClientIo, 'now' | 'note'>,
   observer?: Observer,
 ): Promise<ScoredFile> {
-  const { model, label, labels, group } = question;
+  const { model, label, labels } = question;
   let collector: Collector | undefined;
   const receiver: Receiver = {
     start(description) {
@@ -75,12 +75,17 @@ export async function scoreFile(
     add: (part, records) => collector?.add(part, records),
   };
   const reading = {
-    keep: group === undefined ? undefined : { columns: [group], flag: '--group' },
+    keep: groupColumn(question),
     labelled: labels === undefined ? { column: label, task: model.spec.task } : undefined,
   };
   const { last, version } = await predictFile(pods, { ...question, ...reading }, withProgress(receiver, io));
   const { notes, ...collected } = (collector as Collector).finish();
   return { ...collected, version, notes: [...(last.notes ?? []), ...notes] };
+}
+
+function groupColumn({ model, group }: ScoreQuestion): Question['keep'] {
+  const column = group ?? model.spec.data?.split?.group;
+  return column === undefined ? undefined : { columns: [column], flag: '--group', isOptional: group === undefined };
 }
 
 /** Weights in training change while they answer, so their score would belong to nothing that can be used. @throws CommandError */
@@ -178,7 +183,7 @@ class Collector {
     return {
       outputs: started.outputs,
       rows: started.builder.rows,
-      groups: this.#question.group === undefined ? undefined : this.#groups,
+      groups: this.#groups.length === 0 ? undefined : this.#groups,
       indexes: this.#indexes,
       records,
       leftOut: this.#leftOut,

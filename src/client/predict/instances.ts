@@ -18,7 +18,7 @@ const body = z.union([
 
 /** A record to send. Pretrained models take a text as a string. */
 export interface InputRecord extends Omit<UnlabelledRecord, 'instance'> {
-  /** Absent if `data.missing` drops the row. */
+  /** Absent if `data.missing` drops the row, or if the image is unreadable. */
   readonly instance?: Instance | string | undefined;
 }
 
@@ -62,7 +62,7 @@ export interface Verified {
 /** The predictions for a file, or for a part of it. */
 export interface Answer extends Omit<Predictions, 'predictions'> {
   readonly validator: string;
-  /** Null for rows that `data.missing` drops. */
+  /** Null for rows that `data.missing` drops, and for unreadable images. */
   readonly predictions: readonly (readonly number[] | null)[];
   /** The numbers of the rows in the file. Default: from 1 on. */
   readonly rows?: readonly number[];

@@ -140,6 +140,6 @@ function tableOf({ input, options, model }: Question): InputFile {
 
 /** Arrays, images and lines of text have no columns. @throws CommandError */
 function checkKept({ keep }: Question, [record]: readonly InputRecord[]): void {
-  if (keep === undefined || record?.kept !== undefined) return;
+  if (keep === undefined || keep.isOptional || record?.kept !== undefined) return;
   throw usageError(`${keep.flag} needs a table with columns, and the input is not one.`, `Leave out ${keep.flag}.`);
 }

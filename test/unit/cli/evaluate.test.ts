@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { evaluationText } from '../../../src/cli/render/evaluation.ts';
+import { evaluationText, requirementText } from '../../../src/cli/render/evaluation.ts';
 import { type EvaluateQuestion, evaluateFile } from '../../../src/client/evaluate/evaluate.ts';
 import { readRequirement } from '../../../src/client/evaluate/requirements.ts';
 import { checkCommand } from '../../../src/client/predict/servers.ts';
@@ -119,6 +119,13 @@ describe('labels outside of a table', () => {
       expect(warnings.join()).toContain('1 image from a folder for training');
     });
 
+    it('do not count if the image is unreadable, and then no requirement is met', async () => {
+      const file = zip({ 'finch/a.png': dark, 'finch/b.png': dark, 'raven/c.png': light, 'raven/d.heic': 'any' });
+      const { leftOut, requirements } = await evaluated(images, file, { requirements: [readRequirement('auc>0')] });
+      expect(leftOut.withoutPrediction).toBe(1);
+      expect(requirements).toMatchObject([{ isMet: false, reason: 'it leaves out 1 row without a prediction' }]);
+    });
+
     it('are in a table among them', async () => {
       const file = zip({
         'a.png': dark,
@@ -141,6 +148,24 @@ describe('an evaluation', () => {
     const { version, groups, metrics } = await evaluated(fleet, file, { options: { version: '1' }, group: 'nest' });
     expect([version?.age, groups, metrics.accuracy?.value]).toEqual([1, 20, 0.7]);
     expect(await accuracyOf(fleet, file, { threshold: { class: 'Raven', probability: 0.05 } })).toBe(0.5);
+  });
+
+  it('takes the groups of the Model, or warns that the file lacks them', async () => {
+    const grouped = fleetOf(birds, { data: { split: { group: 'Nest' } } });
+    const [renamed, warning] = [file.replace('nest', 'tree'), 'lacks their column "Nest"'];
+    const runs = [
+      evaluated(grouped, file),
+      evaluated(grouped, renamed),
+      evaluated(grouped, renamed, { group: 'size' }),
+    ];
+    expect(
+      (await Promise.all(runs)).map(({ groups, warnings }) => [groups, warnings.join().includes(warning)]),
+    ).toEqual([
+      [20, false],
+      [undefined, true],
+      [10, false],
+    ]);
+    await expect(evaluated(grouped, renamed, { group: 'nest' })).rejects.toThrow('has no column "nest"');
   });
 
   it('says whether a version is clearly better than another', async () => {
@@ -178,6 +203,28 @@ describe('an evaluation', () => {
     const requirements = ['accuracy>=0.7', 'Accuracy > 0.7', 'recall:RAVEN>0.5', 'logloss<1'].map(readRequirement);
     const checked = (await evaluated(fleet, file, { options: { version: '1' }, requirements })).requirements;
     expect(checked.map(({ isMet }) => isMet)).toEqual([true, false, false, true]);
+  });
+
+  it('meets no requirement if a label is unknown, but can if one is missing', async () => {
+    const requirements = [readRequirement('accuracy>=0.9')];
+    const withLabel = async (label: string) =>
+      (await evaluated(fleet, `${file}n,9,0,${label}\n`, { requirements })).requirements[0]!;
+    expect((await withLabel('')).isMet).toBe(true);
+    const unknown = await withLabel('ravens');
+    expect([unknown.isMet, requirementText(unknown)]).toEqual([
+      false,
+      'accuracy>=0.9 (it is 1, but it leaves out 1 row with an unknown label)',
+    ]);
+  });
+
+  it('asks for the class if f1 would be that of the more frequent one', async () => {
+    const required = async (text: string, row: string) =>
+      (await evaluated(fleet, file + row, { requirements: [readRequirement(text)] })).requirements[0]?.isMet;
+    await expect(required('F1>=0.9', 'n,9,0,raven\n')).rejects.toMatchObject({
+      fix: "Name the class: --require 'f1:finch>=0.9'",
+    });
+    expect(await required('f1:finch>=0.9', 'n,9,0,raven\n')).toBe(true);
+    expect(await required('f1>=0.9', 'n,1,0,finch\n')).toBe(true);
   });
 
   it.each([

@@ -1,4 +1,5 @@
 /** Cells that accompany a record to the output, such as its id. Pure. */
+import { DataError } from '../errors.ts';
 import { type Columns, columnFor, distinctNames } from '../text/column-names.ts';
 import { isPlace } from '../text/text-columns.ts';
 import { type IsIgnored, ignoring } from '../typed/typed-table.ts';
@@ -8,6 +9,8 @@ export interface KeepOptions {
   readonly columns: readonly string[] | 'all';
   /** The flag that has named them, for messages. */
   readonly flag: string;
+  /** With it, an input that lacks the columns is read without them. */
+  readonly isOptional?: boolean;
 }
 
 /** Cells as they are in the file. All records of a file have the same names. */
@@ -23,16 +26,26 @@ export interface KeptColumns {
   of(cells: readonly string[]): { readonly kept?: KeptCells };
 }
 
+const NONE: KeptColumns = { places: [], of: () => ({}) };
+
 /** A column without a name is called by its number, as in `column_1`. @throws DataError if the table lacks a column */
 export function keptColumns(keep: KeepOptions | undefined, table: Columns): KeptColumns {
-  if (keep === undefined) return { places: [], of: () => ({}) };
+  if (keep === undefined) return NONE;
   const columns = { ...table, names: table.names && distinctNames(table.names) };
-  const places =
-    keep.columns === 'all'
-      ? Array.from({ length: table.width }, (_, at) => at)
-      : [...new Set(keep.columns.map((name) => columnFor(name, keep.flag, columns)))];
+  const places = placesOf(keep, columns);
+  if (places === undefined) return NONE;
   const names = distinctNames(places.map((at) => columns.names?.[at] || `column_${at + 1}`));
   return { places, of: (cells) => ({ kept: { names, cells: places.map((at) => cells[at] ?? '') } }) };
+}
+
+function placesOf({ columns, flag, isOptional }: KeepOptions, table: Columns): readonly number[] | undefined {
+  if (columns === 'all') return Array.from({ length: table.width }, (_, at) => at);
+  try {
+    return [...new Set(columns.map((name) => columnFor(name, flag, table)))];
+  } catch (error) {
+    if (isOptional && error instanceof DataError) return undefined;
+    throw error;
+  }
 }
 
 /** Formats with types read only the columns that are not ignored. This adds further columns to those that are read. */

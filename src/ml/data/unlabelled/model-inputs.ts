@@ -36,7 +36,7 @@ export interface UnlabelledRecord {
   readonly row: number;
   /** For an image: its path. */
   readonly file?: string;
-  /** Absent if a cell is missing and `data.missing` is `drop`. */
+  /** Absent if a cell is missing and `data.missing` is `drop`, or if the image is unreadable. */
   readonly instance: Instance | undefined;
   readonly kept?: KeptCells;
   readonly label?: LabelCell;

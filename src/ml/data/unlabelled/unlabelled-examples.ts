@@ -17,7 +17,7 @@ import { alsoReading, keptColumns } from './kept-cells.ts';
 import { alsoReadingLabels, labelPlace } from './label-place.ts';
 import type { UnlabelledOptions, UnlabelledRecord } from './model-inputs.ts';
 import { headerOf } from './table-records.ts';
-import { readableImages } from './unlabelled-images.ts';
+import { eachImage } from './unlabelled-images.ts';
 import { readUnlabelled, USER_CONTEXT } from './unlabelled-records.ts';
 
 export interface UnlabelledExampleOptions
@@ -35,7 +35,7 @@ export interface UnlabelledExample extends Pick<UnlabelledRecord, 'kept' | 'labe
   readonly row: number;
   /** For an image: its path. */
   readonly file?: string;
-  /** The text, or the bytes of a PNG, JPEG or WebP file. Absent if the text is missing and `data.missing` is `drop`. */
+  /** The text, or the bytes of a PNG, JPEG or WebP file. Absent if the image is unreadable, or `data.missing` drops the row. */
   readonly input: string | Uint8Array | undefined;
 }
 
@@ -71,8 +71,8 @@ export function unlabelledExamples(
       if (text !== undefined) return refuse();
       // A validator decodes these files, so its limits apply.
       const decoder = new ImageDecoder(source, { ...context, limits: DEFAULT_DATA_LIMITS });
-      for await (const { image, ...place } of readableImages(images, source, options, (entry) => decoder.check(entry)))
-        yield { ...place, input: image.bytes };
+      for await (const { image, ...place } of eachImage(images, source, options, (entry) => decoder.check(entry)))
+        yield { ...place, input: image?.bytes };
     },
     array: refuse,
   });

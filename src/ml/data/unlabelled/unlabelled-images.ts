@@ -25,30 +25,31 @@ export async function* imagesIn(
 }
 
 /**
- * What `read` makes of each image. Unreadable images are left out, and listed in notes at the end.
- * @throws DataError if none can be read
+ * What `read` makes of each image; undefined for unreadable ones, which are listed in notes at the end.
+ * @throws DataError at the end, if more are unreadable than training allows
  */
-export async function* readableImages<T>(
+export async function* eachImage<T>(
   images: Images,
   source: ImageSource,
   { onNote }: NoteOptions,
   read: (entry: ArchivedFile) => Promise<T>,
-): AsyncGenerator<{ readonly row: number; readonly file: string; readonly image: T }> {
+): AsyncGenerator<{ readonly row: number; readonly file: string; readonly image: T | undefined }> {
   const unreadable = new UnreadableImages();
-  let row = 0;
+  let [row, readable] = [0, 0];
   for await (const entry of images) {
     const { path } = entry;
-    let image: T;
+    let image: T | undefined;
     try {
       // A single file has been recognized by its bytes, whatever its name.
       if (isOtherImage(path) && path !== source.name) throw otherFormatError(path, source.name);
       image = await read(entry);
+      readable++;
     } catch (error) {
       unreadable.add(path, error);
-      continue;
     }
     yield { row: ++row, file: path, image };
   }
-  if (row === 0) unreadable.refuse(`No image in ${source.name} can be read.`);
+  if (readable === 0) unreadable.refuse(`No image in ${source.name} can be read.`);
+  unreadable.checkShare(readable, source.name);
   for (const note of unreadable.notes()) onNote(note);
 }

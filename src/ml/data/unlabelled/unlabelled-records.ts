@@ -32,7 +32,7 @@ import { type IsIgnored, shownName } from '../typed/typed-table.ts';
 import { arrayRecords } from './array-records.ts';
 import type { UnlabelledOptions, UnlabelledRecord } from './model-inputs.ts';
 import { tableRecords, unusedColumns } from './table-records.ts';
-import { type Images, imagesIn, readableImages } from './unlabelled-images.ts';
+import { eachImage, type Images, imagesIn } from './unlabelled-images.ts';
 
 /** A user's machine has more memory than a validator, enough to decode photos of 50 megapixels at their full size. */
 export const USER_CONTEXT: ReadContext = { limits: { ...DEFAULT_DATA_LIMITS, pixels: 52_000_000 }, scratch: tmpdir() };
@@ -207,10 +207,8 @@ async function* imageRecords(
   }
   const decoder = new ImageDecoder(source, context);
   const pixels = new Float32Array(columns);
-  for await (const { image, ...place } of readableImages(images, source, { onNote }, (entry) =>
-    decoder.decode(entry),
-  )) {
-    copyPixels(resized(image, height, width), channels, image.isGrey, pixels);
-    yield { ...place, instance: Array.from(pixels) };
+  for await (const { image, ...place } of eachImage(images, source, { onNote }, (entry) => decoder.decode(entry))) {
+    if (image !== undefined) copyPixels(resized(image, height, width), channels, image.isGrey, pixels);
+    yield { ...place, instance: image && Array.from(pixels) };
   }
 }

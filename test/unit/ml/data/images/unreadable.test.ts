@@ -26,7 +26,8 @@ function pets(count: number, file: Buffer, extension = 'jpg'): Record<string, Bu
 async function toPredict(file: Buffer) {
   const notes: string[] = [];
   const examples = await Array.fromAsync(unlabelledExamples(file, 'new', { onNote: (note) => notes.push(note) }));
-  return { rows: examples.length, notes };
+  const without = examples.filter(({ input }) => input === undefined).map(({ file }) => file);
+  return { rows: examples.length - without.length, without, notes };
 }
 
 describe('unreadable images', () => {
@@ -89,6 +90,11 @@ describe('unreadable images', () => {
     const limits = { columns: 20_000, freelyUnpackedBytes: 200_000, unpackedRatio: 1 };
     const file = zip(pets(3, greyJpeg(200, 200)));
     expect(await problemOf(file, { limits })).toMatch(/pixels in all/);
+  });
+
+  it('are records without an input in a prediction, up to a quarter', async () => {
+    expect((await toPredict(zip(mixed))).without).toEqual(Object.keys(broken));
+    await expect(toPredict(zip({ ...broken, ...pets(5, jpeg('baseline')) }))).rejects.toThrow('4 of the 14 images');
   });
 
   it('fail a prediction that has no others', async () => {
