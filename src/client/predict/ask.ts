@@ -5,6 +5,9 @@ import { modelPath } from './describe.ts';
 import { overflowIn, type Predictions, type ReceiptReader, readPredictions } from './instances.ts';
 import { INFERENCE_TIMEOUT_MS } from './servers.ts';
 
+/** Has the number of texts that were cut. */
+const TRUNCATED_HEADER = 'murmuration-truncated';
+
 /** A prediction request and the pod to send it to. */
 export interface PredictRequest extends Pod {
   readonly model: string;
@@ -40,7 +43,9 @@ export async function askValidator(request: PredictRequest): Promise<Reply> {
     if (answer !== undefined) {
       const header = acceptReceipt && headers?.[acceptReceipt.header]?.toString();
       const refusal = acceptReceipt?.read(header, { input: new TextEncoder().encode(sent), output: bytes }, answer);
-      return refusal === undefined ? answer : { refusal, blames: 'validator' };
+      if (refusal !== undefined) return { refusal, blames: 'validator' };
+      const truncated = Number(headers?.[TRUNCATED_HEADER]);
+      return Number.isInteger(truncated) && truncated > 0 ? { ...answer, truncated } : answer;
     }
     const overflow = overflowIn(body);
     if (overflow !== undefined) {

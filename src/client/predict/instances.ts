@@ -37,6 +37,8 @@ export interface Predictions {
   readonly classes?: readonly string[];
   /** Absent for validators of release 0.2.0. */
   readonly version?: AnsweringVersion;
+  /** How many texts were cut, if any were. Validators before release 0.5.0 do not say. */
+  readonly truncated?: number;
 }
 
 export interface ReceiptReader<T> {
@@ -60,7 +62,7 @@ export interface Verified {
 }
 
 /** The predictions for a file, or for a part of it. */
-export interface Answer extends Omit<Predictions, 'predictions'> {
+export interface Answer extends Omit<Predictions, 'predictions' | 'truncated'> {
   readonly validator: string;
   /** Null for rows that `data.missing` drops, and for unreadable images. */
   readonly predictions: readonly (readonly number[] | null)[];

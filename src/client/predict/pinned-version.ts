@@ -90,6 +90,8 @@ export class PinnedVersion<Receipt = unknown> {
   #last: Omit<Predictions, 'predictions'>;
   /** Number of instances that were answered. */
   #answered = 0;
+  /** How many of them were texts that were cut. */
+  #truncated = 0;
 
   private constructor(validator: string, description: Description, options: PinOptions<Receipt>) {
     const { version } = description;
@@ -110,6 +112,16 @@ export class PinnedVersion<Receipt = unknown> {
       return 'its weights in training answer, and only certified versions give receipts; choose one with --version';
     if (isPretrained(options) && described.value.raw === undefined) return 'it has not loaded the pretrained model';
     return new PinnedVersion(validator, described.value, options);
+  }
+
+  /** Says how many of the texts so far were cut, if any were. */
+  get truncationNotes(): readonly string[] {
+    if (this.#truncated === 0) return [];
+    const limit = this.description.raw?.contextLength;
+    const read = limit === undefined ? 'the start of a text' : `the first ${limit} tokens`;
+    return [
+      `Texts that were cut, since the model reads only ${read}: ${this.#truncated} of ${this.#answered}. Shorten them, or put what matters first.`,
+    ];
   }
 
   /** The most records of a batch. */
@@ -190,12 +202,13 @@ export class PinnedVersion<Receipt = unknown> {
       if (reply.blames === 'request') throw this.#rejected(reply.refusal, records);
       return { refusal: reply.refusal, blames: 'validator' };
     }
-    const { predictions, ...about } = reply;
+    const { predictions, truncated = 0, ...about } = reply;
     if (cidOf(reply.version) !== cidOf(this.description.version))
       return { refusal: 'another version has answered', blames: 'version' };
     if (predictions.length !== records.length)
       return { refusal: 'it has not answered for each row', blames: 'validator' };
     this.#last = about;
+    this.#truncated += truncated;
     this.receipts.push(...receipts);
     return reply;
   }

@@ -112,7 +112,10 @@ async function startAt<Receipt>(
       return error.failure.refusal;
     }
     if (last === undefined) throw usageError(`${file === '-' ? 'The input' : file} has no rows or images.`);
-    return { last: { ...last, notes: [...notes, ...version.notes].map(printable) }, version };
+    return {
+      last: { ...last, notes: [...notes, ...version.notes, ...version.truncationNotes].map(printable) },
+      version,
+    };
   }
 }
 

@@ -196,6 +196,16 @@ describe('texts', () => {
     ]);
   });
 
+  it('get a note with the number that were cut in all batches', async () => {
+    await writeFile(join(cluster.folder, 'lines.txt'), 'a text\n'.repeat(40));
+    answer = ({ body }, response) =>
+      response
+        .setHeader('murmuration-truncated', 3)
+        .end(JSON.stringify({ version, predictions: body.instances.map(() => [0.25, 0.75]) }));
+    const { err } = await cluster.murmur('predict', 'tickets', '--file', 'lines.txt');
+    expect(err).toContain('reads only the first 64 tokens: 6 of 40.');
+  });
+
   it('are refused for a model that is not pretrained', async () => {
     expect((await cluster.murmur('predict', 'digits', '--text', 'a')).err).toContain('are for pretrained models');
   });
