@@ -70,7 +70,7 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
     test('creates a cluster, and a model that beats the baseline, predicts and can be pulled', async () => {
       const trained = await shown('./murmur train samples/customers.csv --label churn');
       expect(trained.out).toMatch(
-        /always "no"\n +accuracy +0\.[89]\d+ +0\.700\n.*taken for.*murmur predict customers/s,
+        /always "no"\n +accuracy +0\.[89]\d+ +0\.\d+ to 0\.\d+ +0\.700\n.*taken for.*murmur predict customers/s,
       );
       const { out } = await shown('./murmur predict customers --file samples/new-customers.csv');
       expect(out).toMatch(/^2 +yes .*\n3 +no /m);

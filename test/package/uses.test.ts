@@ -26,7 +26,7 @@ afterAll(async () => {
 describe('the installed package', () => {
   it('trains on a table, and beats the baseline', async () => {
     const trained = await murmur('train', `${installed}/samples/customers.csv`, '--label', 'churn');
-    expect(trained).toMatch(/always "no"\n +accuracy +0\.[89]\d+ +0\.700\n/);
+    expect(trained).toMatch(/always "no"\n +accuracy +0\.[89]\d+ +0\.\d+ to 0\.\d+ +0\.700\n/);
   });
 
   it('includes a library with which the example in docs/guides/users.md works', async () => {

@@ -1,12 +1,13 @@
 /** The answer of a validator to `GET /v1/models/<name>/evaluation`. Its size depends neither on rows nor on classes. */
 import { z } from 'zod';
-import { METRIC_NAMES, type Metrics } from './metrics.ts';
+import { METRIC_NAMES, type MetricName, type Metrics } from './metrics.ts';
 
-export const EVALUATION_LIMITS = { classes: 20, mistakes: 10, groups: 20 } as const;
+export const EVALUATION_LIMITS = { classes: 20, mistakes: 10, groups: 20, warnings: 8 } as const;
 
 const count = z.int().nonnegative();
 /** Names come from data files. Without control characters, they are safe to print on a terminal. */
-const className = z.string().transform((name) => name.slice(0, 200).replace(/\p{Cc}/gu, ' '));
+const printable = (length: number) => z.string().transform((text) => text.slice(0, length).replace(/\p{Cc}/gu, ' '));
+const className = printable(200);
 const metrics: z.ZodType<Metrics> = z.object(
   Object.fromEntries(METRIC_NAMES.map((name) => [name, z.number().exactOptional()])),
 );
@@ -32,6 +33,36 @@ const Residuals = spread.extend({
 });
 export type Residuals = z.output<typeof Residuals>;
 
+/** A 95 % confidence interval. */
+const interval = z.object({ low: z.number(), high: z.number() });
+const intervals: z.ZodType<{ readonly [Name in MetricName]?: z.output<typeof interval> }> = z.object(
+  Object.fromEntries(METRIC_NAMES.map((name) => [name, interval.exactOptional()])),
+);
+
+/** What the intervals take to be independent: rows, the groups of `data.split.group`, or periods of `data.split.time`. */
+const Resampled = z.object({ unit: z.enum(['row', 'group', 'period']), count });
+export type Resampled = z.output<typeof Resampled>;
+
+/** Absent if it is not defined, such as the precision of a class that is never predicted. */
+const estimate = z
+  .object({ value: z.number(), low: z.number().exactOptional(), high: z.number().exactOptional() })
+  .optional();
+
+const ClassFigures = z.object({
+  name: className,
+  /** Number of test rows that have this class. */
+  rows: count,
+  /** Number of test rows for which it is predicted. */
+  predicted: count,
+  precision: estimate,
+  recall: estimate,
+  f1: estimate,
+});
+export type ClassFigures = z.output<typeof ClassFigures>;
+
+/** The reasons are `ClassNeverPredicted`, `TooFewClassRows`, `NotClearlyBetter` and `TooFewUnits`. Later releases can add others. */
+const warning = z.object({ reason: z.string().max(64), message: printable(1000) });
+
 /** How the served version of a model does on the test rows. */
 export const ModelEvaluation = z.object({
   /** Without `cid`, the weights in training are served. */
@@ -50,5 +81,12 @@ export const ModelEvaluation = z.object({
   baseline: z.object({ metrics, answer: z.union([className, z.number()]).optional() }),
   confusion: Confusion.optional(),
   residuals: Residuals.optional(),
+  /** For each metric for which the test rows give one. This and the following fields are absent before release 0.5.0. */
+  intervals: intervals.optional(),
+  resampled: Resampled.optional(),
+  /** First the classes that are never predicted, and then the others from the rarest on, as far as the limit allows. */
+  classes: z.array(ClassFigures).max(EVALUATION_LIMITS.classes).optional(),
+  /** Where the metrics flatter the model, or rest on too few rows. They are about all classes. */
+  warnings: z.array(warning).max(EVALUATION_LIMITS.warnings).optional(),
 });
 export type ModelEvaluation = z.output<typeof ModelEvaluation>;

@@ -25,7 +25,7 @@ const changeOf =
     return Number(size) === 0 ? size : `${value < 0 ? '-' : '+'}${size}`;
   };
 
-const intervalText = ({ low, high }: Partial<Estimate> = {}, format: Format): string =>
+export const intervalText = ({ low, high }: Partial<Estimate> = {}, format: Format): string =>
   low === undefined ? unknown : `${format(low)} to ${format(high)}`;
 
 const versionText = (version: AnsweringVersion | undefined): string => `version ${version?.age ?? unknown}`;
@@ -86,7 +86,7 @@ function metricLines(evaluation: FileEvaluation): readonly string[] {
   return [...lines, `The baseline always predicts ${constant}.`];
 }
 
-function classLines(classes: readonly ClassScores[]): readonly string[] {
+export function classLines(classes: readonly ClassScores[]): readonly string[] {
   const f1Of = ({ f1 }: ClassScores): number => f1?.value ?? 1;
   const isCut = classes.length > MAX_CLASSES;
   const figure = (estimate: Estimate | undefined): string =>

@@ -9,10 +9,11 @@ import { commandsText, murmurCommand } from '../up/next-commands.ts';
 import { heldBackJson } from '../versions/figures.ts';
 import { previousVersionOf, storedVersionNamed } from '../versions/stored.ts';
 import type { Cluster } from './cluster.ts';
+import { doubtsOf } from './doubts.ts';
 import type { Trained } from './follow.ts';
 import { heldBackError, pinnedWarning } from './gate.ts';
 import type { Prepared } from './prepare.ts';
-import { doubtsOf, nextCommands, resultText } from './result.ts';
+import { classesOf, nextCommands, resultText } from './result.ts';
 
 interface Run extends Pick<Prepared, 'found' | 'isPretrained'> {
   readonly settings: ClusterFlags & OutputFlags & { readonly file: string; readonly epochs?: number };
@@ -44,7 +45,7 @@ export function printResult(run: Run, result: Result, io: Io): void {
   const { name } = model.metadata;
   const murmur = murmurCommand(isCheckout(), io.env);
   const command = commandIn(cluster, settings, io);
-  const warnings = [...doubtsOf(evaluation, found.kind), ...heldOutWarnings(model)];
+  const warnings = [...doubtsOf(evaluation, { model, found, command }), ...heldOutWarnings(model)];
   const hasMoreEpochs = settings.epochs !== undefined && settings.epochs !== earlier?.spec.learning.epochs;
   if (hasMoreEpochs && earlier?.status?.updates === model.status?.updates)
     warnings.push('Nothing was trained: the Model had taken the steps of these epochs already. Raise --epochs.');
@@ -63,7 +64,17 @@ export function printResult(run: Run, result: Result, io: Io): void {
 }
 
 function resultJson({ found }: Run, { model, evaluation, seconds }: Result, warnings: readonly string[]): object {
-  const { rows: testRows, version, metrics, baseline, confusion, residuals } = evaluation;
+  const {
+    rows: testRows,
+    version,
+    metrics,
+    baseline,
+    confusion,
+    residuals,
+    intervals,
+    resampled,
+    classes,
+  } = evaluation;
   const served = model.status?.servedVersion;
   return {
     model: model.metadata.name,
@@ -75,7 +86,11 @@ function resultJson({ found }: Run, { model, evaluation, seconds }: Result, warn
     heldBack: heldBackJson(model),
     testRows,
     metrics,
+    intervals,
+    resampled,
     baseline: baseline.metrics,
+    f1Class: classesOf(evaluation)?.positive,
+    classes,
     mistakes: confusion?.mistakes,
     residuals,
     warnings,

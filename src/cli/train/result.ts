@@ -1,37 +1,72 @@
 /** What `train` prints at the end. Pure. */
-import { METRIC_NAMES, type ModelEvaluation } from '../../api/index.ts';
+import {
+  type ClassSummary,
+  classSummaryOf,
+  METRIC_NAMES,
+  type MetricName,
+  type ModelEvaluation,
+} from '../../api/index.ts';
 import { measure, plural } from '../../client/numbers.ts';
 import { quoted } from '../../client/repeated-flags.ts';
-import { METRIC_LABELS, metricValue } from '../render/metrics.ts';
+import { classLines, intervalText } from '../render/evaluation.ts';
+import { metricLabel, metricValue } from '../render/metrics.ts';
 import { table } from '../render/table.ts';
 import type { FileInspection } from './inspect.ts';
 
 const SHOWN_MISTAKES = 5;
-const NEARLY_PERFECT = 0.99;
+const SHOWN_CLASSES = 10;
 
 const indented = (lines: readonly string[]): readonly string[] => lines.map((line) => `  ${line}`);
 
 /** As in the status, so that `murmur versions` shows the same figures. */
 const rounded = (value: number | undefined): number | undefined => value && Number(value.toPrecision(3));
 
-/** The metrics beside those of the baseline, and the errors. */
+/** Validators of all releases send a confusion matrix, which has the classes in their order. */
+export const classesOf = ({ confusion }: ModelEvaluation): ClassSummary | undefined =>
+  confusion && classSummaryOf(confusion.classes.length + confusion.otherClasses, confusion.classes);
+
+/** The metrics with their intervals beside those of the baseline, the figures of the classes, and the errors. */
 export function resultText(name: string, evaluation: ModelEvaluation): readonly string[] {
-  const { rows, metrics, baseline } = evaluation;
+  const { metrics, baseline, intervals } = evaluation;
   const { answer } = baseline;
   const trivial =
     answer === undefined ? 'before training' : `always ${typeof answer === 'number' ? measure(answer) : `"${answer}"`}`;
   const names = [...METRIC_NAMES.filter((one) => one !== 'loss'), 'loss' as const].filter(
     (one) => metrics[one] !== undefined,
   );
-  const scores = table<(typeof names)[number]>(
+  const intervalColumn = {
+    head: '95 % interval',
+    cell: (one: MetricName) => intervalText(intervals?.[one], (value) => metricValue(one, value)),
+  };
+  const scores = table<MetricName>(
     [
-      { head: '', cell: (one) => METRIC_LABELS[one] },
+      { head: '', cell: (one) => metricLabel(one, classesOf(evaluation)) },
       { head: name, cell: (one) => metricValue(one, rounded(metrics[one])) },
+      ...(intervals === undefined ? [] : [intervalColumn]),
       { head: trivial, cell: (one) => metricValue(one, rounded(baseline.metrics[one])) },
     ],
     names,
   );
-  return [`On ${plural(rows, 'held-out row')}:`, ...indented(scores), ...errorsText(evaluation)];
+  return [headingOf(evaluation), ...indented(scores), ...classesText(evaluation), ...errorsText(evaluation)];
+}
+
+function headingOf({ rows, resampled }: ModelEvaluation): string {
+  const units =
+    resampled === undefined || resampled.unit === 'row' ? '' : ` in ${plural(resampled.count, resampled.unit)}`;
+  return `On ${plural(rows, 'held-out row')}${units}:`;
+}
+
+function classesText(evaluation: ModelEvaluation): readonly string[] {
+  const shown = evaluation.classes?.slice(0, SHOWN_CLASSES) ?? [];
+  if (shown.length === 0) return [];
+  const all = classesOf(evaluation)?.count ?? shown.length;
+  const heading =
+    all === shown.length
+      ? 'For each class:'
+      : `For ${shown.length} of ${plural(all, 'class', 'classes')}, which are never predicted or the rarest:`;
+  // F1 of a class is also among the metrics, and must have the same digits there.
+  const figures = shown.map(({ f1, ...others }) => ({ ...others, f1: f1 && { ...f1, value: rounded(f1.value) ?? 0 } }));
+  return [heading, ...indented(classLines(figures))];
 }
 
 function errorsText({ confusion, residuals }: ModelEvaluation): readonly string[] {
@@ -54,17 +89,6 @@ function errorsText({ confusion, residuals }: ModelEvaluation): readonly string[
       ),
     ]),
   ];
-}
-
-/** Warns of a result that is too poor or too good. */
-export function doubtsOf({ metrics, baseline }: ModelEvaluation, kind: FileInspection['kind']): readonly string[] {
-  if ((metrics.loss ?? 0) >= (baseline.metrics.loss ?? Number.POSITIVE_INFINITY))
-    return ['The loss is no lower than that of the baseline. The model needs more rows, or inputs that say more.'];
-  if (kind === 'table' && (metrics.balancedAccuracy ?? metrics.r2 ?? 0) >= NEARLY_PERFECT)
-    return [
-      'This is nearly perfect. If some columns are not known when you predict, train another Model with --ignore.',
-    ];
-  return [];
 }
 
 /** The words of the commands to run next, each with its meaning. */

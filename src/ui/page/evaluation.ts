@@ -1,5 +1,5 @@
 /** What the served version of a model gets wrong. It is fetched while the panel is open. */
-import type { MetricName, ModelEvaluation, ShownModel } from '../page-state.ts';
+import type { ClassSummary, MetricName, ModelEvaluation, ShownModel } from '../page-state.ts';
 import { type Ask, messageOf, type Panel } from './ask.ts';
 import { confusionFigures } from './confusion.ts';
 import { el } from './dom.ts';
@@ -18,6 +18,7 @@ export function makeEvaluation({ task, mainMetric }: ShownModel, ask: Ask, opens
   let mayOpen = opensItself;
   let served: string | undefined;
   let shown: string | undefined;
+  let classes: ClassSummary | undefined;
   let dueAt = 0;
 
   const refresh = async (): Promise<void> => {
@@ -26,9 +27,10 @@ export function makeEvaluation({ task, mainMetric }: ShownModel, ask: Ask, opens
     dueAt = Number.POSITIVE_INFINITY;
     try {
       const evaluation: ModelEvaluation = await (await ask('evaluation')).json();
-      const { confusion, residuals, version } = evaluation;
+      const { confusion, residuals, version, warnings = [] } = evaluation;
       content.replaceChildren(
-        el('p', {}, summaryOf(evaluation, mainMetric)),
+        el('p', {}, summaryOf(evaluation, mainMetric, classes)),
+        ...warnings.map(({ message }) => el('p', { class: 'hint' }, message)),
         ...(confusion ? confusionFigures(confusion) : []),
         ...(residuals ? residualFigures(residuals) : []),
       );
@@ -45,6 +47,7 @@ export function makeEvaluation({ task, mainMetric }: ShownModel, ask: Ask, opens
     element,
     show(model) {
       served = model.servedVersion?.cid;
+      classes = model.classes;
       if (!mayOpen || served === undefined) return;
       element.open = true;
       mayOpen = false;
@@ -52,13 +55,17 @@ export function makeEvaluation({ task, mainMetric }: ShownModel, ask: Ask, opens
   };
 }
 
-function summaryOf({ version, rows, isOwn, metrics, baseline }: ModelEvaluation, metric: MetricName): string {
+function summaryOf(
+  { version, rows, isOwn, metrics, baseline }: ModelEvaluation,
+  metric: MetricName,
+  classes?: ClassSummary,
+): string {
   const who = version.cid === undefined ? 'The weights in training have' : 'The served version has';
   const where = `${count(rows)} test rows${isOwn ? ' of one validator’s own data' : ''}`;
   const answer =
     typeof baseline.answer === 'number' ? `the mean, ${measure(baseline.answer)},` : `“${baseline.answer}”`;
   return (
-    `${who} ${metricLabel(metric)} ${metricValue(metric, metrics[metric])} on ${where}. ` +
+    `${who} ${metricLabel(metric, classes)} ${metricValue(metric, metrics[metric])} on ${where}. ` +
     `Always answering ${answer} gives ${metricValue(metric, baseline.metrics[metric])}.`
   );
 }

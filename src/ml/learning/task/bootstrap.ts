@@ -59,7 +59,7 @@ export function intervalsOf(
 }
 
 /** The sums of each block. All rows of a group are in the same one. */
-function blocksOf(summed: RowSums, groups: Groups | undefined, random: Random): readonly Float64Array[] {
+export function blocksOf(summed: RowSums, groups: Groups | undefined, random: Random): readonly Float64Array[] {
   const { units, unitOf } = unitsOf(summed.rows, groups);
   const affordable = Math.max(BLOCKS.fewest, Math.floor(MAX_SUMS / summed.size));
   const length = Math.min(units, BLOCKS.most, affordable);

@@ -1,8 +1,8 @@
 /** Compares two sets of predictions for the same rows. Pure. */
 import { intervalsOf, type RowSums, type Statistic, totalOf, unitsOf } from './bootstrap.ts';
+import type { Estimate } from './estimates.ts';
 import { classOfF1, isError, metricsOf, type ScoreName } from './row-metrics.ts';
 import type { Groups, ScoredRows } from './scored-rows.ts';
-import type { Estimate } from './scores.ts';
 
 /** Five rows that all favour one side do so by chance in one case of 16, but a bootstrap would call that clear. */
 const MIN_DIFFERENT = 6;

@@ -1,24 +1,47 @@
 /** Says where scores would flatter a model, or rest on too little. Pure. */
+import type { Resampled } from '../../../api/index.ts';
 import type { ClassScores, Scores } from './scores.ts';
 
 /** With fewer rows of a class, one row moves its recall by more than a tenth. */
 const MIN_CLASS_ROWS = 10;
-/** A bootstrap over fewer rows or groups gives intervals that are clearly too narrow. */
-const MIN_UNITS = 20;
+/** Fewer may not show how much rows, groups or periods differ. Periods are long, and there are never many. */
+const MIN_UNITS = { row: 20, group: 20, period: 5 } as const;
 const MAX_LISTED = 8;
 
-/** Whole sentences. They name no flag, so they fit wherever scores are shown. */
-export function scoreWarnings(scores: Pick<Scores, 'rows' | 'groups' | 'metrics' | 'classes'>): readonly string[] {
-  return [...classWarnings(scores.classes), ...baselineWarnings(scores.metrics), ...sizeWarnings(scores)];
+export interface ScoreWarning {
+  readonly reason: 'ClassNeverPredicted' | 'TooFewClassRows' | 'NotClearlyBetter' | 'TooFewUnits';
+  /** Whole sentences. They name no flag, so they fit wherever scores are shown. */
+  readonly message: string;
 }
 
-function classWarnings(classes: readonly ClassScores[]): readonly string[] {
-  const unpredicted = classes.filter(({ rows, predicted }) => rows > 0 && predicted === 0);
-  const rare = classes.filter(({ rows }) => rows < MIN_CLASS_ROWS);
+export function warningsOf(
+  { metrics, classes }: Pick<Scores, 'metrics' | 'classes'>,
+  resampled: Resampled,
+): readonly ScoreWarning[] {
+  const because = (reason: ScoreWarning['reason']) => (message: string) => ({ reason, message });
   return [
-    ...(unpredicted.length === 0 ? [] : [`The model never predicts ${listed(unpredicted)}.`]),
-    ...(rare.length === 0 ? [] : [`There are too few rows to judge ${listed(rare)}. A class needs ${MIN_CLASS_ROWS}.`]),
+    ...unpredictedWarnings(classes).map(because('ClassNeverPredicted')),
+    ...rareWarnings(classes).map(because('TooFewClassRows')),
+    ...baselineWarnings(metrics).map(because('NotClearlyBetter')),
+    ...sizeWarnings(resampled).map(because('TooFewUnits')),
   ];
+}
+
+/** The messages alone. */
+export function scoreWarnings(scores: Pick<Scores, 'rows' | 'groups' | 'metrics' | 'classes'>): readonly string[] {
+  const { rows, groups } = scores;
+  const resampled: Resampled = groups === undefined ? { unit: 'row', count: rows } : { unit: 'group', count: groups };
+  return warningsOf(scores, resampled).map(({ message }) => message);
+}
+
+function unpredictedWarnings(classes: readonly ClassScores[]): readonly string[] {
+  const unpredicted = classes.filter(({ rows, predicted }) => rows > 0 && predicted === 0);
+  return unpredicted.length === 0 ? [] : [`The model never predicts ${listed(unpredicted)}.`];
+}
+
+function rareWarnings(classes: readonly ClassScores[]): readonly string[] {
+  const rare = classes.filter(({ rows }) => rows < MIN_CLASS_ROWS);
+  return rare.length === 0 ? [] : [`There are too few rows to judge ${listed(rare)}. A class needs ${MIN_CLASS_ROWS}.`];
 }
 
 /** `the class "fraud" (3 rows)` */
@@ -39,10 +62,8 @@ function baselineWarnings({ accuracy, balancedAccuracy, r2 }: Scores['metrics'])
   return ['The model is not clearly better than always predicting the most frequent class.'];
 }
 
-function sizeWarnings({ rows, groups }: Pick<Scores, 'rows' | 'groups'>): readonly string[] {
-  const units = groups ?? rows;
-  if (units >= MIN_UNITS) return [];
-  const unit = groups === undefined ? 'row' : 'group';
-  if (units === 1) return [`One ${unit} gives no confidence intervals.`];
-  return [`With only ${units} ${unit}s, the confidence intervals are too narrow.`];
+function sizeWarnings({ unit, count }: Resampled): readonly string[] {
+  if (count >= MIN_UNITS[unit]) return [];
+  if (count === 1) return [`One ${unit} gives no confidence intervals.`];
+  return [`With only ${count} ${unit}s, the confidence intervals are rough.`];
 }

@@ -1,17 +1,11 @@
 /** How well a model does on some rows: metrics with confidence intervals, beside those of a trivial model, and for each class. Pure. */
-import { type Interval, intervalsOf, type Statistic, totalOf, unitsOf } from './bootstrap.ts';
-import { type ClassScoreName, classOfF1, metricsOf, type ScoreName } from './row-metrics.ts';
+import { type Statistic, totalOf, unitsOf } from './bootstrap.ts';
+import { type Estimate, estimatesOf, type Figure, including, wilsonInterval } from './estimates.ts';
+import { type ClassScoreName, classOfF1, isError, metricsOf, type ScoreName } from './row-metrics.ts';
 import { type ClassRows, countsOf, type Groups, medianOf, type QuantityRows, type ScoredRows } from './scored-rows.ts';
 
 /** With more classes, their figures get no intervals. */
 const MAX_CLASSES_WITH_INTERVALS = 100;
-/** The 97.5th percentile of the normal distribution. */
-const Z = 1.959964;
-
-/** A value, and its 95 % confidence interval if the rows give one. */
-export interface Estimate extends Partial<Interval> {
-  readonly value: number;
-}
 
 export interface Score extends Estimate {
   /** The same metric for a model that ignores its inputs. */
@@ -45,47 +39,67 @@ export interface Scores {
 export function scoresOf(rows: ScoredRows, groups?: Groups): Scores {
   const summed = metricsOf(rows);
   const total = totalOf(summed);
-  const ofClasses = summed.byClass.length > MAX_CLASSES_WITH_INTERVALS ? [] : summed.byClass.flatMap(Object.values);
-  const statistics: readonly Statistic[] = [...summed.overall.values(), ...ofClasses];
-  const intervals = new Map(intervalsOf(summed, statistics, groups).map((interval, i) => [statistics[i], interval]));
+  const hasClassIntervals = summed.byClass.length <= MAX_CLASSES_WITH_INTERVALS;
+  const ofClasses: readonly Statistic[] = hasClassIntervals ? summed.byClass.flatMap(Object.values) : [];
+  const figures = [
+    ...[...summed.overall].map(([name, statistic]): Figure => ({ statistic, kind: kindOf(name) })),
+    ...ofClasses.map((statistic): Figure => ({ statistic, kind: 'share' })),
+  ];
+  const estimates = new Map(estimatesOf(summed, figures, groups).map((one, i) => [figures[i]?.statistic, one]));
   const estimate = (statistic: Statistic | undefined): Estimate | undefined => {
     const value = statistic?.(total) ?? Number.NaN;
-    return Number.isFinite(value) ? withInterval(value, intervals.get(statistic)) : undefined;
+    return Number.isFinite(value) ? (estimates.get(statistic) ?? { value }) : undefined;
   };
   const { units } = unitsOf(summed.rows, groups);
+  const classes = (rows.task === 'regression' ? [] : classCounts(rows)).map((counts, label) => {
+    const { precision, recall, f1 } = summed.byClass[label] ?? {};
+    const share = (statistic: Statistic | undefined, among: number): Estimate | undefined => {
+      const found = estimate(statistic);
+      return found && hasClassIntervals ? widenedShare(found, among, units) : found;
+    };
+    return {
+      ...counts,
+      precision: share(precision, counts.predicted),
+      recall: share(recall, counts.rows),
+      f1: estimate(f1),
+    };
+  });
+  const widened = (name: ScoreName, found: Estimate): Estimate => {
+    if (name === 'accuracy') return widenedShare(found, summed.rows, units);
+    return name === 'balancedAccuracy' ? widenedByRecalls(found, classes) : found;
+  };
   const { baseline, values } = rows.task === 'regression' ? quantityBaseline(rows) : classBaseline(rows);
   const metrics: Partial<Record<ScoreName, Score>> = {};
   for (const [name, statistic] of summed.overall) {
     const found = estimate(statistic);
     if (found === undefined) continue;
-    const widened = name === 'accuracy' && units > 1 ? widenedAccuracy(found, summed.rows, units) : found;
-    metrics[name] = { ...widened, baseline: values[name], ...(name === 'f1' && { class: classOfF1(rows) }) };
+    metrics[name] = {
+      ...widened(name, found),
+      baseline: values[name],
+      ...(name === 'f1' && { class: classOfF1(rows) }),
+    };
   }
-  const classes = (rows.task === 'regression' ? [] : classCounts(rows)).map((counts, label) => {
-    const { precision, recall, f1 } = summed.byClass[label] ?? {};
-    return { ...counts, precision: estimate(precision), recall: estimate(recall), f1: estimate(f1) };
-  });
   return { rows: summed.rows, groups: groups && units, metrics, baseline, classes };
 }
 
-/** If all resamples agree, as for three rows that are all right, they say nothing about other rows. */
-const withInterval = (value: number, interval: Interval | undefined): Estimate =>
-  interval === undefined || interval.high - interval.low <= 1e-12 * Math.abs(value)
-    ? { value }
-    : { value, ...interval };
+const kindOf = (name: ScoreName): Figure['kind'] => (name === 'r2' ? name : isError(name) ? 'error' : 'share');
 
-/** With few errors a bootstrap is too sure. So the interval of the accuracy is at least Wilson's score interval. */
-function widenedAccuracy({ value, low, high }: Estimate, rows: number, units: number): Estimate {
+/** With few errors a bootstrap is too sure. So the interval of a share of some rows is at least Wilson's. */
+function widenedShare(found: Estimate, rows: number, units: number): Estimate {
+  if (units < 2) return found;
   // Without an interval nothing shows how much the rows of a group differ, so each group counts as one row.
-  const n = low === undefined ? units : rows;
-  const shrink = 1 + Z ** 2 / n;
-  const centre = (value + Z ** 2 / (2 * n)) / shrink;
-  const radius = (Z * Math.sqrt((value * (1 - value)) / n + Z ** 2 / (4 * n ** 2))) / shrink;
-  return {
-    value,
-    low: Math.max(0, Math.min(low ?? value, centre - radius)),
-    high: Math.min(1, Math.max(high ?? value, centre + radius)),
-  };
+  const independent = found.low === undefined ? Math.min(rows, units) : rows;
+  return including(found, wilsonInterval(found.value, independent));
+}
+
+/** The balanced accuracy is the mean of the recalls, so it is as unsure as they are. Their distances add up as standard errors do. */
+function widenedByRecalls(found: Estimate, classes: readonly ClassScores[]): Estimate {
+  const recalls = classes.flatMap(({ recall }) => recall ?? []);
+  const distanceTo = (end: 'low' | 'high'): number =>
+    Math.sqrt(recalls.reduce((sum, recall) => sum + ((recall[end] ?? Number.NaN) - recall.value) ** 2, 0)) /
+    recalls.length;
+  const [low, high] = [found.value - distanceTo('low'), found.value + distanceTo('high')];
+  return Number.isNaN(low) ? found : including(found, { low, high });
 }
 
 function classCounts({ classes, actual, predicted }: ClassRows): readonly ClassScores[] {

@@ -32,6 +32,8 @@ export interface EngineRows {
   readonly own: Dataset | undefined;
   readonly reference: Rows;
   readonly test: Sample;
+  /** The rows of `test`, in its order. */
+  readonly testRows: Rows;
   /** Absent if no rows are held out for validation. */
   readonly validation: Sample | undefined;
   /** See Learner.validationRow. */
@@ -95,6 +97,7 @@ export function engineRowsOf({ options, tables, split, compiled, input, lengthOf
     sampleOf,
     own,
     test: sampleOf(split.test),
+    testRows: split.test,
     validation: validation.length > 0 ? sampleOf(validation) : undefined,
   };
 }

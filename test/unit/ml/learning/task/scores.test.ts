@@ -155,7 +155,7 @@ describe('warnings', () => {
     ]);
   });
 
-  it('say that few groups give narrow intervals, and are otherwise absent for a good model', () => {
+  it('say that few groups give rough intervals, and are otherwise absent for a good model', () => {
     const rows = quantities(
       times(40, (i) => i + (i % 3)),
       times(40, (i) => i),
@@ -168,6 +168,6 @@ describe('warnings', () => {
           times(40, (i) => i % 4),
         ),
       ),
-    ).toEqual(['With only 4 groups, the confidence intervals are too narrow.']);
+    ).toEqual(['With only 4 groups, the confidence intervals are rough.']);
   });
 });

@@ -1,13 +1,16 @@
 import type { Metrics, TaskName } from '../../../../../api/index.ts';
 import { type Dataset, type Labels, labelsAt } from '../../../../data/index.ts';
 import { confusionOf } from '../../../task/confusion.ts';
-import { argMax } from '../../../task/logits.ts';
+import { argMax, crossEntropy } from '../../../task/logits.ts';
 import { residualsOf } from '../../../task/residuals.ts';
+import type { ScoredRows } from '../../../task/scored-rows.ts';
 import { Tally } from '../../../task/tally.ts';
 import type { Outcome, Task } from '../../../task/task.ts';
 import type { ErrorAnalysis } from '../../../types.ts';
 import type { EngineRows } from '../../engine-rows.ts';
 import type { Evaluator } from '../../evaluator.ts';
+import { certaintyOf } from './certainty.ts';
+import { resamplingOf } from './resampling.ts';
 
 export interface AnalysisOptions {
   readonly name: TaskName | undefined;
@@ -15,37 +18,60 @@ export interface AnalysisOptions {
   readonly evaluator: Evaluator;
   /** The shared table, which is public if the model has `learning.privacy`. No other is read. */
   readonly table: Dataset;
-  readonly rows: Pick<EngineRows, 'train' | 'test'>;
+  readonly rows: Pick<EngineRows, 'train' | 'test' | 'testRows'>;
   /** For generation: the metrics of the base without an adapter. */
   readonly metricsOfBase: () => Metrics;
 }
 
 /** What weights get wrong on the test rows, and how a trivial model does there. */
 export function analysisOf(weights: Float32Array, options: AnalysisOptions): ErrorAnalysis {
-  const { name, task, evaluator, table, rows } = options;
-  const outcomes: Outcome[] = [];
+  const { name, task, table, rows } = options;
+  const { outcomes, likelihoods, logOdds, ...visited } = visitTestRows(weights, options);
+  const measured = (scored?: ScoredRows) => ({
+    rows: outcomes.length,
+    metrics: visited.metrics,
+    ...certaintyOf({ ...visited, scored }, resamplingOf(table, rows.testRows)),
+  });
+  if (name === 'generation') return { ...measured(), baseline: { metrics: options.metricsOfBase() } };
+  const trained = labelsAt(table.labels, rows.train);
+  const labels = {
+    actual: outcomes.map(({ actual }) => actual),
+    predicted: outcomes.map(({ predicted }) => predicted),
+  };
+  if (name === 'regression') {
+    const answer = meanOf(trained);
+    const metrics = metricsOfConstant(task.targets(Float32Array.of(answer)), outcomes, task);
+    return { ...measured({ task: name, ...labels }), baseline: { metrics, answer }, residuals: residualsOf(outcomes) };
+  }
+  const classes = Array.from({ length: table.classes }, (_, label) => table.schema?.classes?.[label] ?? String(label));
+  const logits = logFrequenciesOf(trained, table.classes);
+  return {
+    ...measured({ task: 'classification', ...labels, classes, likelihoods, ...(classes.length === 2 && { logOdds }) }),
+    baseline: { metrics: metricsOfConstant(logits, outcomes, task), answer: classes[argMax(logits)] },
+    confusion: confusionOf(outcomes, classes),
+  };
+}
+
+function visitTestRows(modelWeights: Float32Array, { name, task, evaluator, table, rows }: AnalysisOptions) {
   const tally = new Tally(task, task.createMeter());
-  evaluator.visit(weights, rows.test, {
+  const outcomes: Outcome[] = [];
+  const losses: number[] = [];
+  const likelihoods: number[] = [];
+  const logOdds: number[] = [];
+  evaluator.visit(modelWeights, rows.test, {
     add(outputs, actual) {
       tally.add(outputs, actual);
       outcomes.push({
         actual,
         predicted: name === 'regression' ? (task.predict(outputs)[0] as number) : argMax(outputs),
       });
+      losses.push(task.loss(outputs, actual));
+      if (table.classes > 0) likelihoods.push(Math.exp(-crossEntropy(outputs, actual)));
+      if (table.classes === 2) logOdds.push((outputs[1] as number) - (outputs[0] as number));
     },
   });
-  const measured = { rows: outcomes.length, metrics: tally.metrics() };
-  if (name === 'generation') return { ...measured, baseline: { metrics: options.metricsOfBase() } };
-  const trained = labelsAt(table.labels, rows.train);
-  if (name === 'regression') {
-    const answer = meanOf(trained);
-    const metrics = metricsOfConstant(task.targets(Float32Array.of(answer)), outcomes, task);
-    return { ...measured, baseline: { metrics, answer }, residuals: residualsOf(outcomes) };
-  }
-  const names = Array.from({ length: table.classes }, (_, label) => table.schema?.classes?.[label] ?? String(label));
-  const logits = logFrequenciesOf(trained, table.classes);
-  const baseline = { metrics: metricsOfConstant(logits, outcomes, task), answer: names[argMax(logits)] };
-  return { ...measured, baseline, confusion: confusionOf(outcomes, names) };
+  const weights = outcomes.map(({ actual }) => task.weight(actual));
+  return { metrics: tally.metrics(), outcomes, losses, weights, likelihoods, logOdds };
 }
 
 function metricsOfConstant(outputs: Float32Array, outcomes: readonly Outcome[], task: Task): Metrics {
