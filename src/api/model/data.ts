@@ -86,6 +86,9 @@ export const DATA_FORMATS = ['auto', 'csv', 'npz', 'idx', 'images', 'parquet', '
 /** Ways to handle rows with missing cells. */
 export const MISSING_CELLS = ['refuse', 'drop', 'fill'] as const;
 
+/** Ways to turn the cells of a table into features. See ADR 117. */
+const COLUMN_ENCODINGS = ['basic', 'extended'] as const;
+
 const columnName = z.string().min(1).max(253);
 const columnNames = z.array(columnName).min(1).max(1000);
 
@@ -192,7 +195,16 @@ export const data = withRules(
       .optional()
       .describe(
         'How rows of a table with empty cells are handled. refuse: no validator trains until the table is fixed. drop: the rows are left ' +
-          'out. fill: the cells get the mean of the column, or its most frequent category. Default: refuse.',
+          'out. fill: the cells get the mean of the column, or its most frequent category; with columnEncoding extended, being empty ' +
+          'is a value, and rows without a label are left out. Default: refuse.',
+      ),
+    columnEncoding: z
+      .enum(COLUMN_ENCODINGS)
+      .optional()
+      .describe(
+        'How the columns of a table become features. basic: one for each number, date and category. extended: a date also gives hour, ' +
+          'weekday and month, a column can have thousands of codes, being empty is a value with missing: fill, and labels that are never ' +
+          'negative get no negative predictions. murmur train writes extended. Default: basic, or that of architecture.from.',
       ),
     missingValues: z
       .array(z.string().max(64))

@@ -116,6 +116,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'data.ignore': agreed('0.2.0'),
   'data.categories': agreed('0.2.0'),
   'data.missing': agreed('0.2.0'),
+  'data.columnEncoding': agreed('0.5.0'),
   'data.missingValues': agreed('0.3.0'),
   'data.dialect': agreed('0.2.0', { fields: ['separator', 'decimal', 'header', 'dates', 'encoding'] }),
   'data.dialect.sheet': agreed('0.3.0'),
@@ -134,6 +135,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   }),
   'data.schema.columns.bins': agreed('0.4.0'),
   'data.schema.target': agreed('0.3.0', { fields: ['offset', 'factor'] }),
+  'data.schema.target.nonNegative': agreed('0.5.0'),
   // It only repeats whether there is a source.
   'data.probe': agreed('0.3.0', { views: ['audit', 'evidence'], olderReaders: 'ignore' }),
   // Another owner must not let strangers in.

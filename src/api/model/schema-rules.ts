@@ -5,6 +5,7 @@ import { type Circumstance, IS_PRETRAINED, isTask, refuse } from './pretrained-r
 const HAS_SCHEMA = has('data.schema');
 const IS_OWN_PROBE = `(has(self.data) && !${hasSource('self.data')})`;
 const IS_TABULAR = `(${has('architecture.preset')} && self.architecture.preset == 'tabular')`;
+const IS_EXTENDED = `(${has('data.columnEncoding')} && self.data.columnEncoding == 'extended')`;
 const IS_CLASSIFICATION = `(!has(self.task) || self.task == 'classification')`;
 
 const WITH_SCHEMA: Circumstance = {
@@ -57,6 +58,21 @@ export const schemaRules: readonly Rule[] = [
     cel: `!${HAS_SCHEMA} || !${IS_TABULAR} || (has(self.data.schema.columns) && self.data.schema.columns.all(c, has(c.bins) || has(c.factor) || has(c.categories) || (has(c.kind) && c.kind == 'boolean')))`,
     says: 'data.schema.columns needs bins or a factor for each number and date with preset: tabular: murmur data FILE --schema suggests them.',
     at: '.data.schema',
+  },
+  {
+    cel: `!${WITH_COLUMNS.cel} || !${IS_EXTENDED} || self.data.schema.columns.all(c, !has(c.fill))`,
+    says: 'data.schema.columns.fill cannot be used with data.columnEncoding: extended, in which being empty is a value: remove the fill values.',
+    at: '.data.schema',
+  },
+  {
+    cel: `!${has('data.schema.target.nonNegative')} || ${IS_EXTENDED}`,
+    says: 'data.schema.target.nonNegative requires data.columnEncoding: extended: set that, or remove it.',
+    at: '.data.schema',
+  },
+  {
+    cel: `!${has('data.columnEncoding')} || !(${IS_PRETRAINED} || has(self.code))`,
+    says: 'data.columnEncoding cannot be used with architecture.pretrained or code, which take no encoded columns: remove it.',
+    at: '.data.columnEncoding',
   },
   ...refuse(['data.scale', 'data.categories', 'data.ignore'], WITH_COLUMNS, ', which replaces it: remove it.'),
   ...refuse(['architecture.pretrained'], WITH_COLUMNS, ', since it reads texts or images: remove the columns.'),

@@ -32,7 +32,9 @@ const column = withRules(
       .describe('A currency or percent sign that the numbers have. For durations in Parquet files: s, ms, us or ns.'),
     fill: name
       .optional()
-      .describe('For data.missing: fill. The value that an empty cell gets. Default: none may be empty.'),
+      .describe(
+        'For data.missing: fill in the basic encoding. The value that an empty cell gets. Default: none may be empty.',
+      ),
     offset: number('data.schema.columns.offset', '-2.5')
       .optional()
       .describe('Subtracted from each number: about the mean. Default: "0".'),
@@ -81,6 +83,12 @@ export const dataSchema = z.object({
       factor: number('data.schema.target.factor', '0.05').describe(
         'The difference is multiplied by it: about 1 / standard deviation.',
       ),
+      nonNegative: z
+        .boolean()
+        .optional()
+        .describe(
+          'For data.columnEncoding: extended. Whether labels are never negative, so that predictions are not either.',
+        ),
     })
     .optional()
     .describe('For task: regression. How labels are scaled.'),

@@ -7,6 +7,7 @@ import {
   asOwn,
   conversationFormOf,
   type Dataset,
+  isExtended,
   misfitsOf,
   ownSpec,
   readConversations,
@@ -26,7 +27,7 @@ import {
 } from '../data/conversations.ts';
 import { type DataSummary, specFor, storedName, summarize } from '../data/describe.ts';
 import { summarizeTexts, type TextSummary, type TextsWithBase, withBase } from '../data/describe-texts.ts';
-import { dialectOf, type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
+import { dialectOf, notExtended, type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { printJson } from '../render/json.ts';
@@ -53,9 +54,9 @@ export async function data(flags: DataFlags, io: Io): Promise<void> {
   if (await isForGeneration(flags, io)) return showConversations({ ...flags, task: 'generation' }, io);
   if (flags.base !== undefined)
     throw usageError('--base names a language model.', 'Set --task generation, or leave it out.');
-  const spec = specOf(flags);
   const ownReading = ownReadingOf(flags);
-  const shared = await readReviewed(flags, spec, io);
+  const { spec, table } = await readForNewModel(flags, io);
+  const shared = await reviewed(table, flags, spec, io);
   try {
     if (flags.schema === true) return printSchema(shared, spec, flags, io);
     const reading = withName(await summaryOf(shared, spec), basename(flags.file));
@@ -76,7 +77,10 @@ export async function data(flags: DataFlags, io: Io): Promise<void> {
 /** Flags that describe labels or columns mean a table. */
 async function isForGeneration(flags: DataFlags, io: Io): Promise<boolean> {
   const { file, task, base, label, labels, classes, text, ignore, categories, missing, missingValues } = flags;
-  if ((task ?? label ?? labels ?? classes ?? ignore ?? categories ?? missing ?? missingValues) !== undefined)
+  if (
+    (task ?? flags.columnEncoding ?? label ?? labels ?? classes ?? ignore ?? categories ?? missing ?? missingValues) !==
+    undefined
+  )
     return task === 'generation';
   if ((base ?? text) !== undefined) return base !== undefined;
   const spec = specOf(flags);
@@ -146,12 +150,12 @@ function printSchema(table: Table, spec: TableSpec, { output }: DataFlags, io: I
     ...declared
   } = 'digests' in table ? suggestSchema(table.digests, true) : suggestSchema(table, false);
   const warnings = [...ofSchema, ...(table.notes ?? [])];
-  const { task, text, labels, missing, missingValues } = spec;
+  const { task, text, labels, missing, missingValues, columnEncoding } = spec;
   const label = table.schema?.label ?? spec.label;
   const model = {
     ...(task === 'regression' ? { task } : {}),
     ...(architecture && { architecture }),
-    data: { partition: 'own', text, label, labels, missing, missingValues, ...declared },
+    data: { partition: 'own', text, label, labels, missing, missingValues, columnEncoding, ...declared },
   };
   const [issue] = TrainingSpec.safeParse(model).error?.issues ?? [];
   if (issue !== undefined) {
@@ -225,9 +229,22 @@ async function readFile(wanted: Parameters<typeof withFile>[0], io: Io, hub?: st
   return withBase(await withFile(wanted, io, readExamples), io, hub);
 }
 
+/** As in `murmur train`, a table that preset tabular can take gets the extended encoding. */
+async function readForNewModel(flags: DataFlags, io: Io): Promise<{ readonly spec: TableSpec; readonly table: Table }> {
+  const { columnEncoding, ...basic } = specOf(flags);
+  const read = async (spec: TableSpec) => ({ spec, table: await readFile({ ...flags, spec }, io) });
+  if (columnEncoding === 'basic' || basic.text !== undefined) return read(basic);
+  const { spec, table } = await read({ ...basic, columnEncoding: 'extended' });
+  const isExtendedTable = table.schema?.columns.some(isExtended) === true;
+  if (isExtendedTable && !('digests' in table) && suggestArchitecture(table).architecture) return { spec, table };
+  if (!isExtendedTable && columnEncoding === undefined) return { spec: basic, table };
+  table.close();
+  if (columnEncoding === 'extended') throw notExtended();
+  return read(basic);
+}
+
 /** A table gets the notes on its rows and columns that `murmur train` has too. */
-async function readReviewed({ file, labels }: DataFlags, spec: TableSpec, io: Io): Promise<Table> {
-  const table = await readFile({ file, spec, labels }, io);
+async function reviewed(table: Table, { file, labels }: DataFlags, spec: TableSpec, io: Io): Promise<Table> {
   if (spec.text === undefined && !table.schema?.columns.length) return table;
   try {
     const notes = await withFile({ file, spec, labels }, io, (...opened) => reviewTable(...opened, table.notes ?? []));

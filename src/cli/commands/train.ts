@@ -14,9 +14,10 @@ import { yamlText } from '../render/yaml.ts';
 import { hasOutdatedResume, rollbackToEnd } from '../train/after-rollback.ts';
 import { type ClassWeightFlags, checkSameClassWeights } from '../train/class-weights.ts';
 import { type Cluster, confirmSending, findCluster, findModel, startCluster } from '../train/cluster.ts';
+import { readableBy, whyEncodingIsGone } from '../train/column-encoding.ts';
 import { checkAuditedEpochs, continuation, learningChanges, specToContinue } from '../train/earlier-model.ts';
 import { chooseFleet, type FleetOptions } from '../train/fleet.ts';
-import { KEEPS_GATE, whyGateIsGone, whyNoGate } from '../train/gate.ts';
+import { KEEPS_GATE, olderValidatorIn, whyGateIsGone, whyNoGate } from '../train/gate.ts';
 import { withTestFile } from '../train/held-out.ts';
 import type { InspectFlags } from '../train/inspect.ts';
 import type { LoraFlags } from '../train/lora-flags.ts';
@@ -178,16 +179,18 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   const wantsGate = earlier === undefined && settings.gate !== false;
   const withoutGate = wantsGate ? whyNoGate(listed.nodes, network) : undefined;
   if (withoutGate !== undefined) detail('note', withoutGate, io);
+  const old = earlier === undefined ? olderValidatorIn(listed.nodes, network) : undefined;
+  const readable = await readableBy(old, found, { ...settings, file: settings.path }, io);
   await confirmSending(cluster, { ...settings, namespace }, io);
   io.signal.throwIfAborted();
   const gate = wantsGate && withoutGate === undefined;
-  const model = earlier ?? newModel(found, packed.source, { ...settings, namespace, network, validators, gate });
+  const model = earlier ?? newModel(readable, packed.source, { ...settings, namespace, network, validators, gate });
   if (fleet !== undefined) await applyManifest(client, [fleet], namespace);
   if (earlier !== undefined) return changeModel(connection, earlier, run, io);
   const written = await createModel(client, model);
   await checkSplitIsStored(run, written, io);
-  const dropped = gate ? whyGateIsGone(written.model) : undefined;
-  if (dropped !== undefined) detail('note', dropped, io);
+  const dropped = [gate ? whyGateIsGone(written.model) : undefined, whyEncodingIsGone(readable, written.model)];
+  for (const note of dropped) if (note !== undefined) detail('note', note, io);
   return written;
 }
 

@@ -1,5 +1,5 @@
 /** Describes how a table was parsed, for text and JSON output. */
-import type { Dataset, SourceColumn, TableSpec } from '../../ml/data/index.ts';
+import { type Dataset, type SourceColumn, startsOf, type TableSpec, valueWidthOf } from '../../ml/data/index.ts';
 
 /** A table as `murmur data` shows it. */
 export interface DataSummary {
@@ -18,7 +18,7 @@ export interface DataSummary {
   };
   /** How features are scaled: divided by a number, or each to mean 0 and deviation 1. */
   readonly scaling: { readonly divisor: number } | 'standardized';
-  /** Values of the first rows, before scaling. For a category, its index in `categories`. */
+  /** Values of the first rows, before scaling. For a category, its index in `categories`, or -1 if it has none. */
   readonly first: readonly (readonly number[])[];
   /** Classes or quantities of the same rows. */
   readonly labels: readonly number[];
@@ -44,7 +44,7 @@ export function summarize(table: Dataset, spec: TableSpec): DataSummary {
   const numbers = numbersIn(columns.length, spec);
   return {
     rows,
-    columns: columns.map(({ name, kind, categories }, i) => ({
+    columns: columns.map(({ name, kind, codes, categories = codes }, i) => ({
       name: name ?? String(numbers[i]),
       kind,
       ...(categories === undefined ? {} : { categories }),
@@ -82,11 +82,11 @@ function numbersIn(count: number, { label, ignore = [] }: TableSpec): readonly n
 }
 
 function valuesOf(features: Float32Array, columns: readonly SourceColumn[]): readonly number[] {
-  let at = 0;
-  return columns.map(({ categories, origin = 0 }) => {
-    const start = at;
-    at += categories?.length ?? 1;
-    if (categories !== undefined) return features.subarray(start, at).indexOf(1);
+  const starts = startsOf(columns);
+  return columns.map((column, i) => {
+    const { categories, origin = 0 } = column;
+    const start = starts[i] ?? 0;
+    if (categories !== undefined) return features.subarray(start, start + valueWidthOf(column)).indexOf(1);
     const value = shortest(features[start] ?? 0);
     return origin === 0 ? value : Number((value + origin).toPrecision(15));
   });

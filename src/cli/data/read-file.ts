@@ -8,6 +8,7 @@ import {
   DataError,
   type DataFile,
   DEFAULT_DATA_LIMITS,
+  MAX_ENCODED_FEATURES,
   type ReadContext,
   Refusal,
   type TableSpec,
@@ -29,6 +30,7 @@ export interface ReadingFlags {
   readonly ignore?: readonly string[];
   readonly categories?: readonly string[];
   readonly missing?: 'refuse' | 'drop' | 'fill';
+  readonly columnEncoding?: TableSpec['columnEncoding'];
   readonly missingValues?: readonly string[];
   /** `decimal=comma` and the like. */
   readonly dialect?: readonly string[];
@@ -51,7 +53,17 @@ export function specOf(flags: ReadingFlags): TableSpec {
   const { task, label, classes, format = 'auto', labels, ignore, categories, missing, missingValues, text } = flags;
   const dialect = dialectOf(flags.dialect);
   const source = { claim: { claimName: 'data', path: 'data' } };
-  const given = { text, label, format, ignore, categories, missing, missingValues, dialect };
+  const given = {
+    text,
+    label,
+    format,
+    ignore,
+    categories,
+    missing,
+    missingValues,
+    dialect,
+    columnEncoding: flags.columnEncoding,
+  };
   const parsed = TrainingSpec.safeParse({
     task,
     architecture:
@@ -68,6 +80,10 @@ export function specOf(flags: ReadingFlags): TableSpec {
   const { source: _, split: __, partition: ___, schema: ____, ...spec } = parsed.data.data;
   return { ...spec, task };
 }
+
+/** For data that cannot get the encoding that --column-encoding asks for. */
+export const notExtended = (): Error =>
+  usageError(`--column-encoding extended is for tables of up to ${MAX_ENCODED_FEATURES} features.`, 'Leave it out.');
 
 /** Lists each problem on a line of its own. */
 function refused(error: DataError, { own }: TableSpec): Error {

@@ -2,7 +2,7 @@
 import { codeMemoryBytes, DEFAULT_HUB, ModelSpec, urlsOf, weightsIn } from '../../api/index.ts';
 import { reasonOf } from '../../client/errors.ts';
 import { systemClock } from '../../lib/base/index.ts';
-import { declaredEncoding, ModelError } from '../../ml/data/index.ts';
+import { declaredEncoding, declaredFeatures, ModelError } from '../../ml/data/index.ts';
 import { graphOf } from '../../ml/learning/index.ts';
 import type { PretrainedSource } from '../../ml/pretrained/index.ts';
 import { type AgreedModel, fromAgreed, modelProblems, printable } from '../../network/joint/index.ts';
@@ -62,11 +62,12 @@ const product = (sides: readonly number[]): number => sides.reduce((all, side) =
 /** Undefined unless the spec declares the layers, the records and the classes. @throws ModelError */
 function weightsOf({ task, architecture, data }: ModelSpec): number | undefined {
   const { schema, shape } = data ?? {};
-  const features = schema?.columns?.reduce((sum, { categories }) => sum + (categories?.length ?? 1), 0);
+  const declared = data?.schema?.columns && declaredFeatures(data);
+  const features = declared?.reduce((sum, { categories }) => sum + (categories?.length ?? 1), 0);
   const columns = features ?? (shape && product(shape));
   const classes = task === 'regression' ? 0 : (schema?.classes?.length ?? data?.classes);
   if (architecture.from !== undefined || columns === undefined || classes === undefined) return undefined;
-  const encoding = architecture.preset === 'tabular' ? schema?.columns && declaredEncoding(schema.columns) : undefined;
+  const encoding = architecture.preset === 'tabular' ? declared && declaredEncoding(declared) : undefined;
   const { layers } = graphOf({ task, architecture, classes, columns, shape, encoding });
   return layers.flatMap(({ weights }) => weights).reduce((sum, weight) => sum + product(weight.shape), 0);
 }

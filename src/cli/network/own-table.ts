@@ -43,13 +43,15 @@ export async function suggestSpec(flags: InspectFlags, io: Io) {
   const { task, data } = found;
   const table = await withFile({ file: flags.file, spec: { format: 'auto', ...data, task } }, io, readTable);
   try {
-    const { schema, architecture, warnings } = suggestSchema(table, false);
+    // Codes can be those of customers or patients, so an invitation lists them only if its Model does.
+    const { schema, architecture, warnings } = suggestSchema(table, false, 0);
     io.note(`${flags.file}: ${taskText(found)}`);
-    for (const note of [...found.notes.map(withoutSplitFlags), ...warnings]) io.note(`! ${printable(note)}`);
-    const { label, missing, missingValues } = data;
+    const notes = found.notes.filter((note) => !note.startsWith('Used as codes'));
+    for (const note of [...notes.map(withoutSplitFlags), ...warnings]) io.note(`! ${printable(note)}`);
+    const { label, missing, missingValues, columnEncoding } = data;
     return {
       ...defined({ task, architecture }),
-      data: defined({ partition: 'own', label, missing, missingValues, schema }),
+      data: defined({ partition: 'own', label, missing, missingValues, columnEncoding, schema }),
       learning: { pace: 'adaptive', earlyStopping: earlyStoppingOf(found) },
     };
   } finally {

@@ -23,6 +23,12 @@ export const withReading = (command: Command, missing: string): Command =>
         'fill',
       ]),
     )
+    .addOption(
+      new Option(
+        '--column-encoding <encoding>',
+        'how the columns of a table become features; basic has no empty values, hours or codes (default: extended)',
+      ).choices(['basic', 'extended']),
+    )
     .option(
       '--missing-values <texts>',
       "texts that mean a missing cell, with commas between them; '' for none",

@@ -26,15 +26,17 @@ export function whyNoGate(nodes: readonly ValidatorNode[], network: string): str
 export const whyGateIsGone = ({ spec }: Model): string | undefined =>
   spec.serving?.gate === undefined ? `The CRDs of this cluster have no gate, ${WORSE_MAY_ANSWER}` : undefined;
 
-/** The message with which validators refuse the gate, if the tag of their image did not show that they are older. */
+/** The message with which validators refuse the gate or the encoding of columns, if the tag of their image did not show that they are older. */
 export const gateRefusalOf = ({ status }: Model): string | undefined =>
   status?.conditions?.find(
-    ({ reason, message }) => reason === REASONS.ValidatorsOutdated && message.includes('serving.gate'),
+    ({ reason, message }) =>
+      reason === REASONS.ValidatorsOutdated && /serving\.gate|data\.columnEncoding/.test(message),
   )?.message;
 
 export const KEEPS_GATE = '--no-gate is for new Models. This one keeps its spec.serving.gate.';
 
-export const OUTDATED_FIX = 'Upgrade the operator and the validators, or train a new Model with --no-gate.';
+export const OUTDATED_FIX =
+  'Upgrade the operator and the validators, or train a new Model with --no-gate --column-encoding basic.';
 
 /**
  * Ends a command whose new version does not answer, so that a script does not go on as if it did.

@@ -13,7 +13,7 @@ import {
   type TableSpec,
   tableSpecOf,
 } from '../../ml/data/index.ts';
-import { type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
+import { notExtended, type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
 import type { Io } from '../io.ts';
 import type { HeldOutFlags } from './held-out.ts';
 import { inspectSplit } from './inspect-split.ts';
@@ -44,11 +44,11 @@ export async function inspectFile(
   io: Io,
   { earlier, onProgress }: InspectFileOptions = {},
 ): Promise<FileInspection> {
-  const { task, format, ...fields } = specOf(flags);
+  const { task, format, columnEncoding = 'extended', ...fields } = specOf(flags);
   const ignore = fields.ignore && [...new Set([...(earlier?.data.ignore ?? []), ...fields.ignore])];
   const given = defined({ ...fields, ignore, format: format === 'auto' ? undefined : format });
   const spec = {
-    ...(earlier ? tableSpecOf(earlier.data, earlier.task ?? 'classification') : { task, format }),
+    ...(earlier ? tableSpecOf(earlier.data, earlier.task ?? 'classification') : { task, format, columnEncoding }),
     ...given,
   };
   const options = { spec, keep: flags.keep, isPretrained: flags.base !== undefined, isSettled: earlier !== undefined };
@@ -64,6 +64,8 @@ export async function inspectFile(
     }),
   );
   const { rows, classes, leaks = [] } = found;
+  if (flags.columnEncoding === 'extended' && earlier === undefined && found.data.columnEncoding === undefined)
+    throw notExtended();
   // A long text is split into many rows.
   if (rows < MIN_ROWS && found.kind !== 'conversations')
     throw failed(
@@ -95,6 +97,7 @@ export const inFlags = (message: string): string =>
     .replaceAll(/\bdata\.dialect\.(\w+)( to )?/g, (_, field, to) => `--dialect ${field}${to ? '=' : ''}`)
     .replaceAll(/\bdata\.split\.(group|time)\b/g, '--$1')
     .replaceAll('data.split.testRows', '--test-rows')
+    .replaceAll('data.columnEncoding', '--column-encoding')
     .replaceAll('data.missingValues', '--missing-values')
     .replaceAll('such as [].', "such as ''.")
     .replaceAll(/\bdata\.(label|text|ignore|categories|missing|classes|format)\b/g, '--$1')

@@ -1,7 +1,7 @@
 /** Determines a model's input by a majority of validators, for versions whose manifest does not describe it. Pure. */
 import { z } from 'zod';
 import { Layers, ModelSpec } from '../../api/index.ts';
-import { encodingSchema, type TableSchema, tableSchema } from '../../ml/data/index.ts';
+import { encodingSchema, featuresIn, type TableSchema, tableSchema } from '../../ml/data/index.ts';
 import type { ModelInput } from '../../ml/learning/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 
@@ -72,5 +72,4 @@ const isConsistent = ({ columns: wide, shape, scaling }: InputClaim): boolean =>
   (scaling.offset === undefined || (scaling.offset.length === wide && scaling.factor.length === wide));
 
 const fits = (schema: TableSchema, features: number): boolean =>
-  schema.columns.length === 0 ||
-  schema.columns.reduce((sum, { categories }) => sum + (categories?.length ?? 1), 0) === features;
+  schema.columns.length === 0 || featuresIn(schema.columns) === features;

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import type { TableSchema } from '../../ml/data/index.ts';
+import { featuresIn, type TableSchema } from '../../ml/data/index.ts';
 import { UserError, type UserOffer } from '../../ml/user-protocol/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
 import { RequestError } from '../../network/overlay/index.ts';
@@ -64,7 +64,7 @@ function mostFrequent<T>(values: readonly T[]): T | undefined {
 
 /** @throws Error if a schema does not match the offer of the same validator */
 function checkFits({ columns, classes = [] }: TableSchema, offer: UserOffer): void {
-  const features = columns.reduce((sum, { categories }) => sum + (categories?.length ?? 1), 0);
+  const features = featuresIn(columns);
   if (columns.length > 0 && features !== offer.columns)
     throw new Error(`it describes ${features} features, and takes ${offer.columns}`);
   if (classes.length > offer.classes) throw new Error(`it names ${classes.length} classes, and has ${offer.classes}`);

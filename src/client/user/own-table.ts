@@ -112,6 +112,6 @@ function isOfNumbers({ schema }: Dataset): boolean {
   if (schema === undefined || schema.columns.length === 0) return true;
   return (
     schema.classes === undefined &&
-    schema.columns.every(({ kind, origin }) => kind === 'number' && origin === undefined)
+    schema.columns.every(({ kind, origin, empty }) => kind === 'number' && origin === undefined && empty !== 'feature')
   );
 }

@@ -9,7 +9,7 @@ import type { InputScaling } from './split.ts';
 import { isPlace } from './text/text-columns.ts';
 
 type Column = NonNullable<DataSchema['columns']>[number];
-type Reading = Partial<Pick<ModelData, 'label' | 'missingValues' | 'dialect'>>;
+type Reading = Partial<Pick<ModelData, 'label' | 'missing' | 'missingValues' | 'dialect' | 'columnEncoding'>>;
 
 /** An offset of more standard deviations than this is subtracted before numbers are rounded to float32. */
 const MAX_OFFSET_DEVIATIONS = 100;
@@ -36,7 +36,7 @@ export function declaredScaling(columns: readonly Column[]): InputScaling {
   return { offset: each(({ offset = '0' }) => offset), factor: each(({ factor = '1' }) => factor) };
 }
 
-function columnOf(declared: Column, { missingValues, dialect }: Reading): SourceColumn {
+function columnOf(declared: Column, { missing, missingValues, dialect, columnEncoding }: Reading): SourceColumn {
   const { name, categories, unit, fill, offset = '0', factor = '1' } = declared;
   const kind = declared.kind ?? (categories === undefined ? 'number' : 'category');
   if (unit !== undefined && kind !== 'number')
@@ -50,6 +50,10 @@ function columnOf(declared: Column, { missingValues, dialect }: Reading): Source
     ...(kind === 'date' && dialect?.dates !== undefined ? { dates: dialect.dates } : {}),
     ...(isFar ? { origin: Number(offset) } : {}),
   };
+  if (columnEncoding === 'extended') {
+    const mean = { number: Number(offset), date: Number(offset), boolean: 0.5, category: undefined }[kind];
+    return { ...column, fill: null, ...(missing === 'fill' && { empty: 'feature', ...defined({ mean }) }) };
+  }
   return fill === undefined ? column : { ...column, fill: fillOf(fill, column) };
 }
 

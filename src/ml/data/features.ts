@@ -1,11 +1,43 @@
 /** Converts the cells of a table into the numbers that a model takes, according to the table's schema. Pure. */
+import { CALENDAR, writeCalendar } from './calendar.ts';
+import { codeOf } from './codes/code-index.ts';
 import { indexOfName, listed, plainText } from './names.ts';
 import type { SourceColumn, TableSchema } from './schema.ts';
 import { splitUnit } from './text/units.ts';
 import { booleanOf, type Decimal, dateOf, isListed, isMissing, isNullWord, numberOf } from './text/values.ts';
 
+/** Whether a column has the encoding of `data.columnEncoding: extended`. */
+export const isExtended = ({ fill }: Pick<SourceColumn, 'fill'>): boolean => fill === null;
+
+/** Whether a row can have a missing cell in this column. */
+export const takesMissing = ({ fill, empty }: Pick<SourceColumn, 'fill' | 'empty'>): boolean =>
+  (fill ?? empty) !== undefined;
+
+export const hasCalendar = (column: SourceColumn): boolean => column.kind === 'date' && isExtended(column);
+
+/** Number of features that say which value a cell has. */
+export const valueWidthOf = (column: SourceColumn): number =>
+  (column.categories ?? column.effects)?.length ?? (hasCalendar(column) ? 1 + CALENDAR.length : 1);
+
 /** Number of features of a column. */
-export const widthOf = ({ categories }: SourceColumn): number => categories?.length ?? 1;
+export const widthOf = (column: SourceColumn): number => valueWidthOf(column) + Number(column.empty === 'feature');
+
+/** A name for each feature of a column, by which it is found in another export. No category has a control character. */
+export function featureNamesOf(column: SourceColumn): readonly string[] {
+  const parts = hasCalendar(column) ? CALENDAR.map(({ name }) => name) : [];
+  const values = column.categories ?? column.effects?.map((_, i) => `\0effect ${i}`) ?? ['', ...parts];
+  return column.empty === 'feature' ? [...values, '\0empty'] : values;
+}
+
+/** Index of each column's first feature. */
+export function startsOf(columns: readonly SourceColumn[]): readonly number[] {
+  let next = 0;
+  return columns.map((column) => {
+    const start = next;
+    next += widthOf(column);
+    return start;
+  });
+}
 
 /** Number of features of a record. */
 export const featuresIn = (columns: readonly SourceColumn[]): number =>
@@ -15,7 +47,7 @@ export const featuresIn = (columns: readonly SourceColumn[]): number =>
 export function originsOf(schema: TableSchema | undefined): Float64Array | undefined {
   if (schema === undefined || schema.columns.every(({ origin }) => origin === undefined)) return undefined;
   return Float64Array.from(
-    schema.columns.flatMap((column) => new Array<number>(widthOf(column)).fill(column.origin ?? 0)),
+    schema.columns.flatMap((column) => new Array<number>(widthOf(column)).fill(0).with(0, column.origin ?? 0)),
   );
 }
 
@@ -36,21 +68,63 @@ export function writeCell(
 ): Problem | undefined {
   if (isListed(cell, column.missingValues)) return 'missing';
   // NA and the like are categories only if data.missingValues said so.
-  if (isMissing(cell) && column.categories?.includes(cell) !== true) return 'missing';
+  if (isMissing(cell) && !isCategory(cell, column)) return 'missing';
+  if (column.empty === 'feature') into[at + valueWidthOf(column)] = 0;
+  if (column.codes !== undefined) return writeCode(codeOf(cell, column.codes), column, into, at);
   if (column.categories !== undefined) return writeCategory(cell, column.categories, into, at);
   const value = cellValue(cell, column, decimal);
   if (!Number.isFinite(Math.fround(value))) return isNullWord(cell) ? 'missing' : 'invalid';
   into[at] = value - (column.origin ?? 0);
+  if (hasCalendar(column)) writeCalendar(dateOf(cell, column.dates, 'wall'), into, at + 1);
   return undefined;
 }
 
-/** Writes the imputed value for a missing cell. @returns false if the column has none */
-export function writeFill(column: SourceColumn, into: Float32Array | Uint8Array, at: number): boolean {
+const isCategory = (cell: string, { categories, codes }: SourceColumn): boolean =>
+  codes === undefined ? categories?.includes(cell) === true : codes[codeOf(cell, codes)] === cell;
+
+/** @param code -1 for none, whose effects are 0 */
+function writeCode(
+  code: number,
+  { effects }: SourceColumn,
+  into: Float32Array | Uint8Array,
+  at: number,
+): Problem | undefined {
+  if (effects === undefined) into[at] = code;
+  else for (const [i, ofFeature] of effects.entries()) into[at + i] = ofFeature[code] ?? 0;
+  return code < 0 ? 'invalid' : undefined;
+}
+
+/** Whether a model answers for a cell with this problem. Codes that it does not know are usual, so they need no `data.missing`. */
+export function isReplaced(problem: Problem, column: SourceColumn): boolean {
+  if (problem === 'missing') return takesMissing(column);
+  return column.codes !== undefined || (column.kind === 'category' && takesMissing(column));
+}
+
+/** Writes what stands for a missing cell or an unknown category. @returns false if the column has nothing for it */
+export function writeFill(
+  problem: Problem,
+  column: SourceColumn,
+  into: Float32Array | Uint8Array,
+  at: number,
+): boolean {
+  if (!isReplaced(problem, column)) return false;
   const { fill, categories, origin = 0 } = column;
-  if (fill === undefined) return false;
+  if (isExtended(column)) {
+    writeNeutral(column, into, at);
+    if (column.empty === 'feature') into[at + valueWidthOf(column)] = Number(problem === 'missing');
+    return true;
+  }
   if (categories !== undefined) return writeCategory(String(fill), categories, into, at) === undefined;
   into[at] = Number(fill) - origin;
   return true;
+}
+
+function writeNeutral(column: SourceColumn, into: Float32Array | Uint8Array, at: number): void {
+  const { categories, codes, mean = 0, origin = 0 } = column;
+  if (codes !== undefined) writeCode(-1, column, into, at);
+  else if (categories !== undefined) into.fill(0, at, at + categories.length);
+  else into[at] = mean - origin;
+  if (hasCalendar(column)) writeCalendar(mean, into, at + 1);
 }
 
 function writeCategory(

@@ -130,9 +130,7 @@ function writeValues(
     // Numbers must not be sent as strings, except for an empty string, which is a missing value.
     const hasValidType = typeof value !== 'object' && (typeof value === 'number' || column.kind !== 'number');
     const problem = hasValidType || isMissing(cell) ? writeCell(cell, column, 'point', into, at) : 'invalid';
-    const isAbsent = problem === 'missing' || (problem !== undefined && column.kind === 'category');
-    const isFilled = isAbsent && writeFill(column, into, at);
-    if (problem !== undefined && !isFilled) {
+    if (problem !== undefined && !writeFill(problem, column, into, at)) {
       const where = column.name === undefined ? `at position ${c}` : `for "${column.name}"`;
       if (typeof value === 'number' && !Number.isFinite(Math.fround(value))) {
         throw new BadInputError(

@@ -58,6 +58,11 @@ export class RowKeys {
     this.#add(column, this.#categories[column]?.[category] ?? 0);
   }
 
+  /** Gives the same key as `addCategory`, also for a code that the model does not know. */
+  addCode(column: number, code: string): void {
+    this.#add(column, keyOfText(code.toLowerCase()));
+  }
+
   /** Keeps the key of the cells since `begin`. */
   end(): void {
     if (this.#rows === this.#keys.length) {

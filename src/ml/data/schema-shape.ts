@@ -1,4 +1,6 @@
 import { z } from 'zod';
+import { MAX_CODES } from './codes/code-survey.ts';
+import { MAX_EFFECTS } from './codes/effects.ts';
 import type { TableSchema } from './schema.ts';
 
 /** As long as a cell of a table can be. Messages have a limit too. */
@@ -13,19 +15,38 @@ const MAX_IMAGE_SIDE = 65_536;
 const finite = z.number().refine((value) => Number.isFinite(Math.fround(value)), 'is not a finite 32-bit number');
 const name = text.exactOptional();
 const missingValues = z.array(text).max(64).exactOptional();
-const measured = { name, missingValues, fill: finite.exactOptional(), origin: finite.exactOptional() };
+const empty = z.enum(['neutral', 'feature']).exactOptional();
+const measured = {
+  name,
+  missingValues,
+  fill: finite.nullable().exactOptional(),
+  empty,
+  mean: finite.exactOptional(),
+  origin: finite.exactOptional(),
+};
 
 const column = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('number'), ...measured, unit: text.exactOptional() }),
   z.object({ kind: z.literal('boolean'), ...measured }),
   z.object({ kind: z.literal('date'), ...measured, dates: z.enum(['dayFirst', 'monthFirst']).exactOptional() }),
-  z.object({
-    kind: z.literal('category'),
-    name,
-    missingValues,
-    categories: z.array(text).min(1).max(MAX_CATEGORIES),
-    fill: text.exactOptional(),
-  }),
+  z
+    .object({
+      kind: z.literal('category'),
+      name,
+      missingValues,
+      categories: z.array(text).min(1).max(MAX_CATEGORIES).exactOptional(),
+      codes: z.array(text).max(MAX_CODES).exactOptional(),
+      effects: z.array(z.array(finite).max(MAX_CODES)).min(1).max(MAX_EFFECTS).exactOptional(),
+      fill: text.nullable().exactOptional(),
+      empty,
+    })
+    .refine(
+      ({ categories, codes, effects }) =>
+        codes === undefined
+          ? categories !== undefined && effects === undefined
+          : categories === undefined && effects?.every(({ length }) => length === codes.length) === true,
+      'must have either categories, or codes with their effects',
+    ),
 ]);
 
 /** Checks a {@link TableSchema} that was received from a validator. Fields that are unknown here are left out. */

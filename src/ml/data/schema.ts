@@ -24,8 +24,21 @@ export interface SourceColumn {
   readonly kind: ColumnKind;
   /** The categories, in the order of their features. */
   readonly categories?: readonly string[];
-  /** The imputed value for missing cells, if `data.missing` is `fill`. */
-  readonly fill?: number | string;
+  /** Instead of `categories`, if there are too many for one feature each. */
+  readonly codes?: readonly string[];
+  /** For each feature of the column, the value of each of its `codes`. Until they are fitted, its feature is the index of the code. */
+  readonly effects?: readonly (readonly number[])[];
+  /**
+   * The imputed value for missing cells, if `data.missing` is `fill`. It is null in all columns of the extended encoding, which has
+   * `empty` instead. Readers up to release 0.4.0 drop fields that they do not know, but they refuse this value.
+   */
+  readonly fill?: number | string | null;
+  /**
+   * What a missing cell becomes, if it is allowed. neutral: `mean`, or none of the categories. feature: the same, and the column has
+   * a last feature that is 1 for such cells.
+   */
+  readonly empty?: 'neutral' | 'feature';
+  readonly mean?: number;
   /** `data.missingValues`, if the column has one of them. */
   readonly missingValues?: readonly string[];
   /** Which comes first in dates such as 3/4/2024. */

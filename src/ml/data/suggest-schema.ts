@@ -1,9 +1,13 @@
 /** Suggests `data.schema` for a table. Others will read it, so its numbers are rounded, and rare names are pointed out. Pure. */
+
 import type { DataSchema } from '../../api/index.ts';
 import { cut } from '../../lib/base/index.ts';
 import { columnsOf, momentsOf, robustTargetScaling, sampledRows, withoutOutliers } from './bins/column-statistics.ts';
 import { suggestArchitecture, suggestBins } from './bins/suggest-bins.ts';
+import { rowsOfCodes } from './codes/effects.ts';
+import { featureOf } from './codes/fit-codes.ts';
 import type { Dataset } from './dataset.ts';
+import { isExtended, widthOf } from './features.ts';
 import type { SourceColumn } from './schema.ts';
 import { scalingOf } from './split.ts';
 
@@ -11,6 +15,8 @@ import { scalingOf } from './split.ts';
 export const MIN_ROWS = 10;
 /** Rows that are read at once. */
 const READ_ROWS = 256;
+/** Each becomes a feature. */
+const MAX_LISTED_CODES = 500;
 /** Rare names that a warning shows. */
 const MAX_SHOWN = 5;
 /** The most that a number of the spec can have. */
@@ -26,11 +32,14 @@ export interface Suggestion {
   readonly warnings: readonly string[];
 }
 
-/** @param isText whether the rows only stand for texts */
-export function suggestSchema(table: Dataset, isText: boolean): Suggestion {
+/**
+ * @param isText whether the rows only stand for texts
+ * @param maxCodes how many codes of a column may be listed
+ */
+export function suggestSchema(table: Dataset, isText: boolean, maxCodes = MAX_LISTED_CODES): Suggestion {
   const { labels, classes: count, schema } = table;
   const classes = schema?.classes ?? Array.from({ length: count }, (_, label) => String(label));
-  const ofLabels = count === 0 ? { target: targetOf(labels) } : { classes: [...classes] };
+  const ofLabels = count === 0 ? { target: targetOf(table) } : { classes: [...classes] };
   const rows = new Array<number>(count).fill(0);
   for (const label of count === 0 ? [] : labels) rows[label] = (rows[label] ?? 0) + 1;
   const warnings = [
@@ -57,13 +66,28 @@ export function suggestSchema(table: Dataset, isText: boolean): Suggestion {
   const sample = model.architecture && columnsOf(table, sampledRows(all, table.columns));
   const numbers = schema.columns.filter(({ kind }) => kind === 'number' || kind === 'date').length;
   let at = 0;
-  const columns = schema.columns.map((column, i) => {
-    const { name = `column${i + 1}`, kind, categories, unit = table.timeUnits?.get(name), fill, origin = 0 } = column;
+  const columns = schema.columns.flatMap((column, i): NonNullable<DataSchema['columns']> => {
+    const { name = `column${i + 1}`, kind, categories, unit = table.timeUnits?.get(name), origin = 0 } = column;
+    const fill = column.fill ?? undefined;
     const start = at;
-    at += categories?.length ?? 1;
+    at += widthOf(column);
+    if (column.codes !== undefined) {
+      const frequent = frequentCodes(column.codes, featureOf(table, all, start), maxCodes);
+      if (frequent.length === 0) {
+        warnings.push(
+          `Column ${cut(name, 60)} is left out, since the schema would have to list its codes, which can identify people.`,
+        );
+        return [];
+      }
+      warnings.push(
+        `Of the ${column.codes.length} codes of column ${cut(name, 60)}, the schema lists ${frequent.length} that have at least ${MIN_ROWS} rows. ` +
+          'Remove the column if they identify people. Rows with other codes need data.missing: fill.',
+      );
+      return [{ name, categories: frequent }];
+    }
     if (categories !== undefined) {
       warnings.push(...rareNames(`Column ${cut(name, 60)} has rare categories`, categories, sums.subarray(start, at)));
-      return { name, categories: [...categories], ...(fill === undefined ? {} : { fill: String(fill) }) };
+      return [{ name, categories: [...categories], ...(fill === undefined ? {} : { fill: String(fill) }) }];
     }
     const values = sample?.[start];
     const { mean = 0, deviation } = values
@@ -71,14 +95,16 @@ export function suggestSchema(table: Dataset, isText: boolean): Suggestion {
       : { mean: means[start], deviation: deviationOf(factors[start]) };
     const scaling = kind === 'boolean' ? undefined : rounded(mean + origin, deviation);
     const bins = scaling && values && suggestBins(values, origin, numbers)?.map(plain);
-    return {
-      name,
-      ...(kind === 'number' ? {} : { kind }),
-      ...(unit === undefined ? {} : { unit }),
-      ...(fill === undefined ? {} : { fill: fillOf(column, scaling?.offset) }),
-      ...scaling,
-      ...(bins && { bins }),
-    };
+    return [
+      {
+        name,
+        ...(kind === 'number' ? {} : { kind }),
+        ...(unit === undefined ? {} : { unit }),
+        ...(fill === undefined ? {} : { fill: fillOf(column, scaling?.offset) }),
+        ...scaling,
+        ...(bins && { bins }),
+      },
+    ];
   });
   if (schema.columns.every(({ name }) => name === undefined))
     warnings.push('The table has no header, so all files must have their columns in this order.');
@@ -107,9 +133,22 @@ function fillOf({ kind, fill }: SourceColumn, offset = '0'): string {
   return kind === 'date' ? new Date(Number(offset) * 1000).toISOString().slice(0, 10) : offset;
 }
 
-function targetOf(labels: Dataset['labels']): ReturnType<typeof rounded> {
+/** The most frequent codes, in their order. @param indexes the code of each row */
+function frequentCodes(codes: readonly string[], indexes: Int32Array, limit: number): string[] {
+  const rows = rowsOfCodes(indexes, codes.length);
+  return codes
+    .map((code, at) => ({ code, count: rows[at] ?? 0 }))
+    .filter(({ count }) => count >= MIN_ROWS)
+    .sort((a, b) => b.count - a.count)
+    .slice(0, limit)
+    .map(({ code }) => code)
+    .sort();
+}
+
+function targetOf({ labels, schema }: Dataset): NonNullable<DataSchema['target']> {
   const { offset, factor } = robustTargetScaling(labels);
-  return rounded(offset, 1 / factor);
+  const nonNegative = schema?.columns.some(isExtended) === true && labels.every((label) => label >= 0);
+  return { ...rounded(offset, 1 / factor), ...(nonNegative && { nonNegative }) };
 }
 
 /** The sum of each feature, which for a category is its number of rows. */

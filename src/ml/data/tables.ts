@@ -10,9 +10,10 @@ import {
 import { readIdx } from './arrays/idx.ts';
 import { readNpy, readNpz } from './arrays/npz.ts';
 import type { Dataset, ReadContext } from './dataset.ts';
+import { declaredFeatures } from './declared-features.ts';
 import { declaredScaling, declaredSchema } from './declared-schema.ts';
 import { DataError } from './errors.ts';
-import { featuresIn } from './features.ts';
+import { featuresIn, isExtended } from './features.ts';
 import { readArchivedTable } from './files/archived-table.ts';
 import { type ByteSource, diskSource, memorySource, watchedSource } from './files/byte-source.ts';
 import type { DataBytes, DataFile } from './files/data-file.ts';
@@ -88,6 +89,12 @@ export async function prepareData(init: DataInit, context: ReadContext): Promise
   const first = hasOwnProbe(data) ? asOwn(spec, init.ownReading) : spec;
   const shared = await readTable(init.data, init.dataName ?? fileNameOf(data.source), first, context);
   try {
+    if (data.columnEncoding === 'extended' && shared.schema?.columns.some(isExtended) !== true) {
+      throw new DataError(
+        'DataMalformed',
+        'data.columnEncoding is for tables, but the data are images or arrays. Remove it.',
+      );
+    }
     const defaultScale = shared.scale ?? (shared.kind === 'uint8' ? BYTE_SCALE : Number.NaN);
     const scale = Number(data.scale ?? facts?.scale ?? defaultScale);
     const columns = data.schema?.columns;
@@ -100,7 +107,7 @@ export async function prepareData(init: DataInit, context: ReadContext): Promise
     const tables = {
       shared,
       scale: Number.isNaN(scale) ? undefined : scale,
-      ...(columns && { scaling: declaredScaling(columns) }),
+      ...(columns && { scaling: declaredScaling(declaredFeatures(data)) }),
     };
     if (data.partition !== 'own' || hasOwnProbe(data)) return tables;
     if (init.ownData === undefined) throw noOwnData();
@@ -171,7 +178,16 @@ export interface TableSpec
     Partial<
       Pick<
         ModelData,
-        'shape' | 'label' | 'labels' | 'text' | 'ignore' | 'categories' | 'missing' | 'missingValues' | 'dialect'
+        | 'shape'
+        | 'label'
+        | 'labels'
+        | 'text'
+        | 'ignore'
+        | 'categories'
+        | 'missing'
+        | 'missingValues'
+        | 'dialect'
+        | 'columnEncoding'
       >
     > {
   /** Default: classification. */

@@ -40,14 +40,15 @@ export function fieldsOf({ modality, text = ['Text'], schema, columns: features 
 
 function fieldOf(column: SourceColumn) {
   const { name, kind, unit, fill, categories = kind === 'boolean' ? ['true', 'false'] : undefined } = column;
+  const mayBeEmpty = (fill ?? column.empty) !== undefined;
   const list =
     categories &&
     el('datalist', { id: `categories-${lists++}` }, ...categories.map((value) => el('option', { value })));
   const input = el('input', {
     ...(kind === 'number' && { type: 'number', step: 'any' }),
     list: list?.id,
-    required: fill === undefined,
-    placeholder: kind === 'date' ? 'YYYY-MM-DD' : fill === undefined ? undefined : 'missing',
+    required: !mayBeEmpty,
+    placeholder: kind === 'date' ? 'YYYY-MM-DD' : mayBeEmpty ? 'missing' : undefined,
     autocomplete: 'off',
   });
   return { column, input, label: el('label', {}, unit === undefined ? name : `${name} (${unit})`, input, list) };

@@ -1,7 +1,7 @@
 import { crc32, deflateSync } from 'node:zlib';
 import { z } from 'zod';
 import type { Random } from '../../lib/base/index.ts';
-import { type Cell, type SourceColumn, tableSchema } from '../../ml/data/index.ts';
+import { type Cell, featuresIn, type SourceColumn, startsOf, tableSchema } from '../../ml/data/index.ts';
 import type { ReceiptVerb } from '../../network/audit/index.ts';
 
 /** Makes the requests with which validators check each other. Pure. */
@@ -10,6 +10,7 @@ const WORDS = 'the a of to and in is it that for on with as was not this have fr
   ' ',
 );
 const IMAGE_SIDE = 8;
+const UNKNOWN_CODE = 'other';
 
 const metadataSchema = z.object({
   task: z.string(),
@@ -52,12 +53,14 @@ export function testRequest({ name, metadata, features, random }: TestRequestOpt
 
 /** The values of a table's row, from its features. */
 function cellsOf(features: Float32Array, columns: readonly SourceColumn[]): readonly Cell[] {
-  const width = columns.reduce((sum, { categories }) => sum + (categories?.length ?? 1), 0);
-  if (width !== features.length) return [...features];
-  let at = 0;
-  return columns.map(({ kind, categories, origin = 0 }) => {
-    const own = features.subarray(at, at + (categories?.length ?? 1));
-    at += own.length;
+  if (featuresIn(columns) !== features.length) return [...features];
+  const starts = startsOf(columns);
+  return columns.map((column, i) => {
+    const { kind, categories, codes, effects, origin = 0 } = column;
+    const own = features.subarray(starts[i], starts[i + 1]);
+    if (column.empty === 'feature' && own.at(-1) === 1) return '';
+    if (codes !== undefined)
+      return codes[effects?.[0]?.findIndex((effect) => Math.fround(effect) === own[0]) ?? 0] ?? UNKNOWN_CODE;
     if (categories !== undefined) return categories[Math.max(0, own.indexOf(1))] ?? '';
     const value = (own[0] ?? 0) + origin;
     return kind === 'date'

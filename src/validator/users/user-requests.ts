@@ -190,7 +190,8 @@ export class UserRequests {
       ...(layers === undefined ? {} : { layers }),
       ...(architecture === undefined ? {} : { architecture }),
       classes: classesOf({ model, input }),
-      ...(targetScaling === undefined ? {} : { targetScaling }),
+      // Users only train, for which the lower limit of predictions does not matter.
+      ...(targetScaling && { targetScaling: { offset: targetScaling.offset, factor: targetScaling.factor } }),
       scaling: offset === undefined ? { factor } : { factor: [...factor], offset: [...offset] },
       ...(encoding === undefined ? {} : { encoding }),
       rowsFree: rows.capacity(model.uid, terms, member.peerId, columns),

@@ -53,8 +53,8 @@ describe('murmur data --schema', () => {
     expect(TrainingSpec.parse(parse(io.written.out())).data).toMatchObject({ partition: 'own', label: 'kind' });
     expect(parse(io.written.out()).data.schema).toEqual({
       columns: [
-        { name: 'colour', categories: ['red', 'teal'], fill: 'red' },
-        { name: 'weight', offset: '1250', factor: '0.09', fill: '1250' },
+        { name: 'colour', categories: ['red', 'teal'] },
+        { name: 'weight', offset: '1250', factor: '0.09' },
       ],
       classes: ['cat', 'dog'],
     });
@@ -63,7 +63,7 @@ describe('murmur data --schema', () => {
 
   it('scales the labels of a regression, and has only classes for texts', async () => {
     const { data: ofWeights } = await json(table, { schema: true, task: 'regression', label: 'weight' });
-    expect(ofWeights.schema.target).toEqual({ offset: '1250', factor: '0.09' });
+    expect(ofWeights.schema.target).toEqual({ offset: '1250', factor: '0.09', nonNegative: true });
     const { data: ofTexts } = await json(table, { schema: true, text: ['colour'], label: 'kind' });
     expect(ofTexts.schema).toEqual({ classes: ['cat', 'dog'] });
   });

@@ -633,12 +633,18 @@ spec:
                         minLength: 1
                         maxLength: 253
                     missing:
-                      description: "How rows of a table with empty cells are handled. refuse: no validator trains until the table is fixed. drop: the rows are left out. fill: the cells get the mean of the column, or its most frequent category. Default: refuse."
+                      description: "How rows of a table with empty cells are handled. refuse: no validator trains until the table is fixed. drop: the rows are left out. fill: the cells get the mean of the column, or its most frequent category; with columnEncoding extended, being empty is a value, and rows without a label are left out. Default: refuse."
                       type: string
                       enum:
                         - refuse
                         - drop
                         - fill
+                    columnEncoding:
+                      description: "How the columns of a table become features. basic: one for each number, date and category. extended: a date also gives hour, weekday and month, a column can have thousands of codes, being empty is a value with missing: fill, and labels that are never negative get no negative predictions. murmur train writes extended. Default: basic, or that of architecture.from."
+                      type: string
+                      enum:
+                        - basic
+                        - extended
                     missingValues:
                       description: 'Texts that mean a missing cell, such as "-999". Empty cells always do, and so do NA, None and the like among numbers and dates. With [], NA is a category. Default: ?, NA, N/A, NaN, null, - and errors of spreadsheets.'
                       maxItems: 32
@@ -866,7 +872,7 @@ spec:
                                 minLength: 1
                                 maxLength: 8
                               fill:
-                                description: "For data.missing: fill. The value that an empty cell gets. Default: none may be empty."
+                                description: "For data.missing: fill in the basic encoding. The value that an empty cell gets. Default: none may be empty."
                                 type: string
                                 minLength: 1
                                 maxLength: 253
@@ -929,6 +935,9 @@ spec:
                                 - rule: self.matches(r'^-?(0|[1-9][0-9]{0,17})(\.[0-9]{1,18})?$')
                                   message: data.schema.target.factor must be a decimal number in quotes such as "0.05".
                               description: "The difference is multiplied by it: about 1 / standard deviation."
+                            nonNegative:
+                              description: "For data.columnEncoding: extended. Whether labels are never negative, so that predictions are not either."
+                              type: boolean
                           required:
                             - offset
                             - factor
@@ -2142,6 +2151,15 @@ spec:
                 - rule: "!(has(self.data) && has(self.data.schema)) || !((has(self.architecture) && has(self.architecture.preset)) && self.architecture.preset == 'tabular') || (has(self.data.schema.columns) && self.data.schema.columns.all(c, has(c.bins) || has(c.factor) || has(c.categories) || (has(c.kind) && c.kind == 'boolean')))"
                   message: "data.schema.columns needs bins or a factor for each number and date with preset: tabular: murmur data FILE --schema suggests them."
                   fieldPath: .data.schema
+                - rule: "!(has(self.data) && has(self.data.schema) && has(self.data.schema.columns)) || !((has(self.data) && has(self.data.columnEncoding)) && self.data.columnEncoding == 'extended') || self.data.schema.columns.all(c, !has(c.fill))"
+                  message: "data.schema.columns.fill cannot be used with data.columnEncoding: extended, in which being empty is a value: remove the fill values."
+                  fieldPath: .data.schema
+                - rule: "!(has(self.data) && has(self.data.schema) && has(self.data.schema.target) && has(self.data.schema.target.nonNegative)) || ((has(self.data) && has(self.data.columnEncoding)) && self.data.columnEncoding == 'extended')"
+                  message: "data.schema.target.nonNegative requires data.columnEncoding: extended: set that, or remove it."
+                  fieldPath: .data.schema
+                - rule: "!(has(self.data) && has(self.data.columnEncoding)) || !((has(self.architecture) && has(self.architecture.pretrained)) || has(self.code))"
+                  message: "data.columnEncoding cannot be used with architecture.pretrained or code, which take no encoded columns: remove it."
+                  fieldPath: .data.columnEncoding
                 - rule: "!(has(self.data) && has(self.data.schema) && has(self.data.schema.columns)) || !(has(self.data) && has(self.data.scale))"
                   message: "data.scale cannot be used with data.schema.columns, which replaces it: remove it."
                   fieldPath: .data.scale

@@ -1,12 +1,15 @@
 /** Chooses the ramps of a table. All operations are exactly rounded, so every processor gets the same ones. Pure. */
+
 import type { DataSchema } from '../../../api/index.ts';
+import { CALENDAR } from '../calendar.ts';
 import type { Dataset } from '../dataset.ts';
-import { originsOf } from '../features.ts';
+import { hasCalendar, originsOf, startsOf } from '../features.ts';
 import { labelsAt } from '../label-arrays.ts';
+import type { SourceColumn } from '../schema.ts';
 import type { InputScaling, Rows } from '../split.ts';
 import { columnsOf, momentsOf, quantileEdges, sampledRows, withoutOutliers } from './column-statistics.ts';
 import type { Encoding, Ramp } from './encoding.ts';
-import { labelSplits, targetsOf } from './label-splits.ts';
+import { labelSplits, type Targets, targetsOf } from './label-splits.ts';
 
 /** The cost of a step grows with the bins of all features together. */
 const MAX_QUANTILE_BINS = { feature: 8, table: 256 } as const;
@@ -35,7 +38,9 @@ export function fitEncoding(
   const features = columnsOf(table, sample).map((values) => scaledFeature(values, scale));
   const numbers = features.filter(({ levels }) => levels === undefined);
   const targets = targetsOf(labelsAt(table.labels, sample), table.classes);
+  const weekly = weeklyTimes(table, features, targets);
   const splits = numbers
+    .filter((feature) => !weekly.has(feature))
     .flatMap(({ values }) => labelSplits(values, targets).map((split) => ({ ...split, values })))
     .sort((a, b) => b.gain - a.gain)
     .slice(0, MAX_SPLITS);
@@ -54,6 +59,23 @@ export function fitEncoding(
   };
 }
 
+/**
+ * The times of dates whose weekday matters. Their splits would be the edges of single weekends, and the last bin would make all later
+ * days a weekend, or none.
+ */
+function weeklyTimes<Feature extends { readonly values: Float32Array }>(
+  { schema }: Dataset,
+  features: readonly Feature[],
+  targets: Targets,
+): ReadonlySet<Feature | undefined> {
+  const columns = schema?.columns ?? [];
+  const starts = startsOf(columns).filter((_, i) => hasCalendar(columns[i] as SourceColumn));
+  const weekday = 1 + CALENDAR.findIndex(({ name }) => name === 'weekday');
+  const isWeekly = (start: number): boolean =>
+    labelSplits((features[start + weekday] as Feature).values, targets).length > 0;
+  return new Set(starts.filter(isWeekly).map((start) => features[start]));
+}
+
 /** `levels` are the values of a feature that has at most two. */
 function scaledFeature(given: Float32Array, scale: number | undefined) {
   const [first = 0] = given;
@@ -68,7 +90,7 @@ function scaledFeature(given: Float32Array, scale: number | undefined) {
 }
 
 /** The ramps of `data.schema`. They depend on no file. */
-export function declaredEncoding(columns: NonNullable<DataSchema['columns']>): Encoding {
+export function declaredEncoding(columns: Readonly<NonNullable<DataSchema['columns']>>): Encoding {
   return columns
     .flatMap((column) => column.categories?.map(() => column) ?? column)
     .flatMap(({ kind, categories, bins, offset = '0', factor = '1' }, feature) => {

@@ -1,4 +1,5 @@
 /** Guesses what the columns of a table are for: label, text, identifier or leak. Pure. */
+import { MAX_CODE_LENGTH } from '../codes/code-survey.ts';
 import { DataError } from '../errors.ts';
 import { listed } from '../names.ts';
 import { looksLikeQuantity, quantityOf } from '../quantities.ts';
@@ -64,6 +65,12 @@ export class SampledColumn {
       kindOf(cell, this.#decimal) === 'text' && Number.isNaN(quantityOf(cell, this.#decimal));
     if (this.#distinct <= MAX_CATEGORIES && !this.isUnique(0.5)) return false;
     return new Set(this.#present.filter(isWord)).size >= Math.min(MIN_ROWS, this.#distinct);
+  }
+
+  /** Whether it has too many words for categories, but they repeat, as the numbers of products do. */
+  get hasCodes(): boolean {
+    const isShort = this.#present.every(({ length }) => length <= MAX_CODE_LENGTH);
+    return this.isFreeText && !this.isUnique(0.5) && isShort && !this.hasWords(SENTENCE_WORDS);
   }
 
   /** Whether it has few values, of which some are numbers and many are not: 1, 2, 3+. */

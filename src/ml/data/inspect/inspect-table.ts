@@ -39,6 +39,28 @@ export async function inspectTable(
   context: ReadContext,
 ): Promise<Inspection> {
   checkListLabel(table, given.label);
+  const found = await inspectWithHeader(table, given, options, context);
+  const { columnEncoding } = given;
+  if (columnEncoding !== 'extended' || options.isSettled === true || found.kind !== 'table') return found;
+  if (found.architecture !== undefined) return { ...found, data: { ...found.data, columnEncoding } };
+  // Only preset tabular goes on from its weights if the first empty cell of a column adds a feature.
+  const spec = { ...options.spec, columnEncoding: undefined };
+  const basic = await inspectWithHeader(table, { ...given, columnEncoding: undefined }, { ...options, spec }, context);
+  return {
+    ...basic,
+    notes: [
+      ...basic.notes,
+      'The table has too many features for data.columnEncoding extended, and gets the basic encoding.',
+    ],
+  };
+}
+
+async function inspectWithHeader(
+  table: CellTable,
+  given: CsvOptions,
+  options: InspectOptions,
+  context: ReadContext,
+): Promise<Inspection> {
   if (options.isSettled === true || given.beside !== undefined || !hasOverlookedHeader(table, given))
     return inspectRows(table, given, options, context);
   const dialect = { ...options.spec.dialect, header: 'present' } as const;
@@ -163,20 +185,23 @@ function guessSettings(
     .map(firstRowsAt)
     .filter((one) => one.isIdentifier)
     .map(({ name }) => name);
-  const unused = features
+  const textual = features
     .filter(({ name }) => !spec.categories?.includes(name))
     .filter((one) => one.isFreeText || (identifiers.includes(one.name) && one.isUnique(0.9)));
   const sentences = features.filter((one) => one.hasWords(SENTENCE_WORDS));
-  const others = layout.features.length - new Set([...unused, ...sentences]).size;
+  const others = layout.features.length - new Set([...textual, ...sentences]).size;
   const isText = isPretrained === true || others === 0 || (sentences.length > 0 && others <= MAX_BESIDE_TEXTS);
   const text = spec.text ?? (isText ? textColumns(table.name, features) : undefined);
   if (text !== undefined)
     return { task, data: { label: label.name, text: [...text], missing: spec.missing ?? 'drop' }, notes: doubts };
 
+  const isExtended = spec.columnEncoding === 'extended';
+  const coded = isExtended ? textual.filter((one) => one.hasCodes) : [];
+  const unused = textual.filter((one) => !coded.includes(one));
   const used = features.filter((one) => !unused.includes(one));
   const codes = used.filter((one) => one.hasMixedCodes && !spec.categories?.includes(one.name));
   const categories = extended(spec.categories, codes);
-  const missing = spec.missing ?? missingFor(table.name, label, used);
+  const missing = spec.missing ?? (isExtended ? 'fill' : missingFor(table.name, label, used));
   return {
     task,
     data: defined({ label: label.name, ignore: extended(spec.ignore, unused), categories, missing }),
@@ -186,6 +211,9 @@ function guessSettings(
       ...(unused.length === 0
         ? []
         : [`Left out as identifiers, or as texts with too many values: ${listedInFull(namesOf(unused))}.`]),
+      ...(coded.length === 0
+        ? []
+        : [`Used as codes, by the labels that each has in the training rows: ${listedInFull(namesOf(coded))}.`]),
       ...sentences.slice(0, 1).map(({ name }) => `To learn from the texts instead, set data.text to ${name}.`),
       ...(codes.length === 0
         ? []

@@ -5,7 +5,10 @@ export interface Inspection {
   readonly kind: 'table' | 'texts' | 'arrays' | 'images' | 'conversations';
   readonly task: 'classification' | 'regression' | 'generation';
   /** Fields of `spec.data` that were guessed. */
-  readonly data: Pick<TableSpec, 'label' | 'text' | 'ignore' | 'categories' | 'missing' | 'dialect'> & {
+  readonly data: Pick<
+    TableSpec,
+    'label' | 'text' | 'ignore' | 'categories' | 'missing' | 'dialect' | 'columnEncoding'
+  > & {
     readonly format?: 'images';
   };
   readonly rows: number;

@@ -1,7 +1,7 @@
 /** Reads a validator's own table by a schema that others have written, and finds cells that would be misread without an error. */
 import type { OwnReading } from '../../../api/index.ts';
 import type { Dataset, ReadContext } from '../dataset.ts';
-import { categoryOf } from '../features.ts';
+import { categoryOf, isExtended } from '../features.ts';
 import type { SourceColumn } from '../schema.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import { nameOfColumn } from '../text/column-names.ts';
@@ -26,7 +26,9 @@ export async function readOwnCells(
   const { schema, missing = 'refuse' } = wanted;
   const checks = (schema?.columns ?? []).map((column): ColumnCheck | undefined => {
     if (column.kind === 'date') return dateCheck(column, wanted.own?.dialect?.dates, wanted.dialect?.dates);
-    return column.categories && missing !== 'refuse' ? categoryCheck(column.categories, wanted) : undefined;
+    return column.categories && missing !== 'refuse'
+      ? categoryCheck(column.categories, wanted, isExtended(column))
+      : undefined;
   });
   if (schema === undefined || checks.every((check) => check === undefined)) return readCells(source, wanted, context);
   const { features, names, above } = openedTable(source, wanted, context).layout;
@@ -70,7 +72,12 @@ function dateCheck(column: SourceColumn, stated: DateOrder | undefined, agreed: 
   };
 }
 
-function categoryCheck(categories: readonly string[], { missingValues }: CsvOptions): ColumnCheck {
+function categoryCheck(
+  categories: readonly string[],
+  { missing, missingValues }: CsvOptions,
+  hasNeutral: boolean,
+): ColumnCheck {
+  const result = hasNeutral && missing === 'fill' ? 'none of the categories' : 'empty cells';
   let [cells, unknown] = [0, 0];
   return {
     add(cell) {
@@ -80,7 +87,7 @@ function categoryCheck(categories: readonly string[], { missingValues }: CsvOpti
     finish(name) {
       if (unknown <= cells * MAX_UNKNOWN_SHARE) return {};
       const misfit =
-        `Column ${name} has unknown categories in ${Math.round((100 * unknown) / cells)} % of the rows, which count as empty cells. ` +
+        `Column ${name} has unknown categories in ${Math.round((100 * unknown) / cells)} % of the rows, which count as ${result}. ` +
         'Check their spelling, and data.dialect.encoding of the ValidatorNode or --dialect encoding= of murmur own-data.';
       return { misfit };
     },

@@ -113,6 +113,8 @@ export function leakNotes(
       const at = row * table.columns + start;
       return column.categories === undefined ? (features[at] ?? 0) : features.subarray(at, at + width).indexOf(1);
     };
+    // The feature of a code is its index, which is no quantity.
+    if (column.codes !== undefined && table.classes === 0) continue;
     if (notes.length === MAX_LEAKS || !restates(valueAt, labels)) continue;
     notes.push(
       `Column ${nameOf(i)} gives away the label in all ${count} rows that were checked. If it is not known at prediction time, add it to data.ignore.`,

@@ -1,4 +1,4 @@
-import type { SplitWay } from '../../../api/index.ts';
+import type { ModelData, SplitWay } from '../../../api/index.ts';
 import { defined } from '../../../lib/base/index.ts';
 import { elementsOf } from '../../../lib/codec/index.ts';
 import { columnsOf, type Dataset, type ReadContext, TableBuilder } from '../dataset.ts';
@@ -40,6 +40,8 @@ export interface CsvOptions extends LabelOptions {
   readonly categories?: readonly string[] | undefined;
   /** How rows with missing cells are handled; absent: `refuse`. */
   readonly missing?: 'refuse' | 'drop' | 'fill' | undefined;
+  /** How columns become features, unless `schema` says it; absent: `basic`. */
+  readonly columnEncoding?: ModelData['columnEncoding'];
   /** Texts that mean a missing cell; absent: the usual ones. */
   readonly missingValues?: readonly string[] | undefined;
   readonly dialect?: DialectSpec | undefined;
@@ -91,13 +93,14 @@ export async function readCells(source: CellTable, wanted: CsvOptions, context: 
   if (opened.layout.sample.length === 0) throw await noRows(opened);
   // The schema of arrays and images does not describe columns: any table with the same number of numeric columns fits.
   const described = wanted.schema?.columns.length === 0 ? undefined : wanted.schema?.columns;
-  const columns = described ?? (isOfNumbers(opened) ? numbersOf(opened.layout) : undefined);
+  const columns = described ?? (isOfNumbers(opened) ? numbersOf(opened) : undefined);
   if (columns !== undefined) return readRows(opened, columns);
   const surveyed = await inferColumns(opened, wanted.categories, {
     file: source.name,
     decimal: source.dialect.decimal,
     dates: wanted.dialect?.dates,
     isFilled: wanted.missing === 'fill',
+    isExtended: wanted.columnEncoding === 'extended',
     missingValues: wanted.missingValues,
     isValidText: source.isValidText,
     // A spec that says what to do with missing cells may mean `-`. A note then says that it is read as missing.
@@ -213,8 +216,10 @@ function isOfNumbers({ layout, wanted, dialect }: Opened): boolean {
   });
 }
 
-const numbersOf = ({ features, names }: Layout): readonly SourceColumn[] =>
-  features.map((at) => (names?.[at] ? { name: names[at], kind: 'number' } : NUMBER));
+function numbersOf({ layout: { features, names }, wanted }: Opened): readonly SourceColumn[] {
+  const number = wanted.columnEncoding === 'extended' ? { ...NUMBER, fill: null } : NUMBER;
+  return features.map((at) => (names?.[at] ? { name: names[at], ...number } : number));
+}
 
 /** Reads the rows. If a column has numbers that float32 cannot distinguish, they are read again with an offset subtracted. */
 async function readRows(opened: Opened, columns: readonly SourceColumn[]): Promise<Dataset> {

@@ -1,11 +1,13 @@
 /** Infers the columns of a table in a pass over all of its rows. */
 
+import { CodeSurvey, MAX_CODES } from '../codes/code-survey.ts';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { listedInFull } from '../names.ts';
 import { MAX_OCCURRENCES, type Problems } from '../problems.ts';
 import type { SourceColumn } from '../schema.ts';
 import type { CellTable } from './cell-table.ts';
+import type { TableRecord } from './cells.ts';
 import { caseNotes, columnFor, nameOfColumn } from './column-names.ts';
 import type { Layout } from './layout.ts';
 import { hasAllColumns, isBlank } from './row-writer.ts';
@@ -47,13 +49,27 @@ export async function inferColumns(
         options.hasSigns === true && !withPlus.has(at) ? withoutSigns : options,
       ),
   );
-  await surveyRows(table, surveys);
+  await surveyRows(table, (record) => {
+    for (const survey of surveys) survey.add(record);
+    checkCategories(surveys, source.name, context.limits.columns);
+  });
+  const coded = options.isExtended === true ? features.filter((_, i) => surveys[i]?.hasTooManyTexts) : [];
+  const codeSurveys = new Map(
+    coded.map((at) => [at, new CodeSurvey(at, Math.floor(MAX_CODES / coded.length), options)]),
+  );
+  if (coded.length > 0) {
+    await surveyRows(table, (record) => {
+      for (const survey of codeSurveys.values()) survey.add(record);
+    });
+  }
   const columns: SourceColumn[] = [];
   const left: number[] = [];
   const empty: string[] = [];
   const warnings: string[] = [];
   for (const [i, survey] of surveys.entries()) {
-    const [found, at] = [survey.finish(), features[i] as number];
+    const at = features[i] as number;
+    const codes = codeSurveys.get(at)?.finish();
+    const found = codes === undefined ? survey.finish() : survey.withCodes(codes);
     if (found === undefined) empty.push(nameOfColumn(names, at));
     else if ('message' in found) problems.addOne(found);
     else {
@@ -72,16 +88,14 @@ export async function inferColumns(
 }
 
 /** Faulty rows are skipped here. They are reported with all other problems when the rows are read. */
-async function surveyRows({ source, layout, context }: Surveyed, surveys: readonly ColumnSurvey[]): Promise<void> {
+async function surveyRows({ source, layout }: Surveyed, add: (record: TableRecord) => void): Promise<void> {
   let faulty = 0;
   try {
     for await (const records of source.records()) {
       for (const record of records) {
         if (record.row <= layout.above || isBlank(record)) continue;
-        if (hasAllColumns(record, layout)) {
-          for (const survey of surveys) survey.add(record);
-          checkCategories(surveys, source.name, context.limits.columns);
-        } else if (++faulty > MAX_OCCURRENCES) return;
+        if (hasAllColumns(record, layout)) add(record);
+        else if (++faulty > MAX_OCCURRENCES) return;
       }
     }
   } catch (error) {

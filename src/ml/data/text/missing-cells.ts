@@ -14,9 +14,12 @@ export class MissingCells {
   /** The first cell that may also be a category or class. */
   #doubtful: { readonly cell: string; readonly at: number } | undefined;
   /** The first cell that is none of the model's categories. */
-  #unknown: { readonly cell: string; readonly at: number } | undefined;
+  #unknown: { readonly cell: string; readonly at: number; readonly result: string } | undefined;
+  readonly #isEmptyValue: boolean;
 
-  constructor(names: readonly string[] | undefined) {
+  /** @param isEmptyValue whether missing cells are kept as a value of their own */
+  constructor(names: readonly string[] | undefined, isEmptyValue: boolean) {
+    this.#isEmptyValue = isEmptyValue;
     this.#names = names;
   }
 
@@ -26,31 +29,40 @@ export class MissingCells {
     if (isText && mayBeCategory(cell)) this.#doubtful ??= { cell, at };
   }
 
-  /** A cell counts as missing because the model does not have this category. */
-  addUnknown(cell: string, at: number): void {
-    this.#unknown ??= { cell, at };
+  /** The model does not have this category. @param result completes "It ..." */
+  addUnknown(cell: string, at: number, result: string): void {
+    this.#unknown ??= { cell, at, result };
   }
 
   /** @param rows number of rows that were kept */
   notes(rows: number, dropped: number): readonly string[] {
-    const counts = [...this.#counts].sort(([a, some], [b, more]) => more - some || a - b);
-    const [[worst, most] = [0, 0]] = counts;
-    if (most === 0) return [];
     const name = (at: number): string => (at < 0 ? 'the labels' : `column ${nameOfColumn(this.#names, at)}`);
-    const all = rows + dropped;
-    const each = counts.slice(0, SHOWN_COLUMNS).map(([at, count]) => `${count} of ${all} in ${name(at)}`);
-    const list = each.join(', ') + (counts.length > SHOWN_COLUMNS ? `, ... (${counts.length} columns)` : '');
     const doubtful = this.#doubtful;
     const unknown = this.#unknown;
     return [
       ...(unknown === undefined
         ? []
         : [
-            `${quotedCell(unknown.cell)} in ${name(unknown.at)} is none of the model's categories, and is read as missing.`,
+            `${quotedCell(unknown.cell)} in ${name(unknown.at)} is none of the model's categories, and ${unknown.result}.`,
           ]),
       ...(doubtful === undefined
         ? []
         : [`${quotedCell(doubtful.cell)} in ${name(doubtful.at)} is read as missing. ${keepAdvice(doubtful.cell)}`]),
+      ...(this.#isEmptyValue && dropped > 0 ? [`Rows without a label are left out: ${dropped}.`] : []),
+      ...this.#countNotes(rows + dropped, dropped, name),
+    ];
+  }
+
+  #countNotes(all: number, dropped: number, name: (at: number) => string): readonly string[] {
+    const counts = [...this.#counts]
+      .filter(([at]) => at >= 0 || !this.#isEmptyValue)
+      .sort(([a, some], [b, more]) => more - some || a - b);
+    const [[worst, most] = [0, 0]] = counts;
+    if (most === 0) return [];
+    const each = counts.slice(0, SHOWN_COLUMNS).map(([at, count]) => `${count} of ${all} in ${name(at)}`);
+    const list = each.join(', ') + (counts.length > SHOWN_COLUMNS ? `, ... (${counts.length} columns)` : '');
+    if (this.#isEmptyValue) return [`Missing cells are read as empty: ${list}.`];
+    return [
       ...(dropped === 0
         ? [`Missing cells are filled: ${list}.`]
         : [`Rows with missing cells are left out: ${dropped}.`, `Missing cells: ${list}.`]),

@@ -1,8 +1,9 @@
 import { ColumnRanges } from '../column-ranges.ts';
 import type { Dataset, TableBuilder } from '../dataset.ts';
 import { DataError } from '../errors.ts';
-import { cellValue, expectedValue, widthOf, writeCell, writeFill } from '../features.ts';
+import { cellValue, expectedValue, isExtended, startsOf, writeCell, writeFill } from '../features.ts';
 import { type LabelReader, labelSchema } from '../label-reader.ts';
+import { plainText } from '../names.ts';
 import type { Problem, Problems } from '../problems.ts';
 import { RowKeys } from '../row-keys.ts';
 import type { SourceColumn, TableSchema } from '../schema.ts';
@@ -51,6 +52,8 @@ export class RowWriter {
   readonly #missing: MissingCells;
   readonly #keys: RowKeys;
   readonly #hasSignedLabels: boolean;
+  /** Whether being empty is a value. Then only rows without a label are left out. */
+  readonly #isEmptyValue: boolean;
   #dropped = 0;
   /** Number of records so far, including those that were left out. */
   #records = 0;
@@ -63,20 +66,17 @@ export class RowWriter {
   constructor(options: RowOptions) {
     this.#options = options;
     const { columns, decimal, missingValues = [] } = options;
-    let start = 0;
-    this.#starts = columns.map((column) => {
-      const own = start;
-      start += widthOf(column);
-      return own;
-    });
+    this.#starts = startsOf(columns);
+    this.#isEmptyValue = options.missing === 'fill' && columns.some(isExtended);
     const isUsual = decimal === 'point' && missingValues.length === 0;
     this.#isPlain = columns.map(
-      ({ kind, origin, unit }) => isUsual && kind === 'number' && origin === undefined && unit === undefined,
+      ({ kind, origin, unit, empty }) =>
+        isUsual && kind === 'number' && origin === undefined && unit === undefined && empty !== 'feature',
     );
     this.#hasSignedLabels = hasSignedLabels(options);
     this.#ranges = new ColumnRanges(columns);
     this.#keys = new RowKeys(columns);
-    this.#missing = new MissingCells(options.layout.names);
+    this.#missing = new MissingCells(options.layout.names, this.#isEmptyValue);
   }
 
   /** Adds a record, or its problems. @throws DataError if the table is too large, or the search for problems ends */
@@ -178,6 +178,11 @@ export class RowWriter {
     const cell = record.cells[at] ?? '';
     const isStated = isListed(cell, missingValues);
     const problem = isStated ? 'missing' : writeCell(cell, column, decimal, into, start);
+    if (column.codes !== undefined && problem !== 'missing') {
+      this.#keys.addCode(i, plainText(cell));
+      if (problem === 'invalid') this.#missing.addUnknown(cell, at, 'counts as none of them');
+      return undefined;
+    }
     if (problem === undefined) {
       if (column.categories === undefined) {
         const value = cellValue(cell, column, decimal);
@@ -190,9 +195,11 @@ export class RowWriter {
     // An unknown category is treated like a missing cell, if the spec says how to handle these.
     const isAbsent = problem === 'missing' || isText;
     const mayBeValue = isText && missingValues === undefined;
-    if (isAbsent && (missing === 'drop' || (missing === 'fill' && writeFill(column, into, start)))) {
-      this.#missing.add(cell, at, mayBeValue);
-      if (problem === 'invalid' && !isInferred) this.#missing.addUnknown(cell, at);
+    if (isAbsent && (missing === 'drop' || (missing === 'fill' && writeFill(problem, column, into, start)))) {
+      const isNeutral = problem === 'invalid' && this.#isEmptyValue;
+      if (!isNeutral) this.#missing.add(cell, at, mayBeValue);
+      if (problem === 'invalid' && !isInferred)
+        this.#missing.addUnknown(cell, at, isNeutral ? 'counts as none of them' : 'is read as missing');
       return missing === 'drop' ? 'dropped' : undefined;
     }
     if (!isKept) return undefined;
@@ -254,7 +261,7 @@ export class RowWriter {
   #unlabelled(record: TableRecord, number: number, label: string): void {
     const { layout, beside, missing, missingValues, areQuantities, file, problems } = this.#options;
     const mayBeValue = !areQuantities && missingValues === undefined;
-    if (missing === 'drop') {
+    if (missing === 'drop' || this.#isEmptyValue) {
       this.#dropped++;
       this.#missing.add(label, -1, mayBeValue);
       return;

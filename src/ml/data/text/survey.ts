@@ -37,6 +37,8 @@ export interface SurveyOptions {
   readonly dates?: DateOrder | undefined;
   /** Whether missing cells are filled, so that a value must be imputed. */
   readonly isFilled: boolean;
+  /** Whether `data.columnEncoding` is `extended`. */
+  readonly isExtended?: boolean;
   /** See `CellTable.isValidText`. */
   readonly isValidText?: (() => boolean) | undefined;
   /** Whether `-` is a category. */
@@ -77,6 +79,7 @@ export class ColumnSurvey {
   readonly #name: string | undefined;
   readonly #isCategory: boolean;
   readonly #options: SurveyOptions;
+  #cells = 0;
   #filled = 0;
   /** Cells such as NA that `data.missingValues` does not list. They are missing unless the column has categories. */
   #markers = 0;
@@ -120,6 +123,7 @@ export class ColumnSurvey {
   add({ cells, row }: TableRecord): void {
     const cell = cells[this.#at] ?? '';
     const { missingValues, decimal } = this.#options;
+    this.#cells++;
     const isMarker = isMissing(cell) && !(this.#options.hasSigns === true && isSign(cell));
     if (missingValues === undefined ? isMarker : cell === '') return;
     if (isListed(cell, missingValues)) {
@@ -150,28 +154,35 @@ export class ColumnSurvey {
    */
   finish(): SourceColumn | Problem | undefined {
     if (this.#filled === 0) return undefined;
-    const { isFilled, missingValues = [] } = this.#options;
-    const named = {
-      ...(this.#name === undefined ? {} : { name: this.#name }),
-      ...(this.#hasListed ? { missingValues } : {}),
-    };
+    const named = this.#named;
     const present = this.#filled - this.#markers;
     // Yes, no and none are three categories.
     if (this.#booleans > 0 && this.#booleans + this.#bits + (this.#bits > 0 ? this.#nulls : 0) === present) {
-      const fill = this.#sum * 2 >= this.#booleans + this.#bits ? 1 : 0;
-      return { ...named, kind: 'boolean', ...(isFilled ? { fill } : {}) };
+      const values = this.#booleans + this.#bits;
+      const fill = this.#sum * 2 >= values ? 1 : 0;
+      return { ...named, kind: 'boolean', ...this.#forMissing(values, fill, this.#sum / values) };
     }
     if (this.#isMostly(this.#dates)) return this.#dated(named);
-    const words = this.#texts.size - this.#distinctNumbers;
-    if (this.#texts.size > MAX_CATEGORIES && words > MAX_WORDS && !this.#isMostly(this.#withUnit))
-      return this.#tooMany();
+    if (this.hasTooManyTexts) return this.#tooMany();
     if (this.#numbers > 0) return this.#measured({ ...named, kind: 'number' });
     if (this.#isMostly(this.#withUnit)) return this.#withOneUnit(named, this.#unit ?? '');
     return this.#categorical(named);
   }
 
+  /** Whether the column has neither numbers nor dates, and more texts than a column of categories may have. */
+  get hasTooManyTexts(): boolean {
+    const words = this.#texts.size - this.#distinctNumbers;
+    const isMeasured = this.#isMostly(this.#dates) || this.#isMostly(this.#withUnit);
+    return this.#texts.size > MAX_CATEGORIES && words > MAX_WORDS && !isMeasured;
+  }
+
+  /** In place of `finish`, for a column that has too many texts. */
+  withCodes(codes: readonly string[]): SourceColumn {
+    return { ...this.#named, kind: 'category', codes, ...this.#forMissing(this.#filled, '') };
+  }
+
   /** Warnings for the column that `finish` returned. */
-  notes({ categories }: SourceColumn): readonly string[] {
+  notes({ codes, categories = codes }: SourceColumn): readonly string[] {
     return categories === undefined || this.#isCategory ? [] : categoryNotes(this.#shown, categories, this.#filled);
   }
 
@@ -179,6 +190,23 @@ export class ColumnSurvey {
   get minFeatures(): number {
     const others = this.#numbers + this.#booleans + this.#dates + this.#withUnit + this.#markers + this.#nulls;
     return others === this.#filled ? 0 : this.#texts.size;
+  }
+
+  get #named(): Named {
+    const { missingValues = [] } = this.#options;
+    return { ...(this.#name === undefined ? {} : { name: this.#name }), ...(this.#hasListed ? { missingValues } : {}) };
+  }
+
+  /**
+   * The fields that say what a missing cell becomes.
+   * @param values number of cells that are not missing
+   * @param fill for the basic encoding
+   */
+  #forMissing(values: number, fill: number | string, mean?: number): Pick<SourceColumn, 'fill' | 'empty' | 'mean'> {
+    const { isFilled, isExtended } = this.#options;
+    if (isExtended !== true) return isFilled ? { fill } : {};
+    if (!isFilled) return { fill: null };
+    return { fill: null, empty: values < this.#cells ? 'feature' : 'neutral', ...(mean === undefined ? {} : { mean }) };
   }
 
   get #shown(): string {
@@ -216,7 +244,7 @@ export class ColumnSurvey {
   }
 
   #categorical(named: Named): SourceColumn | Problem {
-    const { file, isFilled } = this.#options;
+    const { file } = this.#options;
     const categories = [...this.#texts.keys()].sort();
     if (categories.some((text) => isGarbled(text, this.#options.isValidText?.()))) {
       return {
@@ -232,7 +260,7 @@ export class ColumnSurvey {
       };
     }
     const [fill = ''] = categories.toSorted((a, b) => (this.#texts.get(b) ?? 0) - (this.#texts.get(a) ?? 0));
-    return { ...named, kind: 'category', categories, ...(isFilled ? { fill } : {}) };
+    return { ...named, kind: 'category', categories, ...this.#forMissing(this.#filled, fill) };
   }
 
   #withOneUnit(named: Named, unit: string): SourceColumn | Problem {
@@ -290,8 +318,9 @@ export class ColumnSurvey {
   #measured(column: SourceColumn): SourceColumn {
     const origin = originOf(this.#min, this.#max);
     const isLarge = column.kind === 'date' || needsOrigin(this.#min, this.#max);
-    const fill = this.#options.isFilled ? { fill: this.#sum / (this.#filled - this.#markers - this.#nulls) } : {};
-    return { ...column, ...fill, ...(isLarge ? { origin } : {}) };
+    const values = this.#filled - this.#markers - this.#nulls;
+    const mean = this.#sum / values;
+    return { ...column, ...this.#forMissing(values, mean, mean), ...(isLarge ? { origin } : {}) };
   }
 
   #accumulate(value: number): void {

@@ -32,7 +32,7 @@ export function splitUnit(cell: string): { readonly unit: string; readonly numbe
 }
 
 /** Notes for the user on the units in a column. */
-export function unitNotes({ name, unit, categories = [] }: SourceColumn): readonly string[] {
+export function unitNotes({ name, unit, codes = [], categories = codes }: SourceColumn): readonly string[] {
   const column = name === undefined ? 'A column' : `Column ${name}`;
   if (unit !== undefined) return [`${column} has numbers with ${unit}, which are used without it.`];
   const shown = `such as "${categories[0]?.slice(0, 40)}", which are used as categories`;

@@ -6,6 +6,7 @@ import { normalized, plainText } from '../names.ts';
 export type Decimal = 'point' | 'comma';
 /** Order of day and month in dates such as 3/4/2024. */
 export type DateOrder = 'dayFirst' | 'monthFirst';
+type Clock = 'utc' | 'wall';
 
 const MISSING = new Set(['', '?', 'na', 'n/a', 'nan', 'null', '#n/a', '<na>', '-', '--']);
 /** Length of the longest of them. */
@@ -117,22 +118,25 @@ export function booleanOf(cell: string): number {
 /**
  * A date, with or without a time, in seconds since 1970; NaN for anything else. Without a time zone, UTC is assumed.
  * @param order of dates such as 3/4/2024; in 3.4.2024 the day always comes first
+ * @param clock wall: the time zone is ignored, so 9:00 +01:00 is 9:00
  */
-export function dateOf(cell: string, order: DateOrder | undefined): number {
+export function dateOf(cell: string, order: DateOrder | undefined, clock: Clock = 'utc'): number {
   const iso = ISO.exec(cell);
-  if (iso !== null) return secondsOf(Number(iso[1]), Number(iso[3]), Number(iso[4]), iso[5]);
+  if (iso !== null) return secondsOf(Number(iso[1]), Number(iso[3]), Number(iso[4]), iso[5], clock);
   const last = YEAR_LAST.exec(cell);
-  if (last === null) return namedDateOf(cell);
+  if (last === null) return namedDateOf(cell, clock);
   const [first, second] = [Number(last[1]), Number(last[3])];
   const isDayFirst = last[2] === '.' || (order ?? orderOf(cell)) === 'dayFirst';
-  return secondsOf(Number(last[4]), isDayFirst ? second : first, isDayFirst ? first : second, last[5]);
+  return secondsOf(Number(last[4]), isDayFirst ? second : first, isDayFirst ? first : second, last[5], clock);
 }
 
 /** A date with the name of its month, in English. */
-function namedDateOf(cell: string): number {
+function namedDateOf(cell: string, clock: Clock): number {
   const [day, month] = [MONTH_SECOND.exec(cell), MONTH_FIRST.exec(cell)];
-  if (day !== null) return secondsOf(Number(day[3]), monthOf(day[2]), Number(day[1]), day[4]);
-  return month === null ? Number.NaN : secondsOf(Number(month[3]), monthOf(month[1]), Number(month[2]), month[4]);
+  if (day !== null) return secondsOf(Number(day[3]), monthOf(day[2]), Number(day[1]), day[4], clock);
+  return month === null
+    ? Number.NaN
+    : secondsOf(Number(month[3]), monthOf(month[1]), Number(month[2]), month[4], clock);
 }
 
 /** Number of a month, from 1 on; 0 if the word is not a month. */
@@ -158,7 +162,7 @@ export const needsOrder = (cell: string): boolean => {
   return last !== null && last[2] !== '.' && last[1] !== last[3];
 };
 
-function secondsOf(year: number, month: number, day: number, time: string | undefined): number {
+function secondsOf(year: number, month: number, day: number, time: string | undefined, clock: Clock): number {
   const date = new Date(Date.UTC(year, month - 1, day));
   if (date.getUTCMonth() !== month - 1 || date.getUTCDate() !== day) return Number.NaN;
   const start = date.getTime() / 1000;
@@ -167,7 +171,7 @@ function secondsOf(year: number, month: number, day: number, time: string | unde
   if (found === null) return Number.NaN;
   const [, hours, minutes, seconds = '0', half, zone = 'Z'] = found;
   const within = hoursOf(Number(hours), half) * 3600 + Number(minutes) * 60 + Number(seconds.replace(',', '.'));
-  return within > DAY_SECONDS ? Number.NaN : start + within - zoneSeconds(zone);
+  return within > DAY_SECONDS ? Number.NaN : start + within - (clock === 'wall' ? 0 : zoneSeconds(zone));
 }
 
 /** Hours since midnight; NaN for 13 PM. */

@@ -1,4 +1,5 @@
 /** Counts the cells of a file to predict that the model cannot take as they are, and writes notes on them. Pure. */
+import { isExtended, isReplaced } from '../features.ts';
 import type { SourceColumn } from '../schema.ts';
 import { quotedCell } from '../text/control-characters.ts';
 
@@ -12,8 +13,8 @@ export interface GuessedCell {
   readonly column: string;
   readonly cell: string;
   readonly row: number;
-  /** How the model reads the column. Without `fill`, the row gets no prediction. */
-  readonly source: Pick<SourceColumn, 'kind' | 'fill'>;
+  /** How the model reads the column. */
+  readonly source: SourceColumn;
 }
 
 interface Counted {
@@ -52,9 +53,18 @@ const PROBLEMS = { missing: 'a missing value', unknown: 'a category that the mod
 
 function noteOn({ first: { kind, column, cell, row, source }, count }: Counted, rows: number): string {
   const example = cell === '' ? `the empty cell in row ${row}` : `${quotedCell(cell)} in row ${row}`;
-  const result =
-    source.fill === undefined ? 'Such rows get no prediction.' : `Such cells are read as ${fillOf(source)}.`;
+  const result = isReplaced(kind === 'missing' ? kind : 'invalid', source)
+    ? `Such cells are read as ${isExtended(source) ? neutralOf(kind, source) : fillOf(source)}.`
+    : 'Such rows get no prediction.';
   return `Column ${column} has ${PROBLEMS[kind]} in ${count} of ${rows} rows, such as ${example}. ${result}`;
+}
+
+/** What the extended encoding makes of a cell. */
+function neutralOf(kind: GuessedCell['kind'], source: SourceColumn): string {
+  const { empty, mean } = source;
+  if (kind === 'missing' && empty === 'feature') return 'empty, which is a value of its own';
+  if (mean === undefined) return 'none of the known categories';
+  return source.kind === 'boolean' ? 'neither true nor false' : `the mean, ${fillOf({ ...source, fill: mean })}`;
 }
 
 /** The imputed value as a user would write it. */

@@ -1,6 +1,6 @@
 /** The instances of a request in JSON as records. They are sent as they are, and the validator checks them. Pure. */
 import { isRecord } from '../../../lib/base/index.ts';
-import { widthOf, writeCell } from '../features.ts';
+import { isReplaced, widthOf, writeCell } from '../features.ts';
 import type { Instance } from '../instances.ts';
 import { folded } from '../names.ts';
 import type { SourceColumn } from '../schema.ts';
@@ -50,6 +50,6 @@ function cellsOf(instance: Instance, names: readonly string[]): readonly string[
 function guessOf(cell: string, column: SourceColumn, buffer: Float32Array): 'missing' | 'unknown' | undefined {
   if (column.fill === undefined) return undefined;
   const problem = writeCell(cell, column, 'point', buffer, 0);
-  if (problem === 'invalid') return column.kind === 'category' ? 'unknown' : undefined;
-  return problem;
+  if (problem === undefined || !isReplaced(problem, column)) return undefined;
+  return problem === 'invalid' ? 'unknown' : problem;
 }

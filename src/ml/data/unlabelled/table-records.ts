@@ -1,7 +1,8 @@
 /** Converts the rows of a table to instances. Columns are found by their names, or else by their places. */
 
+import { isoWithOffset } from '../calendar.ts';
 import { DataError } from '../errors.ts';
-import { cellValue, expectedValue, widthOf, writeCell } from '../features.ts';
+import { cellValue, expectedValue, isExtended, isReplaced, widthOf, writeCell } from '../features.ts';
 import type { Cell } from '../instances.ts';
 import { folded, listed } from '../names.ts';
 import type { SourceColumn } from '../schema.ts';
@@ -21,6 +22,9 @@ import { alsoReadingLabels, type LabelledTable, labelPlace } from './label-place
 import { type UnlabelledOptions, type UnlabelledRecord, valuesIn } from './model-inputs.ts';
 
 const NUMBER: SourceColumn = { kind: 'number' };
+
+/** Of an unknown category, only so much is sent, since a cell can be long. */
+const MAX_UNKNOWN_LENGTH = 1024;
 
 const namesOf = ({ schema }: UnlabelledOptions): readonly string[] =>
   schema?.columns.flatMap(({ name }) => name ?? []) ?? [];
@@ -83,15 +87,16 @@ export async function* tableRecords(stored: CellTable, options: UnlabelledOption
           }
           throw wrong(`${found()}, in which the day or the month can come first. Write dates such as 2024-01-31.`);
         }
-        // As in training, an unknown category is a missing value.
+        // As in training, an unknown category is allowed where a missing value is.
         const isAbsent = problem === 'missing' || column.kind === 'category';
-        if (!isAbsent || (column.fill === undefined && options.missing !== 'drop')) {
+        if (!isAbsent || (!isReplaced(problem, column) && options.missing !== 'drop')) {
           throw wrong(`${found()}, which must be ${expectedValue(column)}. Fix or remove the row.`);
         }
         const kind = problem === 'missing' ? problem : 'unknown';
         guessed.add({ kind, column: shownColumns[i] ?? '', cell, row, source: column });
-        isDropped ||= column.fill === undefined;
-        return '';
+        isDropped ||= !isReplaced(problem, column);
+        // The extended encoding tells an unknown category from an empty cell.
+        return kind === 'unknown' && isExtended(column) ? cell.slice(0, MAX_UNKNOWN_LENGTH) : '';
       });
       rows++;
       last = record;
@@ -220,6 +225,7 @@ function spelledAsCategory(cell: string, { categories }: SourceColumn): string {
 /** A valid cell in a form that does not depend on the dialect of its file. */
 function plainValue(cell: string, column: SourceColumn, decimal: Decimal, dates: DateOrder | undefined): Cell {
   if (column.kind === 'category') return cell;
+  if (column.kind === 'date' && isExtended(column)) return isoWithOffset(cell, dates);
   if (column.kind === 'date') return new Date(Math.round(dateOf(cell, dates) * 1000)).toISOString();
   const value = cellValue(cell, column, decimal);
   return column.kind === 'boolean' ? value === 1 : value;

@@ -1,4 +1,5 @@
 import { ModelError } from '../../data/index.ts';
+import { answerLayers } from '../model/answer-layers.ts';
 import type { ModelDescription } from '../model/description.ts';
 import { encodingLayers } from '../model/encoding-layers.ts';
 import { graphOf } from '../model/graph.ts';
@@ -65,16 +66,12 @@ export function completeGraph({ description, tensors }: ExportedModel): readonly
     ...(layer.mask === undefined ? {} : { mask: renamed(layer.mask) }),
     weights: layer.weights.map((one) => ({ ...one, data: values.get(`${layer.name}/${one.name}`) as Float32Array })),
   }));
-  const { activation, scaling, units } = taskOf(description).output;
-  const end = { inputs: layers.slice(-1).map(({ name }) => name), shape: [units], weights: [] };
-  const { factor = 1, offset = 0 } = scaling ?? {};
-  return [
-    ...front,
-    ...layers,
-    description.task === 'regression'
-      ? { ...end, name: 'prediction', className: 'Rescaling', config: { scale: 1 / factor, offset } }
-      : { ...end, name: 'probabilities', className: 'Activation', config: { activation } },
-  ];
+  const { output } = taskOf(description);
+  const last = answerLayers(
+    output,
+    layers.slice(-1).map(({ name }) => name),
+  );
+  return [...front, ...layers, ...last.map((layer) => ({ ...layer, shape: [output.units], weights: [] }))];
 }
 
 /** Subtracts first and multiplies then. One multiplication and addition would lose digits of columns with a large mean. */

@@ -1,5 +1,7 @@
 /** Converts weights for data whose columns, categories or classes are in another order, or are scaled in another way. Pure. */
+
 import { deepEqual } from '../../../lib/base/index.ts';
+import { featureNamesOf } from '../../data/index.ts';
 import type { NamedTensor } from '../types.ts';
 import { convertRamps, type EarlierFeature } from './convert-ramps.ts';
 import type { ModelDescription } from './description.ts';
@@ -163,9 +165,9 @@ function sourcesOf(before: readonly string[], now: readonly string[], length: nu
 
 /** The column of each feature. */
 const columnNames = ({ schema }: ModelDescription): string[] =>
-  (schema?.columns ?? []).flatMap(({ name, categories = [''] }, i) => categories.map(() => name ?? String(i)));
+  (schema?.columns ?? []).flatMap((column, i) => featureNamesOf(column).map(() => column.name ?? String(i)));
 
 const featureNames = ({ schema }: ModelDescription): string[] =>
-  (schema?.columns ?? []).flatMap(({ name, categories = [''] }, i) =>
-    categories.map((one) => JSON.stringify([name ?? i, one])),
+  (schema?.columns ?? []).flatMap((column, i) =>
+    featureNamesOf(column).map((one) => JSON.stringify([column.name ?? i, one])),
   );

@@ -27,7 +27,9 @@ const descriptionSchema: z.ZodType<ModelDescription> = z.object({
   scaling: z.union([z.object({ factor: perColumn, offset: perColumn }), z.object({ factor: z.number() })]),
   encoding: encodingSchema.exactOptional(),
   schema: tableSchema.exactOptional(),
-  targetScaling: z.object({ offset: z.number(), factor: z.number() }).exactOptional(),
+  targetScaling: z
+    .object({ offset: z.number(), factor: z.number(), nonNegative: z.literal(true).exactOptional() })
+    .exactOptional(),
   text: z.array(z.string().max(253)).min(1).max(16).exactOptional(),
 });
 

@@ -1,7 +1,7 @@
 import { ModelError } from '../../data/index.ts';
-import type { TaskOutput } from '../task/task-output.ts';
 import { taskOf } from '../task/tasks.ts';
 import type { ModelInput, NamedTensor } from '../types.ts';
+import { answerLayers } from './answer-layers.ts';
 import type { ModelDescription } from './description.ts';
 import { encodingLayers } from './encoding-layers.ts';
 import { graphOf } from './graph.ts';
@@ -45,7 +45,10 @@ export function layersModelOf(description: ModelDescription): LayersModelParts {
       name: layer.name,
       inputs: layer.inputs.map((input) => (isScaled && input === GRAPH_INPUT ? prepared : input)),
     })),
-    { ...lastLayerOf(taskOf(description).output), inputs: layers.slice(-1).map(({ name }) => name) },
+    ...answerLayers(
+      taskOf(description).output,
+      layers.slice(-1).map(({ name }) => name),
+    ).map(({ className, ...layer }) => ({ ...layer, class_name: className })),
   ];
   const topology = (isChain(nodes) ? sequential : functional)(nodes, description.columns);
   const ofBins = bins.flatMap(({ name, weights }) => weights.map((one) => ({ ...one, name: `${name}/${one.name}` })));
@@ -75,11 +78,6 @@ function functional(nodes: readonly Node[], columns: number): Topology {
   }));
   const output_layers = nodes.slice(-1).map(({ name }) => [name, 0, 0]);
   return { class_name: 'Model', config: { name: 'model', layers, input_layers: [[GRAPH_INPUT, 0, 0]], output_layers } };
-}
-
-function lastLayerOf({ activation, scaling }: TaskOutput): Omit<Node, 'inputs'> {
-  if (scaling === undefined) return { name: 'probabilities', class_name: 'Activation', config: { activation } };
-  return { name: 'prediction', class_name: 'Rescaling', config: { scale: 1 / scaling.factor, offset: scaling.offset } };
 }
 
 function scalingOf({ columns, scaling }: ModelInput): {

@@ -12,10 +12,11 @@ const BASELINE_LOSS = 1;
  * work for any unit. The loss is the mean squared error of those; predictions are in the unit of the labels.
  */
 export function regression({ architecture, targetScaling = { offset: 0, factor: 1 } }: TaskOptions): Task {
-  const { offset, factor } = targetScaling;
+  const { offset, factor, nonNegative } = targetScaling;
+  const lowest = nonNegative ? 0 : Number.NEGATIVE_INFINITY;
   const limit = isTabular({ architecture }) ? MAX_TARGET : Number.POSITIVE_INFINITY;
   const targetOf = (label: number): number => Math.max(-limit, Math.min(limit, (label - offset) * factor));
-  const quantityOf = (outputs: Float32Array): number => (outputs[0] as number) / factor + offset;
+  const quantityOf = (outputs: Float32Array): number => Math.max(lowest, (outputs[0] as number) / factor + offset);
   return {
     output: {
       units: 1,

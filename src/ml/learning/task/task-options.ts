@@ -4,6 +4,8 @@ import type { Architecture, TaskName } from '../../../api/index.ts';
 export interface TargetScaling {
   readonly offset: number;
   readonly factor: number;
+  /** Whether a negative prediction is replaced by 0. */
+  readonly nonNegative?: true;
 }
 
 /** What selects and configures the task of a model. A ModelDescription has all that predictions need. */

@@ -23,7 +23,17 @@ export function fitTask(spec: LearnableModelSpec, table: Dataset, rows: Rows, gi
     if (declared?.factor === 0)
       throw new ModelError('data.schema.target.factor is 0. Set it to 1 / standard deviation of the labels.');
     const scalingOf = isTabular(spec) ? robustTargetScaling : targetScalingOf;
-    return taskOf({ task, architecture, classes, targetScaling: given ?? declared ?? scalingOf(labels()) });
+    const { offset, factor } = given ?? declared ?? scalingOf(labels());
+    // With a schema, the labels may be a validator's own, on which a version must not depend.
+    const nonNegative =
+      spec.data.columnEncoding === 'extended' &&
+      (target === undefined ? labels().every((label) => label >= 0) : (target.nonNegative ?? given?.nonNegative));
+    return taskOf({
+      task,
+      architecture,
+      classes,
+      targetScaling: { offset, factor, ...(nonNegative && { nonNegative }) },
+    });
   }
   if (learning.target?.metric === 'auc' && classes !== 2) {
     throw new ModelError(

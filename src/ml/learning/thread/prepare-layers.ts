@@ -1,5 +1,5 @@
 import { seedOf } from '../../../lib/base/index.ts';
-import { ModelError, type Tables } from '../../data/index.ts';
+import { fitCodes, ModelError, type Tables } from '../../data/index.ts';
 import { checkTokens } from '../model/check-tokens.ts';
 import { graphFor } from '../model/graph.ts';
 import { checkJobSize, sizeOf } from '../model/job-size.ts';
@@ -12,13 +12,16 @@ import { heldOutRows } from './held-out-rows.ts';
 import { prepareStart } from './prepare-start.ts';
 import { prepareTabular } from './prepare-tabular.ts';
 import { closeTables, type EngineOptions, type Prepared, withProgress } from './prepared.ts';
+import { pulledOf } from './restore.ts';
 
 /** Builds a model of layers for tables of numbers. It closes the tables if it fails. @throws DataError, ModelError */
-export async function prepareLayers(backend: Backend, given: EngineOptions, tables: Tables): Promise<Prepared> {
+export async function prepareLayers(backend: Backend, given: EngineOptions, read: Tables): Promise<Prepared> {
   let compiled: CompiledModel | undefined;
   try {
+    const split = heldOutRows(withProgress(read.shared, given), given);
+    const stored = pulledOf(given)?.description.schema;
+    const tables = fitCodes(read, { train: split.train, hasRepeats: split.summary.hasRepeats, stored });
     const { shared } = tables;
-    const split = heldOutRows(withProgress(shared, given), given);
     const task = fitTask(given.model.spec, shared, split.fitted, given.targetScaling);
     const start = prepareStart(given, tables, task.output.scaling);
     const init = prepareTabular(start.options, tables, split.train);
@@ -44,7 +47,7 @@ export async function prepareLayers(backend: Backend, given: EngineOptions, tabl
     return { options: init, tables: start.tables, split, compiled, copy, blueprint, backend: backend.name };
   } catch (error) {
     compiled?.dispose();
-    closeTables(tables);
+    closeTables(read);
     throw error;
   }
 }

@@ -1,6 +1,7 @@
 import { isTabular, tabularLearningOf } from '../../../api/index.ts';
 import {
   declaredEncoding,
+  declaredFeatures,
   fitEncoding,
   MAX_ENCODED_FEATURES,
   MAX_RAMPS,
@@ -38,7 +39,7 @@ function inputOf(
   const input =
     schema === undefined
       ? fitEncoding(shared, train, { scale, hasOtherRows: partition === 'own' || users !== undefined })
-      : { encoding: declaredEncoding(schema.columns ?? []) };
+      : { encoding: declaredEncoding(declaredFeatures(model.spec.data)) };
   const { length } = input.encoding;
   if (length === 0)
     throw new ModelError('All features are constant, so nothing can be learned. Add columns that vary.');

@@ -5,10 +5,13 @@ import { deepEqual } from '../../../lib/base/index.ts';
 import {
   DataError,
   declaredEncoding,
+  declaredFeatures,
   type InputScaling,
+  isExtended,
   ModelError,
   type TableSchema,
   type Tables,
+  withoutEffects,
 } from '../../data/index.ts';
 import type { ModelDescription } from '../model/description.ts';
 import { isNear, isSameScaling } from '../model/feature-scaling.ts';
@@ -31,10 +34,18 @@ export function restoring(given: EngineOptions, pulled: PulledModel): EngineOpti
   checkSpec(spec, description);
   const { from, pretrained } = spec.architecture;
   const architecture = pretrained === undefined ? { ...description.architecture, from } : spec.architecture;
-  const data = classes === 0 ? spec.data : { ...spec.data, classes };
+  const columnEncoding = columnEncodingOf(description);
+  const data = {
+    ...spec.data,
+    ...(classes !== 0 && { classes }),
+    ...(columnEncoding === 'extended' && { columnEncoding }),
+  };
   const model = { ...given.model, spec: { ...spec, architecture, data } };
-  return { ...given, model, schema: schemaOf(description, spec), scaling, encoding, targetScaling };
+  return { ...given, model, schema: withoutEffects(schemaOf(description, spec)), scaling, encoding, targetScaling };
 }
+
+const columnEncodingOf = ({ schema }: ModelDescription): 'basic' | 'extended' =>
+  schema?.columns.some(isExtended) ? 'extended' : 'basic';
 
 /** Readers speak of "the model's data", which here are those that the version was trained on. */
 export function explained(error: unknown): unknown {
@@ -62,7 +73,7 @@ export function checkTables(tables: Tables, spec: LearnableModelSpec, descriptio
   const declared = spec.data.schema?.columns ?? [];
   if (
     declared.some(({ bins }) => bins !== undefined) &&
-    JSON.stringify(declaredEncoding(declared)) !== JSON.stringify(description.encoding)
+    JSON.stringify(declaredEncoding(declaredFeatures(spec.data))) !== JSON.stringify(description.encoding)
   )
     throw new ModelError(
       'The model of architecture.from was not trained with these bins. Remove bins from data.schema.columns.',
@@ -147,6 +158,7 @@ function checkSpec({ task = 'classification', data, learning }: LearnableModelSp
   // A language model reads any text, whatever its key in the file.
   if (task !== 'generation') same('data.text', data.text, pulled.text);
   same('data.classes', data.classes ?? pulled.classes, pulled.classes);
+  same('data.columnEncoding', data.columnEncoding ?? columnEncodingOf(pulled), columnEncodingOf(pulled));
   const target = data.schema?.target;
   if (target !== undefined && pulled.targetScaling !== undefined && !isNear(target, pulled.targetScaling))
     throw differs('data.schema.target', target, pulled.targetScaling);

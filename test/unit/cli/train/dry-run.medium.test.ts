@@ -24,7 +24,12 @@ describe('murmur train --dry-run', () => {
     ['classes in the last column', { ...AGE, colour }, [], { data: { label: 'colour', missing: 'fill' } }],
     ['a quantity', { price, ...CHURN }, ['--label', 'PRICE'], { task: 'regression', data: { label: 'price' } }],
     ['identifiers', { n: (row) => row, who: (row) => `user${row}`, ...CHURN }, [], { data: { ignore: ['n', 'who'] } }],
-    ['rows without a label', { ...AGE, label: (row) => (row === 9 ? '' : row % 2) }, [], { data: { missing: 'drop' } }],
+    [
+      'rows without a label',
+      { ...AGE, label: (row) => (row === 9 ? '' : row % 2) },
+      ['--column-encoding', 'basic'],
+      { data: { missing: 'drop' } },
+    ],
     ['codes', { doors: (row) => ['2', '4', '3', '5+'][row % 4], ...CHURN }, [], { data: { categories: ['doors'] } }],
     ['texts', { id: (row) => row, colour, body: sentence }, [], { data: { text: ['body'], label: 'colour' } }],
     ['short texts', { title: (row) => `shoe ${row}x`, colour }, [], { data: { text: ['title'] } }],
@@ -56,7 +61,7 @@ describe('murmur train --dry-run', () => {
     [
       'to drop many rows',
       { ...AGE, gaps: (row) => row % 2 || '', label: (row) => (row ? row % 3 : '') },
-      [],
+      ['--column-encoding', 'basic'],
       'the 49 %',
     ],
     ['one class', { ...AGE, label: () => 'yes' }, [], 'only the class yes'],

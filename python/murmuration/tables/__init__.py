@@ -1,0 +1,66 @@
+"""Predicts from the raw rows of a table with a model that `murmur pull` has written."""
+
+import json
+import os
+from functools import cached_property
+from pathlib import Path
+from typing import Any
+
+import numpy
+from numpy.typing import NDArray
+
+from .features import Column, features_of
+from .network import Network
+from .rows import Rows, cells_of
+
+
+class TableModel:
+    """A pulled model of a table. It encodes rows as `murmur predict` does, and needs only NumPy.
+
+    Rows are a list of dicts, a pandas DataFrame, or the path of a CSV file with a header. Columns are found by their
+    names, and others are left out. A cell that cannot be read raises a `ValueError` that names its row and column.
+    """
+
+    def __init__(self, folder: str | os.PathLike[str]) -> None:
+        self._folder = Path(folder)
+        path = self._folder / "schema.json"
+        if not path.is_file():
+            raise FileNotFoundError(f"{path} does not exist. Give the folder that murmur pull has written.")
+        self._schema: dict[str, Any] = json.loads(path.read_text(encoding="utf-8"))
+        if "columns" not in self._schema:
+            raise ValueError(f"The model in {self._folder} takes images, arrays or texts, and no table.")
+        self._columns = [Column(fields) for fields in self._schema["columns"]]
+        if sum(column.width for column in self._columns) != self._schema["features"]:
+            raise ValueError(f"{path} has an encoding that this release does not know. Upgrade the package.")
+        self.classes: list[str] = self._schema["classes"]
+        """The names of the classes, in the order of the probabilities. Empty for regression."""
+
+    def predict(self, rows: Rows) -> list[str] | list[float]:
+        """Returns the most likely class of each row, or its quantity in the unit of the label."""
+        outputs = self._outputs(rows)
+        if not self.classes:
+            return [float(quantity) for quantity in outputs[:, 0]]
+        return [self.classes[best] for best in outputs.argmax(axis=1)]
+
+    def predict_proba(self, rows: Rows) -> NDArray[numpy.float64]:
+        """Returns the probability of each of `classes` for each row."""
+        if not self.classes:
+            raise ValueError("This model predicts a quantity, which has no probabilities. Use predict.")
+        return self._outputs(rows)
+
+    def features(self, rows: Rows) -> NDArray[numpy.float32]:
+        """Returns the input of `model.onnx` and `model.keras` for these rows."""
+        return self._features(rows).astype(numpy.float32)
+
+    def _features(self, rows: Rows) -> NDArray[numpy.float64]:
+        return features_of(cells_of(rows, [column.name for column in self._columns]), self._columns)
+
+    def _outputs(self, rows: Rows) -> NDArray[numpy.float64]:
+        scaling = self._schema["scaling"]
+        # In 64 bits, timestamps that differ by seconds stay different.
+        centered = self._features(rows) - numpy.asarray(scaling.get("offset", 0.0))
+        return self._network.run(centered * numpy.asarray(scaling["factor"]))
+
+    @cached_property
+    def _network(self) -> Network:
+        return Network(self._folder)

@@ -1,0 +1,141 @@
+"""Turns cells into features by the columns of schema.json, as src/ml/data/features.ts does."""
+
+import warnings
+from collections import Counter
+from collections.abc import Hashable, Iterable
+from typing import Any, Literal
+
+import numpy
+from numpy.typing import NDArray
+
+from .dates import Date, date_of
+from .rows import Cell, Table
+from .values import (
+    boolean_of,
+    folded,
+    is_listed,
+    is_missing,
+    is_null_word,
+    number_of,
+    plain_number,
+    plain_text,
+    split_unit,
+)
+
+Problem = Literal["missing", "invalid"]
+_CALENDAR_FEATURES = 3
+_EXPECTED = {
+    "number": "a number",
+    "boolean": "true or false",
+    "date": "a date such as 2024-01-31",
+    "category": "a category that the model knows",
+}
+
+
+class Column:
+    """One of the `columns` of schema.json."""
+
+    def __init__(self, fields: dict[str, Any]) -> None:
+        self._fields = fields
+        self.name: str | None = fields.get("name")
+        self.kind: str = fields["kind"]
+        self._is_extended = "fill" in fields and fields["fill"] is None
+        self._marks_empty = fields.get("empty") == "feature"
+        self._has_codes = "codes" in fields
+        names: list[str] = fields.get("categories", fields.get("codes", []))
+        self._exact = {name: at for at, name in enumerate(names)}
+        self._folded = _unambiguous(map(folded, names))
+        # The category 1.0 of one format is 1 in another. Of several such categories the first counts, but no code.
+        numbers = [plain_number(name) for name in names]
+        first = {number: at for at, number in reversed(list(enumerate(numbers)))}
+        self._numbers = _unambiguous(numbers) if self._has_codes else first
+        self._value_width = len(fields.get("categories", fields.get("effects", [0])))
+        if self.kind == "date" and self._is_extended:
+            self._value_width += _CALENDAR_FEATURES
+        self.width = self._value_width + self._marks_empty
+
+    def read(self, cell: Cell, decimal: str) -> list[float] | Problem:
+        """Returns the features of a cell, or why it has none."""
+        text = cell if isinstance(cell, str) else repr(cell).removesuffix(".0")
+        if is_listed(text, self._fields.get("missingValues", [])) or (is_missing(text) and text not in self._exact):
+            return "missing"
+        if self.kind == "category":
+            at = self._index_of(text)
+            return "invalid" if at is None else self._category(at) + [0.0] * self._marks_empty
+        is_number = self.kind == "number" and not isinstance(cell, str)
+        value = plain_number(text) if is_number else self._value_of(text, decimal)
+        if value is None:
+            return "missing" if is_null_word(text) else "invalid"
+        return self._measured(value) + [0.0] * self._marks_empty
+
+    def replace(self, problem: Problem) -> list[float] | None:
+        """Returns the features that stand for a missing cell or an unknown category, if the model has such."""
+        if problem == "invalid" and self.kind != "category":
+            return None
+        fill = self._fields.get("fill")
+        if fill is not None:
+            return self._category(self._exact[fill]) if self.kind == "category" else [fill]
+        if "empty" not in self._fields and not (problem == "invalid" and self._has_codes):
+            return None
+        mean = self._fields.get("mean")
+        neutral = self._category(None) if mean is None else self._measured(Date(mean) if self.kind == "date" else mean)
+        return neutral + [float(problem == "missing")] * self._marks_empty
+
+    def _index_of(self, text: str) -> int | None:
+        if plain_text(text) in self._exact:
+            return self._exact[plain_text(text)]
+        number = plain_number(text)
+        return self._folded.get(folded(text)) if number is None else self._numbers.get(number)
+
+    def _category(self, at: int | None) -> list[float]:
+        if self._has_codes:
+            return [0.0 if at is None else effects[at] for effects in self._fields["effects"]]
+        return [float(i == at) for i in range(self._value_width)]
+
+    def _value_of(self, text: str, decimal: str) -> float | Date | None:
+        if self.kind == "boolean":
+            return boolean_of(text)
+        if self.kind == "date":
+            return date_of(text, self._fields.get("dates"))
+        unit, number = split_unit(text)
+        expected = self._fields.get("unit")
+        # The sign of a currency can be left out, but without a percent sign 0.05 could mean 5 %.
+        fits = unit == expected or (unit is None and expected != "%")
+        return number_of(number, decimal) if fits else None
+
+    def _measured(self, value: float | Date) -> list[float]:
+        if not isinstance(value, Date):
+            return [value]
+        return [value.wall_clock - value.offset, *(value.calendar() if self._is_extended else [])]
+
+
+def _unambiguous(keys: Iterable[Hashable]) -> dict[Any, int]:
+    """The index of each key that occurs once."""
+    listed = list(keys)
+    counts = Counter(listed)
+    return {key: at for at, key in enumerate(listed) if counts[key] == 1}
+
+
+def features_of(table: Table, columns: list[Column]) -> NDArray[numpy.float64]:
+    """Returns the unscaled features of all rows, and warns of cells that were replaced."""
+    features = numpy.zeros((len(table.rows), sum(column.width for column in columns)))
+    start = 0
+    for at, column in enumerate(columns):
+        name = column.name or str(at + 1)
+        replaced: dict[Problem, list[Cell]] = {}
+        for row, cells in enumerate(table.rows):
+            values = column.read(cells[at], table.decimal)
+            if isinstance(values, str):
+                replaced.setdefault(values, []).append(cells[at])
+                replacement = column.replace(values)
+                if replacement is None:
+                    found = f"The row at index {row} has {cells[at]!r} in column {name}"
+                    raise ValueError(f"{found}, which must be {_EXPECTED[column.kind]}. Fix or remove the row.")
+                values = replacement
+            features[row, start : start + column.width] = values
+        for problem, cells in replaced.items():
+            what = "a missing value" if problem == "missing" else "a category that the model does not know"
+            count = f"{len(cells)} of {len(table.rows)} rows"
+            warnings.warn(f"Column {name} has {what} in {count}, such as {cells[0]!r}.", stacklevel=5)
+        start += column.width
+    return features

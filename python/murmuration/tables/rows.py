@@ -1,0 +1,133 @@
+"""Takes the cells of a model's columns from dicts, a DataFrame or a CSV file."""
+
+import codecs
+import csv
+import io
+import numbers
+import os
+import re
+from collections.abc import Iterable, Mapping, Sequence
+from datetime import date
+from pathlib import Path
+from typing import Any, NamedTuple, Protocol
+
+from .values import folded, split_unit
+
+
+class DataFrame(Protocol):
+    """What is needed of pandas, which is optional."""
+
+    @property
+    def columns(self) -> Any: ...
+
+    def itertuples(self, *, index: bool, name: None) -> Iterable[tuple[Any, ...]]: ...
+
+
+Rows = Iterable[Mapping[str, Any]] | DataFrame | str | os.PathLike[str]
+Cell = str | float | int
+
+_SEPARATORS = ["\t", ";", ",", "|"]
+_SNIFFED_ROWS = 200
+# Numbers that can only have a decimal comma, such as 3,5 or 1.234,5, and those in which the mark can also group digits.
+_DECIMAL_COMMA = re.compile(r"[+-]?(\d*,(\d{1,2}|\d{4,})|(0?|\d{4,}),\d{3}|\d{1,3}((\.\d{3})+,\d+|(\.\d{3}){2,}))")
+_EITHER = re.compile(r"[+-]?[1-9]\d{0,2}[.,]\d{3}")
+_SWAPPED_MARKS = str.maketrans(".,", ",.")
+_THOUSANDS = re.compile(r"(?<=\d)[\s'\u2019](?=\d{3}(?!\d))")
+
+
+class Table(NamedTuple):
+    rows: list[list[Cell]]
+    """The cells of the model's columns, in their order."""
+    decimal: str = "."
+
+
+def cells_of(rows: Rows, wanted: list[str | None]) -> Table:
+    """Finds the columns by the names in `wanted`. If the model has none, rows must have exactly its columns."""
+    if isinstance(rows, (str, os.PathLike)):
+        return _read_csv(Path(rows), wanted)
+    if hasattr(rows, "itertuples") and hasattr(rows, "columns"):
+        places = _places(list(rows.columns), wanted)
+        return Table([[_cell(row[at]) for at in places] for row in rows.itertuples(index=False, name=None)])
+    cells = []
+    places_by_names: dict[tuple[str, ...], list[int]] = {}
+    for row in rows:
+        if not isinstance(row, Mapping):
+            raise TypeError("Rows must be a list of dicts, a DataFrame or the path of a CSV file.")
+        names, values = tuple(row), list(row.values())
+        if names not in places_by_names:
+            places_by_names[names] = _places(names, wanted)
+        cells.append([_cell(values[at]) for at in places_by_names[names]])
+    return Table(cells)
+
+
+def _cell(value: Any) -> Cell:
+    if isinstance(value, str):
+        return value.strip()
+    if value is None or type(value).__name__ in ("NaTType", "NAType") or value != value:
+        return ""
+    if isinstance(value, date):
+        return value.isoformat()
+    if isinstance(value, numbers.Real) and not isinstance(value, bool):
+        return int(value) if isinstance(value, numbers.Integral) else float(value)
+    return str(value)
+
+
+def _places(given: Sequence[Any], wanted: list[str | None]) -> list[int]:
+    if all(name is None for name in wanted):
+        if len(given) != len(wanted):
+            raise ValueError(f"The rows have {len(given)} columns, but the model takes {len(wanted)} without names.")
+        return list(range(len(wanted)))
+    exact: dict[str, int] = {}
+    for at, name in enumerate(str(one).strip() for one in given):
+        # Columns with the same name are called a, a.1, a.2.
+        repeats = (f"{name}.{count}" for count in range(1, len(given)))
+        exact[next(one for one in repeats if one not in exact) if name in exact else name] = at
+    loose = {folded(name): at for name, at in reversed(exact.items())}
+    places = [exact.get(name or "", loose.get(folded(name or ""), -1)) for name in wanted]
+    lacking = [str(name) for name, at in zip(wanted, places, strict=True) if at < 0]
+    if lacking:
+        raise ValueError(f"The rows lack columns that the model needs: {', '.join(lacking)}. Add or rename them.")
+    return places
+
+
+def _read_csv(path: Path, wanted: list[str | None]) -> Table:
+    text = _decoded(path.read_bytes())
+    first_line = text.lstrip().partition("\n")[0]
+    separator = max(_SEPARATORS, key=first_line.count) if any(one in first_line for one in _SEPARATORS) else "\t"
+    reader = csv.reader(io.StringIO(text, newline=""), delimiter=separator, skipinitialspace=True)
+    stripped = ([cell.strip() for cell in record] for record in reader)
+    records = [record for record in stripped if any(record)]
+    if not records:
+        raise ValueError(f"{path} is empty.")
+    header = records[0]
+    places = _places(header, wanted)
+    if any(wanted):
+        records = [record for record in records if record != header]
+    for row, record in enumerate(records):
+        if len(record) <= max(places) or any(record[len(header) :]):
+            found = f"The row at index {row} of {path} has {len(record)} columns"
+            raise ValueError(f"{found}, but the table has {len(header)}. Fix or remove the row.")
+    decimal = _decimal_of(records[:_SNIFFED_ROWS], separator, path)
+    return Table([[record[at] for at in places] for record in records], decimal)
+
+
+def _decoded(content: bytes) -> str:
+    if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        return content.decode("utf-16")
+    try:
+        return content.decode("utf-8-sig")
+    except UnicodeDecodeError:
+        return content.decode("windows-1252")
+
+
+def _decimal_of(records: list[list[str]], separator: str, path: Path) -> str:
+    cells = [_THOUSANDS.sub("", split_unit(cell)[1]) for record in records for cell in record]
+    commas = sum(bool(_DECIMAL_COMMA.fullmatch(cell)) for cell in cells)
+    points = sum(bool(_DECIMAL_COMMA.fullmatch(cell.translate(_SWAPPED_MARKS))) for cell in cells)
+    ambiguous = next((cell for cell in cells if _EITHER.fullmatch(cell)), None)
+    if commas == points and separator != "," and ambiguous is not None:
+        raise ValueError(
+            f"{path} has {ambiguous}, in which the mark can separate thousands or decimals. "
+            "Read the file with pandas.read_csv and its argument decimal, and pass the DataFrame."
+        )
+    return "," if commas > points else "."
