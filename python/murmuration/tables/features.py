@@ -1,5 +1,6 @@
 """Turns cells into features by the columns of schema.json, as src/ml/data/features.ts does."""
 
+import re
 import warnings
 from collections import Counter
 from collections.abc import Hashable, Iterable
@@ -24,6 +25,9 @@ from .values import (
 
 Problem = Literal["missing", "invalid"]
 _CALENDAR_FEATURES = 3
+# Longer numbers can differ and yet be the same float.
+_MAX_CODE_DIGITS = 15
+_DECIMAL = re.compile(r"[+-]?(\d+(\.\d*)?|\.\d+)", re.ASCII)
 _EXPECTED = {
     "number": "a number",
     "boolean": "true or false",
@@ -44,11 +48,9 @@ class Column:
         self._has_codes = "codes" in fields
         names: list[str] = fields.get("categories", fields.get("codes", []))
         self._exact = {name: at for at, name in enumerate(names)}
-        self._folded = _unambiguous(map(folded, names))
-        # The category 1.0 of one format is 1 in another. Of several such categories the first counts, but no code.
-        numbers = [plain_number(name) for name in names]
-        first = {number: at for at, number in reversed(list(enumerate(numbers)))}
-        self._numbers = _unambiguous(numbers) if self._has_codes else first
+        self._loose = _unambiguous(map(_code_key if self._has_codes else folded, names))
+        # The category 1.0 of one format is 1 in another. Of several such categories the first counts.
+        self._numbers = {plain_number(name): at for at, name in reversed(list(enumerate(names)))}
         self._value_width = len(fields.get("categories", fields.get("effects", [0])))
         if self.kind == "date" and self._is_extended:
             self._value_width += _CALENDAR_FEATURES
@@ -84,8 +86,10 @@ class Column:
     def _index_of(self, text: str) -> int | None:
         if plain_text(text) in self._exact:
             return self._exact[plain_text(text)]
+        if self._has_codes:
+            return self._loose.get(_code_key(plain_text(text)))
         number = plain_number(text)
-        return self._folded.get(folded(text)) if number is None else self._numbers.get(number)
+        return self._loose.get(folded(text)) if number is None else self._numbers.get(number)
 
     def _category(self, at: int | None) -> list[float]:
         if self._has_codes:
@@ -107,6 +111,12 @@ class Column:
         if not isinstance(value, Date):
             return [value]
         return [value.wall_clock - value.offset, *(value.calendar() if self._is_extended else [])]
+
+
+def _code_key(text: str) -> str | float:
+    """Files differ in letter case, and the code 7.0 of one format is 7 in another. But 12E3 is not 12000."""
+    is_number = _DECIMAL.fullmatch(text) and sum(map(str.isdigit, text)) <= _MAX_CODE_DIGITS
+    return float(text) if is_number else folded(text)
 
 
 def _unambiguous(keys: Iterable[Hashable]) -> dict[Any, int]:

@@ -1,6 +1,7 @@
 /** Converts the cells of a table into the numbers that a model takes, according to the table's schema. Pure. */
 import { CALENDAR, writeCalendar } from './calendar.ts';
 import { codeOf } from './codes/code-index.ts';
+import { classesOfEffect } from './codes/effects.ts';
 import { indexOfName, listed, plainText } from './names.ts';
 import type { SourceColumn, TableSchema } from './schema.ts';
 import { splitUnit } from './text/units.ts';
@@ -22,11 +23,21 @@ export const valueWidthOf = (column: SourceColumn): number =>
 /** Number of features of a column. */
 export const widthOf = (column: SourceColumn): number => valueWidthOf(column) + Number(column.empty === 'feature');
 
-/** A name for each feature of a column, by which it is found in another export. No category has a control character. */
-export function featureNamesOf(column: SourceColumn): readonly string[] {
+/** What a feature is, by which it is found in another export. */
+export interface FeatureName {
+  /** `value` for a number or a category. Features with different roles never stand for each other. */
+  readonly role: string;
+  /** The category, or the classes whose effect it is. */
+  readonly name: string;
+}
+
+/** @param classes their names; none for regression */
+export function featureNamesOf(column: SourceColumn, classes: readonly string[]): readonly FeatureName[] {
+  const values = (column.categories ?? ['']).map((name) => ({ role: 'value', name }));
+  const effects = column.effects?.map((_, i) => ({ role: 'effect', name: classesOfEffect(classes, i).join() }));
   const parts = hasCalendar(column) ? CALENDAR.map(({ name }) => name) : [];
-  const values = column.categories ?? column.effects?.map((_, i) => `\0effect ${i}`) ?? ['', ...parts];
-  return column.empty === 'feature' ? [...values, '\0empty'] : values;
+  const further = column.empty === 'feature' ? [...parts, 'empty'] : parts;
+  return [...(effects ?? values), ...further.map((role) => ({ role, name: '' }))];
 }
 
 /** Index of each column's first feature. */

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { SplitRecord } from '../../api/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
+import { keysWithoutCodes, mostCodesIn } from './codes/coded-inputs.ts';
 import { divideByRank, type RowSets, type SplitSizes, testRowsAmong } from './content-split.ts';
 import type { Dataset } from './dataset.ts';
 import { DataError } from './errors.ts';
@@ -17,6 +18,8 @@ const MIN_ROWS = 20;
 const USUAL_REPEATS = 16;
 /** With fewer different rows than this, twice is enough. */
 const FEW_ROWS = 64;
+/** With this many different inputs for each code, nearly all rows get an effect from the other inputs of their code. */
+const INPUTS_PER_CODE = 4;
 
 const NOTHING_LEFT = {
   group:
@@ -153,9 +156,21 @@ function initialSplit(context: Context, resets: number): Choice {
     if (split !== undefined && split.test.length > 0) return split;
     throw new DataError('DataMalformed', NOTHING_LEFT[table.splitBy.kind]);
   }
-  const hasFewInputs = !hasPieces && table.rows >= distinct * (distinct < FEW_ROWS ? 2 : USUAL_REPEATS);
+  const hasFewInputs = !hasPieces && (areFew(distinct, table) || hasFewInputsPerCode(context));
   if (hasFewInputs || (isConstant && distinct === table.rows)) return byPosition(context, context);
   return byContent(context, unlimited) ?? byPosition(context, context);
+}
+
+const areFew = (inputs: number, { rows }: Dataset): boolean => rows >= inputs * (inputs < FEW_ROWS ? 2 : USUAL_REPEATS);
+
+/**
+ * Whether rows repeat because they consist of little more than a code. Keeping equal inputs together would then hold out whole codes, and
+ * none could be learned. If the other columns tell the rows apart, the repeats may be copies, whose code would give their label away.
+ */
+function hasFewInputsPerCode({ table, distinct }: Context): boolean {
+  if (table.rows < 2 * distinct || distinct >= INPUTS_PER_CODE * mostCodesIn(table)) return false;
+  const others = withTemporary(keysWithoutCodes(table), distinctOf);
+  return withTemporary(others, ({ length }) => areFew(length, table));
 }
 
 function byContent(context: Context, basis: SplitRecord): Choice | undefined {

@@ -3,11 +3,12 @@
 import type { DataSchema } from '../../api/index.ts';
 import { cut } from '../../lib/base/index.ts';
 import { columnsOf, momentsOf, robustTargetScaling, sampledRows, withoutOutliers } from './bins/column-statistics.ts';
+import { MAX_ENCODED_FEATURES } from './bins/encoding.ts';
 import { suggestArchitecture, suggestBins } from './bins/suggest-bins.ts';
 import { rowsOfCodes } from './codes/effects.ts';
 import { featureOf } from './codes/fit-codes.ts';
 import type { Dataset } from './dataset.ts';
-import { isExtended, widthOf } from './features.ts';
+import { isExtended, startsOf, valueWidthOf, widthOf } from './features.ts';
 import type { SourceColumn } from './schema.ts';
 import { scalingOf } from './split.ts';
 
@@ -62,17 +63,20 @@ export function suggestSchema(table: Dataset, isText: boolean, maxCodes = MAX_LI
     };
   }
   const sums = sumsOf(table, all);
-  const model = suggestArchitecture(table);
+  const starts = startsOf(schema.columns);
+  const ranked = schema.columns.map(
+    ({ codes }, i) => codes && frequentCodes(codes, featureOf(table, all, starts[i] as number)),
+  );
+  const fitting = codesThatFit(schema.columns, ranked, maxCodes);
+  const model = fitting === undefined ? {} : suggestArchitecture(table);
   const sample = model.architecture && columnsOf(table, sampledRows(all, table.columns));
   const numbers = schema.columns.filter(({ kind }) => kind === 'number' || kind === 'date').length;
-  let at = 0;
   const columns = schema.columns.flatMap((column, i): NonNullable<DataSchema['columns']> => {
     const { name = `column${i + 1}`, kind, categories, unit = table.timeUnits?.get(name), origin = 0 } = column;
     const fill = column.fill ?? undefined;
-    const start = at;
-    at += widthOf(column);
+    const start = starts[i] as number;
     if (column.codes !== undefined) {
-      const frequent = frequentCodes(column.codes, featureOf(table, all, start), maxCodes);
+      const frequent = (ranked[i] ?? []).slice(0, fitting ?? maxCodes).sort();
       if (frequent.length === 0) {
         warnings.push(
           `Column ${cut(name, 60)} is left out, since the schema would have to list its codes, which can identify people.`,
@@ -86,7 +90,8 @@ export function suggestSchema(table: Dataset, isText: boolean, maxCodes = MAX_LI
       return [{ name, categories: frequent }];
     }
     if (categories !== undefined) {
-      warnings.push(...rareNames(`Column ${cut(name, 60)} has rare categories`, categories, sums.subarray(start, at)));
+      const counts = sums.subarray(start, start + widthOf(column));
+      warnings.push(...rareNames(`Column ${cut(name, 60)} has rare categories`, categories, counts));
       return [{ name, categories: [...categories], ...(fill === undefined ? {} : { fill: String(fill) }) }];
     }
     const values = sample?.[start];
@@ -133,16 +138,34 @@ function fillOf({ kind, fill }: SourceColumn, offset = '0'): string {
   return kind === 'date' ? new Date(Number(offset) * 1000).toISOString().slice(0, 10) : offset;
 }
 
-/** The most frequent codes, in their order. @param indexes the code of each row */
-function frequentCodes(codes: readonly string[], indexes: Int32Array, limit: number): string[] {
+/** The codes that have enough rows, the most frequent first. @param indexes the code of each row */
+function frequentCodes(codes: readonly string[], indexes: Int32Array): string[] {
   const rows = rowsOfCodes(indexes, codes.length);
   return codes
     .map((code, at) => ({ code, count: rows[at] ?? 0 }))
     .filter(({ count }) => count >= MIN_ROWS)
     .sort((a, b) => b.count - a.count)
-    .slice(0, limit)
-    .map(({ code }) => code)
-    .sort();
+    .map(({ code }) => code);
+}
+
+/**
+ * How many codes of each column can be listed if preset tabular is to take the declared features; undefined if it cannot take the others.
+ * These are more than the table has: each code is one, and each column that may be empty has one for that, whether it is or not.
+ * @param ranked for each column of codes, those that could be listed
+ */
+function codesThatFit(
+  columns: readonly SourceColumn[],
+  ranked: readonly (readonly string[] | undefined)[],
+  maxCodes: number,
+): number | undefined {
+  const widthWith = (limit: number): number =>
+    columns.reduce((sum, column, i) => {
+      const codes = ranked[i];
+      const values = codes === undefined ? valueWidthOf(column) : Math.min(limit, codes.length);
+      return values === 0 ? sum : sum + values + Number(column.empty !== undefined);
+    }, 0);
+  for (let limit = maxCodes; limit >= 0; limit--) if (widthWith(limit) <= MAX_ENCODED_FEATURES) return limit;
+  return undefined;
 }
 
 function targetOf({ labels, schema }: Dataset): NonNullable<DataSchema['target']> {

@@ -30,6 +30,8 @@ const DATES = [
 ];
 const KNOWN = ['007', 'AB', 'Köln', 'None', 'ab', 'car'];
 const effects = [KNOWN.map((_, i) => (i + 1) / 8), KNOWN.map((_, i) => -(i + 1) / 4)];
+const NUMERIC_CODES = ['12000', '1234567890123456789', '123456789012345', '5E2'];
+const NEAR_CODES = [...NUMERIC_CODES, '12E3', '12000.0', '1234567890123456790', '+123456789012345', '5e2', '500'];
 
 const CASES: readonly (readonly [SourceColumn, readonly string[]])[] = [
   [{ name: 'number', kind: 'number' }, NUMBERS],
@@ -44,6 +46,7 @@ const CASES: readonly (readonly [SourceColumn, readonly string[]])[] = [
   [{ name: 'category with gaps', kind: 'category', categories: KNOWN, fill: null, empty: 'feature' }, NAMES],
   [{ name: 'code', kind: 'category', codes: KNOWN, effects, fill: null }, NAMES],
   [{ name: 'code with gaps', kind: 'category', codes: KNOWN, effects, fill: null, empty: 'feature' }, NAMES],
+  [{ name: 'numeric code', kind: 'category', codes: NUMERIC_CODES, effects: [[1, 2, 3, 4]], fill: null }, NEAR_CODES],
   [{ name: 'filled date', kind: 'date', fill: 1.7e9 }, DATES],
   [{ name: 'calendar', kind: 'date', dates: 'monthFirst', fill: null }, DATES],
   [{ name: 'calendar with gaps', kind: 'date', dates: 'dayFirst', fill: null, empty: 'feature', mean: 1.7e9 }, DATES],

@@ -1,6 +1,9 @@
 /** Finds a cell among thousands of codes in constant time. Pure. */
 import { folded, plainText } from '../names.ts';
-import { plainNumber } from '../text/values.ts';
+
+/** Longer numbers can differ and yet be the same float. */
+const MAX_DIGITS = 15;
+const DECIMAL = /^[+-]?(\d+(\.\d*)?|\.\d+)$/;
 
 interface CodeIndex {
   readonly exact: ReadonlyMap<string, number>;
@@ -10,10 +13,10 @@ interface CodeIndex {
 
 const indexes = new WeakMap<readonly string[], CodeIndex>();
 
-/** Files differ in letter case, and the code 7.0 of one format is 7 in another. */
+/** Files differ in letter case, and the code 7.0 of one format is 7 in another. But 12E3 is not 12000. */
 function looseKey(text: string): string | number {
-  const value = plainNumber(text);
-  return Number.isNaN(value) ? folded(text) : value;
+  const isNumber = DECIMAL.test(text) && text.replaceAll(/\D/g, '').length <= MAX_DIGITS;
+  return isNumber ? Number(text) : folded(text);
 }
 
 function indexOf(codes: readonly string[]): CodeIndex {

@@ -10,7 +10,7 @@ import { isListed, isMissing } from '../text/values.ts';
 export const MAX_CODES = 500_000;
 export const MAX_CODE_LENGTH = 128;
 /** A column in which a larger share of the cells differ names its rows. */
-const MAX_UNIQUE_SHARE = 0.9;
+export const MAX_UNIQUE_SHARE = 0.9;
 
 export class CodeSurvey {
   readonly #at: number;

@@ -17,6 +17,10 @@ export type Effects = readonly (readonly number[])[];
 /** One for a quantity or two classes, else one for each class. @param classes 0 for regression */
 export const effectCount = (classes: number): number => (classes <= 2 ? 1 : Math.min(classes, MAX_EFFECTS));
 
+/** The classes whose share of a code's rows an effect measures. */
+export const classesOfEffect = (classes: readonly string[], effect: number): readonly string[] =>
+  classes.length <= 2 ? classes.slice(1) : classes.filter((_, label) => label % MAX_EFFECTS === effect);
+
 export interface CodedRows {
   /** For each row, the index of its code; -1 if it has none. */
   readonly codes: Int32Array;

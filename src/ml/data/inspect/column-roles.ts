@@ -1,5 +1,5 @@
 /** Guesses what the columns of a table are for: label, text, identifier or leak. Pure. */
-import { MAX_CODE_LENGTH } from '../codes/code-survey.ts';
+import { MAX_CODE_LENGTH, MAX_UNIQUE_SHARE } from '../codes/code-survey.ts';
 import { DataError } from '../errors.ts';
 import { listed } from '../names.ts';
 import { looksLikeQuantity, quantityOf } from '../quantities.ts';
@@ -67,10 +67,33 @@ export class SampledColumn {
     return new Set(this.#present.filter(isWord)).size >= Math.min(MIN_ROWS, this.#distinct);
   }
 
-  /** Whether it has too many words for categories, but they repeat, as the numbers of products do. */
-  get hasCodes(): boolean {
+  /**
+   * Whether it has too many words for categories, but they repeat, as the numbers of products do.
+   * @param share of the table's rows that the sample has
+   */
+  hasCodes(share: number): boolean {
     const isShort = this.#present.every(({ length }) => length <= MAX_CODE_LENGTH);
-    return this.isFreeText && !this.isUnique(0.5) && isShort && !this.hasWords(SENTENCE_WORDS);
+    // The sample is read as validators read the table, so its own cells must repeat too.
+    const isRepeated = 2 * this.valuesInTable(share) < this.#present.length / share && !this.isUnique(MAX_UNIQUE_SHARE);
+    return this.isFreeText && isRepeated && isShort && !this.hasWords(SENTENCE_WORDS);
+  }
+
+  /**
+   * Estimates the number of different values in the whole table from those that the sample has once and twice (Chao and Lin 2012).
+   * @param share of the table's rows that the sample has
+   */
+  valuesInTable(share: number): number {
+    const counts = [...Map.groupBy(this.#present, (cell) => cell).values()].map(({ length }) => length);
+    const [once = 0, twice = 0] = [1, 2].map((times) => counts.filter((count) => count === times).length);
+    if (share === 1 || once === 0) return this.#distinct;
+    return this.#distinct + once ** 2 / (2 * twice + (once * share) / (1 - share));
+  }
+
+  /** Whether most cells mean nothing to a language model, since each of their parts has a digit: U17, SW1A 1AA. */
+  get isOpaque(): boolean {
+    const isOpaque = (cell: string): boolean =>
+      !/\p{Lo}/u.test(cell) && cell.split(' ').every((part) => /\d/.test(part));
+    return 2 * this.#present.filter(isOpaque).length > this.#present.length;
   }
 
   /** Whether it has few values, of which some are numbers and many are not: 1, 2, 3+. */

@@ -1,6 +1,7 @@
 /** Guesses the task of a table from a sample, and reads that sample as validators will read all rows. */
 import { defined } from '../../../lib/base/index.ts';
 import { suggestArchitecture } from '../bins/suggest-bins.ts';
+import { MAX_CODES } from '../codes/code-survey.ts';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { readTextExamples } from '../examples/text-examples.ts';
@@ -86,7 +87,7 @@ async function inspectRows(
   const isSampled = !isWhole && records.length < rows;
   const guess: Guess = isSettled
     ? { task: given.task === 'regression' ? given.task : 'classification', data: present, notes: [] }
-    : guessSettings(table, layout, records, { ...options, isSampled });
+    : guessSettings(table, layout, records, { ...options, share: isSampled ? records.length / rows : 1 });
   const wanted = { ...given, ...guess.data, task: guess.task };
   const sample = isSampled
     ? {
@@ -157,13 +158,14 @@ async function labelOf(table: CellTable, given: CsvOptions, context: ReadContext
   return guessLabel(table.name, others.map(columnsIn(table, layout, layout.sample))).name;
 }
 
+/** @param options `share` is that of the table's rows which are among the records */
 function guessSettings(
   table: CellTable,
   layout: Layout,
   records: readonly TableRecord[],
-  options: InspectOptions & { readonly isSampled: boolean },
+  options: InspectOptions & { readonly share: number },
 ): Guess {
-  const { spec, keep = [], isPretrained } = options;
+  const { spec, keep = [], isPretrained, share } = options;
   const columnAt = columnsIn(table, layout, records, spec.missingValues);
   const label = columnAt(layout.labelAt);
   const isRegression =
@@ -190,13 +192,17 @@ function guessSettings(
     .filter((one) => one.isFreeText || (identifiers.includes(one.name) && one.isUnique(0.9)));
   const sentences = features.filter((one) => one.hasWords(SENTENCE_WORDS));
   const others = layout.features.length - new Set([...textual, ...sentences]).size;
-  const isText = isPretrained === true || others === 0 || (sentences.length > 0 && others <= MAX_BESIDE_TEXTS);
+  const isExtended = spec.columnEncoding === 'extended';
+  const coded = isExtended ? codedAmong(textual, share) : [];
+  const hasOnlyCodes =
+    coded.some((one) => one.isOpaque) &&
+    textual.every((one) => one.isOpaque || identifiers.includes(one.name) || (coded.includes(one) && !one.hasWords(2)));
+  const isText =
+    isPretrained === true || (sentences.length > 0 ? others <= MAX_BESIDE_TEXTS : others === 0 && !hasOnlyCodes);
   const text = spec.text ?? (isText ? textColumns(table.name, features) : undefined);
   if (text !== undefined)
     return { task, data: { label: label.name, text: [...text], missing: spec.missing ?? 'drop' }, notes: doubts };
 
-  const isExtended = spec.columnEncoding === 'extended';
-  const coded = isExtended ? textual.filter((one) => one.hasCodes) : [];
   const unused = textual.filter((one) => !coded.includes(one));
   const used = features.filter((one) => !unused.includes(one));
   const codes = used.filter((one) => one.hasMixedCodes && !spec.categories?.includes(one.name));
@@ -221,9 +227,15 @@ function guessSettings(
             `Used as categories, since they have words among their numbers: ${listedInFull(namesOf(codes))}. ` +
               'If a word means a missing number, add it to data.missingValues.',
           ]),
-      ...(options.isSampled ? [] : constantNotes(used)),
+      ...(share < 1 ? [] : constantNotes(used)),
     ],
   };
+}
+
+/** The columns with codes, without those that have more of them than validators take. */
+function codedAmong(columns: readonly SampledColumn[], share: number): readonly SampledColumn[] {
+  const coded = columns.filter((one) => one.hasCodes(share));
+  return coded.filter((one) => one.valuesInTable(share) <= MAX_CODES / coded.length);
 }
 
 /** With `fill`, later exports and rows to predict may have gaps too. A label cannot be filled. @throws DataError if `drop` loses much */

@@ -69,11 +69,31 @@ function separatorOf(lines: Lines): Separator {
   let best: Separator = ',';
   let most = 0;
   for (const separator of SEPARATORS) {
+    if (separator === 'blanks' && hasCommaHeader(lines)) continue;
     // Blanks also occur between words.
     const fit = scoreOf(recordsIn(lines, separator)) - (separator === 'blanks' ? BLANKS_PENALTY : 0);
     if (fit > most) [best, most] = [separator, fit];
   }
   return best;
+}
+
+/**
+ * Whether the first line names the cells between commas, and not those between blanks, as `sku,label` does above `P1,class 1`. Without
+ * such a header, these rows cannot be told from `Smith,John 34`.
+ */
+function hasCommaHeader(lines: Lines): boolean {
+  const text = lines.find((line) => line.text.trim() !== '')?.text ?? '';
+  // A title or a comment can have commas too.
+  if (COMMENT.test(text) || /,\s/.test(text.trim())) return false;
+  const [header, ...rows] = recordsIn(lines, ',');
+  const [words, ...below] = recordsIn(lines, 'blanks');
+  if (header === undefined || words === undefined || header.cells.length !== usualWidth(rows)) return false;
+  // R writes no name above the names of the rows.
+  const unnamed = usualWidth(below) - words.cells.length;
+  if (words.cells.length > 1 && (unnamed === 0 || unnamed === 1)) return false;
+  const hasOtherComma = (cell: string): boolean =>
+    cell.includes(',') && Number.isNaN(numberOf(splitUnit(cell)?.number ?? cell, 'comma'));
+  return header.cells.length > 1 && 2 * below.filter(({ cells }) => cells.some(hasOtherComma)).length > below.length;
 }
 
 /** Whether the table is plain numbers separated by commas, with or without a header. Then nothing else is tried. */

@@ -1,10 +1,10 @@
 /** Converts weights for data whose columns, categories or classes are in another order, or are scaled in another way. Pure. */
 
 import { deepEqual } from '../../../lib/base/index.ts';
-import { featureNamesOf } from '../../data/index.ts';
 import type { NamedTensor } from '../types.ts';
 import { convertRamps, type EarlierFeature } from './convert-ramps.ts';
 import type { ModelDescription } from './description.ts';
+import { classNamesOf, earlierClassesOf, earlierFeaturesOf, namedFeaturesOf } from './earlier-places.ts';
 import { scalingAt } from './feature-scaling.ts';
 import { GRAPH_INPUT, type GraphLayer, graphOf } from './graph.ts';
 
@@ -25,7 +25,7 @@ export function needsConversion(from: ModelDescription, to: ModelDescription): b
     shape,
   ];
   const meaning = (one: ModelDescription) => [
-    featureNames(one),
+    namedFeaturesOf(one),
     one.schema?.classes,
     one.scaling,
     one.encoding,
@@ -84,13 +84,10 @@ function earlierFeatures(
   to: ModelDescription,
   isRescaled: boolean,
 ): (feature: number) => EarlierFeature | undefined {
-  const sources = sourcesOf(featureNames(from), featureNames(to), Math.max(from.columns, to.columns));
-  const [earlierColumns, columns] = [columnNames(from), columnNames(to)];
+  const sources = earlierFeaturesOf(from, to);
   return (present) => {
-    const feature = sources[present] ?? present;
-    const [was = '', is = ''] = [earlierColumns[feature], columns[present]];
-    // A category or a column can be renamed, but no category moves to another column.
-    if (was !== is && (columns.includes(was) || earlierColumns.includes(is))) return undefined;
+    const feature = sources[present];
+    if (feature === undefined) return undefined;
     const [before, now] = [scalingAt(from.scaling, feature), scalingAt(to.scaling, present)];
     return {
       feature,
@@ -106,7 +103,11 @@ function convertInput(
   isRescaled: boolean,
 ): void {
   const old = kernel.slice();
-  for (const [row, source] of sourcesOf(featureNames(from), featureNames(to), to.columns).entries()) {
+  for (const [row, source] of earlierFeaturesOf(from, to).entries()) {
+    if (source === undefined) {
+      kernel.fill(0, row * units, (row + 1) * units);
+      continue;
+    }
     const now = scalingAt(to.scaling, row);
     const before = isRescaled ? scalingAt(from.scaling, source) : now;
     // A constant column has the factor 0.
@@ -122,9 +123,8 @@ function convertInput(
 /** A kernel or bias of the output for another number of classes. A new class starts as the mean of the others, so it is never predicted. */
 function withClasses(tensor: NamedTensor, from: ModelDescription, to: ModelDescription): NamedTensor {
   if (tensor.shape.at(-1) !== from.classes) return tensor;
-  const namesOf = ({ schema, classes }: ModelDescription) => schema?.classes ?? [...Array(classes).keys()].map(String);
-  const places = new Map(namesOf(from).map((name, i) => [name, i]));
-  const sources = namesOf(to).map((name) => places.get(name) ?? -1);
+  const places = new Map(classNamesOf(from).map((name, i) => [name, i]));
+  const sources = classNamesOf(to).map((name) => places.get(name) ?? -1);
   const rows = tensor.data.length / from.classes;
   const data = new Float32Array(rows * to.classes);
   for (let row = 0; row < rows; row++) {
@@ -139,7 +139,7 @@ function withClasses(tensor: NamedTensor, from: ModelDescription, to: ModelDescr
 }
 
 function reorderClasses({ kernel, bias, units }: Dense, from: ModelDescription, to: ModelDescription): void {
-  const sources = sourcesOf(from.schema?.classes ?? [], to.schema?.classes ?? [], units);
+  const sources = earlierClassesOf(from, to, units);
   for (const values of [kernel, bias])
     values?.set(values.map((_, i) => values[i - (i % units) + (sources[i % units] ?? 0)] ?? 0));
 }
@@ -153,21 +153,3 @@ function rescaleTarget(
   kernel.set(kernel.map((weight) => (weight * to.factor) / from.factor));
   bias?.set(bias.map((value) => (value / from.factor + from.offset - to.offset) * to.factor));
 }
-
-/** The earlier index of each name. New names take the places that are left in their order, so renaming changes nothing. */
-function sourcesOf(before: readonly string[], now: readonly string[], length: number): number[] {
-  const places = new Map(before.map((name, i) => [name, i]));
-  const found = Array.from({ length }, (_, i) => places.get(now[i] ?? ''));
-  const taken = new Set(found);
-  const left = [...found.keys()].filter((i) => !taken.has(i)).values();
-  return found.map((place, i) => place ?? left.next().value ?? i);
-}
-
-/** The column of each feature. */
-const columnNames = ({ schema }: ModelDescription): string[] =>
-  (schema?.columns ?? []).flatMap((column, i) => featureNamesOf(column).map(() => column.name ?? String(i)));
-
-const featureNames = ({ schema }: ModelDescription): string[] =>
-  (schema?.columns ?? []).flatMap((column, i) =>
-    featureNamesOf(column).map((one) => JSON.stringify([column.name ?? i, one])),
-  );

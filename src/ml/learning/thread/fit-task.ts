@@ -1,5 +1,5 @@
 import { isTabular } from '../../../api/index.ts';
-import { type Dataset, labelsAt, ModelError, type Rows, robustTargetScaling } from '../../data/index.ts';
+import { type Dataset, type Labels, labelsAt, ModelError, type Rows, robustTargetScaling } from '../../data/index.ts';
 import type { LearnableModelSpec } from '../spec.ts';
 import { classWeightsOf } from '../task/class-weights.ts';
 import { targetScalingOf } from '../task/regression.ts';
@@ -24,10 +24,7 @@ export function fitTask(spec: LearnableModelSpec, table: Dataset, rows: Rows, gi
       throw new ModelError('data.schema.target.factor is 0. Set it to 1 / standard deviation of the labels.');
     const scalingOf = isTabular(spec) ? robustTargetScaling : targetScalingOf;
     const { offset, factor } = given ?? declared ?? scalingOf(labels());
-    // With a schema, the labels may be a validator's own, on which a version must not depend.
-    const nonNegative =
-      spec.data.columnEncoding === 'extended' &&
-      (target === undefined ? labels().every((label) => label >= 0) : (target.nonNegative ?? given?.nonNegative));
+    const nonNegative = spec.data.columnEncoding === 'extended' && isNonNegative(spec, labels(), given);
     return taskOf({
       task,
       architecture,
@@ -43,4 +40,28 @@ export function fitTask(spec: LearnableModelSpec, table: Dataset, rows: Rows, gi
   if (learning.classWeights === undefined) return taskOf({ architecture, classes });
   const names = Array.from({ length: classes }, (_, label) => schema?.classes?.[label] ?? String(label));
   return taskOf({ architecture, classes, classWeights: classWeightsOf(learning.classWeights, names, labels()) });
+}
+
+/** Whether predictions are clipped at 0. A restored version keeps its way, unless negative labels could not be learned with it. */
+function isNonNegative({ data }: LearnableModelSpec, labels: Labels, given: TargetScaling | undefined): boolean {
+  const target = data.schema?.target;
+  if (target?.nonNegative !== undefined) return target.nonNegative;
+  const hasNegative = labels.some((label) => label < 0);
+  if (target === undefined) return !hasNegative && (given === undefined || given.nonNegative === true);
+  if (given?.nonNegative !== true) return false;
+  if (!hasNegative) return true;
+  // With a schema, the labels may be a validator's own, on which a version must not depend.
+  throw new ModelError(
+    'The model of architecture.from predicts no negative values, but the labels have some. ' +
+      'Set data.columnEncoding to extended and data.schema.target.nonNegative to false.',
+  );
+}
+
+/** Says so if a restored version answers differently than before, because its labels have changed. */
+export function targetNotes({ data }: LearnableModelSpec, task: Task, given?: TargetScaling): readonly string[] {
+  return data.schema === undefined && given?.nonNegative === true && task.output.scaling?.nonNegative !== true
+    ? [
+        'Some labels are negative now, so the model of architecture.from no longer answers 0 in place of negative values.',
+      ]
+    : [];
 }

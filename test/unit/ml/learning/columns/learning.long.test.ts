@@ -99,6 +99,11 @@ describe('codes', () => {
     expect(accuracyOf(running, products(codes, 2000, 2, classes))).toBeGreaterThan(0.85);
   });
 
+  it('are learned if the table has nothing else', async () => {
+    const only = (seed: number) => products(400, 4000, seed).map((row) => ({ ...row, weight: 1 }));
+    expect(accuracyOf(train(await started(extended(only(1))), 20), only(2))).toBeGreaterThan(0.85);
+  });
+
   it('answer as before when a version is restored with other rows', async () => {
     const before = train(await started(extended(products(400, 2000, 1, 3))), 5);
     const after = await restore(

@@ -1,0 +1,18 @@
+import { expect, it } from 'vitest';
+import { dialectOf } from '../../../../../src/ml/data/text/dialect.ts';
+
+it.each([
+  ['labels with a number', 'order,sku,weight,label', 'O-0,P188,5274,class 1', ','],
+  ['texts with the same number of words', 'review text,label', 'room 12 was fine,good', ','],
+  ['decimal commas', 'width height label', '1,5 2,5 1', 'blanks'],
+  ['decimal commas without a header', '1,5 2,5 1', '1,5 2,5 1', 'blanks'],
+  ['decimal commas below a title', 'width,height,label', '1,5 2,5 1', 'blanks'],
+  ['commas in a column', 'name age label', 'Smith,John 34 1', 'blanks'],
+  ['commas in a column and its name', 'last,first age label', 'Smith,John 34 1', 'blanks'],
+  ['commas in a column without a header', 'Smith,John 34 1', 'Smith,John 34 1', 'blanks'],
+  ['commas in a column below a title', 'Patients seen in May, 2024', 'Smith,John 34 1', 'blanks'],
+  ['commas in a column beside names of rows', 'last,first age label', '7 Smith,John 34 1', 'blanks'],
+])('tells commas from blanks for %s', (_, first, row, separator) => {
+  const lines = [first, ...Array<string>(100).fill(row)].map((text, i) => ({ text, row: i + 1 }));
+  expect(dialectOf(lines, 'rows.txt').separator).toBe(separator);
+});
