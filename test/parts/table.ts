@@ -77,7 +77,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'unit/client/upload/*',
       'unit/validator/uploads/*',
       'unit/validator/{new-export,own-data,own-export}.long',
-      'scenario/{bad-input,bucket,later-data,long-life}.long',
+      'scenario/{bad-input,bucket,later-data,long-life,tables/*}.long',
     ],
     sources: [
       'src/ml/data',
