@@ -37,9 +37,15 @@ test.runIf(hasHistory())(
 
     const { lasting } = await run(previous, '0.3.0');
     onTestFinished(() => previous.client.close());
-    // One validator may have voted on a height just above its own age, and then goes on from that version.
-    const continued = { lasting, starts: expect.arrayContaining(['checkpoint']) };
-    expect(await run(home, releaseVersion())).toEqual(continued);
-    expect(await run(previous, '0.3.0')).toEqual(continued);
+    for (const [program, release] of [
+      [home, releaseVersion()],
+      [previous, '0.3.0'],
+    ] as const) {
+      const after = await run(program, release);
+      expect(after.lasting, release).toEqual(lasting);
+      // One validator may have voted on a height just above its own age, and then goes on from that version.
+      expect(after.starts, release).toContain('checkpoint');
+      expect(after.starts, release).not.toContain('scratch');
+    }
   },
 );
