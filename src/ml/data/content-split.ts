@@ -35,7 +35,10 @@ export interface DivideOptions extends SplitSizes {
 const timeBits = new DataView(new ArrayBuffer(8));
 
 /**
- * The rank of a time: the later, the lower. It has the first 52 bits of the size of the number, which tell dates a millisecond apart.
+ * The rank of a time: the later, the lower. Ranks are whole numbers, but times can be any number. The bits of a positive float64, read
+ * as a whole number, have the order of its value, so `size` is the first 52 of them after the sign. These tell dates a millisecond apart.
+ * For example, 1 has the size 1023 * 2^41, and 2 has 1024 * 2^41. The times 2, 1, 0 and -1 get the ranks 2^52 - 1024 * 2^41,
+ * 2^52 - 1023 * 2^41, 2^52 and 2^52 + 1023 * 2^41.
  * Stored splits refer to these ranks, so they must never change.
  */
 function rankOfTime(time: number): number {

@@ -15,6 +15,31 @@ export function withTemporary<Values extends ArrayBufferView, T>(array: Values, 
   return result;
 }
 
+/** Collects a number for each row, while it is not known how many rows there are. */
+export class GrowingArray {
+  #values = new Float64Array(1024);
+  #length = 0;
+
+  get length(): number {
+    return this.#length;
+  }
+
+  push(value: number): void {
+    if (this.#length === this.#values.length) {
+      const larger = new Float64Array(2 * this.#length);
+      larger.set(this.#values);
+      free(this.#values);
+      this.#values = larger;
+    }
+    this.#values[this.#length++] = value;
+  }
+
+  /** The numbers, without spare room. Can be called once. */
+  finish(): Float64Array {
+    return withTemporary(this.#values, (values) => values.slice(0, this.#length));
+  }
+}
+
 /** Like `rows.filter`. */
 export function rowsWhere(rows: Int32Array, isKept: (row: number, at: number) => boolean): Int32Array {
   return withTemporary(new Int32Array(rows.length), (kept) => {

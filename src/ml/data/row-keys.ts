@@ -6,7 +6,7 @@
 import { hash } from 'node:crypto';
 import type { Dataset } from './dataset.ts';
 import { originsOf } from './features.ts';
-import { free, withTemporary } from './row-arrays.ts';
+import { GrowingArray } from './row-arrays.ts';
 import type { SourceColumn } from './schema.ts';
 import { mix } from './validation-rows.ts';
 
@@ -30,8 +30,7 @@ export class RowKeys {
   readonly #categories: readonly (readonly number[] | undefined)[];
   readonly #float = new Float32Array(1);
   readonly #bits = new Int32Array(this.#float.buffer);
-  #keys = new Float64Array(1024);
-  #rows = 0;
+  readonly #keys = new GrowingArray();
   #high = 0;
   #low = 0;
 
@@ -65,18 +64,12 @@ export class RowKeys {
 
   /** Keeps the key of the cells since `begin`. */
   end(): void {
-    if (this.#rows === this.#keys.length) {
-      const larger = new Float64Array(2 * this.#rows);
-      larger.set(this.#keys);
-      free(this.#keys);
-      this.#keys = larger;
-    }
-    this.#keys[this.#rows++] = joined(this.#high, this.#low);
+    this.#keys.push(joined(this.#high, this.#low));
   }
 
   /** Can be called once. */
   finish(): Float64Array {
-    return withTemporary(this.#keys, (keys) => keys.slice(0, this.#rows));
+    return this.#keys.finish();
   }
 
   #add(column: number, bits: number): void {

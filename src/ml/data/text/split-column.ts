@@ -5,7 +5,7 @@ import { DataError } from '../errors.ts';
 import { repeatNotes } from '../given-split.ts';
 import { folded } from '../names.ts';
 import type { Problems } from '../problems.ts';
-import { free, withTemporary } from '../row-arrays.ts';
+import { GrowingArray } from '../row-arrays.ts';
 import { keyOfText } from '../row-keys.ts';
 import type { CellTable } from './cell-table.ts';
 import type { TableRecord } from './cells.ts';
@@ -88,8 +88,7 @@ export class SplitColumn {
   readonly #table: SplitSource;
   readonly #kind: SplitWay['kind'];
   readonly #order: DateOrder | undefined;
-  #values = new Float64Array(1024);
-  #rows = 0;
+  readonly #values = new GrowingArray();
   #value = 0;
   #emptyRows = 0;
   /** The first time decides, since dates and numbers cannot be compared. */
@@ -123,18 +122,12 @@ export class SplitColumn {
   }
 
   keep(): void {
-    if (this.#rows === this.#values.length) {
-      const larger = new Float64Array(2 * this.#rows);
-      larger.set(this.#values);
-      free(this.#values);
-      this.#values = larger;
-    }
-    this.#values[this.#rows++] = this.#value;
+    this.#values.push(this.#value);
   }
 
   /** @throws DataError if no row is left because the column is empty */
   checkNotEmpty(): void {
-    if (this.#rows > 0 || this.#emptyRows === 0) return;
+    if (this.#values.length > 0 || this.#emptyRows === 0) return;
     throw new DataError(
       'DataMalformed',
       `Column ${this.#name} of ${this.#table.source.name} is empty. Set data.split.${this.#kind} to another column.`,
@@ -143,7 +136,7 @@ export class SplitColumn {
 
   /** The table with the values of its rows. Can be called once. */
   finish(table: Dataset): Dataset {
-    const values = withTemporary(this.#values, (all) => all.slice(0, this.#rows));
+    const values = this.#values.finish();
     const empty = `Rows without a ${this.#kind} in column ${this.#name} are left out: ${this.#emptyRows}.`;
     const notes = [
       ...(this.#emptyRows === 0 ? [] : [empty]),
