@@ -247,7 +247,7 @@ async function readForNewModel(flags: DataFlags, io: Io): Promise<{ readonly spe
 async function reviewed(table: Table, { file, labels }: DataFlags, spec: TableSpec, io: Io): Promise<Table> {
   if (spec.text === undefined && !table.schema?.columns.length) return table;
   try {
-    const notes = await withFile({ file, spec, labels }, io, (...opened) => reviewTable(...opened, table.notes ?? []));
+    const notes = await withFile({ file, spec, labels }, io, (...opened) => reviewTable(...opened, table));
     return { ...table, notes };
   } catch (error) {
     table.close();

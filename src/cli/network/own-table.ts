@@ -27,13 +27,9 @@ export function readingOf(own: OwnFileFlags): OwnReading {
   return defined({ label, dialect });
 }
 
-/** Only `murmur train` has --group and --time. */
-const withoutSplitFlags = (note: string): string =>
-  note.replace(/set --(group|time) to/, 'pass a Model with --model, and set its data.split.$1 to');
-
 /** The spec of a Model for tables like this one. It holds out random rows. @throws CommandError */
 export async function suggestSpec(flags: InspectFlags, io: Io) {
-  const found = await inspectFile({ ...flags, givenSets: false }, io);
+  const found = await inspectFile({ ...flags, givenSets: false }, io, { isForInvitation: true });
   if (found.kind !== 'table') {
     throw usageError(
       `A Model is suggested only for a table of numbers and categories, which ${flags.file} is not.`,
@@ -46,8 +42,7 @@ export async function suggestSpec(flags: InspectFlags, io: Io) {
     // Codes can be those of customers or patients, so an invitation lists them only if its Model does.
     const { schema, architecture, warnings } = suggestSchema(table, false, 0);
     io.note(`${flags.file}: ${taskText(found)}`);
-    const notes = found.notes.filter((note) => !note.startsWith('Used as codes'));
-    for (const note of [...notes.map(withoutSplitFlags), ...warnings]) io.note(`! ${printable(note)}`);
+    for (const note of [...found.notes, ...warnings]) io.note(`! ${printable(note)}`);
     const { label, missing, missingValues, columnEncoding } = data;
     return {
       ...defined({ task, architecture }),

@@ -8,6 +8,7 @@ import { defined } from '../../lib/base/index.ts';
 import {
   DataError,
   type Inspection,
+  numberingNote,
   type OnDataProgress,
   Refusal,
   type TableSpec,
@@ -36,13 +37,15 @@ interface InspectFileOptions {
   /** The spec of the Model that gets the file, if that exists. Flags replace its fields. */
   readonly earlier?: TrainingSpec | undefined;
   readonly onProgress?: OnDataProgress;
+  /** Whether the Model is suggested for an invitation, whose command has no --group and --time. */
+  readonly isForInvitation?: boolean;
 }
 
 /** @throws CommandError if the file cannot be learned from, its label is in doubt, or a column gives the label away */
 export async function inspectFile(
   flags: InspectFlags,
   io: Io,
-  { earlier, onProgress }: InspectFileOptions = {},
+  { earlier, onProgress, isForInvitation }: InspectFileOptions = {},
 ): Promise<FileInspection> {
   const { task, format, columnEncoding = 'extended', ...fields } = specOf(flags);
   const ignore = fields.ignore && [...new Set([...(earlier?.data.ignore ?? []), ...fields.ignore])];
@@ -51,7 +54,13 @@ export async function inspectFile(
     ...(earlier ? tableSpecOf(earlier.data, earlier.task ?? 'classification') : { task, format, columnEncoding }),
     ...given,
   };
-  const options = { spec, keep: flags.keep, isPretrained: flags.base !== undefined, isSettled: earlier !== undefined };
+  const options = {
+    spec,
+    keep: flags.keep,
+    isPretrained: flags.base !== undefined,
+    isSettled: earlier !== undefined,
+    isForInvitation,
+  };
   const watch: OnDataProgress = (progress) => {
     io.signal.throwIfAborted();
     onProgress?.(progress);
@@ -87,15 +96,19 @@ export async function inspectFile(
       `Use ${flag('--ignore', flags.ignore)}. If that is known when you predict, use ${flag('--keep', flags.keep)}.`,
     );
   }
-  const notes = found.notes.filter((note) => !note.startsWith('Classes are numbered')).map(inFlags);
+  // The line of the task names the classes, and users of these commands never see their numbers.
+  const numbering = numberingNote(classes);
+  const notes = found.notes.filter((note) => note !== numbering).map(isForInvitation ? inReadingFlags : inFlags);
   return { ...found, data: { ...given, ...found.data }, notes };
 }
 
 /** Replaces the fields of a Model in a message with the flags that set them. */
 export const inFlags = (message: string): string =>
+  inReadingFlags(message).replaceAll(/\bdata\.split\.(group|time)\b/g, '--$1');
+
+const inReadingFlags = (message: string): string =>
   printable(message)
     .replaceAll(/\bdata\.dialect\.(\w+)( to )?/g, (_, field, to) => `--dialect ${field}${to ? '=' : ''}`)
-    .replaceAll(/\bdata\.split\.(group|time)\b/g, '--$1')
     .replaceAll('data.split.testRows', '--test-rows')
     .replaceAll('data.columnEncoding', '--column-encoding')
     .replaceAll('data.missingValues', '--missing-values')

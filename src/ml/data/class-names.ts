@@ -37,6 +37,10 @@ export interface Classes {
   readonly notes: readonly string[];
 }
 
+/** The note that a table with these classes gets. */
+export const numberingNote = (names: readonly string[]): string =>
+  `Classes are numbered as follows: ${preview(names.map((name, i) => `${name} is ${i}`))}.`;
+
 /** With at least this many rows per class, numbers such as 2 and 4 are treated as labels, not as measurements. */
 const ROWS_PER_CLASS = 5;
 
@@ -194,7 +198,7 @@ export class ClassNames {
       relabelled: texts.map((text, i) => order.get(areNumbers ? String(numbers[i]) : text) ?? 0),
       notes: [
         ...(several ? [`${several}, and each combination is a class of its own. ${SEVERAL_LABELS_ADVICE}`] : []),
-        `Classes are numbered as follows: ${preview(sorted.map((name, i) => `${name} is ${i}`))}.`,
+        numberingNote(sorted),
         ...few,
         ...caseNotes('Classes', sorted),
       ],

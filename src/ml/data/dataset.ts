@@ -28,6 +28,8 @@ export interface Dataset {
   readonly timeUnits?: TimeUnits;
   /** Notes for the user on what was inferred rather than stated in the file. */
   readonly notes?: readonly string[] | undefined;
+  /** The one of `notes` that says that the last row looks like a total. A review of all rows replaces it. */
+  readonly totalNote?: string | undefined;
   /** For a validator's own table: warnings of cells that were probably misread. */
   readonly misfits?: readonly string[] | undefined;
   /** A hash of what each row was made of, if its features can differ between machines. Validation rows are chosen by it. */

@@ -5,6 +5,7 @@ export { MAX_TARGET, robustTargetScaling } from './bins/column-statistics.ts';
 export * from './bins/encoding.ts';
 export { declaredEncoding, fitEncoding } from './bins/fit-encoding.ts';
 export { suggestArchitecture } from './bins/suggest-bins.ts';
+export { numberingNote } from './class-names.ts';
 export { fitCodes, withoutEffects } from './codes/fit-codes.ts';
 export { type Conversation, conversationFormOf, readConversations } from './conversations/conversations.ts';
 export type { Dataset, Labels, ReadContext } from './dataset.ts';

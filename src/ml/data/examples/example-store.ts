@@ -40,13 +40,14 @@ export class ExampleStore {
 
   /** @param digests has a row for each example that was added */
   finish(digests: Dataset, kind: 'text' | 'image'): RawExamples {
-    const { rows, labels, classes, schema, notes } = digests;
+    const { rows, labels, classes, schema, notes, totalNote } = digests;
     return {
       rows,
       labels,
       classes,
       schema,
       notes,
+      totalNote,
       digests,
       read: async (row) => {
         const { content } = this.#at(row);

@@ -10,6 +10,7 @@ export interface RawExamples {
   /** Has the names of the classes. */
   readonly schema?: TableSchema | undefined;
   readonly notes?: readonly string[] | undefined;
+  readonly totalNote?: Dataset['totalNote'];
   /** The same rows with the SHA-256 of their content as features. Validation rows are chosen by it. */
   readonly digests: Dataset;
   /** Where the user finds a row, for messages: `Row 7 of train.csv`. */

@@ -20,7 +20,7 @@ import { hasOverlookedHeader } from './doubtful-headers.ts';
 import { taskNotes } from './doubtful-task.ts';
 import { classNames, type Inspection, type InspectOptions } from './inspection.ts';
 import { checkListLabel, listLabelNotes } from './list-labels.ts';
-import { RowReview } from './review-table.ts';
+import { notesBesideReview, RowReview } from './review-table.ts';
 import { sampleTable } from './sample-table.ts';
 import { splitNotes } from './split-notes.ts';
 import { besideTextNotes, constantNotes } from './unused-columns.ts';
@@ -119,10 +119,12 @@ async function inspectRows(
       ...listLabelNotes(layout),
       ...guess.notes,
       ...ofSplit,
-      ...(isRandom ? dependenceNotes(layout, columnsIn(table, layout, records, given.missingValues), guess.task) : []),
+      ...(isRandom
+        ? dependenceNotes(layout, columnsIn(table, layout, records, given.missingValues), guess.task, options)
+        : []),
       ...besideTextNotes(table, wanted, context, stepsToColumns(options)),
       ...(isSampled ? [`A sample of ${records.length} rows was checked. Validators check all.`] : []),
-      ...(read.notes ?? []),
+      ...notesBesideReview(read),
       // A sample lacks the repeated headers that these tell of.
       ...source.notes,
     ]),
@@ -217,7 +219,7 @@ function guessSettings(
       ...(unused.length === 0
         ? []
         : [`Left out as identifiers, or as texts with too many values: ${listedInFull(namesOf(unused))}.`]),
-      ...(coded.length === 0
+      ...(coded.length === 0 || options.isForInvitation === true
         ? []
         : [`Used as codes, by the labels that each has in the training rows: ${listedInFull(namesOf(coded))}.`]),
       ...sentences.slice(0, 1).map(({ name }) => `To learn from the texts instead, set data.text to ${name}.`),

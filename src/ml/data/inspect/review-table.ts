@@ -1,17 +1,18 @@
 /** Warns the user of rows that are no records, and of columns that a Model of texts does not use. */
-import type { ReadContext } from '../dataset.ts';
+import type { Dataset, ReadContext } from '../dataset.ts';
 import type { DataFile } from '../files/data-file.ts';
 import { readFile, type TableSpec } from '../tables.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import type { TableRecord } from '../text/cells.ts';
 import { type CsvOptions, openedTable } from '../text/csv.ts';
 import type { Layout } from '../text/layout.ts';
-import { isTotalNote } from '../text/row-problems.ts';
 import { isBlank } from '../text/row-writer.ts';
 import { allBut } from '../text/text-columns.ts';
 import { TotalRows } from '../text/total-rows.ts';
 import { FurtherHeaders, firstRowNotes } from './doubtful-headers.ts';
 import { besideTextNotes } from './unused-columns.ts';
+
+type ReaderNotes = Pick<Dataset, 'notes' | 'totalNote'>;
 
 /** Of a wider table, the first columns and the label are looked at. */
 const MAX_COLUMNS = 32;
@@ -37,12 +38,16 @@ export class RowReview {
     this.#headers.add(record);
   }
 
-  /** Its notes, and then those of a reader. That has looked for a total in the last row only. */
+  /** Its notes, and then the others. */
   before(notes: readonly string[]): readonly string[] {
     const own = [...this.#totals.notes(), ...this.#headers.notes(), ...this.#firstRowNotes];
-    return [...new Set([...own, ...notes.filter((note) => !isTotalNote(note))])];
+    return [...new Set([...own, ...notes])];
   }
 }
+
+/** The notes of a reader that a review does not replace. A reader looks for a total in the last row only. */
+export const notesBesideReview = ({ notes = [], totalNote }: ReaderNotes): readonly string[] =>
+  notes.filter((note) => note !== totalNote);
 
 /**
  * Goes through a table once more, and adds to the notes that reading it gave.
@@ -53,9 +58,9 @@ export async function reviewTable(
   name: string,
   spec: TableSpec,
   context: ReadContext,
-  notes: readonly string[],
+  read: ReaderNotes,
 ): Promise<readonly string[]> {
-  let reviewed = notes;
+  let reviewed = read.notes ?? [];
   const label = spec.labels === undefined ? [spec.label ?? 'last'] : [];
   await readFile(file, name, spec, context, {
     isIgnored: spec.text && allBut([...spec.text, ...label]),
@@ -65,7 +70,10 @@ export async function reviewTable(
       for await (const records of source.records()) {
         for (const record of records) if (record.row > layout.above && !isBlank(record)) review.add(record);
       }
-      reviewed = review.before([...besideTextNotes(table, wanted, context, ['remove data.text']), ...notes]);
+      reviewed = review.before([
+        ...besideTextNotes(table, wanted, context, ['remove data.text']),
+        ...notesBesideReview(read),
+      ]);
       return {};
     },
     images: async () => ({}),

@@ -61,13 +61,11 @@ export const wrongWidth = (file: string, { width, standard }: Layout, { cells, r
   message: `Row ${row} of ${file} has ${cells.length} columns, but ${standard} has ${width}. Fix or remove the row.`,
 });
 
-const TOTAL_ADVICE = 'If it sums up the table, remove it.';
-
 /** A warning if the last record is the total that spreadsheets have below a table. Its label would be an outlier. */
 export function totalNotes(last: TableRecord | undefined): readonly string[] {
   const first = last?.cells.find((cell) => cell !== '') ?? '';
   if (totalWordIn(first) === undefined) return [];
-  return [`Row ${last?.row} starts with ${quotedCell(first)}, but is used as a record. ${TOTAL_ADVICE}`];
+  return [
+    `Row ${last?.row} starts with ${quotedCell(first)}, but is used as a record. If it sums up the table, remove it.`,
+  ];
 }
-
-export const isTotalNote = (note: string): boolean => note.endsWith(TOTAL_ADVICE);

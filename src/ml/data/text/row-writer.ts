@@ -143,17 +143,19 @@ export class RowWriter {
       }
       const read = labels.finish();
       problems.check();
-      const table = builder.finish({
+      const [totalNote] = totalNotes(this.#last);
+      const built = builder.finish({
         classes: read.classes,
         relabelled: read.relabelled,
         schema: { ...schema, ...labelSchema(read) },
         notes: [
-          ...totalNotes(this.#last),
+          ...(totalNote === undefined ? [] : [totalNote]),
           ...notes,
           ...read.notes,
           ...this.#missing.notes(builder.rows, this.#dropped),
         ],
       });
+      const table = totalNote === undefined ? built : { ...built, totalNote };
       const keyed = this.#options.columns.length === 0 ? table : { ...table, keys: this.#keys.finish() };
       return split?.finish(keyed) ?? keyed;
     } catch (error) {
