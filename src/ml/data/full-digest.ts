@@ -5,7 +5,7 @@ import type { DataBytes, DataFile } from './files/data-file.ts';
 import { DEFAULT_DATA_LIMITS } from './files/limits.ts';
 import type { OnDataProgress } from './files/progress.ts';
 import { filesIn } from './images/image-files.ts';
-import { sourceOf } from './tables.ts';
+import { sourceOf } from './read-file.ts';
 
 const BLOCK_BYTES = 1024 * 1024;
 

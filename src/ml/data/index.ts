@@ -39,6 +39,7 @@ export { misfitsOf } from './own/misfits.ts';
 export { newCategories } from './own/new-categories.ts';
 export { ownFingerprint } from './own/own-fingerprint.ts';
 export { Refusal } from './problems.ts';
+export { hasGivenSets } from './read-file.ts';
 export { rowsWhere } from './row-arrays.ts';
 export { allRows, keyOfText, keysOf } from './row-keys.ts';
 export { Batches, type Examples, Sample } from './sample.ts';
@@ -68,19 +69,8 @@ export {
 } from './split.ts';
 export { isInheritedSplit, type SplitBasis, type SplitSummary, stableSplit } from './stable-split.ts';
 export { suggestSchema } from './suggest-schema.ts';
-export {
-  asOwn,
-  type DataSpec,
-  hasGivenSets,
-  noOwnData,
-  OWN_DATA,
-  ownSpec,
-  prepareData,
-  readTable,
-  type TableSpec,
-  type Tables,
-  tableSpecOf,
-} from './tables.ts';
+export { asOwn, type DataSpec, ownSpec, type TableSpec, tableSpecOf } from './table-spec.ts';
+export { noOwnData, OWN_DATA, prepareData, readTable, type Tables } from './tables.ts';
 export { instanceRecords } from './unlabelled/instance-records.ts';
 export { type KnownLabelOptions, KnownLabels } from './unlabelled/known-labels.ts';
 export { type BesideOptions, type LabelsBeside, labelsBeside } from './unlabelled/labels-beside.ts';

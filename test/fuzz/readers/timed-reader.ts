@@ -1,6 +1,6 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import type { DataLimits } from '../../../src/ml/data/files/limits.ts';
-import type { TableSpec } from '../../../src/ml/data/tables.ts';
+import type { TableSpec } from '../../../src/ml/data/table-spec.ts';
 import { limit } from '../../time-limits.ts';
 
 /** A data file, and how to read it. */

@@ -7,7 +7,7 @@ import { watchedSource } from '../files/byte-source.ts';
 import type { DataFile } from '../files/data-file.ts';
 import { isArchive } from '../files/file-format.ts';
 import { type PartsOptions, tablePartsIn } from '../parts/table-parts.ts';
-import { sourceOf } from '../tables.ts';
+import { sourceOf } from '../read-file.ts';
 import { answerOf, type Content, contentOf, FORMS, type Form, fieldsOf, formOf } from './forms.ts';
 import { type ConversationSpec, type FileRecord, recordsOf } from './records.ts';
 

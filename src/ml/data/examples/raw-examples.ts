@@ -2,18 +2,10 @@ import { hasOwnProbe } from '../../../api/index.ts';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { DataFile } from '../files/data-file.ts';
+import { readFile } from '../read-file.ts';
 import { fileNameOf } from '../sources/sources.ts';
-import {
-  asDeclared,
-  asOwn,
-  type DataInit,
-  noOwnData,
-  OWN_DATA,
-  ownSpec,
-  readFile,
-  type TableSpec,
-  tableSpecOf,
-} from '../tables.ts';
+import { asDeclared, asOwn, ownSpec, type TableSpec, tableSpecOf } from '../table-spec.ts';
+import { type DataInit, noOwnData, OWN_DATA } from '../tables.ts';
 import { allBut } from '../text/text-columns.ts';
 import { readImageExamples } from './image-examples.ts';
 import { readTextExamples } from './text-examples.ts';

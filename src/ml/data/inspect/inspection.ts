@@ -1,4 +1,4 @@
-import type { TableSpec } from '../tables.ts';
+import type { TableSpec } from '../table-spec.ts';
 
 /** What a file has, and how a Model should read it. */
 export interface Inspection {

@@ -1,7 +1,8 @@
 /** Warns the user of rows that are no records, and of columns that a Model of texts does not use. */
 import type { Dataset, ReadContext } from '../dataset.ts';
 import type { DataFile } from '../files/data-file.ts';
-import { readFile, type TableSpec } from '../tables.ts';
+import { readFile } from '../read-file.ts';
+import type { TableSpec } from '../table-spec.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import type { TableRecord } from '../text/cells.ts';
 import { type CsvOptions, openedTable } from '../text/csv.ts';

@@ -10,7 +10,7 @@ import type { ByteSource } from '../files/byte-source.ts';
 import type { DataBytes } from '../files/data-file.ts';
 import { formatOf } from '../files/file-format.ts';
 import { folderOf, imageLayout, SPLITS } from '../images/image-layout.ts';
-import { sourceOf } from '../tables.ts';
+import { sourceOf } from '../read-file.ts';
 import type { CsvOptions } from '../text/csv.ts';
 import { readSeparateLabels } from '../text/separate-labels.ts';
 import { shownName } from '../typed/typed-table.ts';

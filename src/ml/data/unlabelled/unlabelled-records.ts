@@ -24,7 +24,7 @@ import { hasWebpBesideTables } from '../images/webp-set.ts';
 import { listed } from '../names.ts';
 import { joinParts } from '../parts/join-parts.ts';
 import { type TableParts, tablePartsIn } from '../parts/table-parts.ts';
-import { sourceOf } from '../tables.ts';
+import { sourceOf } from '../read-file.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import type { DialectSpec } from '../text/csv.ts';
 import { openTable } from '../typed/open-table.ts';

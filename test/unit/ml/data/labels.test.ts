@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { DataFile } from '../../../../src/ml/data/files/data-file.ts';
 import { DEFAULT_DATA_LIMITS } from '../../../../src/ml/data/files/limits.ts';
-import { type DataSpec, prepareData, readTable, type TableSpec } from '../../../../src/ml/data/tables.ts';
+import type { DataSpec, TableSpec } from '../../../../src/ml/data/table-spec.ts';
+import { prepareData, readTable } from '../../../../src/ml/data/tables.ts';
 import { digitsSpec } from '../learning/fleet.ts';
 import { idx, npy, zip } from './data-files.ts';
 import { refusal, scratch } from './read-data.ts';

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Refusal } from '../../../../src/ml/data/problems.ts';
-import { readTable, type TableSpec } from '../../../../src/ml/data/tables.ts';
+import type { TableSpec } from '../../../../src/ml/data/table-spec.ts';
+import { readTable } from '../../../../src/ml/data/tables.ts';
 import { reportLimits } from '../../../../src/network/overlay/gossip/messages.ts';
 import { npy } from './data-files.ts';
 

@@ -1,7 +1,8 @@
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { DataError } from '../../../../../src/ml/data/errors.ts';
-import { readTable, type TableSpec } from '../../../../../src/ml/data/tables.ts';
+import type { TableSpec } from '../../../../../src/ml/data/table-spec.ts';
+import { readTable } from '../../../../../src/ml/data/tables.ts';
 import { featuresOf } from '../../learning/fleet.ts';
 
 type Terms = Partial<TableSpec>;

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { readTable, type TableSpec } from '../../../../../src/ml/data/tables.ts';
+import type { TableSpec } from '../../../../../src/ml/data/table-spec.ts';
+import { readTable } from '../../../../../src/ml/data/tables.ts';
 
 const read = (text: string | Uint8Array, terms: Partial<TableSpec> = {}) =>
   readTable(Buffer.from(text), 'pets.csv', { format: 'auto', ...terms });

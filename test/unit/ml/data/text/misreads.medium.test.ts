@@ -3,7 +3,8 @@ import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import { featuresOf as instanceFeatures } from '../../../../../src/ml/data/instances.ts';
 import { tableSchema } from '../../../../../src/ml/data/schema-shape.ts';
-import { readTable, type TableSpec } from '../../../../../src/ml/data/tables.ts';
+import type { TableSpec } from '../../../../../src/ml/data/table-spec.ts';
+import { readTable } from '../../../../../src/ml/data/tables.ts';
 import { featuresOf } from '../../learning/fleet.ts';
 
 const read = (file: string | Buffer, spec: Partial<TableSpec> = {}) =>
