@@ -3,6 +3,7 @@ import {
   CONFIDENCE,
   type Differences,
   differencesOf,
+  resamplingAt,
   rowsAt,
   type Scores,
   scoresOf,
@@ -63,7 +64,7 @@ export async function evaluateFile(
     checkMetric(requirement, model.spec.task === 'regression' ? 'regression' : 'classification');
   const sample = question.importance === true ? new ImportanceSample() : undefined;
   const scored = await scoreFile(pods, question, io, sample);
-  const scores = scoresOf(scored.rows, scored.groups);
+  const scores = scoresOf(scored.rows, scored.resampling);
   const results = requirements.map((requirement) => checked(requirement, scores, scored.leftOut.counts));
   const importance = await sample?.measure(scored, columnProgress(io));
   const other =
@@ -114,11 +115,11 @@ function comparisonOf(ours: ScoredFile, theirs: ScoredFile): Comparison {
       'Evaluate each of them with --version.',
     );
   }
-  const groups = ours.groups && ourRows.map((row) => ours.groups?.[row] ?? 0);
+  const resampling = resamplingAt(ours.resampling, ourRows);
   return {
     version: theirs.version.description.version,
     rows: ourRows.length,
-    differences: differencesOf(rowsAt(ours.rows, ourRows), rowsAt(theirs.rows, theirRows), groups),
+    differences: differencesOf(rowsAt(ours.rows, ourRows), rowsAt(theirs.rows, theirRows), resampling),
   };
 }
 
@@ -132,9 +133,9 @@ function comparisonNotes(ours: ScoredFile, theirs: ScoredFile): readonly string[
   return notesOf(theirs).flatMap((note) => (said.has(note) ? [] : `For version ${age}: ${note}`));
 }
 
-function groupWarnings({ model }: EvaluateQuestion, { groups }: ScoredFile): readonly string[] {
+function groupWarnings({ model }: EvaluateQuestion, { resampling }: ScoredFile): readonly string[] {
   const column = model.spec.data?.split?.group;
-  if (column === undefined || groups !== undefined) return [];
+  if (column === undefined || resampling.unit !== 'row') return [];
   return [
     `The Model holds out whole groups, but the file lacks their column "${printable(column)}". The intervals take the rows as independent, ` +
       'and may be too narrow. If another column has the groups, name it with --group.',

@@ -1,7 +1,7 @@
 /** Measures which columns matter: how much worse a version predicts if the cells of one column are shuffled among the rows. */
 import { seeded, shuffled } from '../../lib/base/index.ts';
 import { type Cell, valuesIn } from '../../ml/data/index.ts';
-import { type Differences, differencesOf, rowsAt, type ScoredRows } from '../../ml/learning/index.ts';
+import { type Differences, differencesOf, resamplingAt, rowsAt, type ScoredRows } from '../../ml/learning/index.ts';
 import { usageError } from '../errors.ts';
 import { printable } from '../pod/exchange.ts';
 import { batchesOf } from '../predict/batches.ts';
@@ -63,12 +63,12 @@ export class ImportanceSample implements Observer {
     const indexes = Array.from({ length: SHUFFLES }, () => this.#sample.map(({ index }) => index)).flat();
     const original = rowsAt(scored.rows, indexes);
     // The shuffles of one row are not independent of each other.
-    const groups = indexes.map((index) => scored.groups?.[index] ?? index);
+    const resampling = resamplingAt(scored.resampling, indexes);
     const columns: Importance['columns'][number][] = [];
     for (const [at, name] of this.#names.entries()) {
       onColumn(at, this.#names.length);
       const changed = await this.#predictShuffled(at, scored, original);
-      columns.push({ name, changes: differencesOf(changed, original, groups) });
+      columns.push({ name, changes: differencesOf(changed, original, resampling) });
     }
     const metric = original.task === 'regression' ? 'rmse' : 'logLoss';
     columns.sort((a, b) => (b.changes[metric]?.value ?? 0) - (a.changes[metric]?.value ?? 0));

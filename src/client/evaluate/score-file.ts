@@ -8,7 +8,7 @@ import {
   type LabelsBeside,
   labelsBeside,
 } from '../../ml/data/index.ts';
-import type { Groups, ScoredRows } from '../../ml/learning/index.ts';
+import { BY_ROW, type Resampling, resamplingBy, type ScoredRows } from '../../ml/learning/index.ts';
 import { failed, usageError } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import { plural } from '../numbers.ts';
@@ -46,7 +46,7 @@ export interface ScoredFile {
   readonly version: PinnedVersion;
   readonly outputs: Outputs;
   readonly rows: ScoredRows;
-  readonly groups: Groups | undefined;
+  readonly resampling: Resampling;
   /** For each of the rows, the index of its record in the file. */
   readonly indexes: readonly number[];
   /** Number of all records. */
@@ -183,7 +183,7 @@ class Collector {
     return {
       outputs: started.outputs,
       rows: started.builder.rows,
-      groups: this.#groups.length === 0 ? undefined : this.#groups,
+      resampling: this.#groups.length === 0 ? BY_ROW : resamplingBy('group', this.#groups),
       indexes: this.#indexes,
       records,
       leftOut: this.#leftOut,

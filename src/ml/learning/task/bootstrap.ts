@@ -1,6 +1,6 @@
 /** Confidence intervals by the percentile bootstrap, for statistics that are functions of sums over rows. Pure and seeded. */
-import { type Random, seeded, shuffle } from '../../../lib/base/index.ts';
-import type { Groups } from './scored-rows.ts';
+import { seeded, shuffle } from '../../../lib/base/index.ts';
+import { type Resampling, unitsOf } from './resampling.ts';
 
 export const CONFIDENCE = 0.95;
 const RESAMPLES = 1000;
@@ -31,22 +31,15 @@ export function totalOf(summed: RowSums): Float64Array {
   return sums;
 }
 
-/**
- * The interval of each statistic; undefined if there is only one row or group, or if few resamples define the statistic.
- *
- * Rows, or groups, are first dealt at random into at most 1000 blocks, and these are resampled. Random blocks of independent rows are
- * independent too, so the spread is the same. But a million rows are visited once, and not a thousand times.
- */
+/** The interval of each statistic; undefined if there is only one block, or if few resamples define the statistic. */
 export function intervalsOf(
-  summed: RowSums,
+  blocks: readonly Float64Array[],
   statistics: readonly Statistic[],
-  groups?: Groups,
 ): readonly (Interval | undefined)[] {
   const random = seeded(SEED);
-  const blocks = blocksOf(summed, groups, random);
   if (blocks.length < 2) return statistics.map(() => undefined);
   const values = statistics.map((): number[] => []);
-  const sums = new Float64Array(summed.size);
+  const sums = new Float64Array(blocks[0]?.length ?? 0);
   for (let resample = 0; resample < RESAMPLES; resample++) {
     sums.fill(0);
     for (let draw = 0; draw < blocks.length; draw++) {
@@ -58,24 +51,20 @@ export function intervalsOf(
   return values.map(middleOf);
 }
 
-/** The sums of each block. All rows of a group are in the same one. */
-export function blocksOf(summed: RowSums, groups: Groups | undefined, random: Random): readonly Float64Array[] {
-  const { units, unitOf } = unitsOf(summed.rows, groups);
+/**
+ * The sums of the blocks that are resampled. Each row, group or period is one, in their order. If there are too many, they are dealt at
+ * random into at most 1000 blocks. Random blocks of independent rows are independent too, so the spread is the same. But a million rows
+ * are visited once, and not a thousand times.
+ */
+export function blocksOf(summed: RowSums, resampling: Resampling): readonly Float64Array[] {
+  const { units, unitOf } = unitsOf(summed.rows, resampling);
   const affordable = Math.max(BLOCKS.fewest, Math.floor(MAX_SUMS / summed.size));
   const length = Math.min(units, BLOCKS.most, affordable);
   const blocks = Array.from({ length }, () => new Float64Array(summed.size));
   const dealt = new Int32Array(units).map((_, unit) => unit % length);
-  shuffle(dealt, random);
+  if (length < units) shuffle(dealt, seeded(SEED + 1));
   for (let row = 0; row < summed.rows; row++) summed.add(row, blocks[dealt[unitOf(row)] as number] as Float64Array);
   return blocks;
-}
-
-/** What is independent, numbered from 0 on: the groups, or else the rows. */
-export function unitsOf(rows: number, groups?: Groups): { readonly units: number; unitOf(row: number): number } {
-  if (groups === undefined) return { units: rows, unitOf: (row) => row };
-  const numbers = new Map<number, number>();
-  for (const group of groups) if (!numbers.has(group)) numbers.set(group, numbers.size);
-  return { units: numbers.size, unitOf: (row) => numbers.get(groups[row] as number) as number };
 }
 
 /** The range of the values without their tails. */

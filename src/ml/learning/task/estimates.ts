@@ -1,20 +1,24 @@
 /**
- * Values with confidence intervals that also hold for a few groups, or for a few large errors. The percentile bootstrap alone is too sure
- * there: with eight groups, it has the true RMSE in fewer than 80 of 100 runs. Pure and seeded. See docs/adr/0118.
+ * Values with confidence intervals that also hold for a few groups, a few large errors, and errors that drift in time. The percentile
+ * bootstrap alone is too sure there: with eight groups, it has the true RMSE in fewer than 80 of 100 runs. Pure and seeded. See docs/adr/0118.
  */
-import { type Interval, intervalsOf, type RowSums, type Statistic, totalOf, unitsOf } from './bootstrap.ts';
-import type { Groups } from './scored-rows.ts';
-import { studentizedIntervalOf } from './studentized.ts';
+import { blocksOf, type Interval, intervalsOf, type RowSums, type Statistic, totalOf } from './bootstrap.ts';
+import { influencesOf, skewnessOf, varianceInflationOf } from './influences.ts';
+import { type Resampling, unitsOf } from './resampling.ts';
 
 /** The 97.5th percentile of the normal distribution. */
 const Z = 1.959964;
-/** Enough for a thousand classes. Resampling more sums would take seconds. */
-const MAX_RESAMPLED_SUMS = 3100;
+/**
+ * The least skewness that the errors of single rows are taken to have, since a few rows that lack the largest errors cannot show it.
+ * The squares of normal errors have 2.8, and those of prices or counts have more.
+ */
+const ERROR_SKEWNESS = 5;
 
 const RANGES = {
   share: { low: 0, high: 1 },
   error: { low: 0, high: Number.POSITIVE_INFINITY },
   r2: { low: Number.NEGATIVE_INFINITY, high: 1 },
+  difference: { low: Number.NEGATIVE_INFINITY, high: Number.POSITIVE_INFINITY },
 } as const;
 
 /** A value, and its 95 % confidence interval if the rows give one. */
@@ -31,24 +35,32 @@ export interface Figure {
 export function estimatesOf(
   summed: RowSums,
   figures: readonly Figure[],
-  groups?: Groups,
+  resampling: Resampling,
 ): readonly (Estimate | undefined)[] {
   const total = totalOf(summed);
+  const blocks = blocksOf(summed, resampling);
   const statistics = figures.map(({ statistic }) => statistic);
-  const percentiles = summed.size > MAX_RESAMPLED_SUMS ? [] : intervalsOf(summed, statistics, groups);
-  const factor = expansionFor(unitsOf(summed.rows, groups).units);
+  const percentiles = intervalsOf(blocks, statistics);
+  const expansion = expansionFor(unitsOf(summed.rows, resampling).units);
   return figures.map(({ statistic, kind }, i) => {
     const [value, interval] = [statistic(total), percentiles[i]];
     if (!Number.isFinite(value)) return undefined;
+    if (interval === undefined) return { value };
     // If all resamples agree, as for three rows that are all right, they say nothing about other rows.
-    if (interval === undefined || interval.high - interval.low <= 1e-12 * Math.abs(value)) return { value };
+    if (kind !== 'difference' && interval.high - interval.low <= 1e-12 * Math.abs(value)) return { value };
+    const influences = () => influencesOf(blocks, total, statistic);
+    const inflation = resampling.unit === 'period' ? varianceInflationOf(influences()) : 1;
+    const factor = expansion * Math.sqrt(inflation);
     const expanded = {
       value,
       low: value - factor * Math.max(0, value - interval.low),
       high: value + factor * Math.max(0, interval.high - value),
     };
     // Rows that happen to have few errors also show little spread. Both of these intervals allow for that.
-    const skewed = kind === 'share' ? logitIntervalOf(expanded) : studentizedIntervalOf(summed, statistic, groups);
+    const skewed =
+      kind === 'share'
+        ? logitIntervalOf(expanded)
+        : skewedIntervalOf(expanded, kind, skewnessOf(influences()), summed.rows / inflation);
     const { low, high } = including(expanded, skewed ?? expanded);
     return { value, low: Math.max(RANGES[kind].low, low), high: Math.min(RANGES[kind].high, high) };
   });
@@ -78,6 +90,26 @@ function logitIntervalOf({ value, low, high }: Required<Estimate>): Interval | u
   const radius = (high - low) / 2 / (value * (1 - value));
   const shareAt = (at: number): number => 1 / (1 + Math.exp(-at));
   return { low: shareAt(logOdds - radius), high: shareAt(logOdds + radius) };
+}
+
+/**
+ * An interval that reaches further to the side to which single rows pull the value. It is the score interval for a variance that grows
+ * towards that side, as that of a count does. So if three rows make all of a loss, it ends at about three times that loss, just as a
+ * count of 3 can come from a mean of 8.8. No side grows more than 2.4 times.
+ * @param rows how many independent rows the value is worth
+ */
+function skewedIntervalOf(
+  { value, low, high }: Required<Estimate>,
+  kind: Figure['kind'],
+  skewness: number,
+  rows: number,
+): Interval {
+  const reachFor = (towards: number, isWorse: boolean): number => {
+    const assumed = isWorse ? Math.min(1, ERROR_SKEWNESS / Math.sqrt(rows)) : -1;
+    const shift = (Z / 2) * Math.max(towards, assumed);
+    return ((high - low) / 2) * (shift + Math.hypot(1, shift));
+  };
+  return { low: value - reachFor(-skewness, kind === 'r2'), high: value + reachFor(skewness, kind === 'error') };
 }
 
 /** Wilson's score interval for a share of independent rows. Unlike a bootstrap, it has a width even if all rows are right. */

@@ -19,9 +19,6 @@ export interface ClassRows extends Omit<QuantityRows, 'task'> {
 
 export type ScoredRows = ClassRows | QuantityRows;
 
-/** For each row its group, such as a patient. Rows of one group are not independent, so they are resampled together. */
-export type Groups = readonly number[];
-
 /** The rows with these indexes, in this order. An index can occur several times. */
 export function rowsAt(rows: ScoredRows, indexes: readonly number[]): ScoredRows {
   const at = (values: readonly number[]): number[] => indexes.map((index) => values[index] as number);

@@ -1,11 +1,14 @@
 /** How well a model does on some rows: metrics with confidence intervals, beside those of a trivial model, and for each class. Pure. */
-import { type Statistic, totalOf, unitsOf } from './bootstrap.ts';
+import { type Statistic, totalOf } from './bootstrap.ts';
 import { type Estimate, estimatesOf, type Figure, including, wilsonInterval } from './estimates.ts';
+import { BY_ROW, type Resampling, unitsOf } from './resampling.ts';
 import { type ClassScoreName, classOfF1, isError, metricsOf, type ScoreName } from './row-metrics.ts';
-import { type ClassRows, countsOf, type Groups, medianOf, type QuantityRows, type ScoredRows } from './scored-rows.ts';
+import { type ClassRows, countsOf, medianOf, type QuantityRows, type ScoredRows } from './scored-rows.ts';
 
 /** With more classes, their figures get no intervals. */
 const MAX_CLASSES_WITH_INTERVALS = 100;
+/** Enough for a thousand classes. Resampling more sums would take seconds. */
+const MAX_RESAMPLED_SUMS = 3100;
 
 export interface Score extends Estimate {
   /** The same metric for a model that ignores its inputs. */
@@ -36,7 +39,7 @@ export interface Scores {
 }
 
 /** The same rows always give the same intervals. @param rows at least one */
-export function scoresOf(rows: ScoredRows, groups?: Groups): Scores {
+export function scoresOf(rows: ScoredRows, resampling: Resampling = BY_ROW): Scores {
   const summed = metricsOf(rows);
   const total = totalOf(summed);
   const hasClassIntervals = summed.byClass.length <= MAX_CLASSES_WITH_INTERVALS;
@@ -45,12 +48,13 @@ export function scoresOf(rows: ScoredRows, groups?: Groups): Scores {
     ...[...summed.overall].map(([name, statistic]): Figure => ({ statistic, kind: kindOf(name) })),
     ...ofClasses.map((statistic): Figure => ({ statistic, kind: 'share' })),
   ];
-  const estimates = new Map(estimatesOf(summed, figures, groups).map((one, i) => [figures[i]?.statistic, one]));
+  const resampled = summed.size > MAX_RESAMPLED_SUMS ? [] : estimatesOf(summed, figures, resampling);
+  const estimates = new Map(resampled.map((one, i) => [figures[i]?.statistic, one]));
   const estimate = (statistic: Statistic | undefined): Estimate | undefined => {
     const value = statistic?.(total) ?? Number.NaN;
     return Number.isFinite(value) ? (estimates.get(statistic) ?? { value }) : undefined;
   };
-  const { units } = unitsOf(summed.rows, groups);
+  const { units } = unitsOf(summed.rows, resampling);
   const classes = (rows.task === 'regression' ? [] : classCounts(rows)).map((counts, label) => {
     const { precision, recall, f1 } = summed.byClass[label] ?? {};
     const share = (statistic: Statistic | undefined, among: number): Estimate | undefined => {
@@ -79,7 +83,7 @@ export function scoresOf(rows: ScoredRows, groups?: Groups): Scores {
       ...(name === 'f1' && { class: classOfF1(rows) }),
     };
   }
-  return { rows: summed.rows, groups: groups && units, metrics, baseline, classes };
+  return { rows: summed.rows, groups: resampling.unit === 'group' ? units : undefined, metrics, baseline, classes };
 }
 
 const kindOf = (name: ScoreName): Figure['kind'] => (name === 'r2' ? name : isError(name) ? 'error' : 'share');

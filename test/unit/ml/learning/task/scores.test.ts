@@ -103,9 +103,37 @@ describe('confidence intervals', () => {
       groups,
       times(480, () => 0),
     );
-    const grouped = scoresOf(rows, groups);
+    const grouped = scoresOf(rows, { unit: 'group', groups });
     expect(widthOf(grouped.metrics.mae) / widthOf(scoresOf(rows).metrics.mae)).toBeGreaterThan(3);
-    expect([grouped.groups, scoresOf(rows, groups)]).toEqual([30, grouped]);
+    expect([grouped.groups, scoresOf(rows, { unit: 'group', groups })]).toEqual([30, grouped]);
+  });
+
+  it('of the loss end at about three times its value if three rows make nearly all of it', () => {
+    const labels = times(160, (i) => (i < 3 ? 0 : 1));
+    const { logLoss } = scoresOf(
+      binary(
+        times(160, (i) => 0.995 + i / 1e5),
+        labels,
+      ),
+    ).metrics;
+    expect(logLoss!.high! / logLoss!.value).toBeGreaterThan(2);
+    expect(logLoss!.high! / logLoss!.value).toBeLessThan(4);
+  });
+
+  it('are wider if neighbouring periods are alike', () => {
+    const groups = times(400, (i) => Math.floor(i / 40));
+    const widthWith = (errors: readonly number[]) => {
+      const rows = quantities(
+        groups.map((period) => errors[period]!),
+        times(400, () => 0),
+      );
+      return widthOf(scoresOf(rows, { unit: 'period', groups }).metrics.mae);
+    };
+    const [rising, mixed] = [
+      [11, 12, 13, 14, 15, 16, 17, 18, 19, 20],
+      [11, 20, 12, 19, 13, 18, 14, 17, 15, 16],
+    ];
+    expect(widthWith(rising) / widthWith(mixed)).toBeGreaterThan(2);
   });
 
   it('claim no certainty for a few rows without an error', () => {
@@ -134,6 +162,20 @@ describe('the difference between two sets of predictions', () => {
     expect([logLoss?.verdict, differencesOf(wrongIn(72), wrongIn(60)).f1?.verdict]).toEqual(['better', 'worse']);
   });
 
+  it('has the interval of a single figure if the other predictions have no error', () => {
+    const resampling = { unit: 'group', groups: times(60, (i) => i % 6) } as const;
+    const zeros = times(60, () => 0);
+    const rows = quantities(
+      times(60, (i) => 10 + (i % 6)),
+      zeros,
+    );
+    const { low } = differencesOf(rows, quantities(zeros, zeros), resampling).mae!;
+    expect(low).toBeCloseTo(scoresOf(rows, resampling).metrics.mae!.low!, 1);
+  });
+
+  it('has a width although a few rows are all decided alike', () =>
+    expect(differencesOf(wrongIn(60), wrongIn(60)).accuracy?.high).toBeCloseTo(0.019, 3));
+
   it.each([60, 65])('is not clear if few rows differ: 60 errors against %d', (errors) =>
     expect(differencesOf(wrongIn(60), wrongIn(errors)).accuracy?.verdict).toBe('unclear'),
   );
@@ -161,13 +203,8 @@ describe('warnings', () => {
       times(40, (i) => i),
     );
     expect(scoreWarnings(scoresOf(rows))).toEqual([]);
-    expect(
-      scoreWarnings(
-        scoresOf(
-          rows,
-          times(40, (i) => i % 4),
-        ),
-      ),
-    ).toEqual(['With only 4 groups, the confidence intervals are rough.']);
+    expect(scoreWarnings(scoresOf(rows, { unit: 'group', groups: times(40, (i) => i % 4) }))).toEqual([
+      'With only 4 groups, the confidence intervals are rough.',
+    ]);
   });
 });

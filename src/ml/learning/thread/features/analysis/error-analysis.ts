@@ -2,6 +2,7 @@ import type { Metrics, TaskName } from '../../../../../api/index.ts';
 import { type Dataset, type Labels, labelsAt } from '../../../../data/index.ts';
 import { confusionOf } from '../../../task/confusion.ts';
 import { argMax, crossEntropy } from '../../../task/logits.ts';
+import { resamplingOf } from '../../../task/resampling.ts';
 import { residualsOf } from '../../../task/residuals.ts';
 import type { ScoredRows } from '../../../task/scored-rows.ts';
 import { Tally } from '../../../task/tally.ts';
@@ -10,7 +11,6 @@ import type { ErrorAnalysis } from '../../../types.ts';
 import type { EngineRows } from '../../engine-rows.ts';
 import type { Evaluator } from '../../evaluator.ts';
 import { certaintyOf } from './certainty.ts';
-import { resamplingOf } from './resampling.ts';
 
 export interface AnalysisOptions {
   readonly name: TaskName | undefined;
