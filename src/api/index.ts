@@ -37,7 +37,7 @@ export {
 export * from './model/evaluation.ts';
 export { chosen } from './model/explicit.ts';
 export { conflictsOf } from './model/features.ts';
-export { fieldsWhere, type Release } from './model/fields.ts';
+export { fieldsWhere, RELEASES, type Release } from './model/fields.ts';
 export {
   Comparison,
   compareLeads,

@@ -14,19 +14,19 @@ import { yamlText } from '../render/yaml.ts';
 import { hasOutdatedResume, rollbackToEnd } from '../train/after-rollback.ts';
 import { type ClassWeightFlags, checkSameClassWeights } from '../train/class-weights.ts';
 import { type Cluster, confirmSending, findCluster, findModel, startCluster } from '../train/cluster.ts';
-import { readableBy, whyEncodingIsGone } from '../train/column-encoding.ts';
 import { checkAuditedEpochs, continuation, learningChanges, specToContinue } from '../train/earlier-model.ts';
+import { type Draft, fitToValidators, notesOnDropped } from '../train/fallbacks.ts';
 import { chooseFleet, type FleetOptions } from '../train/fleet.ts';
-import { KEEPS_GATE, olderValidatorIn, whyGateIsGone, whyNoGate } from '../train/gate.ts';
+import { KEEPS_GATE } from '../train/gate.ts';
 import { withTestFile } from '../train/held-out.ts';
 import type { InspectFlags } from '../train/inspect.ts';
 import type { LoraFlags } from '../train/lora-flags.ts';
 import { newModel } from '../train/new-model.ts';
+import { droppedFields, refusedFields } from '../train/older-cluster.ts';
 import { checkArguments, type Prepared, prepare } from '../train/prepare.ts';
 import { printResult } from '../train/print-result.ts';
 import { fleetOfDryRun } from '../train/printed-network.ts';
-import { awaitTraining, sendData } from '../train/send.ts';
-import { checkSplitIsStored, checkValidatorsCanSplit } from '../train/split-support.ts';
+import { awaitTraining, sendData, undo } from '../train/send.ts';
 import { detail } from '../train/steps.ts';
 import { applyManifest } from '../up/manifest.ts';
 
@@ -172,25 +172,27 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   });
   if (earlier !== undefined) checkSameClassWeights(earlier, settings, found);
   if (earlier !== undefined) checkAuditedEpochs(earlier, packed.source.cid, settings);
-  else checkValidatorsCanSplit(run, listed.nodes, network);
+  const modelOf = (draft: Draft) =>
+    newModel(draft.found, packed.source, { ...settings, ...draft.flags, namespace, network, validators });
+  // A Model that exists gets no new fields.
+  const refusedIn = (draft: Draft) => (earlier ? [] : refusedFields(modelOf(draft).spec, listed.nodes, network));
+  const draft = await fitToValidators({ found, flags: { ...settings, file: settings.path } }, refusedIn, io);
   const how = earlier && continuation(earlier, found, await servedInputs(connection, earlier, io));
   detail('model', `${settings.name} ${how ?? 'is new'}`, io);
   detail('fleet', `${plural(validators, fleet ? 'new validator' : 'validator')} in network ${network}`, io);
-  const wantsGate = earlier === undefined && settings.gate !== false;
-  const withoutGate = wantsGate ? whyNoGate(listed.nodes, network) : undefined;
-  if (withoutGate !== undefined) detail('note', withoutGate, io);
-  const old = earlier === undefined ? olderValidatorIn(listed.nodes, network) : undefined;
-  const readable = await readableBy(old, found, { ...settings, file: settings.path }, io);
+  for (const note of draft.notes) detail('note', note, io);
   await confirmSending(cluster, { ...settings, namespace }, io);
   io.signal.throwIfAborted();
-  const gate = wantsGate && withoutGate === undefined;
-  const model = earlier ?? newModel(readable, packed.source, { ...settings, namespace, network, validators, gate });
   if (fleet !== undefined) await applyManifest(client, [fleet], namespace);
   if (earlier !== undefined) return changeModel(connection, earlier, run, io);
+  const model = modelOf(draft);
   const written = await createModel(client, model);
-  await checkSplitIsStored(run, written, io);
-  const dropped = [gate ? whyGateIsGone(written.model) : undefined, whyEncodingIsGone(readable, written.model)];
-  for (const note of dropped) if (note !== undefined) detail('note', note, io);
+  try {
+    for (const note of notesOnDropped(droppedFields(model.spec, written.model.spec), draft)) detail('note', note, io);
+  } catch (error) {
+    await undo(written, io);
+    throw error;
+  }
   return written;
 }
 

@@ -24,7 +24,7 @@ import { storingText } from '../render/pretrained.ts';
 import type { Report } from '../up/show-steps.ts';
 import { endRollback, type Rollback } from './after-rollback.ts';
 import { type Ending, endingOf, finalVersionOf, hasStopped } from './ending.ts';
-import { gateRefusalOf, OUTDATED_FIX } from './gate.ts';
+import { refusalIn } from './fallbacks.ts';
 import { inFlags } from './inspect.ts';
 import { ModelWatch } from './model-watch.ts';
 import { runStep } from './steps.ts';
@@ -97,11 +97,11 @@ async function untilDone(
       ({ kind, reason }) =>
         reason === REASONS.VolumeFull || (kind === 'Model' && UNTRAINABLE.some((one) => one === reason)),
     );
-    const refusal = gateRefusalOf(model);
+    const refusal = refusalIn(model);
     if (fault === undefined && refusal === undefined) healthyAt = io.now();
-    // Validators that are being upgraded soon know the gate.
+    // Validators that are being upgraded soon know the field.
     if (refusal !== undefined && io.now() - healthyAt >= RETRY_MS)
-      throw new Untrainable('failed', refusal, OUTDATED_FIX);
+      throw new Untrainable('failed', refusal.message, refusal.fix);
     if (fault !== undefined && (!RETRIED.includes(fault.reason) || io.now() - healthyAt >= RETRY_MS))
       throw new Untrainable('failed', `${fault.kind} ${fault.name}: ${fault.reason}: ${inFlags(fault.message)}`);
     watch.note(state.problems);

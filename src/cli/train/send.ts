@@ -9,8 +9,8 @@ import { sendUpload } from '../../client/upload/send.ts';
 import { keyOf } from '../../lib/kube/index.ts';
 import type { Io } from '../io.ts';
 import type { Report } from '../up/show-steps.ts';
+import { refusalIn } from './fallbacks.ts';
 import { type FollowOptions, followTraining, type Trained, Untrainable } from './follow.ts';
-import { gateRefusalOf, OUTDATED_FIX } from './gate.ts';
 import { byteProgress, runStep } from './steps.ts';
 
 /** Undoes the change of the Model unless all data arrive. @throws CommandError */
@@ -30,16 +30,16 @@ export async function sendData(
       sentBytes === 0 ? 'the validators have these data already' : `${bytes(sentBytes)} sent`,
     );
   } catch (error) {
-    const refusal = io.signal.aborted ? undefined : await findGateRefusal(connection, written);
+    const refusal = io.signal.aborted ? undefined : await findRefusal(connection, written);
     await undo(written, io);
-    throw refusal === undefined ? error : failed(refusal, OUTDATED_FIX);
+    throw refusal === undefined ? error : failed(refusal.message, refusal.fix);
   }
 }
 
 /** Validators take no data for a Model that they cannot read. A failure of this question must not hide that of the upload. */
-async function findGateRefusal({ client }: Connection, { model }: WrittenModel): Promise<string | undefined> {
+async function findRefusal({ client }: Connection, { model }: WrittenModel): Promise<ReturnType<typeof refusalIn>> {
   const now = await client.find(listedKinds.models, keyOf(model)).catch(() => undefined);
-  return now && gateRefusalOf(now);
+  return now && refusalIn(now);
 }
 
 /** Follows a Model that learns from data. @throws CommandError */

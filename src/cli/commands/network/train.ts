@@ -19,7 +19,8 @@ import { metricsText } from '../../render/metrics.ts';
 import { type Cluster, confirmSending, findCluster, startCluster } from '../../train/cluster.ts';
 import type { CodeSource } from '../../train/code/source.ts';
 import { followTraining, type Trained } from '../../train/follow.ts';
-import { heldBackError, pinnedWarning, whyGateIsGone, whyNoGate } from '../../train/gate.ts';
+import { heldBackError, noGateNote, pinnedWarning } from '../../train/gate.ts';
+import { droppedFields, refusedFields } from '../../train/older-cluster.ts';
 import { byteProgress, runStep } from '../../train/steps.ts';
 import { commandsText } from '../../up/next-commands.ts';
 import type { Report } from '../../up/show-steps.ts';
@@ -156,15 +157,15 @@ async function setLocalFields(
   const { items: nodes } = await client.list(listedKinds.nodes, { namespace });
   const wantsGate =
     status?.version === undefined && spec.serving?.gate === undefined && spec.serving?.version !== 'latest';
-  const withoutGate = wantsGate ? whyNoGate(nodes, spec.network) : undefined;
-  const getsGate = wantsGate && withoutGate === undefined;
+  const gated = wantsGate ? { serving: { gate: {} } } : {};
+  const [refused] = refusedFields(gated, nodes, spec.network);
   // One validator cannot hold more copies.
-  const patch = { spec: { shards: { replicas: 1 }, ...(getsGate && { serving: { gate: {} } }) } };
+  const patch = { spec: { shards: { replicas: 1 }, ...(refused === undefined && gated) } };
   const written = await client.patch(listedKinds.models, { namespace, name: metadata.name }, patch, {
     fieldManager: 'murmur',
   });
-  const why = getsGate ? whyGateIsGone(written) : withoutGate;
-  if (why !== undefined) note(why);
+  const unknown = refused ?? droppedFields(gated, written.spec)[0];
+  if (unknown !== undefined) note(noGateNote(unknown));
 }
 
 function printResult({ model, ending }: Trained, { where }: Connection, flags: Flags, io: Io): void {

@@ -3,7 +3,6 @@ import type { Model, ModelEvaluation } from '../../../../src/api/index.ts';
 import { exitCodeOf, explain } from '../../../../src/cli/errors.ts';
 import { hasOutdatedResume, rollbackToEnd } from '../../../../src/cli/train/after-rollback.ts';
 import { type FollowOptions, followTraining, type Trained } from '../../../../src/cli/train/follow.ts';
-import { whyGateIsGone, whyNoGate } from '../../../../src/cli/train/gate.ts';
 import { printResult } from '../../../../src/cli/train/print-result.ts';
 import { withConnection } from '../../../../src/client/cluster/connection.ts';
 import { fakeIo } from '../fake-io.ts';
@@ -100,16 +99,6 @@ it('keeps learning.resumeFrom only while that version is pinned', () => {
     true,
     false,
   ]);
-});
-
-it('says why a new Model has no gate with an earlier release', () => {
-  const nodesOf = (version: string) => [readyNode('flock-0', { version })];
-  expect(whyNoGate(nodesOf('0.4.0-6e9aa47d'), 'default')).toContain('flock-0 runs release 0.4.0');
-  expect([whyNoGate(nodesOf('0.4.0'), 'other'), whyNoGate(nodesOf('0.10.0'), 'default')]).toEqual([
-    undefined,
-    undefined,
-  ]);
-  expect(whyGateIsGone(modelAt({ serving: {} }))).toContain('CRDs');
 });
 
 describe('the result', () => {
