@@ -93,5 +93,5 @@ async function* allRecords(
     throw new DataError('DataFormatUnknown', `${name} has no texts. Add .txt files, or JSON Lines with ${FORMS}.`);
   for await (const part of parts.each())
     for await (const one of recordsOf(part.source, spec, part.context))
-      yield { ...one, file: part.source.name, notes: parts.notes };
+      yield { ...one, file: part.source.name, notes: [...parts.notes, ...(one.notes ?? [])] };
 }

@@ -17,6 +17,8 @@ export interface FileRecord {
   readonly record: unknown;
   /** Whether the table has columns that the record lacks. */
   readonly isPartial?: boolean;
+  /** What was inferred about its table, such as the sheet. */
+  readonly notes?: readonly string[];
 }
 
 /** A paragraph ends with the line that makes it longer than this. */
@@ -105,6 +107,7 @@ async function* rowsOf(
   const keys = header.cells.map(keyOf);
   const columns = [...new Set(keys.filter(isUsed))].map((key) => [key, keys.indexOf(key)] as const);
   for await (const records of table.records()) {
+    const { notes } = table;
     for (const { row, cells } of records) {
       if (row <= header.row) continue;
       if (cells.slice(keys.length).some((cell) => cell !== '')) {
@@ -116,7 +119,7 @@ async function* rowsOf(
       const record = Object.fromEntries(columns.map(([key, at]) => [key, cells[at] ?? '']));
       // Cells are trimmed, so the space between the two is lost.
       if (isUsed === isField && record.prompt && record.completion) record.completion = ` ${record.completion}`;
-      yield { row, record, isPartial: columns.length < keys.length };
+      yield { row, record, isPartial: columns.length < keys.length, notes };
     }
   }
 }

@@ -21,6 +21,10 @@ const TABLES = [
 const TEXTS = /(^|\/)(readme|licen[cs]e|about|notes?|changelog|citation|index)[^/]*$/i;
 /** Such a file is named as not used also if its name keeps it from being chosen, as notes.csv or more.json. */
 const DATA_FILE = /\.(csv|tsv|parquet|xlsx?|jsonl?)(\.gz)?$/i;
+/** Documents, figures, scripts and checksums that come with data. */
+const NO_DATA = /\.(md|rst|pdf|html?|docx?|names|info|png|jpe?g|webp|svg|py|r|ipynb|ya?ml|crc|md5|sha256)$/i;
+/** What Spark writes beside the parts, such as `_SUCCESS` and `_temporary`. */
+export const BOOKKEEPING = /(^|\/)_[^/=]*(\/|$)/;
 const TRAINING = /(^|[^a-z])train(ing)?([^a-z]|$)/i;
 export const MAX_TABLES = 10_000;
 
@@ -32,6 +36,12 @@ export const mayBeData = ({ path, isFolder, linkTo }: Entry): boolean =>
 
 /** Whether a file in an archive may be a table, according to its name. */
 export const mayBeTable = (file: Entry): boolean => mayBeData(file) && TABLES.some((name) => name.test(file.path));
+
+/** Whether a note must name a file if it is not read. Also one in an unknown format can have rows, as part-2.csv.bz2 does. */
+export const isWorthNaming = ({ path, isFolder }: Entry): boolean =>
+  !isFolder &&
+  isContent(path) &&
+  (DATA_FILE.test(path) || ![TEXTS, NO_DATA, BOOKKEEPING].some((name) => name.test(path)));
 
 /** What other files of the archive say about its table. */
 export interface Companions {
@@ -50,7 +60,7 @@ export async function readArchivedTable<T extends Pick<Dataset, 'notes'>>(
   context: ReadContext,
   read: (table: ByteSource, companions: Companions) => Promise<T>,
 ): Promise<T> {
-  const { names, skipped } = await tablesIn(source, context);
+  const { names, skipped } = await archivedTables(source, context);
   const split = splitTableIn(names);
   const { path, left } =
     split === undefined ? chosen(names, source.name) : { path: split.records, left: othersIn(names, split) };
@@ -101,13 +111,16 @@ async function companionsOf(split: SplitTable, source: ByteSource, context: Read
   };
 }
 
-async function tablesIn(source: ByteSource, context: ReadContext): Promise<{ names: string[]; skipped: string[] }> {
+/** The paths of the tables in an archive, and of the other files that may have rows. @throws DataError */
+export async function archivedTables(
+  source: ByteSource,
+  context: ReadContext,
+): Promise<{ names: string[]; skipped: string[] }> {
   const names: string[] = [];
   const skipped: string[] = [];
   for await (const entry of archiveEntries(source, context)) {
     if (mayBeTable(entry)) names.push(entry.path);
-    else if (isContent(entry.path) && DATA_FILE.test(entry.path) && skipped.length < MAX_TABLES)
-      skipped.push(entry.path);
+    else if (isWorthNaming(entry) && skipped.length < MAX_TABLES) skipped.push(entry.path);
     if (names.length > MAX_TABLES) {
       throw new DataError(
         'DataMalformed',

@@ -80,6 +80,7 @@ export async function readLabelTable(
   const shownColumn = (at: number): string => shownName(names?.[at] || String(at + 1));
   const notes = [
     `The labels are in column ${shownColumn(labelAt)} of ${file}, and the names of the images in column ${shownColumn(fileAt)}.`,
+    ...table.notes,
     ...labels.notes,
     ...(dropped === 0 ? [] : [`Rows without an image or a label are left out: ${dropped}.`]),
   ];

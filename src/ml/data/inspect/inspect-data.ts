@@ -19,6 +19,8 @@ import { classNames, type Inspection, type InspectOptions } from './inspection.t
 
 /** Fewer images beside a table only illustrate it. */
 const MIN_IMAGES = 10;
+/** Each row of conversations can have notes of its own. */
+const MAX_ROW_NOTES = 20;
 
 /** @throws DataError if validators would refuse the file, or its label is in doubt */
 export async function inspectData(
@@ -32,8 +34,12 @@ export async function inspectData(
   const isOpen = (task ?? label ?? text ?? spec.labels ?? spec.classes) === undefined;
   if (task === 'generation' || (isOpen && (await conversationFormOf(file, name, spec, context)) !== undefined)) {
     let rows = 0;
-    for await (const _ of readConversations(file, name, spec, context)) rows++;
-    return { kind: 'conversations', task: 'generation', data: {}, rows, classes: [], notes: [] };
+    const notes = new Set<string>();
+    for await (const conversation of readConversations(file, name, spec, context)) {
+      rows++;
+      for (const note of conversation.notes ?? []) if (notes.size < MAX_ROW_NOTES) notes.add(note);
+    }
+    return { kind: 'conversations', task: 'generation', data: {}, rows, classes: [], notes: [...notes] };
   }
   if ((await formatToRead(file, name, options, context)) !== spec.format) {
     const found = await inspectData(file, name, { ...options, spec: { ...spec, format: 'images' } }, context);

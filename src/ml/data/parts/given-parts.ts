@@ -5,7 +5,7 @@ import { mayBeTable, trainingTables } from '../files/archived-table.ts';
 import { splitTableIn } from '../files/table-companions.ts';
 import type { GivenSet } from '../given-split.ts';
 import type { ImageSource } from '../images/image-files.ts';
-import { listed } from '../names.ts';
+import { listed, listedInFull } from '../names.ts';
 import { shownName } from '../typed/typed-table.ts';
 import { partsAmong } from './find-parts.ts';
 import { type TableParts, tablePartsIn } from './table-parts.ts';
@@ -46,7 +46,7 @@ export async function givenPartsIn(
     tables = all;
     return all;
   };
-  await tablePartsIn(source, { mayBeImages, collect: mayBeTable, choose: remember }, context);
+  const all = await tablePartsIn(source, { mayBeImages, collect: mayBeTable, choose: remember }, context);
   const inSet = (set: GivenSet) => trainingTables(tables.filter((path) => givenSetOf(path) === set));
   if (inSet('train').length === 0 || inSet('test').length === 0 || splitTableIn(tables) !== undefined) return undefined;
 
@@ -62,13 +62,14 @@ export async function givenPartsIn(
     sets.push({ set, paths, parts: await tablePartsIn(source, { collect: mayBeTable, choose: () => paths }, context) });
   }
   const used = new Set(sets.flatMap(({ paths }) => paths));
-  const unused = tables.filter((path) => !used.has(path)).map(shownName);
+  const unused = [...tables.filter((path) => !used.has(path)), ...(all?.unused ?? [])];
   const origins = sets.map(({ set, paths }) => `${set} rows from ${listed(paths.map(shownName), 80)}`);
   return {
     name: source.name,
     notes: [
-      `The sets are as given: ${origins.join('; ')}.${unused.length === 0 ? '' : ` Not used: ${listed(unused)}.`}`,
+      `The sets are as given: ${origins.join('; ')}.${unused.length === 0 ? '' : ` Not used: ${listedInFull(unused)}.`}`,
     ],
+    unused,
     async *each() {
       for (const { set, parts } of sets) {
         for await (const part of parts?.each() ?? []) {

@@ -2,7 +2,7 @@
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { archiveEntries } from '../files/archive.ts';
-import { MAX_TABLES, mayBeTable, trainingTables } from '../files/archived-table.ts';
+import { BOOKKEEPING, isWorthNaming, MAX_TABLES, mayBeTable, trainingTables } from '../files/archived-table.ts';
 import type { ByteSource } from '../files/byte-source.ts';
 import { unpackedLimit } from '../files/limits.ts';
 import { tooLarge } from '../files/store-bytes.ts';
@@ -12,7 +12,7 @@ import { type ArchivedFile, isContent } from '../files/zip.ts';
 import type { GivenSet } from '../given-split.ts';
 import { filesIn, type ImageSource } from '../images/image-files.ts';
 import { isPngOrJpeg } from '../images/image-index.ts';
-import { listed } from '../names.ts';
+import { listed, listedInFull } from '../names.ts';
 import { shownName } from '../typed/typed-table.ts';
 import { partsAmong } from './find-parts.ts';
 
@@ -20,8 +20,6 @@ import { partsAmong } from './find-parts.ts';
 export const TRANSACTION_LOG = /(^|\/)(_delta_log|\.hoodie)\/|\.metadata\.json$/;
 export const HAS_TRANSACTION_LOG =
   'has a transaction log, so its files can have deleted rows. Export the table as plain Parquet.';
-/** What Spark writes beside the parts, such as `_SUCCESS` and `_temporary`. */
-export const BOOKKEEPING = /(^|\/)_[^/=]*(\/|$)/;
 
 export interface Part {
   readonly path: string;
@@ -35,6 +33,8 @@ export interface Part {
 export interface TableParts {
   readonly name: string;
   readonly notes: readonly string[];
+  /** The paths of the other files that may have rows. */
+  readonly unused: readonly string[];
   /** Each part can be read until the next one is requested. @throws DataError */
   each(): AsyncGenerator<Part>;
 }
@@ -79,14 +79,15 @@ export async function tablePartsIn(
   if ('folder' in source && total > context.limits.fileBytes) throw tooLarge(name, context.limits.fileBytes);
   const limit = unpackedLimit('folder' in source ? total : source.size, context.limits);
   const [first = ''] = paths;
-  const unused = tables.filter((path) => !paths.has(path)).map(shownName);
+  const unused = [...tables.filter((path) => !paths.has(path)), ...found.skipped];
   const used =
     paths.size === 1
       ? `The table is ${shownName(first)}.`
       : `${paths.size} files such as ${shownName(first)} are read as one table.`;
   return {
     name,
-    notes: [unused.length === 0 ? used : `${used} Not used: ${listed(unused)}.`],
+    notes: [unused.length === 0 ? used : `${used} Not used: ${listedInFull(unused)}.`],
+    unused,
     async *each() {
       const left = new Set(paths);
       for await (const { path, size, bytes } of entriesOf(source, context)) {
@@ -106,24 +107,28 @@ export async function tablePartsIn(
   };
 }
 
-/** The sizes of the tables by their paths, and why they must not be joined. Undefined for images. */
+/** The sizes of the tables by their paths, the other files that may have rows, and why the tables must not be joined. Undefined for images. */
 async function tablesIn(
   source: ImageSource,
   { mayBeImages, collect = mayBeTable }: PartsOptions,
   context: ReadContext,
 ) {
   const sizes = new Map<string, number>();
+  const skipped: string[] = [];
   let refusal: string | undefined;
   for await (const entry of entriesOf(source, context)) {
     const { linkTo, ...file } = entry;
     const { path } = file;
     if (mayBeImages && isContent(path) && isPngOrJpeg(path)) return undefined;
     if (TRANSACTION_LOG.test(path)) refusal = HAS_TRANSACTION_LOG;
-    if (!collect(file) || BOOKKEEPING.test(path)) continue;
+    if (!collect(file) || BOOKKEEPING.test(path)) {
+      if (isWorthNaming(file) && skipped.length < MAX_TABLES) skipped.push(path);
+      continue;
+    }
     if (linkTo !== undefined)
       refusal = `has the link ${shownName(path)}, which is not followed. Replace it with the file.`;
     if (sizes.size < MAX_TABLES) sizes.set(path, file.size);
     else refusal = `has more than ${MAX_TABLES} tables. Write fewer parts.`;
   }
-  return { sizes, refusal };
+  return { sizes, skipped, refusal };
 }

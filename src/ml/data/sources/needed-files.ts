@@ -1,8 +1,8 @@
 import { DataError } from '../errors.ts';
-import { forTraining, mayBeData, mayBeTable } from '../files/archived-table.ts';
+import { BOOKKEEPING, forTraining, mayBeData, mayBeTable } from '../files/archived-table.ts';
 import { isContent } from '../files/zip.ts';
 import { isImage, isPngOrJpeg } from '../images/image-index.ts';
-import { BOOKKEEPING, HAS_TRANSACTION_LOG, TRANSACTION_LOG } from '../parts/table-parts.ts';
+import { HAS_TRANSACTION_LOG, TRANSACTION_LOG } from '../parts/table-parts.ts';
 import type { RemoteFile } from './source.ts';
 
 /** Up to this many images beside tables illustrate a README. */

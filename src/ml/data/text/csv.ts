@@ -19,6 +19,7 @@ import { inferColumns } from './infer-columns.ts';
 import { expectedNames, type Layout, layoutOf } from './layout.ts';
 import { headOf, recordsOf } from './records.ts';
 import { headerIn, withoutRepeatedHeader } from './repeated-header.ts';
+import { rivalOfBlanks } from './rival-separator.ts';
 import { RowWriter } from './row-writer.ts';
 import type { SeparateLabels } from './separate-labels.ts';
 import { splitColumnOf } from './split-column.ts';
@@ -71,6 +72,7 @@ const SEPARATORS: Readonly<Record<NonNullable<DialectSpec['separator']>, Separat
   pipe: '|',
   blanks: 'blanks',
 };
+const PLURALS = { ',': 'commas', ';': 'semicolons', '\t': 'tabs', '|': 'vertical bars', blanks: 'blanks' } as const;
 const NUMBER: SourceColumn = { kind: 'number' };
 
 /** A table whose first lines have been examined. */
@@ -122,7 +124,9 @@ export async function openCsv(
   }
   const { separator, decimal } = spec ?? {};
   const hints = { separator: separator && SEPARATORS[separator], decimal };
-  const dialect = dialectOf(lines, file, hints);
+  const detected = dialectOf(lines, file, hints);
+  const rival = separator === undefined && detected.separator === 'blanks' ? rivalOfBlanks(lines) : undefined;
+  const dialect = rival === undefined ? detected : { ...detected, rival };
   const declared = declaredSeparator(lines[0]?.text) === undefined ? 0 : (lines[0]?.row ?? 0);
   return {
     name: file,
@@ -188,10 +192,17 @@ export async function noRows({ source }: Opened): Promise<DataError> {
   );
 }
 
-function notesOn({ isAssumed }: TextFormat, { separator, decimal }: Dialect): readonly string[] {
-  const between = { ',': 'commas', ';': 'semicolons', '\t': 'tabs', '|': 'vertical bars', blanks: 'blanks' }[separator];
+/** How `data.dialect.separator` calls a separator. */
+export const separatorName = (separator: Separator): string | undefined =>
+  Object.entries(SEPARATORS).find(([, one]) => one === separator)?.[0];
+
+function notesOn({ isAssumed }: TextFormat, { separator, decimal, rival }: Dialect): readonly string[] {
+  const between =
+    rival === undefined
+      ? `Cells are separated by ${PLURALS[separator]}.`
+      : `Cells are read as separated by blanks, but ${PLURALS[rival]} would fit too. If these separate them, set data.dialect.separator to ${separatorName(rival)}.`;
   return [
-    ...(separator === ',' ? [] : [`Cells are separated by ${between}.`]),
+    ...(separator === ',' ? [] : [between]),
     ...(decimal === 'comma' ? ['Numbers have a decimal comma.'] : []),
     ...(isAssumed
       ? [`The text is not Unicode and is read as ${WESTERN}. If that is wrong, set data.dialect.encoding.`]

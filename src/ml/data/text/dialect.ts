@@ -13,6 +13,8 @@ export interface DialectHints {
 export interface Dialect {
   readonly separator: Separator;
   readonly decimal: Decimal;
+  /** Another separator that fits too, if blanks were detected. */
+  readonly rival?: Separator;
 }
 
 /** The first lines of a table, with their numbers in the file. */
@@ -91,10 +93,12 @@ function hasCommaHeader(lines: Lines): boolean {
   // R writes no name above the names of the rows.
   const unnamed = usualWidth(below) - words.cells.length;
   if (words.cells.length > 1 && (unnamed === 0 || unnamed === 1)) return false;
-  const hasOtherComma = (cell: string): boolean =>
-    cell.includes(',') && Number.isNaN(numberOf(splitUnit(cell)?.number ?? cell, 'comma'));
   return header.cells.length > 1 && 2 * below.filter(({ cells }) => cells.some(hasOtherComma)).length > below.length;
 }
+
+/** Whether a cell has a comma that is no decimal mark. */
+export const hasOtherComma = (cell: string): boolean =>
+  cell.includes(',') && Number.isNaN(numberOf(splitUnit(cell)?.number ?? cell, 'comma'));
 
 /** Whether the table is plain numbers separated by commas, with or without a header. Then nothing else is tried. */
 function isPlain(records: readonly TableRecord[]): boolean {

@@ -8,7 +8,7 @@ import type { OpenArray } from '../arrays/read-records.ts';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { archiveEntries } from '../files/archive.ts';
-import { mayBeTable } from '../files/archived-table.ts';
+import { archivedTables } from '../files/archived-table.ts';
 import { type ByteSource, unpacked } from '../files/byte-source.ts';
 import type { DataBytes } from '../files/data-file.ts';
 import { formatOf, type TableFormat, tableFormatOf } from '../files/file-format.ts';
@@ -21,12 +21,12 @@ import type { ImageSource } from '../images/image-files.ts';
 import { isImageShape } from '../images/image-table.ts';
 import { resized } from '../images/resize.ts';
 import { hasWebpBesideTables } from '../images/webp-set.ts';
-import { listed } from '../names.ts';
+import { listed, listedInFull } from '../names.ts';
 import { joinParts } from '../parts/join-parts.ts';
 import { type TableParts, tablePartsIn } from '../parts/table-parts.ts';
 import { sourceOf } from '../read-file.ts';
 import type { CellTable } from '../text/cell-table.ts';
-import type { DialectSpec } from '../text/csv.ts';
+import { type DialectSpec, separatorName } from '../text/csv.ts';
 import { openTable } from '../typed/open-table.ts';
 import { type IsIgnored, shownName } from '../typed/typed-table.ts';
 import { arrayRecords } from './array-records.ts';
@@ -137,7 +137,7 @@ async function* recordsIn<T>(
       { dialect: { ...dialect, separator }, isIgnored, keepsDigits: options.keep !== undefined },
       context,
     );
-  yield* table(await open(), open);
+  yield* table(await detected(open, options), open);
 }
 
 async function* recordsInParts<T>(
@@ -153,7 +153,18 @@ async function* recordsInParts<T>(
       isIgnored,
       keepsDigits: options.keep !== undefined,
     });
-  yield* table(await open(), open);
+  yield* table(await detected(open, options), open);
+}
+
+/** Opens a table with the separator that is detected. If two fit, and the Model names one of them, that is taken. */
+async function detected(
+  open: (separator?: DialectSpec['separator']) => Promise<CellTable>,
+  { dialect }: FileOptions,
+): Promise<CellTable> {
+  const table = await open();
+  const { rival } = table.dialect;
+  const named = dialect?.separator;
+  return rival !== undefined && (named === 'blanks' || named === separatorName(rival)) ? open(named) : table;
 }
 
 /** Those with `test` in their name, or else all. */
@@ -169,8 +180,7 @@ async function* archivedRecords<T>(
   context: ReadContext,
   read: (table: ByteSource, format: TableFormat) => AsyncGenerator<T>,
 ): AsyncGenerator<T> {
-  const tables: string[] = [];
-  for await (const entry of archiveEntries(source, context)) if (mayBeTable(entry)) tables.push(entry.path);
+  const { names: tables, skipped } = await archivedTables(source, context);
   const [path, other] = testTables(tables);
   if (other !== undefined) {
     throw new DataError(
@@ -180,7 +190,9 @@ async function* archivedRecords<T>(
   }
   for await (const entry of archiveEntries(source, context)) {
     if (entry.path !== path) continue;
-    if (tables.length > 1) options.onNote(`The table is ${shownName(path)} in ${source.name}.`);
+    const unused = [...tables.filter((one) => one !== path), ...skipped];
+    if (unused.length > 0)
+      options.onNote(`The table is ${shownName(path)} in ${source.name}. Not used: ${listedInFull(unused)}.`);
     const file = await unpackedFile(`${shownName(path)} in ${source.name}`, entry.bytes(), context);
     try {
       const table = { ...file.source, archiveSize: source.size };

@@ -2,7 +2,7 @@
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { ByteSource } from '../files/byte-source.ts';
-import { indexOfName, listed } from '../names.ts';
+import { indexOfName, listed, listedInFull } from '../names.ts';
 import { shownName, type TypedRow, type TypedTable, type Value } from '../typed/typed-table.ts';
 import { type SparseRow, sheetRows } from './sheet-rows.ts';
 import { readWorkbook, type Sheet } from './workbook.ts';
@@ -30,13 +30,21 @@ export async function openXlsx(
     wanted === undefined
       ? visible.toSorted((a, b) => Number(TRAINING.test(b.name)) - Number(TRAINING.test(a.name)))
       : [named(workbook.sheets, wanted, source.name)];
-  const found = await firstTable(candidates.slice(0, MAX_TRIED_SHEETS), rowsOf);
+  const tried = candidates.slice(0, MAX_TRIED_SHEETS);
+  const found = await firstTable(tried, rowsOf);
+  const untried = wanted === undefined ? workbook.sheets.filter((sheet) => !tried.includes(sheet)) : [];
+  if (found === undefined && untried.length > 0) {
+    throw new DataError(
+      'DataMalformed',
+      `${source.name} has no rows in its first visible sheets. It also has ${namesOf(untried)}. To use another sheet, set data.dialect.sheet.`,
+    );
+  }
   if (found === undefined) {
     throw new DataError('DataMalformed', `${source.name} has no rows. Use a workbook with one record per row.`);
   }
   const { sheet, width } = found;
-  const others = visible.filter((other) => other !== sheet).map(({ name }) => shownName(name));
-  const note = `The table is sheet ${shownName(sheet.name)}. Not used: ${listed(others)}. To use another sheet, set data.dialect.sheet.`;
+  const others = workbook.sheets.filter((other) => other !== sheet);
+  const note = `The table is sheet ${shownName(sheet.name)}. Not used: ${namesOf(others)}. To use another sheet, set data.dialect.sheet.`;
   function* filled(rows: readonly SparseRow[]): Generator<TypedRow> {
     for (const { row, cells } of rows) {
       const values = new Array<Value>(Math.max(width, widthOf(cells))).fill(null);
@@ -51,6 +59,9 @@ export async function openXlsx(
     },
   };
 }
+
+const namesOf = (sheets: readonly Sheet[]): string =>
+  listedInFull(sheets.map(({ name, isHidden }) => (isHidden ? `${name} (hidden)` : name)));
 
 const widthOf = (cells: SparseRow['cells']): number =>
   [...cells.keys()].reduce((most, at) => Math.max(most, at + 1), 0);

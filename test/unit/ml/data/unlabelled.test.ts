@@ -81,7 +81,7 @@ describe('a table to predict', () => {
     const archive = zip({ 'train.csv': named, 'test.csv': 'size,colour\n7,red\n' });
     expect(await read(archive, archive, { ignore: ['id'] })).toMatchObject({
       instances: [[7, 'red']],
-      notes: ['The table is test.csv in new.'],
+      notes: ['The table is test.csv in new. Not used: train.csv.'],
     });
   });
 

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { dialectOf } from '../../../../../src/ml/data/text/dialect.ts';
+import { rivalOfBlanks } from '../../../../../src/ml/data/text/rival-separator.ts';
 
 it.each([
   ['labels with a number', 'order,sku,weight,label', 'O-0,P188,5274,class 1', ','],
@@ -15,4 +16,18 @@ it.each([
 ])('tells commas from blanks for %s', (_, first, row, separator) => {
   const lines = [first, ...Array<string>(100).fill(row)].map((text, i) => ({ text, row: i + 1 }));
   expect(dialectOf(lines, 'rows.txt').separator).toBe(separator);
+});
+
+it.each([
+  ['words beside commas', 'red car,class 1', 'red car,class 1', ','],
+  ['these below a title', 'Cars', 'red car,class 1', ','],
+  ['words beside tabs', 'size\tlabel', 'size 1\tclass 1', '\t'],
+  ['words beside semicolons', 'a 1 2 3;b 4 5 6', 'a 1 2 3;b 4 5 6', ';'],
+  ['decimal commas', 'a 1,5 b', 'a 1,5 b', undefined],
+  ['a header without commas', 'name age label', 'Smith,John 34 1', undefined],
+  ['numbers before a tab', '18.0 8 307.0\tford', '18.0 8 307.0\tford', undefined],
+  ['a tab at the end', 'a 1 b\t', 'a 1 b\t', undefined],
+])('knows what else could separate %s', (_, first, row, rival) => {
+  const lines = [first, ...Array<string>(100).fill(row)].map((text, i) => ({ text, row: i + 1 }));
+  expect(rivalOfBlanks(lines)).toBe(rival);
 });

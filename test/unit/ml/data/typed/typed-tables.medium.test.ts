@@ -163,7 +163,7 @@ describe('an Excel workbook', () => {
     const { notes, ...table } = await read(sheets);
     expect(await read('day,days,share,label\n1970-01-02,3,0.25,finch\n1970-01-04,5,0.5,raven')).toMatchObject(table);
     expect(notes?.slice(0, 2)).toEqual([
-      'The table is sheet Counts. Not used: About, Errors, Formulas. To use another sheet, set data.dialect.sheet.',
+      'The table is sheet Counts. Not used: About, Lookup (hidden), Errors, Formulas. To use another sheet, set data.dialect.sheet.',
       'Row 1 above the table is left out.',
     ]);
   });
