@@ -4,6 +4,8 @@ import re
 import warnings
 from collections import Counter
 from collections.abc import Hashable, Iterable
+from functools import reduce
+from operator import add
 from typing import Any, Literal
 
 import numpy
@@ -22,6 +24,7 @@ from .values import (
     plain_text,
     split_unit,
 )
+from .words import words_of
 
 Problem = Literal["missing", "invalid"]
 _CALENDAR_FEATURES = 3
@@ -33,7 +36,9 @@ _EXPECTED = {
     "boolean": "true or false",
     "date": "a date such as 2024-01-31",
     "category": "a category that the model knows",
+    "text": "a text",
 }
+_UNKNOWN = {"category": "a category that the model does not know", "text": "no word that the model knows"}
 
 
 class Column:
@@ -47,6 +52,7 @@ class Column:
         self._marks_empty = fields.get("empty") == "feature"
         self._has_codes = "codes" in fields
         names: list[str] = fields.get("categories", fields.get("codes", []))
+        self._words = {word: at for at, word in enumerate(fields.get("words", []))}
         self._exact = {name: at for at, name in enumerate(names)}
         self._loose = _unambiguous(map(_code_key if self._has_codes else folded, names))
         # The category 1.0 of one format is 1 in another. Of several such categories the first counts.
@@ -59,8 +65,12 @@ class Column:
     def read(self, cell: Cell, decimal: str) -> list[float] | Problem:
         """Returns the features of a cell, or why it has none."""
         text = cell if isinstance(cell, str) else repr(cell).removesuffix(".0")
-        if is_listed(text, self._fields.get("missingValues", [])) or (is_missing(text) and text not in self._exact):
+        is_absent = text == "" if self.kind == "text" else is_missing(text) and text not in self._exact
+        if is_absent or is_listed(text, self._fields.get("missingValues", [])):
             return "missing"
+        if self.kind == "text":
+            known = [self._words[word] for word in dict.fromkeys(words_of(text)) if word in self._words]
+            return self._sums(known) + [0.0] * self._marks_empty if known else "invalid"
         if self.kind == "category":
             at = self._index_of(text)
             return "invalid" if at is None else self._category(at) + [0.0] * self._marks_empty
@@ -72,6 +82,8 @@ class Column:
 
     def replace(self, problem: Problem) -> list[float] | None:
         """Returns the features that stand for a missing cell or an unknown category, if the model has such."""
+        if problem == "invalid" and self.kind == "text":
+            return [0.0] * self.width
         if problem == "invalid" and self.kind != "category":
             return None
         fill = self._fields.get("fill")
@@ -95,6 +107,10 @@ class Column:
         if self._has_codes:
             return [0.0 if at is None else effects[at] for effects in self._fields["effects"]]
         return [float(i == at) for i in range(self._value_width)]
+
+    def _sums(self, words: list[int]) -> list[float]:
+        # The built-in sum rounds differently from Python 3.12 on.
+        return [reduce(add, (effects[at] for at in words), 0.0) for effects in self._fields["effects"]]
 
     def _value_of(self, text: str, decimal: str) -> float | Date | None:
         if self.kind == "boolean":
@@ -144,7 +160,7 @@ def features_of(table: Table, columns: list[Column]) -> NDArray[numpy.float64]:
                 values = replacement
             features[row, start : start + column.width] = values
         for problem, cells in replaced.items():
-            what = "a missing value" if problem == "missing" else "a category that the model does not know"
+            what = "a missing value" if problem == "missing" else _UNKNOWN[column.kind]
             count = f"{len(cells)} of {len(table.rows)} rows"
             warnings.warn(f"Column {name} has {what} in {count}, such as {cells[0]!r}.", stacklevel=5)
         start += column.width

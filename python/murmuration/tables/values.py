@@ -2,6 +2,8 @@
 
 import re
 import unicodedata
+from itertools import groupby
+from typing import Literal
 
 _MISSING = {"", "?", "na", "n/a", "nan", "null", "#n/a", "<na>", "-", "--"}
 _SPREADSHEET_ERRORS = {"#div/0!", "#value!", "#ref!", "#name?", "#num!", "#null!"}
@@ -14,19 +16,30 @@ _GROUPED = {
     ",": re.compile(r"[+-]?\d{1,3}([.'\u2019 ])\d{3}(\1\d{3})*(,\d+)?"),
 }
 _MAX_FLOAT32 = 3.4028235e38
+# More combining marks in a row than any language has.
+_MAX_MARKS = 30
+
+
+def _normalized(text: str, form: Literal["NFC", "NFKC"]) -> str:
+    """Applies Unicode normalization, unless the text has a long run of marks, which takes quadratic time to sort."""
+    if text.isascii():
+        return text
+    runs = groupby(text, lambda one: unicodedata.category(one)[0] == "M" or one in "\uff9e\uff9f")
+    has_many_marks = any(is_mark and len(list(run)) > _MAX_MARKS for is_mark, run in runs)
+    return text if has_many_marks else unicodedata.normalize(form, text)
 
 
 def plain_text(text: str) -> str:
     """Removes invisible characters, replaces special spaces with plain ones, and normalizes to NFC."""
     if text.isascii():
         return text
-    visible = _INVISIBLE.sub("", unicodedata.normalize("NFC", text))
+    visible = _INVISIBLE.sub("", _normalized(text, "NFC"))
     return "".join(" " if unicodedata.category(one) == "Zs" else one for one in visible).strip()
 
 
 def folded(name: str) -> str:
     """The form in which names are compared."""
-    return unicodedata.normalize("NFKC", plain_text(name)).lower()
+    return _normalized(plain_text(name), "NFKC").lower()
 
 
 def is_missing(cell: str) -> bool:

@@ -190,6 +190,15 @@ export const data = withRules(
     categories: columnNames
       .optional()
       .describe('Columns of a table whose numbers are categories, not quantities. Columns of text always are.'),
+    words: z
+      .array(columnName)
+      .min(1)
+      .max(16)
+      .optional()
+      .describe(
+        'Columns of a table with free text, whose words are used beside the other columns, without a pretrained model. Requires ' +
+          'columnEncoding: extended. Versions list the words that are frequent in the training rows of data.source.',
+      ),
     missing: z
       .enum(MISSING_CELLS)
       .optional()

@@ -117,6 +117,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'data.categories': agreed('0.2.0'),
   'data.missing': agreed('0.2.0'),
   'data.columnEncoding': agreed('0.5.0'),
+  'data.words': agreed('0.5.0'),
   'data.missingValues': agreed('0.3.0'),
   'data.dialect': agreed('0.2.0', { fields: ['separator', 'decimal', 'header', 'dates', 'encoding'] }),
   'data.dialect.sheet': agreed('0.3.0'),

@@ -77,6 +77,7 @@ export const pretrainedRules: readonly Rule[] = [
     WITH_PRETRAINED,
     ', which prepares its input itself: remove it.',
   ),
+  ...refuse(['data.words'], WITH_PRETRAINED, ', which reads the text of data.text alone: remove one of them.'),
   ...refuse(['data.ignore'], WITH_PRETRAINED, ', which reads only the columns of data.text: remove it.'),
   ...refuse(['data.source.builtin'], WITH_PRETRAINED, ', which reads texts or images: use another source.'),
   {

@@ -74,6 +74,12 @@ export const schemaRules: readonly Rule[] = [
     says: 'data.columnEncoding cannot be used with architecture.pretrained or code, which take no encoded columns: remove it.',
     at: '.data.columnEncoding',
   },
+  {
+    cel: `!${has('data.words')} || ${IS_EXTENDED}`,
+    says: 'data.words requires data.columnEncoding: extended: set that, or remove it.',
+    at: '.data.words',
+  },
+  ...refuse(['data.words'], WITH_SCHEMA, ', since versions would list words that no owner has reviewed: remove it.'),
   ...refuse(['data.scale', 'data.categories', 'data.ignore'], WITH_COLUMNS, ', which replaces it: remove it.'),
   ...refuse(['architecture.pretrained'], WITH_COLUMNS, ', since it reads texts or images: remove the columns.'),
   {

@@ -54,6 +54,8 @@ export async function data(flags: DataFlags, io: Io): Promise<void> {
   if (await isForGeneration(flags, io)) return showConversations({ ...flags, task: 'generation' }, io);
   if (flags.base !== undefined)
     throw usageError('--base names a language model.', 'Set --task generation, or leave it out.');
+  if (flags.schema === true && flags.words !== undefined)
+    throw usageError('A schema cannot have the words of a text.', 'Use --ignore or --text in place of --words.');
   const ownReading = ownReadingOf(flags);
   const { spec, table } = await readForNewModel(flags, io);
   const shared = await reviewed(table, flags, spec, io);
@@ -82,7 +84,7 @@ async function isForGeneration(flags: DataFlags, io: Io): Promise<boolean> {
     undefined
   )
     return task === 'generation';
-  if ((base ?? text) !== undefined) return base !== undefined;
+  if ((base ?? text ?? flags.words) !== undefined) return base !== undefined;
   const spec = specOf(flags);
   return (await withFile({ file, spec }, io, conversationFormOf)) !== undefined;
 }
@@ -239,7 +241,7 @@ async function readForNewModel(flags: DataFlags, io: Io): Promise<{ readonly spe
   if (isExtendedTable && !('digests' in table) && suggestArchitecture(table).architecture) return { spec, table };
   if (!isExtendedTable && columnEncoding === undefined) return { spec: basic, table };
   table.close();
-  if (columnEncoding === 'extended') throw notExtended();
+  if (columnEncoding === 'extended') throw notExtended(flags);
   return read(basic);
 }
 

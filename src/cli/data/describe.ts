@@ -18,7 +18,10 @@ export interface DataSummary {
   };
   /** How features are scaled: divided by a number, or each to mean 0 and deviation 1. */
   readonly scaling: { readonly divisor: number } | 'standardized';
-  /** Values of the first rows, before scaling. For a category, its index in `categories`, or -1 if it has none. */
+  /**
+   * Values of the first rows, before scaling. For a category, its index in `categories`, or -1 if it has none. For a text, the number of
+   * its frequent words and pairs of words.
+   */
   readonly first: readonly (readonly number[])[];
   /** Classes or quantities of the same rows. */
   readonly labels: readonly number[];

@@ -29,6 +29,7 @@ export interface ReadingFlags {
   readonly labels?: string;
   readonly ignore?: readonly string[];
   readonly categories?: readonly string[];
+  readonly words?: readonly string[];
   readonly missing?: 'refuse' | 'drop' | 'fill';
   readonly columnEncoding?: TableSpec['columnEncoding'];
   readonly missingValues?: readonly string[];
@@ -51,6 +52,11 @@ export function dialectOf(pairs: readonly string[] | undefined): object | undefi
 /** Builds the data spec from the flags, and validates it as the API server validates a Model. */
 export function specOf(flags: ReadingFlags): TableSpec {
   const { task, label, classes, format = 'auto', labels, ignore, categories, missing, missingValues, text } = flags;
+  if (flags.words !== undefined && (text ?? flags.base) !== undefined)
+    throw usageError(
+      '--words is for a model of a table, and --text and --base for a pretrained one.',
+      'Choose one way.',
+    );
   const dialect = dialectOf(flags.dialect);
   const source = { claim: { claimName: 'data', path: 'data' } };
   const given = {
@@ -62,7 +68,8 @@ export function specOf(flags: ReadingFlags): TableSpec {
     missing,
     missingValues,
     dialect,
-    columnEncoding: flags.columnEncoding,
+    words: flags.words,
+    columnEncoding: flags.columnEncoding ?? (flags.words && 'extended'),
   };
   const parsed = TrainingSpec.safeParse({
     task,
@@ -81,9 +88,12 @@ export function specOf(flags: ReadingFlags): TableSpec {
   return { ...spec, task };
 }
 
-/** For data that cannot get the encoding that --column-encoding asks for. */
-export const notExtended = (): Error =>
-  usageError(`--column-encoding extended is for tables of up to ${MAX_ENCODED_FEATURES} features.`, 'Leave it out.');
+/** For data that cannot get the encoding that --column-encoding or --words asks for. */
+export const notExtended = ({ words }: ReadingFlags): Error =>
+  usageError(
+    `${words ? '--words' : '--column-encoding extended'} is for tables of up to ${MAX_ENCODED_FEATURES} features.`,
+    'Leave it out.',
+  );
 
 /** Lists each problem on a line of its own. */
 function refused(error: DataError, { own }: TableSpec): Error {

@@ -39,3 +39,11 @@ export const withReading = (command: Command, missing: string): Command =>
           .filter((text) => text !== ''),
     )
     .option('--dialect <field=value...>', 'how the table is written, such as decimal=comma');
+
+/** Adds --words, which is not for commands whose Model has a schema. */
+export const withWords = (command: Command): Command =>
+  command.option(
+    '--words <columns>',
+    'columns with text whose words are used beside the other columns, with commas between them',
+    readNames,
+  );

@@ -3,7 +3,7 @@ import { readCount, readDuration, readNames, withCluster, withExamples, withOutp
 import type { Io } from '../io.ts';
 import { givenTimeoutOf, withCode } from './code-flags.ts';
 import { withLora } from './lora-flags.ts';
-import { withReading } from './reading-flags.ts';
+import { withReading, withWords } from './reading-flags.ts';
 
 const minute = 60_000;
 
@@ -27,7 +27,7 @@ export function addTrain(program: Command, io: Io): void {
         'generation',
       ]),
     );
-  withReading(train, 'fill; drop if labels or texts are missing')
+  withWords(withReading(train, 'fill; drop if labels or texts are missing'))
     .option(
       '--keep <columns>',
       'columns to use although they look like identifiers, give the label away or name the group',

@@ -63,6 +63,7 @@ const classText = (classes: readonly string[], label: number): string =>
 
 function valueText(value: number, kind: string, categories: readonly string[] | undefined): string {
   if (categories !== undefined) return brief(categories[value] ?? '-');
+  if (kind === 'text') return plural(value, 'known word');
   if (kind === 'boolean') return value === 1 ? 'true' : 'false';
   return kind === 'date' ? new Date(value * 1000).toISOString().replace('T00:00:00.000Z', '') : String(value);
 }

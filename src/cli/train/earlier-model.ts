@@ -50,6 +50,7 @@ export function specToContinue(model: Model, flags: Flags): TrainingSpec {
     ['--network', flags.network, spec.network],
     ['--label', flags.label, spec.data.label],
     ['--text', flags.text, spec.data.text],
+    ['--words', flags.words, spec.data.words],
     ['--column-encoding', flags.columnEncoding, spec.data.columnEncoding ?? 'basic'],
     ['--test-rows', flags.testRows, spec.data.split.testRows],
     ...loraFieldsOf(flags)

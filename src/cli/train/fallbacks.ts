@@ -41,6 +41,7 @@ const refuseSplit: Rule = (field, { found: { splitWay }, flags }) => {
 const useBasicEncoding: Rule = (field, { flags }) => {
   const why = whoHas(field, 'only the basic encoding of columns');
   const isStored = field.validator === undefined;
+  if (flags.words !== undefined) return usageError(`${why}.`, `${upgradeFor(field)} Or leave out --words.`);
   if (flags.columnEncoding === 'extended' && !isStored)
     return usageError(`${why}.`, 'Upgrade the validators, or leave out --column-encoding.');
   const advice = isStored ? ' If the file is refused, train a new Model with --column-encoding basic.' : '';
@@ -51,6 +52,13 @@ const useBasicEncoding: Rule = (field, { flags }) => {
   };
 };
 
+/** The basic encoding has no words, so this is reached only if the CRDs have dropped them. The text would then be refused. */
+const refuseWords: Rule = (field) =>
+  failed(
+    `${whoHas(field, `no ${field.path}`)}, so the Model cannot use a text beside other columns.`,
+    `${upgradeFor(field)} Or train a new Model with --column-encoding basic.`,
+  );
+
 /** By the path of the field, in the order in which they are applied. */
 const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   ['data.split.group', refuseSplit],
@@ -58,6 +66,7 @@ const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   ['data.split.given', refuseSplit],
   ['serving.gate', (field) => ({ flags: { gate: false }, note: noGateNote(field) })],
   ['data.columnEncoding', useBasicEncoding],
+  ['data.words', refuseWords],
 ]);
 
 /** For a field without a rule. */

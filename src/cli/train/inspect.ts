@@ -73,8 +73,8 @@ export async function inspectFile(
     }),
   );
   const { rows, classes, leaks = [] } = found;
-  if (flags.columnEncoding === 'extended' && earlier === undefined && found.data.columnEncoding === undefined)
-    throw notExtended();
+  const needsExtended = flags.columnEncoding === 'extended' || flags.words !== undefined;
+  if (needsExtended && earlier === undefined && found.data.columnEncoding === undefined) throw notExtended(flags);
   // A long text is split into many rows.
   if (rows < MIN_ROWS && found.kind !== 'conversations')
     throw failed(
@@ -113,7 +113,7 @@ const inReadingFlags = (message: string): string =>
     .replaceAll('data.columnEncoding', '--column-encoding')
     .replaceAll('data.missingValues', '--missing-values')
     .replaceAll('such as [].', "such as ''.")
-    .replaceAll(/\bdata\.(label|text|ignore|categories|missing|classes|format)\b/g, '--$1')
+    .replaceAll(/\bdata\.(label|text|words|ignore|categories|missing|classes|format)\b/g, '--$1')
     .replaceAll(/\b([Ss]et|with) task\b/g, '$1 --task');
 
 /** `classification of churn (no, yes) from 7 columns`. */

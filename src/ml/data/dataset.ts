@@ -40,6 +40,11 @@ export interface Dataset {
   readonly splitBy?: SplitBy | undefined;
   /** If rows of the file were split into pieces, which follow each other: for each piece, a number for its row. */
   readonly pieceOf?: Int32Array | undefined;
+  /**
+   * For a table with words whose effects are not fitted yet: the indexes of the known words in a cell.
+   * @param text which of the columns with words, from 0 on
+   */
+  readonly wordsAt?: (row: number, text: number) => Uint16Array;
   /** Copies the features of these rows, unscaled, one row after another. */
   read(rows: Int32Array): Float32Array;
   /** Deletes the scratch file. */

@@ -6,6 +6,7 @@ import { indexOfName, listed, plainText } from './names.ts';
 import type { SourceColumn, TableSchema } from './schema.ts';
 import { splitUnit } from './text/units.ts';
 import { booleanOf, type Decimal, dateOf, isListed, isMissing, isNullWord, numberOf } from './text/values.ts';
+import { knownWordsOf, sumOfEffects } from './words/split-words.ts';
 
 /** Whether a column has the encoding of `data.columnEncoding: extended`. */
 export const isExtended = ({ fill }: Pick<SourceColumn, 'fill'>): boolean => fill === null;
@@ -15,6 +16,10 @@ export const takesMissing = ({ fill, empty }: Pick<SourceColumn, 'fill' | 'empty
   (fill ?? empty) !== undefined;
 
 export const hasCalendar = (column: SourceColumn): boolean => column.kind === 'date' && isExtended(column);
+
+/** Whether a column has codes or words whose effects are not fitted yet. */
+export const needsEffects = ({ codes, words, effects }: SourceColumn): boolean =>
+  (codes ?? words) !== undefined && effects === undefined;
 
 /** Number of features that say which value a cell has. */
 export const valueWidthOf = (column: SourceColumn): number =>
@@ -78,9 +83,10 @@ export function writeCell(
   at: number,
 ): Problem | undefined {
   if (isListed(cell, column.missingValues)) return 'missing';
-  // NA and the like are categories only if data.missingValues said so.
-  if (isMissing(cell) && !isCategory(cell, column)) return 'missing';
+  // NA and the like are words of a text, but categories only if data.missingValues said so.
+  if (column.words === undefined ? isMissing(cell) && !isCategory(cell, column) : cell === '') return 'missing';
   if (column.empty === 'feature') into[at + valueWidthOf(column)] = 0;
+  if (column.words !== undefined) return writeWords(knownWordsOf(cell, column.words), column, into, at);
   if (column.codes !== undefined) return writeCode(codeOf(cell, column.codes), column, into, at);
   if (column.categories !== undefined) return writeCategory(cell, column.categories, into, at);
   const value = cellValue(cell, column, decimal);
@@ -105,10 +111,23 @@ function writeCode(
   return code < 0 ? 'invalid' : undefined;
 }
 
-/** Whether a model answers for a cell with this problem. Codes that it does not know are usual, so they need no `data.missing`. */
+/** A text without any known word is like an unknown code. @param words their indexes */
+export function writeWords(
+  words: readonly number[],
+  column: SourceColumn,
+  into: Float32Array | Uint8Array,
+  at: number,
+): Problem | undefined {
+  if (column.effects === undefined) into[at] = words.length;
+  else for (const [i, ofFeature] of column.effects.entries()) into[at + i] = sumOfEffects(words, ofFeature);
+  if (column.empty === 'feature') into[at + valueWidthOf(column)] = 0;
+  return words.length === 0 ? 'invalid' : undefined;
+}
+
+/** Whether a model answers for a cell with this problem. Codes and words that it does not know are usual, so they need no `data.missing`. */
 export function isReplaced(problem: Problem, column: SourceColumn): boolean {
   if (problem === 'missing') return takesMissing(column);
-  return column.codes !== undefined || (column.kind === 'category' && takesMissing(column));
+  return (column.codes ?? column.words) !== undefined || (column.kind === 'category' && takesMissing(column));
 }
 
 /** Writes what stands for a missing cell or an unknown category. @returns false if the column has nothing for it */
@@ -131,8 +150,9 @@ export function writeFill(
 }
 
 function writeNeutral(column: SourceColumn, into: Float32Array | Uint8Array, at: number): void {
-  const { categories, codes, mean = 0, origin = 0 } = column;
+  const { categories, codes, words, mean = 0, origin = 0 } = column;
   if (codes !== undefined) writeCode(-1, column, into, at);
+  else if (words !== undefined) writeWords([], column, into, at);
   else if (categories !== undefined) into.fill(0, at, at + categories.length);
   else into[at] = mean - origin;
   if (hasCalendar(column)) writeCalendar(mean, into, at + 1);
@@ -178,7 +198,11 @@ function withUnit(cell: string, unit: string, decimal: Decimal): number {
 export function expectedValue({ kind, categories, unit }: SourceColumn): string {
   if (unit !== undefined) return `a number with ${unit}`;
   if (categories !== undefined) return `one of ${listed(categories)}`;
-  return { number: 'a number', boolean: 'true or false', date: 'a date such as 2024-01-31', category: 'a category' }[
-    kind
-  ];
+  return {
+    number: 'a number',
+    boolean: 'true or false',
+    date: 'a date such as 2024-01-31',
+    category: 'a category',
+    text: 'a text',
+  }[kind];
 }

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { MAX_CODES } from './codes/code-survey.ts';
 import { MAX_EFFECTS } from './codes/effects.ts';
 import type { TableSchema } from './schema.ts';
+import { MAX_WORDS } from './words/word-survey.ts';
 
 /** As long as a cell of a table can be. Messages have a limit too. */
 const text = z.string().max(64 * 1024);
@@ -46,6 +47,20 @@ const column = z.discriminatedUnion('kind', [
           ? categories !== undefined && effects === undefined
           : categories === undefined && effects?.every(({ length }) => length === codes.length) === true,
       'must have either categories, or codes with their effects',
+    ),
+  z
+    .object({
+      kind: z.literal('text'),
+      name,
+      missingValues,
+      words: z.array(text).max(MAX_WORDS),
+      effects: z.array(z.array(finite).max(MAX_WORDS)).min(1).max(MAX_EFFECTS),
+      fill: z.null(),
+      empty,
+    })
+    .refine(
+      ({ words, effects }) => effects.every(({ length }) => length === words.length),
+      'must have the effects of each word',
     ),
 ]);
 

@@ -26,7 +26,12 @@ export interface SourceColumn {
   readonly categories?: readonly string[];
   /** Instead of `categories`, if there are too many for one feature each. */
   readonly codes?: readonly string[];
-  /** For each feature of the column, the value of each of its `codes`. Until they are fitted, its feature is the index of the code. */
+  /** The vocabulary of a column of the kind `text`: words in lower case, and pairs of them. */
+  readonly words?: readonly string[];
+  /**
+   * For each feature of the column, the value of each of its `codes` or `words`. A text has the sum of those of its words. Until they
+   * are fitted, the column's feature is the index of the code, or the number of known words.
+   */
   readonly effects?: readonly (readonly number[])[];
   /**
    * The imputed value for missing cells, if `data.missing` is `fill`. It is null in all columns of the extended encoding, which has
@@ -49,7 +54,7 @@ export interface SourceColumn {
   readonly origin?: number;
 }
 
-export type ColumnKind = 'number' | 'boolean' | 'date' | 'category';
+export type ColumnKind = 'number' | 'boolean' | 'date' | 'category' | 'text';
 
 /** Each is a thousandth of the one before. Arrow numbers them in this order. */
 export const TIME_UNITS = ['s', 'ms', 'us', 'ns'] as const;

@@ -166,8 +166,12 @@ const areFew = (inputs: number, { rows }: Dataset): boolean => rows >= inputs * 
 /**
  * Whether rows repeat because they consist of little more than a code. Keeping equal inputs together would then hold out whole codes, and
  * none could be learned. If the other columns tell the rows apart, the repeats may be copies, whose code would give their label away.
+ *
+ * For example, 3000 sales of 300 products in two shops have 600 different inputs: five rows for each input, and two inputs for each code.
+ * The shop alone has two values, so this is true. With a customer's income in place of the shop, it is false, and so it is with a text.
  */
 function hasFewInputsPerCode({ table, distinct }: Context): boolean {
+  if (table.wordsAt !== undefined) return false;
   if (table.rows < 2 * distinct || distinct >= INPUTS_PER_CODE * mostCodesIn(table)) return false;
   const others = withTemporary(keysWithoutCodes(table), distinctOf);
   return withTemporary(others, ({ length }) => areFew(length, table));

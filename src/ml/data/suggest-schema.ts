@@ -75,6 +75,10 @@ export function suggestSchema(table: Dataset, isText: boolean, maxCodes = MAX_LI
     const { name = `column${i + 1}`, kind, categories, unit = table.timeUnits?.get(name), origin = 0 } = column;
     const fill = column.fill ?? undefined;
     const start = starts[i] as number;
+    if (kind === 'text') {
+      warnings.push(`Column ${cut(name, 60)} is left out, since a schema cannot have the words of a text.`);
+      return [];
+    }
     if (column.codes !== undefined) {
       const frequent = (ranked[i] ?? []).slice(0, fitting ?? maxCodes).sort();
       if (frequent.length === 0) {

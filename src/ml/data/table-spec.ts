@@ -19,6 +19,7 @@ export interface TableSpec
         | 'text'
         | 'ignore'
         | 'categories'
+        | 'words'
         | 'missing'
         | 'missingValues'
         | 'dialect'

@@ -62,7 +62,13 @@ export function signatureOf(
   };
 }
 
-const DTYPES = { number: 'DT_FLOAT', boolean: 'DT_BOOL', date: 'DT_STRING', category: 'DT_STRING' } as const;
+const DTYPES = {
+  number: 'DT_FLOAT',
+  boolean: 'DT_BOOL',
+  date: 'DT_STRING',
+  category: 'DT_STRING',
+  text: 'DT_STRING',
+} as const;
 
 /** One input for each column if the columns have names, else one tensor. */
 function inputsOf({ columns, shape, schema }: ModelDescription): object {

@@ -15,9 +15,14 @@ const Batch = z.array(z.unknown()).min(1).max(MAX_INSTANCES);
 /** JSON such as 1e999 is read as Infinity. The model refuses it, with a message that names the instance and the column. */
 const number = z.custom<number>((value) => typeof value === 'number', 'Invalid input: expected number');
 const Numbers = z.array(number);
-const cell = z.union([number, z.string().max(10_000), z.boolean(), z.null()]);
 /** For tables with more than numbers: values in their order, or by the names of columns. */
-const Values = z.union([z.array(cell), z.record(z.string().max(10_000), cell)]);
+function valuesWith(text: z.ZodString) {
+  const cell = z.union([number, text, z.boolean(), z.null()]);
+  return z.union([z.array(cell), z.record(z.string().max(10_000), cell)]);
+}
+const Values = valuesWith(z.string().max(10_000));
+/** Free text is limited only by the size of the request. */
+const ValuesWithText = valuesWith(z.string());
 
 /** The content of a request for predictions. */
 export interface PredictRequest {
@@ -36,13 +41,14 @@ export function instancesIn(
 ): PredictRequest {
   const columns = schema?.columns ?? [];
   const { batch, resultField } = batchIn(body, (name) => columns.some((column) => column.name === name), ROW);
+  const values = columns.some(({ kind }) => kind === 'text') ? ValuesWithText : Values;
   return {
     resultField,
     instances: batch.map((instance, i) => {
       const row = flattened(typeof instance === 'object' && instance !== null ? instance : [instance], i, shape);
       // The usual case needs no schema, which would take longer than the prediction.
       if (Array.isArray(row) && row.every((value) => typeof value === 'number')) return row;
-      return checked<Instance>(columns.length > 0 ? Values : Numbers, row, `instance ${i}`, ROW);
+      return checked<Instance>(columns.length > 0 ? values : Numbers, row, `instance ${i}`, ROW);
     }),
   };
 }

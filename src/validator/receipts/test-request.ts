@@ -59,6 +59,8 @@ function cellsOf(features: Float32Array, columns: readonly SourceColumn[]): read
     const { kind, categories, codes, effects, origin = 0 } = column;
     const own = features.subarray(starts[i], starts[i + 1]);
     if (column.empty === 'feature' && own.at(-1) === 1) return '';
+    // The features do not say which words the row has.
+    if (kind === 'text') return WORDS.join(' ');
     if (codes !== undefined)
       return codes[effects?.[0]?.findIndex((effect) => Math.fround(effect) === own[0]) ?? 0] ?? UNKNOWN_CODE;
     if (categories !== undefined) return categories[Math.max(0, own.indexOf(1))] ?? '';

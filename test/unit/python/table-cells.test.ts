@@ -1,6 +1,7 @@
 // Records the features that `murmur predict` gives to cells. python/tests/tables/ checks that the Python package gives the same.
 import { expect, it } from 'vitest';
 import { DataError, featuresIn, featuresOf, type SourceColumn, unlabelledRecords } from '../../../src/ml/data/index.ts';
+import { wordsOf } from '../../../src/ml/data/words/split-words.ts';
 
 const EMPTY = ['', 'NA', '?', 'None', '#DIV/0!'];
 const NUMBERS = [
@@ -32,6 +33,38 @@ const KNOWN = ['007', 'AB', 'Köln', 'None', 'ab', 'car'];
 const effects = [KNOWN.map((_, i) => (i + 1) / 8), KNOWN.map((_, i) => -(i + 1) / 4)];
 const NUMERIC_CODES = ['12000', '1234567890123456789', '123456789012345', '5E2'];
 const NEAR_CODES = [...NUMERIC_CODES, '12E3', '12000.0', '1234567890123456790', '+123456789012345', '5e2', '500'];
+const TEXTS = [
+  ...[
+    'Not good!',
+    'good, GOOD; not',
+    'not\ngood',
+    "don't_stop 3.5%",
+    'Café',
+    'Cafe\u0301',
+    'İz STRASSE ß',
+    'ｇｏｏｄ ﬁne',
+  ],
+  ...['Всё ХОРОШО', 'ΟΔΟΣ οδος', '质量很好，谢谢。good', 'とても良い ｶﾞ', 'ดีมาก', 'अच्छा है।', 'جيد، شكرا', '𠮷野家'],
+  ...[
+    '👍🏽good❤️',
+    '👨‍👩‍👧 5€',
+    'go\u00adod\u00a0not',
+    'x'.repeat(90),
+    `ｅ${'\u0301'.repeat(31)}`,
+    '...',
+    'NA',
+    '-999',
+    '',
+  ],
+];
+// Each word has an effect of its own, so the sums show any difference in how the texts are split.
+const words = [...new Set(TEXTS.flatMap((text) => [...wordsOf(text)]))];
+const TEXT = {
+  kind: 'text',
+  words,
+  effects: [words.map((_, i) => i + 1), words.map((_, i) => 1 / (i + 3))],
+  fill: null,
+} as const;
 
 const CASES: readonly (readonly [SourceColumn, readonly string[]])[] = [
   [{ name: 'number', kind: 'number' }, NUMBERS],
@@ -47,6 +80,8 @@ const CASES: readonly (readonly [SourceColumn, readonly string[]])[] = [
   [{ name: 'code', kind: 'category', codes: KNOWN, effects, fill: null }, NAMES],
   [{ name: 'code with gaps', kind: 'category', codes: KNOWN, effects, fill: null, empty: 'feature' }, NAMES],
   [{ name: 'numeric code', kind: 'category', codes: NUMERIC_CODES, effects: [[1, 2, 3, 4]], fill: null }, NEAR_CODES],
+  [{ name: 'text', ...TEXT }, ['good', 'unheard of', '']],
+  [{ name: 'text with gaps', ...TEXT, empty: 'feature', missingValues: ['-999'] }, [...TEXTS, 'unheard of']],
   [{ name: 'filled date', kind: 'date', fill: 1.7e9 }, DATES],
   [{ name: 'calendar', kind: 'date', dates: 'monthFirst', fill: null }, DATES],
   [{ name: 'calendar with gaps', kind: 'date', dates: 'dayFirst', fill: null, empty: 'feature', mean: 1.7e9 }, DATES],

@@ -632,6 +632,15 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 253
+                    words:
+                      description: "Columns of a table with free text, whose words are used beside the other columns, without a pretrained model. Requires columnEncoding: extended. Versions list the words that are frequent in the training rows of data.source."
+                      minItems: 1
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
                     missing:
                       description: "How rows of a table with empty cells are handled. refuse: no validator trains until the table is fixed. drop: the rows are left out. fill: the cells get the mean of the column, or its most frequent category; with columnEncoding extended, being empty is a value, and rows without a label are left out. Default: refuse."
                       type: string
@@ -2031,6 +2040,9 @@ spec:
                 - rule: "!(has(self.architecture) && has(self.architecture.pretrained)) || !(has(self.data) && has(self.data.categories))"
                   message: "data.categories cannot be used with architecture.pretrained, which prepares its input itself: remove it."
                   fieldPath: .data.categories
+                - rule: "!(has(self.architecture) && has(self.architecture.pretrained)) || !(has(self.data) && has(self.data.words))"
+                  message: "data.words cannot be used with architecture.pretrained, which reads the text of data.text alone: remove one of them."
+                  fieldPath: .data.words
                 - rule: "!(has(self.architecture) && has(self.architecture.pretrained)) || !(has(self.data) && has(self.data.ignore))"
                   message: "data.ignore cannot be used with architecture.pretrained, which reads only the columns of data.text: remove it."
                   fieldPath: .data.ignore
@@ -2160,6 +2172,12 @@ spec:
                 - rule: "!(has(self.data) && has(self.data.columnEncoding)) || !((has(self.architecture) && has(self.architecture.pretrained)) || has(self.code))"
                   message: "data.columnEncoding cannot be used with architecture.pretrained or code, which take no encoded columns: remove it."
                   fieldPath: .data.columnEncoding
+                - rule: "!(has(self.data) && has(self.data.words)) || ((has(self.data) && has(self.data.columnEncoding)) && self.data.columnEncoding == 'extended')"
+                  message: "data.words requires data.columnEncoding: extended: set that, or remove it."
+                  fieldPath: .data.words
+                - rule: "!(has(self.data) && has(self.data.schema)) || !(has(self.data) && has(self.data.words))"
+                  message: "data.words cannot be used with data.schema, since versions would list words that no owner has reviewed: remove it."
+                  fieldPath: .data.words
                 - rule: "!(has(self.data) && has(self.data.schema) && has(self.data.schema.columns)) || !(has(self.data) && has(self.data.scale))"
                   message: "data.scale cannot be used with data.schema.columns, which replaces it: remove it."
                   fieldPath: .data.scale

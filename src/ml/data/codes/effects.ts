@@ -8,10 +8,10 @@ import type { Labels } from '../dataset.ts';
 /** With more classes, several share one effect. */
 export const MAX_EFFECTS = 16;
 /** Each code counts as if it had this many further rows with the mean label, so that a rare one has a small effect. */
-const PRIOR_ROWS = 4;
+export const PRIOR_ROWS = 4;
 const PRECISION = 10_000;
 
-/** For each feature of a column, the effect of each code. */
+/** For each feature of a column, the effect of each code or word. */
 export type Effects = readonly (readonly number[])[];
 
 /** One for a quantity or two classes, else one for each class. @param classes 0 for regression */
@@ -43,7 +43,7 @@ export function effectsOf(rows: CodedRows, count: number): Effects {
       if (code >= 0) sums[code] = (sums[code] as number) + target;
     });
     const mean = total / Math.max(1, codes.length);
-    return Array.from(counts, (own, code) => rounded(((sums[code] as number) - own * mean) / (own + PRIOR_ROWS)));
+    return Array.from(counts, (own, code) => roundedEffect(((sums[code] as number) - own * mean) / (own + PRIOR_ROWS)));
   });
 }
 
@@ -55,10 +55,10 @@ export function rowsOfCodes(codes: Int32Array, count: number): Int32Array {
 }
 
 /** Adding 0 turns -0 into 0, which JSON would do too. */
-const rounded = (effect: number): number => Math.round(effect * PRECISION) / PRECISION + 0;
+export const roundedEffect = (effect: number): number => Math.round(effect * PRECISION) / PRECISION + 0;
 
 /** What is averaged: a standardised quantity without outliers, or whether the row has a class. */
-function targetsOf({ labels, classes }: CodedRows): (label: number, feature: number) => number {
+export function targetsOf({ labels, classes }: Omit<CodedRows, 'codes'>): (label: number, feature: number) => number {
   if (classes > 2) return (label, feature) => Number(label % MAX_EFFECTS === feature);
   if (classes > 0) return (label) => label;
   const { offset, factor } = robustTargetScaling(labels);

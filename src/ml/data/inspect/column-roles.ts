@@ -10,7 +10,7 @@ import { LIKELY_NAME } from '../text/label-column.ts';
 import type { Layout } from '../text/layout.ts';
 import { hasAllColumns } from '../text/row-writer.ts';
 import { MAX_CATEGORIES } from '../text/survey.ts';
-import { type Decimal, isListed, isMissing, isNullWord, kindOf } from '../text/values.ts';
+import { type Decimal, dateOf, isListed, isMissing, isNullWord, kindOf, orderOf } from '../text/values.ts';
 
 /** In fewer rows, a column may be unique or match the label by chance. */
 const MIN_ROWS = 20;
@@ -41,6 +41,14 @@ export class SampledColumn {
   /** NaN for cells that are no numbers. */
   get numbers(): readonly number[] {
     return this.cells.map((cell) => quantityOf(cell, this.#decimal));
+  }
+
+  /** Dates count in seconds. NaN for cells that are neither. */
+  get numbersOrDates(): readonly number[] {
+    return this.numbers.map((value, row) => {
+      const cell = this.cells[row] ?? '';
+      return Number.isNaN(value) ? dateOf(cell, orderOf(cell) ?? 'dayFirst') : value;
+    });
   }
 
   /** A few words among the numbers are mistakes, which the reader reports. */
@@ -178,7 +186,7 @@ function isMonotonic(values: readonly number[], labels: readonly number[]): bool
 }
 
 /** Equal numbers have the mean of their ranks. */
-function ranksOf(numbers: readonly number[]): readonly number[] {
+export function ranksOf(numbers: readonly number[]): readonly number[] {
   const sorted = numbers.toSorted((a, b) => a - b);
   const places = Map.groupBy(sorted.keys(), (at) => sorted[at]);
   return numbers.map((value) => places.get(value) ?? []).map(({ 0: first = 0, length }) => first + length / 2);

@@ -7,7 +7,7 @@ export interface Inspection {
   /** Fields of `spec.data` that were guessed. */
   readonly data: Pick<
     TableSpec,
-    'label' | 'text' | 'ignore' | 'categories' | 'missing' | 'dialect' | 'columnEncoding'
+    'label' | 'text' | 'ignore' | 'categories' | 'words' | 'missing' | 'dialect' | 'columnEncoding'
   > & {
     readonly format?: 'images';
   };

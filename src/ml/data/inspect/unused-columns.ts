@@ -9,7 +9,7 @@ import { columnsIn, namesOf, type SampledColumn, SENTENCE_WORDS } from './column
 
 /**
  * For a table that is learned from its texts: names its other columns, unless the spec leaves them out.
- * @param steps what it takes to learn from them, besides ignoring the texts
+ * @param steps what it takes to learn from them, besides naming the texts in `data.words`
  */
 export function besideTextNotes(
   table: CellTable,
@@ -40,8 +40,8 @@ export function besideTextNotes(
   if (usable.length === 0) return [note];
   const texts = namesOf([...layout.features.map(columnAt), ...sentences]);
   const these = usable.length === others.length ? 'these columns' : listedInFull(namesOf(usable));
-  const advice = new Intl.ListFormat('en').format([`add ${escapeInvisible(texts.join(','))} to data.ignore`, ...steps]);
-  return [`${note} To learn from ${these} instead, ${advice}.`];
+  const advice = new Intl.ListFormat('en').format([`set data.words to ${escapeInvisible(texts.join(','))}`, ...steps]);
+  return [`${note} To learn from ${these} and the words of the text, ${advice}.`];
 }
 
 /** @param columns with the cells of all rows, since a sample can lack a rare value */

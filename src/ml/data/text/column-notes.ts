@@ -38,12 +38,13 @@ export function categoryNotes(name: string, categories: readonly string[], cells
 /** Names and addresses have fewer words than this. */
 const SENTENCE_WORDS = 6;
 
-/** Suggests `data.text` if most of these cells of a column are sentences. */
+/** Suggests `data.text` and `data.words` if most of these cells of a column are sentences. */
 export function freeTextAdvice(name: string, cells: readonly string[]): readonly string[] {
   const sentences = cells.filter((cell) => cell.split(' ', SENTENCE_WORDS).length === SENTENCE_WORDS);
   if (2 * sentences.length <= cells.length) return [];
   return [
-    `To learn from free text, set data.text to [${name}], and architecture.pretrained.hub to sentence-transformers/all-MiniLM-L6-v2.`,
+    `To learn from free text, set data.text to [${name}], and architecture.pretrained.hub to sentence-transformers/all-MiniLM-L6-v2. ` +
+      'To use its words beside the other columns, add it to data.words.',
   ];
 }
 
@@ -115,6 +116,7 @@ export function leakNotes(
     };
     // The feature of a code is its index, which is no quantity.
     if (column.codes !== undefined && table.classes === 0) continue;
+    if (column.kind === 'text') continue;
     if (notes.length === MAX_LEAKS || !restates(valueAt, labels)) continue;
     notes.push(
       `Column ${nameOf(i)} gives away the label in all ${count} rows that were checked. If it is not known at prediction time, add it to data.ignore.`,

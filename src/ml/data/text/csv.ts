@@ -3,12 +3,13 @@ import { defined } from '../../../lib/base/index.ts';
 import { elementsOf } from '../../../lib/codec/index.ts';
 import { columnsOf, type Dataset, type ReadContext, TableBuilder } from '../dataset.ts';
 import { DataError, NoRowsError } from '../errors.ts';
-import { featuresIn } from '../features.ts';
+import { featuresIn, needsEffects } from '../features.ts';
 import type { ByteSource } from '../files/byte-source.ts';
 import { type LabelOptions, labelReader } from '../label-reader.ts';
 import { Problems } from '../problems.ts';
 import type { SourceColumn, TimeUnits } from '../schema.ts';
 import { declaredTimeUnits, inTimeUnits, timeUnitNotes } from '../typed/time-units.ts';
+import { WordLists } from '../words/word-lists.ts';
 import type { CellTable } from './cell-table.ts';
 import type { Separator, TableRecord } from './cells.ts';
 import { nameOfColumn } from './column-names.ts';
@@ -39,6 +40,8 @@ export interface CsvOptions extends LabelOptions {
   readonly splitWay?: SplitWay | undefined;
   /** Numeric columns that are categorical. */
   readonly categories?: readonly string[] | undefined;
+  /** Columns with free text, whose words are features. */
+  readonly words?: readonly string[] | undefined;
   /** How rows with missing cells are handled; absent: `refuse`. */
   readonly missing?: 'refuse' | 'drop' | 'fill' | undefined;
   /** How columns become features, unless `schema` says it; absent: `basic`. */
@@ -97,7 +100,7 @@ export async function readCells(source: CellTable, wanted: CsvOptions, context: 
   const described = wanted.schema?.columns.length === 0 ? undefined : wanted.schema?.columns;
   const columns = described ?? (isOfNumbers(opened) ? numbersOf(opened) : undefined);
   if (columns !== undefined) return readRows(opened, columns);
-  const surveyed = await inferColumns(opened, wanted.categories, {
+  const surveyed = await inferColumns(opened, wanted, {
     file: source.name,
     decimal: source.dialect.decimal,
     dates: wanted.dialect?.dates,
@@ -212,7 +215,8 @@ function notesOn({ isAssumed }: TextFormat, { separator, decimal, rival }: Diale
 
 /** Whether all features of the first records are numbers. Then no extra pass is needed to infer the column types. */
 function isOfNumbers({ layout, wanted, dialect }: Opened): boolean {
-  if (wanted.missing === 'fill' || wanted.categories !== undefined || wanted.missingValues !== undefined) return false;
+  if (wanted.missing === 'fill' || (wanted.categories ?? wanted.words ?? wanted.missingValues) !== undefined)
+    return false;
   // Shorter records are reported later, with their row.
   const whole = layout.sample.filter(({ cells }) => cells.length >= layout.width);
   return layout.features.every((at) => {
@@ -262,6 +266,7 @@ async function rowsOf(opened: Opened, columns: readonly SourceColumn[]): Promise
   });
   const split = await splitColumnOf(opened);
   const builder = new TableBuilder({ file, shape: arranged, classes: classes ?? 0, task, kind: 'float32' }, context);
+  const texts = columns.filter((column) => column.kind === 'text' && needsEffects(column)).length;
   const writer = new RowWriter({
     file,
     layout,
@@ -277,6 +282,7 @@ async function rowsOf(opened: Opened, columns: readonly SourceColumn[]): Promise
     problems,
     split,
     beside: wanted.beside,
+    wordLists: texts === 0 ? undefined : new WordLists(file, texts, context),
   });
   try {
     for await (const records of source.records()) {

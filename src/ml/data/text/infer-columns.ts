@@ -6,6 +6,7 @@ import { DataError } from '../errors.ts';
 import { listedInFull } from '../names.ts';
 import { MAX_OCCURRENCES, type Problems } from '../problems.ts';
 import type { SourceColumn } from '../schema.ts';
+import { WordSurvey } from '../words/word-survey.ts';
 import type { CellTable } from './cell-table.ts';
 import type { TableRecord } from './cells.ts';
 import { caseNotes, columnFor, nameOfColumn } from './column-names.ts';
@@ -22,14 +23,19 @@ interface Surveyed {
   readonly problems: Problems;
 }
 
+/** The columns whose kind the spec states. */
+interface StatedColumns {
+  readonly categories?: readonly string[] | undefined;
+  readonly words?: readonly string[] | undefined;
+}
+
 /**
  * The feature columns, and the layout with only these. Empty columns are left out, and so are those that add to `problems`.
- * @param categories the columns that the spec says have categories
  * @param options `hasSigns` applies to the columns that have `+`
  */
 export async function inferColumns(
   table: Surveyed,
-  categories: readonly string[] | undefined,
+  { categories, words = [] }: StatedColumns,
   options: SurveyOptions,
 ): Promise<{ readonly layout: Layout; readonly columns: readonly SourceColumn[] }> {
   const { source, layout, context, problems } = table;
@@ -38,6 +44,8 @@ export async function inferColumns(
   const forced = new Set(
     categories?.map((name) => columnFor(name, 'data.categories', { file: source.name, names, width })),
   );
+  const texts = new Set(words.map((name) => textColumn(name, table, forced)));
+  const wordSurveys = new Map([...texts].map((at) => [at, new WordSurvey(at, texts.size, options)]));
   const withPlus = columnsWithPlus(layout.sample);
   const withoutSigns = { ...options, hasSigns: false };
   const surveys = features.map(
@@ -49,8 +57,9 @@ export async function inferColumns(
         options.hasSigns === true && !withPlus.has(at) ? withoutSigns : options,
       ),
   );
+  const used = surveys.map((survey, i) => wordSurveys.get(features[i] as number) ?? survey);
   await surveyRows(table, (record) => {
-    for (const survey of surveys) survey.add(record);
+    for (const survey of used) survey.add(record);
     checkCategories(surveys, source.name, context.limits.columns);
   });
   const coded = options.isExtended === true ? features.filter((_, i) => surveys[i]?.hasTooManyTexts) : [];
@@ -69,7 +78,8 @@ export async function inferColumns(
   for (const [i, survey] of surveys.entries()) {
     const at = features[i] as number;
     const codes = codeSurveys.get(at)?.finish();
-    const found = codes === undefined ? survey.finish() : survey.withCodes(codes);
+    const ofWords = wordSurveys.get(at)?.finish(names?.[at] || undefined);
+    const found = ofWords ?? (codes === undefined ? survey.finish() : survey.withCodes(codes));
     if (found === undefined) empty.push(nameOfColumn(names, at));
     else if ('message' in found) problems.addOne(found);
     else {
@@ -85,6 +95,17 @@ export async function inferColumns(
     ...warnings,
   ];
   return { layout: { ...layout, features: left, notes }, columns };
+}
+
+/** The index of a column of `data.words`. @throws DataError if it has another use */
+function textColumn(name: string, { source, layout }: Surveyed, categories: ReadonlySet<number>): number {
+  const at = columnFor(name, 'data.words', { ...layout, file: source.name });
+  if (layout.features.includes(at) && !categories.has(at)) return at;
+  const use = at === layout.labelAt ? 'the label' : categories.has(at) ? 'in data.categories' : 'left out';
+  throw new DataError(
+    'DataMalformed',
+    `Column ${nameOfColumn(layout.names, at)} of ${source.name} is in data.words, but it is also ${use}. Give it one use.`,
+  );
 }
 
 /** Faulty rows are skipped here. They are reported with all other problems when the rows are read. */

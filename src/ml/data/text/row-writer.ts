@@ -1,12 +1,14 @@
 import { ColumnRanges } from '../column-ranges.ts';
 import type { Dataset, TableBuilder } from '../dataset.ts';
 import { DataError } from '../errors.ts';
-import { cellValue, expectedValue, isExtended, startsOf, writeCell, writeFill } from '../features.ts';
+import { cellValue, expectedValue, isExtended, startsOf, writeCell, writeFill, writeWords } from '../features.ts';
 import { type LabelReader, labelSchema } from '../label-reader.ts';
 import { plainText } from '../names.ts';
 import type { Problem, Problems } from '../problems.ts';
 import { RowKeys } from '../row-keys.ts';
 import type { SourceColumn, TableSchema } from '../schema.ts';
+import { knownWordsOf } from '../words/split-words.ts';
+import type { WordLists } from '../words/word-lists.ts';
 import type { TableRecord } from './cells.ts';
 import type { Layout } from './layout.ts';
 import { MissingCells } from './missing-cells.ts';
@@ -39,6 +41,8 @@ export interface RowOptions {
   readonly beside: SeparateLabels | undefined;
   readonly problems: Problems;
   readonly split?: SplitColumn | undefined;
+  /** Present if columns have words whose effects are not fitted yet. */
+  readonly wordLists?: WordLists | undefined;
 }
 
 /** Converts text records to rows of numbers, and keeps the range of each column. After a problem, it only checks the records. */
@@ -54,6 +58,8 @@ export class RowWriter {
   readonly #hasSignedLabels: boolean;
   /** Whether being empty is a value. Then only rows without a label are left out. */
   readonly #isEmptyValue: boolean;
+  /** The known words in each text of the present record. */
+  #texts: (readonly number[])[] = [];
   #dropped = 0;
   /** Number of records so far, including those that were left out. */
   #records = 0;
@@ -101,6 +107,7 @@ export class RowWriter {
     const { features } = layout;
     const into = builder.next;
     this.#keys.begin();
+    this.#texts = [];
     const text = this.#checkText(record);
     let isKept = text !== 'dropped';
     for (let i = 0; i < features.length; i++) {
@@ -157,7 +164,8 @@ export class RowWriter {
       });
       const table = totalNote === undefined ? built : { ...built, totalNote };
       const keyed = this.#options.columns.length === 0 ? table : { ...table, keys: this.#keys.finish() };
-      return split?.finish(keyed) ?? keyed;
+      const worded = this.#options.wordLists?.attachTo(keyed) ?? keyed;
+      return split?.finish(worded) ?? worded;
     } catch (error) {
       this.discard();
       throw problems.endedBy(error);
@@ -166,6 +174,7 @@ export class RowWriter {
 
   discard(): void {
     this.#options.builder.discard();
+    this.#options.wordLists?.discard();
   }
 
   /**
@@ -179,6 +188,16 @@ export class RowWriter {
     const start = this.#starts[i] as number;
     const cell = record.cells[at] ?? '';
     const isStated = isListed(cell, missingValues);
+    if (column.words !== undefined) {
+      const words = isStated ? [] : knownWordsOf(cell, column.words);
+      this.#texts.push(words);
+      if (cell !== '' && !isStated) {
+        writeWords(words, column, into, start);
+        // Line breaks depend on the system that has saved the file.
+        this.#keys.addCode(i, plainText(cell).replaceAll(/\s+/g, ' '));
+        return undefined;
+      }
+    }
     const problem = isStated ? 'missing' : writeCell(cell, column, decimal, into, start);
     if (column.codes !== undefined && problem !== 'missing') {
       this.#keys.addCode(i, plainText(cell));
@@ -252,6 +271,7 @@ export class RowWriter {
     if (!problems.isEmpty) return;
     builder.add(value);
     this.#keys.end();
+    for (const words of this.#texts) this.#options.wordLists?.add(words);
     this.#options.split?.keep();
   }
 

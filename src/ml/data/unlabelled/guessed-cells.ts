@@ -6,7 +6,7 @@ import { quotedCell } from '../text/control-characters.ts';
 /** Notes of each kind. Further columns are only counted. */
 const MAX_NOTES = 8;
 
-/** A cell that is missing, or has a category that the model does not know. */
+/** A cell that is missing, or has a category or only words that the model does not know. */
 export interface GuessedCell {
   readonly kind: 'missing' | 'unknown';
   /** The name of its column, as messages show it. */
@@ -56,13 +56,15 @@ function noteOn({ first: { kind, column, cell, row, source }, count }: Counted, 
   const result = isReplaced(kind === 'missing' ? kind : 'invalid', source)
     ? `Such cells are read as ${isExtended(source) ? neutralOf(kind, source) : fillOf(source)}.`
     : 'Such rows get no prediction.';
-  return `Column ${column} has ${PROBLEMS[kind]} in ${count} of ${rows} rows, such as ${example}. ${result}`;
+  const problem = kind === 'unknown' && source.kind === 'text' ? 'no word that the model knows' : PROBLEMS[kind];
+  return `Column ${column} has ${problem} in ${count} of ${rows} rows, such as ${example}. ${result}`;
 }
 
 /** What the extended encoding makes of a cell. */
 function neutralOf(kind: GuessedCell['kind'], source: SourceColumn): string {
   const { empty, mean } = source;
   if (kind === 'missing' && empty === 'feature') return 'empty, which is a value of its own';
+  if (source.kind === 'text') return 'a text without words';
   if (mean === undefined) return 'none of the known categories';
   return source.kind === 'boolean' ? 'neither true nor false' : `the mean, ${fillOf({ ...source, fill: mean })}`;
 }

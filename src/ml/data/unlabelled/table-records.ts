@@ -88,13 +88,14 @@ export async function* tableRecords(stored: CellTable, options: UnlabelledOption
           throw wrong(`${found()}, in which the day or the month can come first. Write dates such as 2024-01-31.`);
         }
         // As in training, an unknown category is allowed where a missing value is.
-        const isAbsent = problem === 'missing' || column.kind === 'category';
+        const isAbsent = problem === 'missing' || column.kind === 'category' || column.kind === 'text';
         if (!isAbsent || (!isReplaced(problem, column) && options.missing !== 'drop')) {
           throw wrong(`${found()}, which must be ${expectedValue(column)}. Fix or remove the row.`);
         }
         const kind = problem === 'missing' ? problem : 'unknown';
         guessed.add({ kind, column: shownColumns[i] ?? '', cell, row, source: column });
         isDropped ||= !isReplaced(problem, column);
+        if (kind === 'unknown' && column.kind === 'text') return cell;
         // The extended encoding tells an unknown category from an empty cell.
         return kind === 'unknown' && isExtended(column) ? cell.slice(0, MAX_UNKNOWN_LENGTH) : '';
       });
@@ -224,7 +225,7 @@ function spelledAsCategory(cell: string, { categories }: SourceColumn): string {
 
 /** A valid cell in a form that does not depend on the dialect of its file. */
 function plainValue(cell: string, column: SourceColumn, decimal: Decimal, dates: DateOrder | undefined): Cell {
-  if (column.kind === 'category') return cell;
+  if (column.kind === 'category' || column.kind === 'text') return cell;
   if (column.kind === 'date' && isExtended(column)) return isoWithOffset(cell, dates);
   if (column.kind === 'date') return new Date(Math.round(dateOf(cell, dates) * 1000)).toISOString();
   const value = cellValue(cell, column, decimal);

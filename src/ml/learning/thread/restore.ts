@@ -7,6 +7,7 @@ import {
   declaredEncoding,
   declaredFeatures,
   type InputScaling,
+  indexOfName,
   isExtended,
   ModelError,
   type TableSchema,
@@ -166,6 +167,20 @@ function checkSpec({ task = 'classification', data, learning }: LearnableModelSp
     if (kind !== 'category' && name !== undefined && data.categories?.includes(name) === true)
       throw new ModelError(
         `The model of architecture.from takes "${name}" as a ${kind}. Remove it from data.categories.`,
+      );
+  }
+  const columns = pulled.schema?.columns ?? [];
+  for (const name of data.words ?? []) {
+    const kind =
+      columns[
+        indexOfName(
+          columns.map((one) => one.name ?? ''),
+          name,
+        )
+      ]?.kind ?? 'text';
+    if (kind !== 'text' || columns.every((one) => one.kind !== 'text'))
+      throw new ModelError(
+        `The model of architecture.from does not take the words of "${name}". Remove it from data.words.`,
       );
   }
   if (pulled.architecture.preset === 'pegasos' && learning.optimizer.weightDecay !== undefined)

@@ -27,18 +27,18 @@ describe('a table that is learned from its texts', () => {
   const comments = { comment: text, amount: (row: number) => (row * 37) % 101, ...CHURN };
 
   it.each<[string, Flags, string]>([
-    [csv(comments), {}, 'add comment to --ignore and choose a new --name.'],
-    [csv(comments), { text: ['comment'] }, 'add comment to --ignore, leave out --text, and choose'],
-    [csv(comments), { base: 'a/b' }, 'add comment to --ignore, leave out --base, and choose'],
-    [csv({ reply: text, ...comments }), { text: ['comment'] }, 'add comment,reply to --ignore'],
-    [jsonl(comments), { ...JSONL, text: ['comment'], label: 'churn' }, 'add comment to --ignore'],
+    [csv(comments), {}, 'set --words to comment and choose a new --name.'],
+    [csv(comments), { text: ['comment'] }, 'set --words to comment, leave out --text, and choose'],
+    [csv(comments), { base: 'a/b' }, 'set --words to comment, leave out --base, and choose'],
+    [csv({ reply: text, ...comments }), { text: ['comment'] }, 'set --words to comment,reply'],
+    [jsonl(comments), { ...JSONL, text: ['comment'], label: 'churn' }, 'set --words to comment'],
   ])('names the other columns, with advice that works: %#', async (content, flags, advice) => {
     const notes = await notesOf(content, flags);
     expect(notes).toMatch(/Not used: (reply, )?amount, age\./);
     expect(notes).toContain(advice);
-    const ignore = /add (\S+) to --ignore/.exec(notes)?.[1]?.split(',') ?? [];
-    const followed = await inspect(content, { file: flags.file ?? 'rows.csv', ignore });
-    expect(followed).toMatchObject({ kind: 'table', columns: ['amount', 'age'] });
+    const words = /--words to (\w+(,\w+)*)/.exec(notes)?.[1]?.split(',') ?? [];
+    const followed = await inspect(content, { file: flags.file ?? 'rows.csv', words });
+    expect(followed).toMatchObject({ kind: 'table', columns: [...words.toReversed(), 'amount', 'age'] });
   });
 
   it('does not advise learning from identifiers, or name what was left out on purpose', async () => {

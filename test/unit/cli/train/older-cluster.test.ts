@@ -38,6 +38,10 @@ describe('validators of release 0.4.0', () => {
     await expect(fitted('0.4.0', { columnEncoding: 'extended' })).rejects.toThrow('release 0.4.0');
   });
 
+  it('get no Model without the words that were asked for', async () => {
+    await expect(fitted('0.4.0', { words: ['sku'] })).rejects.toThrow('only the basic encoding');
+  });
+
   it('get no Model with another field that they would refuse', async () => {
     await expect(fitted('0.4.0', {}, { learning: { resumeFrom: '7' } })).rejects.toThrow('no learning.resumeFrom');
   });
@@ -66,4 +70,10 @@ it('says which fields older CRDs have dropped', async () => {
     expect.stringContaining('The CRDs of this cluster have no gate'),
     expect.stringContaining('--column-encoding basic'),
   ]);
+});
+
+it('refuses a Model whose words older CRDs have dropped', async () => {
+  const { draft } = await drafted();
+  const dropped = droppedFields({ data: { words: ['comment'] } }, { data: {} });
+  expect(() => notesOnDropped(dropped, draft)).toThrow('cannot use a text beside other columns');
 });

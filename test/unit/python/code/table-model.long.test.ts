@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 import { schemaFile } from '../../../../src/client/pull/model-files.ts';
 import { numpyPython } from '../../../code/python.ts';
-import { extended, fileOf, gaps, hourly, products, type Row } from '../../ml/learning/columns/tables.ts';
+import { extended, fileOf, gaps, hourly, products, type Row, tickets } from '../../ml/learning/columns/tables.ts';
 import { type Case, pull, type Running, started, train } from '../../ml/learning/restore/pulled-folders.ts';
 
 const ROOT = join(import.meta.dirname, '../../../..');
@@ -45,6 +45,7 @@ it.each([
   ['dates, and a quantity that is never negative', ORDERS, hourly(200, 48, '+02:00')],
   ['dates in the basic encoding, with preset mlp', basic(ORDERS, 'mlp'), hourly(200, 48, '+02:00')],
   ['codes', extended(products(300, 1500, 1, 3)), products(400, 40, 2)],
+  ['words', extended(tickets(600), 'classification', { words: ['comment'] }), tickets(40, 2)],
 ])('TableModel answers as validators do: %s', async (_, given, rows) => {
   const running = train(await started(given));
   const expected = running.engine.predict(rows).map((row) => row.map((value) => expect.closeTo(value, 3)));

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { readTable, suggestSchema } from '../../../../../src/ml/data/index.ts';
 import { convertWeights, needsConversion } from '../../../../../src/ml/learning/model/convert-weights.ts';
 import { pull, type Running, restore, started, train } from '../restore/pulled-folders.ts';
-import { extended, fileOf, gaps, hourly, products, type Row } from './tables.ts';
+import { extended, fileOf, gaps, hourly, products, type Row, tickets } from './tables.ts';
 
 const answers = ({ engine }: Running, rows: readonly Row[]) => engine.predict(rows);
 
@@ -117,5 +117,51 @@ describe('codes', () => {
     const rows = [...products(300, 600), ...products(3, 300)];
     expect((await declared(rows, 'classification')).schema.columns?.[0]?.categories).toEqual(['P0', 'P1', 'P2']);
     expect((await declared(products(400, 600), 'classification')).schema.columns).toMatchObject([{ name: 'weight' }]);
+  });
+});
+
+describe('a text beside a number', () => {
+  const WORDS = { words: ['comment'] };
+  const [rows, later] = [tickets(1500), tickets(500, 2)];
+  const trained = async (data: object) => train(await started(extended(rows, 'classification', data)), 20);
+
+  it('gives a model that beats each of them alone', async () => {
+    expect(accuracyOf(await trained(WORDS), later)).toBeGreaterThan(0.9);
+    const withoutAmount = later.map(({ amount: _, ...row }) => row);
+    const withoutComment = later.map(({ comment: _, ...row }) => row);
+    expect(accuracyOf(await trained({ ...WORDS, ignore: ['amount'] }), withoutAmount)).toBeLessThan(0.65);
+    expect(accuracyOf(await trained({ ignore: ['comment'] }), withoutComment)).toBeLessThan(0.65);
+  });
+
+  it('answers as before when a version is restored with other rows', async () => {
+    const before = await trained(WORDS);
+    const after = await restore(await pull(before), extended(later, 'classification', { columnEncoding: undefined }));
+    expect(answers(after, later)).toEqual(answers(before, later));
+  });
+
+  it('is refused for a restored version that has no words', async () => {
+    const folder = await pull(await trained({ ignore: ['comment'] }));
+    await expect(restore(folder, extended(rows, 'classification', WORDS))).rejects.toThrow('Remove it from data.words');
+  });
+
+  it('goes on from its weights in a new export with other words', async () => {
+    const before = await trained(WORDS);
+    const after = await started(extended([...rows, ...later], 'classification', WORDS));
+    const snapshot = before.engine.snapshot();
+    const tensors = convertWeights(snapshot.tensors, before.description, after.description, true);
+    expect(after.engine.evaluate({ ...snapshot, tensors }).accuracy).toBeGreaterThan(0.85);
+  });
+
+  it('is learned from private rows, which change no word of the description', async () => {
+    const given = {
+      ...extended(rows, 'classification', { ...WORDS, partition: 'own' }),
+      learning: { privacy: { epsilon: '8', steps: 100, samplingRate: '0.1' } },
+    };
+    const secret = tickets(1500, 3).map((row) => ({ ...row, comment: `${row.comment} secret` }));
+    const one = await started({ ...given, options: { ownData: fileOf(secret) } });
+    const other = await started({ ...given, options: { ownData: fileOf(tickets(1500, 4)) } });
+    expect(other.description).toEqual(one.description);
+    for (let i = 0; i < 10; i++) one.engine.update(10);
+    expect(accuracyOf(one, later)).toBeGreaterThan(0.7);
   });
 });

@@ -52,3 +52,19 @@ export function products(codes: number, length: number, seed = 1, classes = 2): 
     return { sku: `P${code}`, weight: Math.round(random() * 1e4), label: `class${label}` };
   });
 }
+
+const COMPLAINTS = ['broken', 'verspätet', 'сломан', '退款', '😡'];
+const PRAISE = ['great', 'schön', 'спасибо', '谢谢', '👍'];
+
+/** The label is high if the text complains and the amount is large, low if neither is so, and else medium. Most words mean nothing. */
+export function tickets(length: number, seed = 1): readonly Row[] {
+  const random = seeded(seed);
+  const filler = (): string => `w${Math.floor(500 * random() ** 2)}`;
+  return Array.from({ length }, () => {
+    const [complains, amount] = [random() < 0.5, Math.round(random() * 1000)];
+    const word = (complains ? COMPLAINTS : PRAISE)[Math.floor(random() * 5)]!;
+    const comment = Array.from({ length: 9 }, filler).with(Math.floor(random() * 9), word);
+    const label = ['low', 'medium', 'high'][Number(complains) + Number(amount > 500)]!;
+    return { comment: comment.join(' '), amount, label };
+  });
+}
