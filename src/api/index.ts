@@ -70,6 +70,7 @@ export {
   WITNESS_DEFAULTS,
 } from './model/learning.ts';
 export { everyAgeOf, type LoraSettings, loraSettingsOf } from './model/lora-defaults.ts';
+export * from './model/metric-labels.ts';
 export * from './model/metrics.ts';
 export * from './model/model.ts';
 export { DEFAULT_OPTIMIZER, HEAD_OPTIMIZER, stepSizeOf } from './model/optimizer.ts';

@@ -1,6 +1,7 @@
 /** Summarizes the status of a namespace in two sentences. Pure. */
 import { duration, plural } from './page/format.ts';
-import { metricLabel, metricTitle, metricValue } from './page/metrics.ts';
+import { metricLabel } from './page/metric-labels.ts';
+import { metricTitle, metricValue } from './page/metrics.ts';
 import type { ShownModel, ShownNetwork, ShownProblem, Verdict } from './page-state.ts';
 
 export function verdictOf(networks: readonly ShownNetwork[], problems: readonly ShownProblem[]): Verdict {

@@ -42,7 +42,7 @@ export async function plot(flags: PlotFlags, io: Io): Promise<void> {
       `Set --width and --height to values from ${SIZE_LIMITS.min} to ${SIZE_LIMITS.max}.`,
     );
   }
-  const { curves, metrics, target, marked, namespace, network } = await withConnection(
+  const { curves, metrics, classes, target, marked, namespace, network } = await withConnection(
     flags,
     io,
     async (connection) => {
@@ -79,6 +79,7 @@ export async function plot(flags: PlotFlags, io: Io): Promise<void> {
         marked: defined({ servedVersion, heldBack }),
         curves: curves.toSorted((a, b) => compareNames(a.validator, b.validator)),
         metrics,
+        classes: found.status?.classes,
         target: target && { metric: target.metric, value: Number(target.value) },
         namespace,
         network: found.spec.network,
@@ -88,7 +89,7 @@ export async function plot(flags: PlotFlags, io: Io): Promise<void> {
   let written: string | Uint8Array =
     output === 'json'
       ? jsonText('LearningCurves', { namespace, network, model, target, ...marked, curves })
-      : draw(curves, { model, metrics, target, ...marked, width, height });
+      : draw(curves, { model, metrics, classes, target, ...marked, width, height });
   if (output === 'png') written = await (await import('../plot/png.ts')).toPng(written);
   const file = flags.file ?? (output !== 'json' && io.out.isTTY === true ? `${model}.${output}` : '-');
   if (file === '-') {

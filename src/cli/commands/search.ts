@@ -69,6 +69,7 @@ function withMetrics(found: FoundModel, models: readonly Model[]): FoundModel {
   return defined({
     ...found,
     metrics: Object.keys(metrics).length === 0 ? undefined : metrics,
+    classes: model.status?.classes,
     servedVersion: served && { ...served, metrics: { ...served.metrics, ...ofServed } },
   });
 }

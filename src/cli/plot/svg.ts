@@ -1,5 +1,5 @@
 /** Draws learning curves as SVG. Pure. */
-import { isHigherBetter, type MetricName } from '../../api/index.ts';
+import { type ClassSummary, isHigherBetter, type MetricName, metricLabel } from '../../api/index.ts';
 import { duration, plural } from '../../client/numbers.ts';
 import {
   type DrawnMark,
@@ -14,7 +14,6 @@ import {
   valueAxis,
   valueScale,
 } from '../../ui/index.ts';
-import { METRIC_LABELS } from '../render/metrics.ts';
 import { DEFAULT_METRICS, type PlotMetric, valueAt } from './choose-metrics.ts';
 import type { Curve, Sample } from './fetch-curves.ts';
 
@@ -22,6 +21,8 @@ import type { Curve, Sample } from './fetch-curves.ts';
 export interface PlotOptions extends MarkedVersions {
   readonly model: string;
   readonly target?: { readonly metric: MetricName; readonly value: number } | undefined;
+  /** What F1 is about. */
+  readonly classes?: ClassSummary | undefined;
   /** One panel for each. Default: those of classification. */
   readonly metrics?: readonly PlotMetric[];
   /** Pixels. */
@@ -40,6 +41,7 @@ interface Line {
 }
 interface Panel {
   readonly metric: PlotMetric;
+  readonly label: string;
   readonly lines: readonly Line[];
   readonly marks: readonly Mark[];
 }
@@ -110,10 +112,12 @@ function panelOf(metric: PlotMetric, curves: readonly Curve[], start: number, op
   });
   if (lines.length === 0) return [];
   const updates = curves.map(({ points }) => points.map((point) => [point.at - start, point.updates] as const));
-  return [{ metric, lines, marks: metric === 'divergence' ? [] : marksOf(metric, options.target, options, updates) }];
+  if (metric === 'divergence') return [{ metric, label: metric, lines, marks: [] }];
+  const marks = marksOf(metric, options.target, options, updates);
+  return [{ metric, label: metricLabel(metric, options.classes), lines, marks }];
 }
 
-function drawPanel({ metric, lines, marks }: Panel, box: Box, span: number, index: number): readonly string[] {
+function drawPanel({ metric, label, lines, marks }: Panel, box: Box, span: number, index: number): readonly string[] {
   const isScore = metric !== 'divergence' && isHigherBetter(metric);
   const axis = valueAxis({
     curves: lines.map(({ spots }) => spots.map((spot) => spot.y)),
@@ -132,8 +136,8 @@ function drawPanel({ metric, lines, marks }: Panel, box: Box, span: number, inde
   const clip = `clip${index}`;
   return [
     `<clipPath id="${clip}"><rect x="${box.left}" y="${px(box.top - 2)}" width="${px(box.right - box.left)}" height="${px(box.bottom - box.top + 4)}"/></clipPath>`,
-    `<g aria-label="${labelOf(metric)}">`,
-    `<text x="${box.left}" y="${px(box.top - 7)}">${labelOf(metric)}</text>`,
+    `<g aria-label="${escaped(label)}">`,
+    `<text x="${box.left}" y="${px(box.top - 7)}">${escaped(label)}</text>`,
     ...(axis.cutsOff
       ? [`<text x="${box.right}" y="${px(box.top - 7)}" text-anchor="end">values beyond the axis are cut off</text>`]
       : []),
@@ -221,19 +225,19 @@ function legendOf(curves: readonly Curve[], width: number) {
 /** Text description for screen readers. */
 function describe(curves: readonly Curve[], panels: readonly Panel[], span: number, options: PlotOptions): string {
   const { target, servedVersion, heldBack } = options;
-  const ends = panels.map(({ metric, lines }) => {
+  const ends = panels.map(({ label, lines }) => {
     const values = lines.map(({ spots }) => spots.at(-1)?.y ?? 0);
     const [least, most] = [Math.min(...values), Math.max(...values)];
-    return `${labelOf(metric)} ends between ${tickText(least)} and ${tickText(most)}`;
+    return `${label} ends between ${tickText(least)} and ${tickText(most)}`;
   });
-  const targetText = target === undefined ? '' : ` The target is ${labelOf(target.metric)} ${target.value}.`;
+  const targetText =
+    target === undefined ? '' : ` The target is ${metricLabel(target.metric, options.classes)} ${target.value}.`;
   const served = servedVersion?.age ? ` Version ${servedVersion.age} is served.` : '';
   const held = heldBack === undefined ? '' : ` Version ${heldBack.age} is held back.`;
   return `${plural(curves.length, 'validator')} over ${duration(span)}: ${ends.join(', ')}.${targetText}${served}${held}`;
 }
 
 const colourOf = (nth: number): string => colours[nth % colours.length] as string;
-const labelOf = (metric: PlotMetric): string => (metric === 'divergence' ? metric : METRIC_LABELS[metric]);
 const compact = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 });
 const tickText = (value: number): string =>
   Math.abs(value) >= 1e5 ? compact.format(value) : String(Number(value.toPrecision(3)));

@@ -5,12 +5,12 @@ import { printable } from '../../client/pod/exchange.ts';
 import type { Answer } from '../../client/predict/instances.ts';
 import {
   type ClassThreshold,
-  classNames,
   decide,
   likeliest,
   type Threshold,
   thresholdAmong,
 } from '../../client/predict/threshold.ts';
+import { classNames } from '../../ml/data/index.ts';
 import { csvNumber, csvText } from './csv.ts';
 import type { Column } from './table.ts';
 

@@ -1,4 +1,5 @@
 /** Formats the result of `murmur evaluate`. Pure. */
+import { classSummaryOf, metricLabel } from '../../api/index.ts';
 import type { Comparison, FileEvaluation } from '../../client/evaluate/evaluate.ts';
 import type { Importance } from '../../client/evaluate/importance.ts';
 import type { CheckedRequirement } from '../../client/evaluate/requirements.ts';
@@ -6,7 +7,6 @@ import { count, measure, plural, share, unknown } from '../../client/numbers.ts'
 import { printable } from '../../client/pod/exchange.ts';
 import type { AnsweringVersion } from '../../client/predict/instances.ts';
 import { type ClassScores, type Estimate, isError, type ScoreName } from '../../ml/learning/index.ts';
-import { METRIC_LABELS } from './metrics.ts';
 import { table } from './table.ts';
 
 type Format = (value: number | undefined) => string;
@@ -32,10 +32,10 @@ const versionText = (version: AnsweringVersion | undefined): string => `version 
 
 const entriesOf = <T>(metrics: Readonly<Partial<Record<ScoreName, T>>>) => Object.entries(metrics) as [ScoreName, T][];
 
-function labelOf(name: ScoreName, { metrics }: FileEvaluation): string {
+function labelOf(name: ScoreName, { classes }: FileEvaluation): string {
   if (name === 'logLoss') return 'log loss';
-  if (name !== 'f1') return METRIC_LABELS[name];
-  return metrics.f1?.class === undefined ? 'F1, mean of the classes' : `F1 of ${metrics.f1.class}`;
+  const names = classes.map((one) => one.name);
+  return metricLabel(name, classSummaryOf(names.length, names));
 }
 
 /** Sections with an empty line between them. */
@@ -59,9 +59,10 @@ export function requirementText({ requirement, value, reason }: CheckedRequireme
   return `${requirement} (it is ${shown}${reason === undefined ? '' : `, but ${reason}`})`;
 }
 
-function headLines({ model, version, file, rows, groups, threshold }: FileEvaluation): readonly string[] {
+function headLines({ model, version, file, rows, groups, periods, threshold }: FileEvaluation): readonly string[] {
   const source = file === '-' ? 'the input' : printable(file);
-  const grouped = groups === undefined ? '' : `, in ${plural(groups, 'group')}`;
+  const units = groups ?? periods;
+  const grouped = units === undefined ? '' : `, in ${plural(units, groups === undefined ? 'period' : 'group')}`;
   return [
     `Model ${model}, ${versionText(version)}, on ${plural(rows, 'row')} of ${source}${grouped}.`,
     ...(threshold ? [`The class ${threshold.class} is chosen from a probability of ${threshold.probability} on.`] : []),

@@ -1,26 +1,13 @@
 /** Formats the metrics of models. Pure. */
-import { type ClassSummary, isHigherBetter, METRIC_NAMES, type MetricName, type Metrics } from '../../api/index.ts';
+import {
+  type ClassSummary,
+  isHigherBetter,
+  METRIC_NAMES,
+  type MetricName,
+  type Metrics,
+  metricLabel,
+} from '../../api/index.ts';
 import { measure, share } from '../../client/numbers.ts';
-
-export const METRIC_LABELS: Readonly<Record<MetricName, string>> = {
-  accuracy: 'accuracy',
-  loss: 'loss',
-  balancedAccuracy: 'balanced accuracy',
-  f1: 'F1',
-  auc: 'AUC',
-  rmse: 'RMSE',
-  mae: 'MAE',
-  r2: 'R²',
-  perplexity: 'perplexity',
-};
-
-/** F1 says what it is about, if the classes are known: `F1 of "fraud"`, or `macro F1` for the mean of more than two. */
-export function metricLabel(metric: MetricName, classes: ClassSummary | undefined, metrics: Metrics = {}): string {
-  if (metric !== 'f1' || classes === undefined) return METRIC_LABELS[metric];
-  if (classes.positive !== undefined) return `F1 of "${classes.positive}"`;
-  // Only two classes have an AUC. So these are the metrics of a version from earlier data, whose classes are not known.
-  return metrics.auc === undefined ? 'macro F1' : METRIC_LABELS.f1;
-}
 
 /** A score has three decimals, and an error three significant digits. */
 export const metricValue = (metric: MetricName, value: number | undefined): string =>

@@ -1,8 +1,9 @@
 /** Formats the results of `murmur search` as a table. Pure. */
-import type { MetricName } from '../../api/index.ts';
+import { type MetricName, metricLabel } from '../../api/index.ts';
 import { bytes, count } from '../../client/numbers.ts';
+import { printable } from '../../client/pod/exchange.ts';
 import type { FoundModel } from '../../client/search/search-network.ts';
-import { METRIC_LABELS, metricValue } from './metrics.ts';
+import { metricValue } from './metrics.ts';
 import { type Column, table } from './table.ts';
 
 const labelsText = ({ labels }: FoundModel): string =>
@@ -84,7 +85,16 @@ function weightsText(model: FoundModel): string {
 function trainingText(model: FoundModel): string {
   const metric = SHOWN.find((name) => inTraining(model, name) !== undefined);
   if (metric === undefined || servedOf(model) === undefined) return '-';
-  return `${METRIC_LABELS[metric]} ${metricValue(metric, inTraining(model, metric))}`;
+  return `${metricLabel(metric)} ${metricValue(metric, inTraining(model, metric))}`;
+}
+
+/** What the F1 of the row is about: a class in quotes, or `macro` for the mean of all. */
+function f1ClassText(model: FoundModel): string {
+  const { classes } = model;
+  if (classes === undefined || measured(model, 'f1') === undefined) return '-';
+  if (classes.positive !== undefined) return `"${printable(classes.positive)}"`;
+  // A version with an AUC is from earlier data, which had two classes.
+  return measured(model, 'auc') === undefined ? 'macro' : '-';
 }
 
 /** A column for each metric that some model has. Classifiers always have the column of accuracy. */
@@ -93,10 +103,15 @@ function metricColumns(models: readonly FoundModel[], names: readonly MetricName
     measured(model, metric) !== undefined || (metric === 'accuracy' && model.task.startsWith('classification'));
   const metrics: Columns = names
     .filter((metric) => models.some((model) => applies(model, metric)))
-    .map((metric) => ({
-      head: METRIC_LABELS[metric].toUpperCase().replace(' ', '-'),
-      cell: (model) => metricValue(metric, measured(model, metric)),
-    }));
+    .flatMap(
+      (metric): Columns => [
+        {
+          head: metricLabel(metric).toUpperCase().replace(' ', '-'),
+          cell: (model) => metricValue(metric, measured(model, metric)),
+        },
+        ...(metric === 'f1' ? [{ head: 'F1-CLASS', cell: f1ClassText }] : []),
+      ],
+    );
   if (models.every((model) => servedOf(model) === undefined)) return metrics;
   return [{ head: 'WEIGHTS', cell: weightsText }, ...metrics, { head: 'IN-TRAINING', cell: trainingText }];
 }

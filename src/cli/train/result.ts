@@ -5,11 +5,12 @@ import {
   METRIC_NAMES,
   type MetricName,
   type ModelEvaluation,
+  metricLabel,
 } from '../../api/index.ts';
 import { measure, plural } from '../../client/numbers.ts';
 import { quoted } from '../../client/repeated-flags.ts';
 import { classLines, intervalText } from '../render/evaluation.ts';
-import { metricLabel, metricValue } from '../render/metrics.ts';
+import { metricValue } from '../render/metrics.ts';
 import { table } from '../render/table.ts';
 import type { FileInspection } from './inspect.ts';
 

@@ -5,13 +5,14 @@ import {
   MODEL_CONDITIONS,
   type Model,
   mainMetricOf,
+  metricLabel,
   parseMetrics,
   REASONS,
   type StoredVersionStatus,
 } from '../../api/index.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import { defined } from '../../lib/base/index.ts';
-import { METRIC_LABELS, metricText, metricValue } from '../render/metrics.ts';
+import { metricText, metricValue } from '../render/metrics.ts';
 import { storedVersionNamed } from './stored.ts';
 
 /** `700 (accuracy 0.860, from march.csv)`. */
@@ -57,7 +58,7 @@ export function heldBackText(model: Model): readonly string[] {
   const shown = (text: string): string => metricValue(metric, Number(text));
   const limit = `${isHigherBetter(metric) ? 'at least' : 'at most'} ${shown(needed)}`;
   return [
-    `${verdict} Its ${METRIC_LABELS[metric]} is ${shown(value)} (baseline ${shown(baseline)}), and the gate asks for ${limit}.`,
+    `${verdict} Its ${metricLabel(metric, model.status?.classes)} is ${shown(value)} (baseline ${shown(baseline)}), and the gate asks for ${limit}.`,
     `${answers}. It had ${shown(served.value)} (baseline ${shown(served.baseline)}) ${isCode ? 'with its own code' : 'on its own data'}.`,
   ];
 }

@@ -4,6 +4,7 @@ import {
   type MetricName,
   type Model,
   mainMetricOf,
+  metricLabel,
   parseMetrics,
   roundOfVersion,
   type StoredVersionStatus,
@@ -12,7 +13,7 @@ import {
 import { count, duration, unknown } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import { defined } from '../../lib/base/index.ts';
-import { metricLabel, metricValue } from '../render/metrics.ts';
+import { metricValue } from '../render/metrics.ts';
 import { type Column, table } from '../render/table.ts';
 import { heldBackJson, heldBackText } from './figures.ts';
 import {

@@ -12,10 +12,10 @@ import {
 import { usageError } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import { plural, share } from '../numbers.ts';
-import { printable } from '../pod/exchange.ts';
 import type { AnsweringVersion } from '../predict/instances.ts';
 import { PROGRESS_INTERVAL_MS } from '../predict/progress.ts';
 import type { Threshold } from '../predict/threshold.ts';
+import { independenceWarnings } from './dependent-rows.ts';
 import { type Importance, ImportanceSample } from './importance.ts';
 import type { LeftOutCounts } from './left-out-rows.ts';
 import { type CheckedRequirement, checked, checkMetric, type Requirement } from './requirements.ts';
@@ -85,7 +85,11 @@ export async function evaluateFile(
     comparison,
     importance,
     requirements: results,
-    warnings: [...fileWarnings(scored, scores), ...groupWarnings(question, scored), ...scoreWarnings(scores)],
+    warnings: [
+      ...fileWarnings(scored, scores),
+      ...independenceWarnings(question, scored.resampling),
+      ...scoreWarnings(scores),
+    ],
     notes: [...scored.notes, ...(other === undefined ? [] : comparisonNotes(scored, other))],
   };
 }
@@ -131,15 +135,6 @@ function comparisonNotes(ours: ScoredFile, theirs: ScoredFile): readonly string[
   const notesOf = ({ notes, leftOut, outputs }: ScoredFile) => [...notes, ...leftOut.sentences(outputs.classes)];
   const said = new Set(notesOf(ours));
   return notesOf(theirs).flatMap((note) => (said.has(note) ? [] : `For version ${age}: ${note}`));
-}
-
-function groupWarnings({ model }: EvaluateQuestion, { resampling }: ScoredFile): readonly string[] {
-  const column = model.spec.data?.split?.group;
-  if (column === undefined || resampling.unit !== 'row') return [];
-  return [
-    `The Model holds out whole groups, but the file lacks their column "${printable(column)}". The intervals take the rows as independent, ` +
-      'and may be too narrow. If another column has the groups, name it with --group.',
-  ];
 }
 
 function fileWarnings({ leftOut, outputs, trainingImages }: ScoredFile, { rows, metrics }: Scores): readonly string[] {

@@ -2,13 +2,14 @@
 import type { Model } from '../../api/index.ts';
 import {
   type BesideOptions,
+  classNames,
   DataError,
   type KnownLabelOptions,
   KnownLabels,
   type LabelsBeside,
   labelsBeside,
 } from '../../ml/data/index.ts';
-import { BY_ROW, type Resampling, resamplingBy, type ScoredRows } from '../../ml/learning/index.ts';
+import type { Resampling, ScoredRows } from '../../ml/learning/index.ts';
 import { failed, usageError } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import { plural } from '../numbers.ts';
@@ -19,7 +20,8 @@ import type { Answer, InputRecord } from '../predict/instances.ts';
 import type { PinnedVersion } from '../predict/pinned-version.ts';
 import { predictFile, type Question, type Receiver } from '../predict/predict.ts';
 import { withProgress } from '../predict/progress.ts';
-import { classNames, type Threshold, thresholdAmong } from '../predict/threshold.ts';
+import { type Threshold, thresholdAmong } from '../predict/threshold.ts';
+import { DependentRows, splitColumnOf } from './dependent-rows.ts';
 import { LeftOutRows } from './left-out-rows.ts';
 import { type Outputs, RowsBuilder } from './rows-builder.ts';
 
@@ -30,7 +32,7 @@ export interface ScoreQuestion extends Omit<Question, 'input' | 'keep' | 'labell
   readonly label?: string | undefined;
   /** Another file with the labels. */
   readonly labels?: InputFile | undefined;
-  /** The column whose equal cells make rows a group. Default: `data.split.group`, if the file has it. */
+  /** The column whose equal cells make rows a group. Default: the column by which the Model holds out rows, if the file has it. */
   readonly group?: string | undefined;
   readonly threshold?: Threshold | undefined;
 }
@@ -84,7 +86,7 @@ export async function scoreFile(
 }
 
 function groupColumn({ model, group }: ScoreQuestion): Question['keep'] {
-  const column = group ?? model.spec.data?.split?.group;
+  const column = splitColumnOf({ model, group })?.name;
   return column === undefined ? undefined : { columns: [column], flag: '--group', isOptional: group === undefined };
 }
 
@@ -130,8 +132,7 @@ class Collector {
   readonly #leftOut = new LeftOutRows();
   readonly #notes: string[] = [];
   readonly #indexes: number[] = [];
-  readonly #groups: number[] = [];
-  readonly #groupNumbers = new Map<string, number>();
+  readonly #dependent: DependentRows;
   #started: Started | undefined;
   #records = 0;
   #trainingImages = 0;
@@ -140,6 +141,7 @@ class Collector {
     this.#question = question;
     this.#description = description;
     this.#observer = observer;
+    this.#dependent = new DependentRows(question);
   }
 
   async add(part: Answer, records: readonly InputRecord[]): Promise<void> {
@@ -183,7 +185,7 @@ class Collector {
     return {
       outputs: started.outputs,
       rows: started.builder.rows,
-      resampling: this.#groups.length === 0 ? BY_ROW : resamplingBy('group', this.#groups),
+      resampling: this.#dependent.resampling(),
       indexes: this.#indexes,
       records,
       leftOut: this.#leftOut,
@@ -201,11 +203,7 @@ class Collector {
     this.#indexes.push(index);
     this.#observer?.add(record);
     if (TRAINING_FOLDER.test(record.file ?? '')) this.#trainingImages++;
-    const group = record.kept?.cells[0];
-    if (group === undefined) return;
-    const number = this.#groupNumbers.get(group) ?? this.#groupNumbers.size;
-    this.#groupNumbers.set(group, number);
-    this.#groups.push(number);
+    if (record.kept !== undefined) this.#dependent.add(record.kept);
   }
 
   async #start(part: Answer, record: InputRecord, count: number): Promise<Started> {

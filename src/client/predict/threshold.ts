@@ -27,10 +27,6 @@ export function readThreshold(text: string): Threshold {
   );
 }
 
-/** The names of the classes. Those without one are called by their number. */
-export const classNames = (classes: readonly string[] | undefined, outputs: number): readonly string[] =>
-  Array.from({ length: outputs }, (_, label) => classes?.[label] ?? String(label));
-
 /** @param names of the model's classes; at most one for a regression. @throws CommandError if the model lacks the class */
 export function thresholdAmong(names: readonly string[], threshold: Threshold): ClassThreshold {
   if (names.length < 2)

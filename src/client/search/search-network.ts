@@ -1,6 +1,6 @@
 /** Searches the models of one network by asking one of its validators. */
 import { z } from 'zod';
-import { METRIC_NAMES, type Metrics, shortCid, type VersionFigures } from '../../api/index.ts';
+import { type ClassSummary, METRIC_NAMES, type Metrics, shortCid, type VersionFigures } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
 import { withSource } from '../errors.ts';
 import { fetchJson, type Pod } from '../pod/exchange.ts';
@@ -53,6 +53,8 @@ export interface FoundModel {
   readonly accuracy?: number | undefined;
   /** Of the weights in training, from the Model's status. Absent if it has none. */
   readonly metrics?: Metrics;
+  /** What `f1` is about, from the Model's status. */
+  readonly classes?: ClassSummary;
   /** The certified version that answers requests. Its metrics are empty until it is measured. */
   readonly servedVersion?: Omit<VersionFigures, 'updates'>;
   readonly version?: {

@@ -2,6 +2,7 @@
 // small collections, exact elementary functions.
 // Every module may import this file. It imports no other module and no package.
 export * from './backoff.ts';
+export * from './binary-search.ts';
 export * from './clock.ts';
 export * from './drop-oldest.ts';
 export * from './duration.ts';

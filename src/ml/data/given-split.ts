@@ -1,5 +1,5 @@
 /** Splits a table as its files do: into those for training, validation and testing. Pure. */
-import { seeded, shuffle } from '../../lib/base/index.ts';
+import { countWhile, seeded, shuffle } from '../../lib/base/index.ts';
 import { type DivideOptions, divideByRank, type RowSets } from './content-split.ts';
 import type { Dataset } from './dataset.ts';
 import { rowsWhere } from './row-arrays.ts';
@@ -16,15 +16,8 @@ export function keysIn(keys: Float64Array, sets: Float64Array, wanted: readonly 
   return new Float64Array(rows.length).map((_, at) => keys[rows[at] as number] as number).sort();
 }
 
-function includes(sorted: Float64Array, key: number): boolean {
-  let first = 0;
-  for (let end = sorted.length; first < end; ) {
-    const middle = (first + end) >>> 1;
-    if ((sorted[middle] as number) < key) first = middle + 1;
-    else end = middle;
-  }
-  return sorted[first] === key;
-}
+const includes = (sorted: Float64Array, key: number): boolean =>
+  sorted[countWhile(sorted, (other) => other < key)] === key;
 
 /** A row that is in several files counts as a test row, or else as a validation row. */
 export function withoutOverlap(keys: Float64Array, sets: Float64Array, order: Int32Array): RowSets {

@@ -34,7 +34,7 @@ export { reviewTable } from './inspect/review-table.ts';
 export { type Cell, featuresOf, type Instance, isToken, MAX_INSTANCES, overflowMessage } from './instances.ts';
 export { concatTables, memoryTable } from './joined-tables.ts';
 export { concatLabels, labelsAt } from './label-arrays.ts';
-export { indexOfName, listed } from './names.ts';
+export { classNames, indexOfName, listed, listedUpTo } from './names.ts';
 export { misfitsOf } from './own/misfits.ts';
 export { newCategories } from './own/new-categories.ts';
 export { ownFingerprint } from './own/own-fingerprint.ts';
@@ -71,7 +71,9 @@ export { isInheritedSplit, type SplitBasis, type SplitSummary, stableSplit } fro
 export { suggestSchema } from './suggest-schema.ts';
 export { asOwn, type DataSpec, ownSpec, type TableSpec, tableSpecOf } from './table-spec.ts';
 export { noOwnData, OWN_DATA, prepareData, readTable, type Tables } from './tables.ts';
+export { splitValuesOf } from './text/split-values.ts';
 export { instanceRecords } from './unlabelled/instance-records.ts';
+export type { KeptCells } from './unlabelled/kept-cells.ts';
 export { type KnownLabelOptions, KnownLabels } from './unlabelled/known-labels.ts';
 export { type BesideOptions, type LabelsBeside, labelsBeside } from './unlabelled/labels-beside.ts';
 export {

@@ -30,11 +30,18 @@ export const listed = (names: readonly string[], maxLength = 200): string =>
 const MAX_FULL_NAMES = 30;
 
 /** For names that the user must learn of. Of very many, it says how many it does not show. */
-export function listedInFull(names: readonly string[]): string {
-  const more = names.length - MAX_FULL_NAMES;
-  const shown = names.slice(0, MAX_FULL_NAMES).map((name) => escapeInvisible(name.slice(0, 100)));
-  return shown.join(', ') + (more > 0 ? ` and ${more} more` : '');
+export const listedInFull = (names: readonly string[]): string =>
+  listedUpTo(names, MAX_FULL_NAMES, (name) => escapeInvisible(name.slice(0, 100)));
+
+/** `a, b and 3 more` */
+export function listedUpTo<T>(items: readonly T[], most: number, show: (item: T) => string): string {
+  const more = items.length - most;
+  return items.slice(0, most).map(show).join(', ') + (more > 0 ? ` and ${more} more` : '');
 }
+
+/** The names of so many classes. Those without one are called by their number. */
+export const classNames = (names: readonly string[] | undefined, classes: number): readonly string[] =>
+  Array.from({ length: classes }, (_, label) => names?.[label] ?? String(label));
 
 /** Like `listed`, with room for longer names. */
 export const preview = (names: readonly string[]): string => listed(names, 300);

@@ -4,7 +4,8 @@ import { drawingOf, margin, valueAt } from './curve-lines.ts';
 import type { DrawnMark, MarkedVersions } from './curve-marks.ts';
 import { el, set, setText, svg, whenChanged } from './dom.ts';
 import { duration } from './format.ts';
-import { metricLabel, metricNames, metricTitle, metricValue } from './metrics.ts';
+import { metricLabel } from './metric-labels.ts';
+import { metricNames, metricTitle, metricValue } from './metrics.ts';
 
 export interface Chart {
   readonly element: HTMLElement;
@@ -20,6 +21,7 @@ export function makeChart(model: string, first: MetricName): Chart {
   let metric = first;
   let curves: ModelCurves | undefined;
   let versions: MarkedVersions = {};
+  let classes: ShownModel['classes'];
   let width = 0;
   const clipId = `curves-of-${model}`;
   const picture = svg('svg', { role: 'img' });
@@ -84,7 +86,9 @@ export function makeChart(model: string, first: MetricName): Chart {
     );
     const value = metricValue(metric, end?.value);
     const marked = marks.length === 0 ? '' : `. Marked: ${marks.map(({ label }) => label.text).join(', ')}`;
-    set(picture, { 'aria-label': `${metricLabel(metric)} of ${model} over ${duration(span)}, now ${value}${marked}` });
+    set(picture, {
+      'aria-label': `${metricLabel(metric, classes)} of ${model} over ${duration(span)}, now ${value}${marked}`,
+    });
     const thin = `Thin lines: ${curves.lines.length} validators. Bold line: their mean.`;
     const lines = curves.isFromStatus ? fromStatus : single.length > 0 ? thin : '';
     note.textContent = `${lines}${cutsOff ? ' Values beyond the axis are cut off.' : ''}`.trim();
@@ -110,7 +114,9 @@ export function makeChart(model: string, first: MetricName): Chart {
   element.append(choice, frame, note);
   return {
     element,
-    show(next, { servedVersion, heldBack, classes }) {
+    show(next, shown) {
+      const { servedVersion, heldBack } = shown;
+      classes = shown.classes;
       for (const { option, title } of options) setText(title, metricTitle(option, classes));
       showVersions({ ...(servedVersion && { servedVersion }), ...(heldBack && { heldBack }) });
       showCurves(next);

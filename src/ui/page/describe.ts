@@ -1,7 +1,8 @@
 /** Describes a validator in one line. Pure. */
 import type { Progress, ShownNetwork, ShownValidator } from '../page-state.ts';
 import { share } from './format.ts';
-import { metricLabel, metricValue } from './metrics.ts';
+import { metricLabel } from './metric-labels.ts';
+import { metricValue } from './metrics.ts';
 
 /** Progress with the first model of the network: the one that picture and table show. */
 export const progressIn = ({ models }: ShownValidator, network: ShownNetwork): Progress | undefined =>

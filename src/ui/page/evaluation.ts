@@ -4,7 +4,8 @@ import { type Ask, messageOf, type Panel } from './ask.ts';
 import { confusionFigures } from './confusion.ts';
 import { el } from './dom.ts';
 import { count, measure } from './format.ts';
-import { metricLabel, metricValue } from './metrics.ts';
+import { metricLabel } from './metric-labels.ts';
+import { metricValue } from './metrics.ts';
 import { residualFigures } from './residuals.ts';
 
 /** Least time between two requests. */

@@ -1,19 +1,25 @@
 /** The owners of a joint network with their results, and the agreements that wait for signatures. */
-import type { MetricName, ShownJoint, ShownModel, ShownOwner, ShownPending } from '../page-state.ts';
+import type { ClassSummary, MetricName, ShownJoint, ShownModel, ShownOwner, ShownPending } from '../page-state.ts';
 import { type Child, el, whenChanged } from './dom.ts';
 import { count, unknown } from './format.ts';
-import { metricLabel, metricValue } from './metrics.ts';
+import { metricLabel } from './metric-labels.ts';
+import { metricValue } from './metrics.ts';
 import { tableOf } from './table.ts';
 import { time } from './times.ts';
 
 /** As many digits of a digest as `murmur network` shows. */
 const DIGEST_LENGTH = 12;
 
+interface ShownMetric {
+  readonly mainMetric: MetricName;
+  readonly classes: ClassSummary | undefined;
+}
+
 interface Shown {
   readonly network: string;
   readonly joint: ShownJoint | undefined;
   /** The metric to show, by model. */
-  readonly metrics: Readonly<Record<string, MetricName>>;
+  readonly metrics: Readonly<Record<string, ShownMetric>>;
 }
 
 export function makeOwners(network: string): {
@@ -28,7 +34,11 @@ export function makeOwners(network: string): {
   return {
     element,
     show: (joint, models) =>
-      draw({ network, joint, metrics: Object.fromEntries(models.map(({ name, mainMetric }) => [name, mainMetric])) }),
+      draw({
+        network,
+        joint,
+        metrics: Object.fromEntries(models.map(({ name, mainMetric, classes }) => [name, { mainMetric, classes }])),
+      }),
   };
 }
 
@@ -68,9 +78,10 @@ function ownersTable(owners: readonly ShownOwner[], us: string): HTMLElement {
   );
 }
 
-function resultsTable(owners: readonly ShownOwner[], model: string, metric: MetricName = 'loss'): HTMLElement {
+function resultsTable(owners: readonly ShownOwner[], model: string, shown?: ShownMetric): HTMLElement {
+  const metric = shown?.mainMetric ?? 'loss';
   return tableOf(
-    [`${model}, ${metricLabel(metric)}`, 'Alone', 'Together'],
+    [`${model}, ${metricLabel(metric, shown?.classes)}`, 'Alone', 'Together'],
     owners.map(({ name, results }) => {
       const result = results.find((one) => one.model === model);
       return [name, metricValue(metric, result?.alone[metric]), metricValue(metric, result?.together[metric])];

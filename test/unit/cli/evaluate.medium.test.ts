@@ -150,6 +150,27 @@ describe('an evaluation', () => {
     expect(await accuracyOf(fleet, file, { threshold: { class: 'Raven', probability: 0.05 } })).toBe(0.5);
   });
 
+  it.each([
+    [',', ['A1 ', 'a1', '7', '7.0', '2024-03-01', '1 Mar 2024']],
+    [';', ['A1', ' a1', '7', '7,0', '8', '8,00']],
+  ])('takes spellings of a group for one, as training does, with the separator %s', async (separator, nests) => {
+    const half = separator === ';' ? '0,5' : '0.5';
+    const rows = [['nest', 'size', 'noise', 'kind'], ...nests.map((nest) => [nest, '1', half, 'finch'])];
+    const text = rows.map((cells) => `${cells.join(separator)}\n`).join('');
+    expect((await evaluated(fleet, text, { group: 'nest' })).groups).toBe(3);
+  });
+
+  it('takes periods for a Model that holds out by time, or warns that the file has too few', async () => {
+    const timed = fleetOf(birds, { data: { split: { time: 'day' } } });
+    const withDays = (dayOf: (row: number) => string) =>
+      evaluated(timed, `day,nest,size,noise,kind\n${lines.map((line, row) => `${dayOf(row)},${line}`).join('')}`);
+    const daily = await withDays((row) => `${1 + (row % 30)}/03/2024`);
+    expect([daily.periods, daily.groups, daily.warnings]).toEqual([10, undefined, []]);
+    expect(evaluationText(daily)).toContain('on 60 rows of new, in 10 periods.');
+    for (const { periods, warnings } of [await withDays(() => '2024-03'), await evaluated(timed, file)])
+      expect([periods, warnings]).toEqual([undefined, [expect.stringContaining('no column "day" with times')]]);
+  });
+
   it('takes the groups of the Model, or warns that the file lacks them', async () => {
     const grouped = fleetOf(birds, { data: { split: { group: 'Nest' } } });
     const [renamed, warning] = [file.replace('nest', 'tree'), 'lacks their column "Nest"'];
@@ -171,7 +192,7 @@ describe('an evaluation', () => {
   it('says whether a version is clearly better than another', async () => {
     const text = evaluationText(await evaluated(fleet, file, { compare: '1' }));
     expect(text).toMatch(/^accuracy +0\.700 +\+0\.300 +\+0\.\d+ to \+0\.\d+ +clearly better$/m);
-    expect(text).toMatch(/^F1 of raven +1\.000/m);
+    expect(text).toMatch(/^F1 of "raven" +1\.000/m);
   });
 
   it('compares versions with other classes on the rows that both know', async () => {

@@ -75,7 +75,7 @@ export const secondsOfDate = (cell: string, order: DateOrder | undefined): numbe
   dateOf(YEAR_AND_MONTH.test(cell) ? `${cell}-01` : cell, order);
 
 /** Exports spell a group differently: `M07` and `m07`, or `7` and `7.0`. Stored splits refer to these keys, so they must never change. */
-function keyOfGroup(cell: string, decimal: Decimal, order: DateOrder | undefined): number {
+export function keyOfGroup(cell: string, decimal: Decimal, order: DateOrder | undefined): number {
   const number = numberOf(cell, decimal);
   // Longer numbers would lose the digits in which they differ.
   if (Math.abs(number) <= Number.MAX_SAFE_INTEGER) return keyOfText(String(number));

@@ -2,6 +2,7 @@
 import { DataError } from '../errors.ts';
 import { type Columns, columnFor, distinctNames } from '../text/column-names.ts';
 import { isPlace } from '../text/text-columns.ts';
+import type { Decimal } from '../text/values.ts';
 import { type IsIgnored, ignoring } from '../typed/typed-table.ts';
 
 export interface KeepOptions {
@@ -17,6 +18,8 @@ export interface KeepOptions {
 export interface KeptCells {
   readonly names: readonly string[];
   readonly cells: readonly string[];
+  /** The decimal mark of the file. */
+  readonly decimal: Decimal;
 }
 
 /** The columns of a table that are kept. */
@@ -29,13 +32,13 @@ export interface KeptColumns {
 const NONE: KeptColumns = { places: [], of: () => ({}) };
 
 /** A column without a name is called by its number, as in `column_1`. @throws DataError if the table lacks a column */
-export function keptColumns(keep: KeepOptions | undefined, table: Columns): KeptColumns {
+export function keptColumns(keep: KeepOptions | undefined, table: Columns, decimal: Decimal = 'point'): KeptColumns {
   if (keep === undefined) return NONE;
   const columns = { ...table, names: table.names && distinctNames(table.names) };
   const places = placesOf(keep, columns);
   if (places === undefined) return NONE;
   const names = distinctNames(places.map((at) => columns.names?.[at] || `column_${at + 1}`));
-  return { places, of: (cells) => ({ kept: { names, cells: places.map((at) => cells[at] ?? '') } }) };
+  return { places, of: (cells) => ({ kept: { names, cells: places.map((at) => cells[at] ?? ''), decimal } }) };
 }
 
 function placesOf({ columns, flag, isOptional }: KeepOptions, table: Columns): readonly number[] | undefined {

@@ -43,7 +43,7 @@ export async function* tableRecords(stored: CellTable, options: UnlabelledOption
   const header = headerOf(stored, namesOf(options), options.dialect?.header);
   const table = withoutRepeatedHeader(inTimeUnits(stored, declaredTimeUnits(options.schema)), header);
   const width = header.names?.length ?? usualWidth(header.below);
-  const kept = keptColumns(options.keep, { file, names: header.names, width });
+  const kept = keptColumns(options.keep, { file, names: header.names, width }, dialect.decimal);
   const named = byName(header.names, file, options);
   const found = named === undefined ? byPlace(header.names, width, file, options) : { inputs: named };
   const places = found.inputs;

@@ -89,7 +89,7 @@ async function* textsIn(
   const width = header.names?.length ?? usualWidth(header.below);
   const names = header.names && distinctNames(header.names);
   const places = text.map((column) => columnFor(column, 'data.text', { file, names, width }));
-  const kept = keptColumns(keep, { file, names, width });
+  const kept = keptColumns(keep, { file, names, width }, table.dialect.decimal);
   const labelAt = labelPlace({ file, names, width, below: header.below, inputs: places }, options);
   const column = places.map((at) => nameOfColumn(names, at)).join(' + ');
   const source = { kind: 'category', ...(missing === 'fill' && { fill: '' }) } as const;

@@ -1,5 +1,5 @@
 import type { ClassWeights } from '../../../api/index.ts';
-import { type Labels, ModelError } from '../../data/index.ts';
+import { type Labels, listedUpTo, ModelError } from '../../data/index.ts';
 
 /** Number of class names that a message lists. */
 const MAX_LISTED = 10;
@@ -34,7 +34,5 @@ function named(byClass: Readonly<Record<string, string>>, names: readonly string
   );
 }
 
-function listed(names: readonly string[]): string {
-  const shown = names.slice(0, MAX_LISTED).map((name) => JSON.stringify(name.slice(0, 40)));
-  return shown.join(', ') + (names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : '');
-}
+const listed = (names: readonly string[]): string =>
+  listedUpTo(names, MAX_LISTED, (name) => JSON.stringify(name.slice(0, 40)));

@@ -49,7 +49,10 @@ export function targetScalingOf(labels: Labels): TargetScaling {
   return { offset, factor: isConstant ? 1 : Math.sqrt(labels.length / squares) };
 }
 
-/** RMSE and MAE in the unit of the labels, and R². */
+/**
+ * RMSE and MAE in the unit of the labels, and R². The sums of row-metrics.ts give an R² with other last digits, and validators of all
+ * releases must measure the same.
+ */
 function errorMeter(quantityOf: (outputs: Float32Array) => number): Meter {
   let [rows, absolute, squared, mean, spread] = [0, 0, 0, 0, 0];
   return {

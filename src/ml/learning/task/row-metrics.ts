@@ -1,5 +1,6 @@
 /** The metrics of scored rows as functions of sums, which a bootstrap can resample. They are defined as in scikit-learn. Pure. */
-import type { RowSums, Statistic } from './bootstrap.ts';
+import { countWhile } from '../../../lib/base/index.ts';
+import { type RowSums, type Statistic, totalOf } from './bootstrap.ts';
 import { type ClassRows, medianOf, type QuantityRows, type ScoredRows } from './scored-rows.ts';
 
 /**
@@ -25,6 +26,14 @@ export interface RowMetrics extends RowSums {
 
 export const metricsOf = (rows: ScoredRows): RowMetrics =>
   rows.task === 'regression' ? quantityMetrics(rows) : classMetrics(rows);
+
+/** The metrics that are defined for these rows, without intervals. */
+export function valuesOf(rows: ScoredRows): Partial<Record<ScoreName, number>> {
+  const summed = metricsOf(rows);
+  const total = totalOf(summed);
+  const values = [...summed.overall].map(([name, statistic]) => [name, statistic(total)] as const);
+  return Object.fromEntries(values.filter(([, value]) => Number.isFinite(value)));
+}
 
 /** The class that `f1` is about: the second of two. With more classes, it is their mean. */
 export const classOfF1 = (rows: ScoredRows): string | undefined =>
@@ -81,11 +90,13 @@ function classMetrics(rows: ClassRows): RowMetrics {
   }));
   const judged = classOfF1(rows) === undefined ? byClass : byClass.slice(1);
   const ranking = rows.logOdds && rankingOf(rows.logOdds, actual);
-  const meanPlacement = (sums: Float64Array, label: number): number =>
-    sum(sums, PLACEMENTS + label) / sum(sums, actualAt(label));
-  // For all rows, both means are the AUC. For a resample this is its linear approximation, on which DeLong's variance rests too.
-  const auc: Statistic = (sums) =>
-    Math.max(0, Math.min(1, meanPlacement(sums, 0) + meanPlacement(sums, 1) - (ranking?.auc ?? Number.NaN)));
+  // For all rows, both shifts are 0. For a resample this is the linear approximation of the AUC, on which DeLong's variance rests too.
+  const auc: Statistic = (sums) => {
+    if (ranking === undefined) return Number.NaN;
+    const shiftOf = (label: 0 | 1): number =>
+      sum(sums, PLACEMENTS + label) / sum(sums, actualAt(label)) - ranking.meanPlacements[label];
+    return Math.max(0, Math.min(1, ranking.auc + shiftOf(0) + shiftOf(1)));
+  };
   return {
     rows: actual.length,
     size: actualAt(classes.length),
@@ -98,7 +109,7 @@ function classMetrics(rows: ClassRows): RowMetrics {
         increase(sums, CORRECT);
         increase(sums, correctAt(label));
       }
-      increase(sums, LOSS, -Math.log(Math.max(Number.EPSILON, likelihoods[row] as number)));
+      increase(sums, LOSS, -Math.log(Math.max(Number.EPSILON, likelihoods?.[row] ?? Number.NaN)));
       if (ranking !== undefined) increase(sums, PLACEMENTS + label, ranking.placements[row]);
     },
     overall: new Map<ScoreName, Statistic>([
@@ -117,37 +128,35 @@ function meanOfDefined(values: readonly number[]): number {
   return defined.reduce((total, value) => total + value, 0) / defined.length;
 }
 
-/**
- * The placement of a row is the share of the rows of the other class against which it is ranked correctly; a tie counts half. The AUC is
- * their mean in either class. Undefined if a class has no rows.
- */
-function rankingOf(
-  logOdds: readonly number[],
-  actual: readonly number[],
-): { readonly placements: readonly number[]; readonly auc: number } | undefined {
-  const sortedOf = (label: number) => Float64Array.from(logOdds.filter((_, row) => actual[row] === label)).sort();
-  const [negatives, positives] = [sortedOf(0), sortedOf(1)];
-  if (negatives.length === 0 || positives.length === 0) return undefined;
-  const placements = logOdds.map((score, row) =>
-    actual[row] === 1 ? shareBelow(negatives, score) : 1 - shareBelow(positives, score),
-  );
-  const total = placements.reduce((sum, placement, row) => sum + (actual[row] === 1 ? placement : 0), 0);
-  return { placements, auc: total / positives.length };
+interface Ranking {
+  /** The share of all pairs of a positive and a negative row that are ranked correctly. A tie counts half. */
+  readonly auc: number;
+  /** For each row, that share among its own pairs. */
+  readonly placements: readonly number[];
+  /** In either class. They are the AUC, but for rounding errors. */
+  readonly meanPlacements: readonly [number, number];
 }
 
-function shareBelow(sorted: Float64Array, score: number): number {
+/** Undefined if a class has no rows, or the model has diverged. */
+function rankingOf(logOdds: readonly number[], actual: readonly number[]): Ranking | undefined {
+  const inClass = (values: readonly number[], label: number) => values.filter((_, row) => actual[row] === label);
+  const sortedOf = (label: number) => Float64Array.from(inClass(logOdds, label)).sort();
+  const [negatives, positives] = [sortedOf(0), sortedOf(1)];
+  if (negatives.length === 0 || positives.length === 0 || logOdds.some(Number.isNaN)) return undefined;
+  const wins = logOdds.map((score, row) =>
+    actual[row] === 1 ? countBelow(negatives, score) : positives.length - countBelow(positives, score),
+  );
+  const placements = wins.map((won, row) => won / (actual[row] === 1 ? negatives : positives).length);
+  return {
+    auc: inClass(wins, 1).reduce((total, won) => total + won, 0) / (negatives.length * positives.length),
+    placements,
+    meanPlacements: [meanOfDefined(inClass(placements, 0)), meanOfDefined(inClass(placements, 1))],
+  };
+}
+
+/** An equal score counts half. */
+function countBelow(sorted: Float64Array, score: number): number {
   const below = countWhile(sorted, (other) => other < score);
   const notAbove = sorted[below] === score ? countWhile(sorted, (other) => other <= score) : below;
-  return (below + notAbove) / 2 / sorted.length;
-}
-
-/** Binary search for the number of leading values that pass a test. */
-function countWhile(sorted: Float64Array, passes: (value: number) => boolean): number {
-  let [low, high] = [0, sorted.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (passes(sorted[middle] as number)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return (below + notAbove) / 2;
 }

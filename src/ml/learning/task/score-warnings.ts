@@ -1,5 +1,6 @@
 /** Says where scores would flatter a model, or rest on too little. Pure. */
 import type { Resampled } from '../../../api/index.ts';
+import { listedUpTo } from '../../data/index.ts';
 import type { ClassScores, Scores } from './scores.ts';
 
 /** With fewer rows of a class, one row moves its recall by more than a tenth. */
@@ -28,10 +29,10 @@ export function warningsOf(
 }
 
 /** The messages alone. */
-export function scoreWarnings(scores: Pick<Scores, 'rows' | 'groups' | 'metrics' | 'classes'>): readonly string[] {
-  const { rows, groups } = scores;
-  const resampled: Resampled = groups === undefined ? { unit: 'row', count: rows } : { unit: 'group', count: groups };
-  return warningsOf(scores, resampled).map(({ message }) => message);
+export function scoreWarnings(scores: Omit<Scores, 'baseline'>): readonly string[] {
+  const { rows, groups, periods } = scores;
+  const unit = groups !== undefined ? 'group' : periods !== undefined ? 'period' : 'row';
+  return warningsOf(scores, { unit, count: groups ?? periods ?? rows }).map(({ message }) => message);
 }
 
 function unpredictedWarnings(classes: readonly ClassScores[]): readonly string[] {
@@ -46,11 +47,9 @@ function rareWarnings(classes: readonly ClassScores[]): readonly string[] {
 
 /** `the class "fraud" (3 rows)` */
 function listed(classes: readonly ClassScores[]): string {
-  const shown = classes
-    .slice(0, MAX_LISTED)
-    .map(({ name, rows }) => `${JSON.stringify(name.slice(0, 40))} (${rows} ${rows === 1 ? 'row' : 'rows'})`);
-  const more = classes.length > MAX_LISTED ? ` and ${classes.length - MAX_LISTED} more` : '';
-  return `${classes.length === 1 ? 'the class' : 'the classes'} ${shown.join(', ')}${more}`;
+  const show = ({ name, rows }: ClassScores): string =>
+    `${JSON.stringify(name.slice(0, 40))} (${rows} ${rows === 1 ? 'row' : 'rows'})`;
+  return `${classes.length === 1 ? 'the class' : 'the classes'} ${listedUpTo(classes, MAX_LISTED, show)}`;
 }
 
 function baselineWarnings({ accuracy, balancedAccuracy, r2 }: Scores['metrics']): readonly string[] {

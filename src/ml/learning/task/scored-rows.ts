@@ -11,8 +11,8 @@ export interface QuantityRows {
 export interface ClassRows extends Omit<QuantityRows, 'task'> {
   readonly task: 'classification';
   readonly classes: readonly string[];
-  /** The probability that the model has given to the actual class. */
-  readonly likelihoods: readonly number[];
+  /** The probability that the model has given to the actual class. Without them there is no log loss. */
+  readonly likelihoods?: readonly number[] | undefined;
   /** With two classes: the log odds of the second. */
   readonly logOdds?: readonly number[] | undefined;
 }
@@ -24,7 +24,12 @@ export function rowsAt(rows: ScoredRows, indexes: readonly number[]): ScoredRows
   const at = (values: readonly number[]): number[] => indexes.map((index) => values[index] as number);
   const common = { actual: at(rows.actual), predicted: at(rows.predicted) };
   if (rows.task === 'regression') return { ...rows, ...common };
-  return { ...rows, ...common, likelihoods: at(rows.likelihoods), logOdds: rows.logOdds && at(rows.logOdds) };
+  return {
+    ...rows,
+    ...common,
+    likelihoods: rows.likelihoods && at(rows.likelihoods),
+    logOdds: rows.logOdds && at(rows.logOdds),
+  };
 }
 
 /** For each class, how often it occurs. */

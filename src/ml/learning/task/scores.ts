@@ -2,7 +2,7 @@
 import { type Statistic, totalOf } from './bootstrap.ts';
 import { type Estimate, estimatesOf, type Figure, including, wilsonInterval } from './estimates.ts';
 import { BY_ROW, type Resampling, unitsOf } from './resampling.ts';
-import { type ClassScoreName, classOfF1, isError, metricsOf, type ScoreName } from './row-metrics.ts';
+import { type ClassScoreName, classOfF1, isError, metricsOf, type ScoreName, valuesOf } from './row-metrics.ts';
 import { type ClassRows, countsOf, medianOf, type QuantityRows, type ScoredRows } from './scored-rows.ts';
 
 /** With more classes, their figures get no intervals. */
@@ -30,6 +30,8 @@ export interface Scores {
   readonly rows: number;
   /** Number of groups, if rows were resampled in groups. */
   readonly groups?: number | undefined;
+  /** Number of periods, if rows were resampled in periods of time. */
+  readonly periods?: number | undefined;
   /** Those that are defined for these rows. */
   readonly metrics: Readonly<Partial<Record<ScoreName, Score>>>;
   /** What the trivial model predicts. It knows the labels of these rows, so no constant does better. */
@@ -83,7 +85,14 @@ export function scoresOf(rows: ScoredRows, resampling: Resampling = BY_ROW): Sco
       ...(name === 'f1' && { class: classOfF1(rows) }),
     };
   }
-  return { rows: summed.rows, groups: resampling.unit === 'group' ? units : undefined, metrics, baseline, classes };
+  return {
+    rows: summed.rows,
+    groups: resampling.unit === 'group' ? units : undefined,
+    periods: resampling.unit === 'period' ? units : undefined,
+    metrics,
+    baseline,
+    classes,
+  };
 }
 
 const kindOf = (name: ScoreName): Figure['kind'] => (name === 'r2' ? name : isError(name) ? 'error' : 'share');
@@ -113,14 +122,6 @@ function classCounts({ classes, actual, predicted }: ClassRows): readonly ClassS
 
 interface Baseline extends Pick<Scores, 'baseline'> {
   readonly values: Partial<Record<ScoreName, number | undefined>>;
-}
-
-/** The metrics that are defined for these rows, without intervals. */
-function valuesOf(rows: ScoredRows): Baseline['values'] {
-  const summed = metricsOf(rows);
-  const total = totalOf(summed);
-  const values = [...summed.overall].map(([name, statistic]) => [name, statistic(total)] as const);
-  return Object.fromEntries(values.filter(([, value]) => Number.isFinite(value)));
 }
 
 /** Always the most frequent class, with the shares of the classes as probabilities. */

@@ -1,5 +1,13 @@
 import { isTabular } from '../../../api/index.ts';
-import { type Dataset, type Labels, labelsAt, ModelError, type Rows, robustTargetScaling } from '../../data/index.ts';
+import {
+  classNames,
+  type Dataset,
+  type Labels,
+  labelsAt,
+  ModelError,
+  type Rows,
+  robustTargetScaling,
+} from '../../data/index.ts';
 import type { LearnableModelSpec } from '../spec.ts';
 import { classWeightsOf } from '../task/class-weights.ts';
 import { targetScalingOf } from '../task/regression.ts';
@@ -38,7 +46,7 @@ export function fitTask(spec: LearnableModelSpec, table: Dataset, rows: Rows, gi
     );
   }
   if (learning.classWeights === undefined) return taskOf({ architecture, classes });
-  const names = Array.from({ length: classes }, (_, label) => schema?.classes?.[label] ?? String(label));
+  const names = classNames(schema?.classes, classes);
   return taskOf({ architecture, classes, classWeights: classWeightsOf(learning.classWeights, names, labels()) });
 }
 

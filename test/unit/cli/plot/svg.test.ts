@@ -25,7 +25,7 @@ function read(xml: string): { readonly tags: readonly string[]; readonly texts: 
   const texts: string[] = [];
   // biome-ignore lint/suspicious/noControlCharactersInRegex: they have no place in XML
   if (/[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]/.test(xml)) throw new Error('a character that XML has not');
-  const piece = /<(\/?)([A-Za-z]+)((?:\s+[A-Za-z:-]+="[^"<&]*")*)\s*(\/?)>|([^<]+)/gy;
+  const piece = /<(\/?)([A-Za-z]+)((?:\s+[A-Za-z:-]+="(?:[^"<&]|&#\d+;)*")*)\s*(\/?)>|([^<]+)/gy;
   while (piece.lastIndex < xml.length) {
     const at = piece.lastIndex;
     const [, closing, tag = '', attributes = '', empty, text] = piece.exec(xml) ?? [];
@@ -149,4 +149,10 @@ describe('the mean of curves', () => {
     expect(at(40)).toBeCloseTo((0.4 + 1) / 2);
     expect(at(60)).toBeUndefined();
   });
+});
+
+it('a plot names the class of F1, as text', () => {
+  const curves = [{ validator: 'flock-0', points: [0, 10].map((at) => point(at, 0.5, { metrics: { f1: 0.4 } })) }];
+  const { texts } = read(plot(curves, { ...options, metrics: ['f1'], classes: { count: 2, positive: '<=50K' } }));
+  expect(texts).toContain('F1 of "<=50K"');
 });

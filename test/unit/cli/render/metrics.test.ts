@@ -111,6 +111,20 @@ it('search results have columns for the metrics of their tasks', () => {
   expect(cells([found('classification', {})])).toEqual([['ACCURACY'], ['-']]);
 });
 
+it.each([
+  [{ count: 2, positive: 'fraud' }, '"fraud"'],
+  [{ count: 3 }, 'macro'],
+])('wide search results say what F1 is about with the classes %j', (classes, text) => {
+  const found: FoundModel = {
+    ...{ namespace: 'default', network: 'default', name: 'one', task: 'classification', architecture: 'mlp' },
+    ...{ labels: {}, updates: 9, holders: { validators: 0, everyChunk: 0, names: [] } },
+    metrics: { f1: 0.5 },
+    classes,
+  };
+  const [heads = [], cells = []] = modelsText([found], true, 200).map((line) => line.split(/ +/));
+  expect([cells[heads.indexOf('F1')], cells[heads.indexOf('F1-CLASS')]]).toEqual(['0.500', text]);
+});
+
 it('search results count the base and the trained version of a pretrained model', () => {
   const found: FoundModel = {
     ...{ namespace: 'default', network: 'default', name: 'one', task: 'generation', architecture: 'gpt2' },

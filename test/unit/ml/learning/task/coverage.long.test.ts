@@ -1,9 +1,8 @@
 /** Simulates many test sets, and counts how often an interval has the value of the metric on very many further rows. */
 import { describe, expect, it } from 'vitest';
 import { seeded } from '../../../../../src/lib/base/index.ts';
-import { totalOf } from '../../../../../src/ml/learning/task/bootstrap.ts';
 import { BY_ROW, resamplingBy } from '../../../../../src/ml/learning/task/resampling.ts';
-import { metricsOf, type ScoreName } from '../../../../../src/ml/learning/task/row-metrics.ts';
+import { type ScoreName, valuesOf } from '../../../../../src/ml/learning/task/row-metrics.ts';
 import { differencesOf } from '../../../../../src/ml/learning/task/score-differences.ts';
 import type { ScoredRows } from '../../../../../src/ml/learning/task/scored-rows.ts';
 import { scoresOf } from '../../../../../src/ml/learning/task/scores.ts';
@@ -64,12 +63,6 @@ function scored(rows: ReturnType<Draw>, task: ScoredRows['task']): ScoredRows {
   };
 }
 
-function valuesOf(rows: ScoredRows): Map<ScoreName, number> {
-  const summed = metricsOf(rows);
-  const total = totalOf(summed);
-  return new Map([...summed.overall].map(([name, statistic]) => [name, statistic(total)]));
-}
-
 interface Case {
   readonly draw: Draw;
   readonly task: ScoredRows['task'];
@@ -100,8 +93,8 @@ function coverageOf({ draw, task, rows, by, isCompared }: Case): Record<string, 
     return isCompared ? differencesOf(first, blurred(sample), resampling) : scoresOf(first, resampling).metrics;
   });
   return Object.fromEntries(
-    [...valuesOf(scored(population, task))].map(([name, value]) => {
-      const truth = value - (others?.get(name) ?? 0);
+    (Object.entries(valuesOf(scored(population, task))) as [ScoreName, number][]).map(([name, value]) => {
+      const truth = value - (others?.[name] ?? 0);
       const intervals = runs.map((run) => run[name]).filter((estimate) => estimate?.low !== undefined);
       const hits = intervals.filter((interval) => interval!.low! <= truth && truth <= interval!.high!);
       return [name, hits.length / intervals.length];

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { RowsBuilder } from '../../../../../src/client/evaluate/rows-builder.ts';
 import { seeded } from '../../../../../src/lib/base/index.ts';
 import { differencesOf, type Estimate, scoresOf, scoreWarnings } from '../../../../../src/ml/learning/index.ts';
-import { ClassMeter } from '../../../../../src/ml/learning/task/class-metrics.ts';
+import { taskOf } from '../../../../../src/ml/learning/task/tasks.ts';
 
 function rowsOf(classes: readonly string[], outputs: readonly (readonly number[])[], labels: readonly number[]) {
   const builder = new RowsBuilder({ classes, threshold: undefined });
@@ -44,11 +44,15 @@ describe('metrics', () => {
     expect(classes[0]).toMatchObject({ rows: 4, predicted: 5, precision: { value: 0.6 }, recall: { value: 0.75 } });
   });
 
-  it('mean what they mean in the status', () => {
-    const meter = new ClassMeter(2);
-    for (const [i, p] of second.entries()) meter.add(Float32Array.of(Math.log(1 - p), Math.log(p)), labels[i]!);
-    const { metrics } = scoresOf(binary(second, labels));
-    for (const name of ['balancedAccuracy', 'f1', 'auc'] as const)
+  it('of a regression mean what they mean in the status', () => {
+    const [predicted, actual] = [
+      [2.5, 0, 2, 8, 5],
+      [3, -0.5, 2, 7, 10],
+    ];
+    const meter = taskOf({ architecture: {}, task: 'regression', classes: 0 }).createMeter();
+    for (const [i, value] of predicted.entries()) meter.add(Float32Array.of(value), actual[i]!);
+    const { metrics } = scoresOf(quantities(predicted, actual));
+    for (const name of ['rmse', 'mae', 'r2'] as const)
       expect(metrics[name]?.value).toBeCloseTo(meter.result()[name]!, 9);
   });
 

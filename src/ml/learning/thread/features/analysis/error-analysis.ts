@@ -1,5 +1,5 @@
 import type { Metrics, TaskName } from '../../../../../api/index.ts';
-import { type Dataset, type Labels, labelsAt } from '../../../../data/index.ts';
+import { classNames, type Dataset, type Labels, labelsAt } from '../../../../data/index.ts';
 import { confusionOf } from '../../../task/confusion.ts';
 import { argMax, crossEntropy } from '../../../task/logits.ts';
 import { resamplingOf } from '../../../task/resampling.ts';
@@ -43,7 +43,7 @@ export function analysisOf(weights: Float32Array, options: AnalysisOptions): Err
     const metrics = metricsOfConstant(task.targets(Float32Array.of(answer)), outcomes, task);
     return { ...measured({ task: name, ...labels }), baseline: { metrics, answer }, residuals: residualsOf(outcomes) };
   }
-  const classes = Array.from({ length: table.classes }, (_, label) => table.schema?.classes?.[label] ?? String(label));
+  const classes = classNames(table.schema?.classes, table.classes);
   const logits = logFrequenciesOf(trained, table.classes);
   return {
     ...measured({ task: 'classification', ...labels, classes, likelihoods, ...(classes.length === 2 && { logOdds }) }),
