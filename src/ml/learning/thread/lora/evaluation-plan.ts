@@ -26,6 +26,8 @@ export interface EvaluationPlan {
 export interface Workload {
   readonly isGeneration: boolean;
   readonly rows: number;
+  /** Those of the test files, with `data.split.given`. */
+  readonly givenTestRows?: number | undefined;
   readonly meanTokens: number;
   /** Multiplications for one token. */
   readonly work: number;
@@ -33,7 +35,7 @@ export interface Workload {
 
 /** @param given `data.split.validationRows` */
 export function evaluationPlanOf(
-  { isGeneration, rows, meanTokens, work }: Workload,
+  { isGeneration, rows, givenTestRows, meanTokens, work }: Workload,
   { testRows, everyAge }: LoraSettings,
   given: number | undefined,
 ): EvaluationPlan {
@@ -42,7 +44,7 @@ export function evaluationPlanOf(
     return Math.ceil(Math.min(affordable, MAX_TEST_ROWS, rows * MAX_SHARE));
   };
   return {
-    testRows: testRows ?? rowsFor(TEST_WORK),
+    testRows: testRows ?? givenTestRows ?? rowsFor(TEST_WORK),
     validationRows: given ?? rowsFor(VALIDATION_WORK),
     referenceRows: rowsFor(VALIDATION_WORK),
     judgedRows: isGeneration ? Math.max(1, Math.round(JUDGED.tokens / meanTokens)) : JUDGED.labels,

@@ -6,7 +6,7 @@ import {
   servingPolicyOf,
 } from '../../../../api/index.ts';
 import { seeded, seedOf } from '../../../../lib/base/index.ts';
-import { BadInputError, DataError, isInheritedSplit } from '../../../data/index.ts';
+import { BadInputError, DataError, GIVEN_SETS, isInheritedSplit } from '../../../data/index.ts';
 import {
   type AdapterNetwork,
   type AdapterSession,
@@ -136,7 +136,7 @@ async function assemble<Example>(
   kind: Kind<Example>,
 ): Promise<PreparedLora> {
   const { tables } = kind;
-  const { rows, columns, classes, schema, notes = [] } = tables.shared;
+  const { rows, columns, classes, schema, splitBy, notes = [] } = tables.shared;
   const { spec, uid } = options.model;
   try {
     const network = kind.network();
@@ -146,7 +146,9 @@ async function assemble<Example>(
     const settings = loraSettingsOf(spec);
     const { work } = network.costs;
     const workload = { isGeneration: spec.task === 'generation', rows, meanTokens: tables.meanTokens, work };
-    const plan = evaluationPlanOf(workload, settings, spec.data.split.validationRows);
+    const givenTestRows =
+      splitBy?.kind === 'given' ? splitBy.values.filter((set) => set === GIVEN_SETS.test).length : undefined;
+    const plan = evaluationPlanOf({ ...workload, givenTestRows }, settings, spec.data.split.validationRows);
     const effective = withSettings(options, settings, plan);
     const split = heldOutRows(withProgress(tables.shared, options), effective);
     if (isInheritedSplit(options.split) && !isInheritedSplit(split.summary.record)) throw new RowsChangedError();
