@@ -36,6 +36,8 @@ export interface MisfitOptions {
   /** False for token ids and embeddings. */
   readonly hasQuantities: boolean;
   readonly isRegression: boolean;
+  /** Whether the model answers 0 in place of negative values. Default: as `schema` says. */
+  readonly isNonNegative?: boolean;
 }
 
 interface Column {
@@ -55,6 +57,7 @@ export function misfitsOf(options: MisfitOptions): readonly string[] {
   const standard = options.reference === undefined ? 'the Model expects' : 'the reference file has';
   return [
     ...(options.own.misfits ?? []),
+    ...negativeLabels(options),
     ...swaps.map(
       ([one, other]) =>
         `Columns ${one.name} and ${other.name} seem to be swapped: each has the values that ${standard} in the other. Correct the file.`,
@@ -63,6 +66,17 @@ export function misfitsOf(options: MisfitOptions): readonly string[] {
       .filter((column) => !swapped.has(column) && (isOutOfRange(column) || isTooSmall(column)))
       .map((column) => misfitText(column, standard)),
   ];
+}
+
+function negativeLabels({
+  own,
+  schema,
+  isNonNegative = schema?.target?.nonNegative,
+}: MisfitOptions): readonly string[] {
+  if (isNonNegative !== true || !own.labels.some((label) => label < 0)) return [];
+  const fix =
+    schema === undefined ? 'add such rows to the reference file' : 'set data.schema.target.nonNegative to false';
+  return [`Some labels are negative, but the model answers 0 in place of negative values. Correct them, or ${fix}.`];
 }
 
 function featureColumns({ own, reference, schema, scale, hasQuantities }: MisfitOptions): readonly Column[] {

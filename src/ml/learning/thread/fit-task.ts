@@ -1,6 +1,7 @@
 import { isTabular } from '../../../api/index.ts';
 import {
   classNames,
+  DataError,
   type Dataset,
   type Labels,
   labelsAt,
@@ -58,8 +59,9 @@ function isNonNegative({ data }: LearnableModelSpec, labels: Labels, given: Targ
   if (target === undefined) return !hasNegative && (given === undefined || given.nonNegative === true);
   if (given?.nonNegative !== true) return false;
   if (!hasNegative) return true;
-  // With a schema, the labels may be a validator's own, on which a version must not depend.
-  throw new ModelError(
+  // With a schema, the labels may be a validator's own, on which a version must not depend. Only a DataError is concealed from others.
+  throw new DataError(
+    'LabelOutOfRange',
     'The model of architecture.from predicts no negative values, but the labels have some. ' +
       'Set data.columnEncoding to extended and data.schema.target.nonNegative to false.',
   );
