@@ -14,6 +14,7 @@ import {
   readExamples,
   readTable,
   reviewTable,
+  splitNotes,
   suggestArchitecture,
   suggestSchema,
   type TableSpec,
@@ -28,14 +29,16 @@ import {
 import { type DataSummary, specFor, storedName, summarize } from '../data/describe.ts';
 import { summarizeTexts, type TextSummary, type TextsWithBase, withBase } from '../data/describe-texts.ts';
 import { dialectOf, notExtended, type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
+import { onlyForTables, type SplitFlags, withSplit, withSplitFlags } from '../data/split-flags.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { printJson } from '../render/json.ts';
 import { readingText } from '../render/reading.ts';
 import { yamlText } from '../render/yaml.ts';
+import { splitFieldsOf } from '../train/held-out.ts';
 
 /** Flags of `murmur data`. */
-export interface DataFlags extends ReadingFlags, OutputFlags {
+export interface DataFlags extends ReadingFlags, SplitFlags, OutputFlags {
   readonly own?: string;
   readonly ownLabel?: string;
   readonly ownDialect?: readonly string[];
@@ -45,6 +48,8 @@ export interface DataFlags extends ReadingFlags, OutputFlags {
 
 type Table = Dataset | TextsWithBase;
 type Summary = DataSummary | TextSummary;
+
+const rowsOf = (table: Table): Dataset => ('digests' in table ? table.digests : table);
 
 const summaryOf = async (table: Table, spec: TableSpec): Promise<Summary> =>
   'digests' in table ? summarizeTexts(table, spec) : summarize(table, spec);
@@ -79,11 +84,9 @@ export async function data(flags: DataFlags, io: Io): Promise<void> {
 /** Flags that describe labels or columns mean a table. */
 async function isForGeneration(flags: DataFlags, io: Io): Promise<boolean> {
   const { file, task, base, label, labels, classes, text, ignore, categories, missing, missingValues } = flags;
-  if (
-    (task ?? flags.columnEncoding ?? label ?? labels ?? classes ?? ignore ?? categories ?? missing ?? missingValues) !==
-    undefined
-  )
-    return task === 'generation';
+  const ofColumns =
+    flags.columnEncoding ?? flags.group ?? flags.time ?? ignore ?? categories ?? missing ?? missingValues;
+  if ((task ?? label ?? labels ?? classes ?? ofColumns) !== undefined) return task === 'generation';
   if ((base ?? text ?? flags.words) !== undefined) return base !== undefined;
   const spec = specOf(flags);
   return (await withFile({ file, spec }, io, conversationFormOf)) !== undefined;
@@ -93,6 +96,7 @@ async function showConversations(flags: DataFlags, io: Io): Promise<void> {
   const { file, task, base = CHAT_MODEL, maxLength } = flags;
   const [spec, ownReading] = [specOf(flags), ownReadingOf(flags)];
   if (flags.schema === true) throw usageError('Data for generation need no schema.', 'Leave out --schema.');
+  if ((flags.group ?? flags.time) !== undefined) throw onlyForTables(flags);
   const decoder = { ...(await decoderTextOf(base, io)), maxLength };
   const read = (path: string, as: TableSpec) =>
     withFile({ file: path, spec: as }, io, (...opened) =>
@@ -154,10 +158,11 @@ function printSchema(table: Table, spec: TableSpec, { output }: DataFlags, io: I
   const warnings = [...ofSchema, ...(table.notes ?? [])];
   const { task, text, labels, missing, missingValues, columnEncoding } = spec;
   const label = table.schema?.label ?? spec.label;
+  const split = spec.splitWay && splitFieldsOf(spec.splitWay);
   const model = {
     ...(task === 'regression' ? { task } : {}),
     ...(architecture && { architecture }),
-    data: { partition: 'own', text, label, labels, missing, missingValues, columnEncoding, ...declared },
+    data: { partition: 'own', text, label, labels, missing, missingValues, columnEncoding, split, ...declared },
   };
   const [issue] = TrainingSpec.safeParse(model).error?.issues ?? [];
   if (issue !== undefined) {
@@ -186,7 +191,6 @@ function withName<S extends Pick<Summary, 'warnings'>>(reading: S, name: string)
 }
 
 async function readOwn(file: string, spec: TableSpec, shared: Table, io: Io): Promise<Summary> {
-  const rowsOf = (table: Table): Dataset => ('digests' in table ? table.digests : table);
   const reference = rowsOf(shared);
   const { classes, timeUnits } = reference;
   const wanted = ownSpec({ ...spec, classes, timeUnits }, shared.schema, spec.own);
@@ -233,7 +237,7 @@ async function readFile(wanted: Parameters<typeof withFile>[0], io: Io, hub?: st
 
 /** As in `murmur train`, a table that preset tabular can take gets the extended encoding. */
 async function readForNewModel(flags: DataFlags, io: Io): Promise<{ readonly spec: TableSpec; readonly table: Table }> {
-  const { columnEncoding, ...basic } = specOf(flags);
+  const { columnEncoding, ...basic } = withSplit(specOf(flags), flags);
   const read = async (spec: TableSpec) => ({ spec, table: await readFile({ ...flags, spec }, io) });
   if (columnEncoding === 'basic' || basic.text !== undefined) return read(basic);
   const { spec, table } = await read({ ...basic, columnEncoding: 'extended' });
@@ -246,11 +250,17 @@ async function readForNewModel(flags: DataFlags, io: Io): Promise<{ readonly spe
 }
 
 /** A table gets the notes on its rows and columns that `murmur train` has too. */
-async function reviewed(table: Table, { file, labels }: DataFlags, spec: TableSpec, io: Io): Promise<Table> {
-  if (spec.text === undefined && !table.schema?.columns.length) return table;
+async function reviewed(table: Table, flags: DataFlags, spec: TableSpec, io: Io): Promise<Table> {
   try {
-    const notes = await withFile({ file, spec, labels }, io, (...opened) => reviewTable(...opened, table));
-    return { ...table, notes };
+    if (spec.splitWay !== undefined && rowsOf(table).splitBy === undefined) throw onlyForTables(flags);
+    if (spec.text === undefined && !table.schema?.columns.length) return table;
+    const notes = await withFile({ ...flags, spec }, io, (...opened) =>
+      reviewTable(...opened, {
+        ...table,
+        notes: [...splitNotes(rowsOf(table), { rows: table.rows }), ...(table.notes ?? [])],
+      }),
+    );
+    return { ...table, notes: notes.map(withSplitFlags) };
   } catch (error) {
     table.close();
     throw error;

@@ -1,5 +1,6 @@
 /** Describes how a table was parsed, for text and JSON output. */
 import { type Dataset, type SourceColumn, startsOf, type TableSpec, valueWidthOf } from '../../ml/data/index.ts';
+import { splitFieldsOf } from '../train/held-out.ts';
 
 /** A table as `murmur data` shows it. */
 export interface DataSummary {
@@ -110,20 +111,24 @@ export function specFor(
   { split: _, task: ____, ...spec }: TableSpec & { readonly split?: unknown },
   { name, size }: { readonly name: string; readonly size: number },
 ): object {
-  const { schema: __, classes: ___, format, label, ...rest } = spec;
+  const { schema: __, classes: ___, format, label, splitWay, ...rest } = spec;
   const isSmall = size <= MAX_CONFIGMAP_BYTES && /^[-._A-Za-z0-9]+$/.test(name);
   const source = isSmall
     ? { configMap: { name: objectName(name), key: name } }
     : { claim: { claimName: objectName(name), path: storedName(name) } };
   const named = label ?? table.schema?.label;
+  const split = {
+    // Nothing would be left to learn from.
+    ...(table.rows > DEFAULT_TEST_ROWS * 2 ? {} : { testRows: Math.max(1, Math.floor(table.rows / 5)) }),
+    ...splitFieldsOf(splitWay),
+  };
   return {
     source,
     ...(format === 'auto' ? {} : { format }),
     ...(named === undefined ? {} : { label: named }),
     ...(table.classes === 0 ? {} : { classes: table.classes }),
     ...Object.fromEntries(Object.entries(rest).filter(([, value]) => value !== undefined)),
-    // Nothing would be left to learn from.
-    ...(table.rows > DEFAULT_TEST_ROWS * 2 ? {} : { split: { testRows: Math.max(1, Math.floor(table.rows / 5)) } }),
+    ...(Object.keys(split).length > 0 && { split }),
   };
 }
 

@@ -8,13 +8,16 @@ import {
   DataError,
   misfitsOf,
   newCategories,
+  ownSpec,
   readTable,
+  splitNotes,
   suggestSchema,
   tableSpecOf,
 } from '../../ml/data/index.ts';
 import { type AgreedModel, printable } from '../../network/joint/index.ts';
 import { type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
 import type { Io } from '../io.ts';
+import { splitFieldsOf } from '../train/held-out.ts';
 import { type InspectFlags, inspectFile, taskText } from '../train/inspect.ts';
 import { earlyStoppingOf } from '../train/new-model.ts';
 
@@ -27,7 +30,7 @@ export function readingOf(own: OwnFileFlags): OwnReading {
   return defined({ label, dialect });
 }
 
-/** The spec of a Model for tables like this one. It holds out random rows. @throws CommandError */
+/** The spec of a Model for tables like this one. @throws CommandError */
 export async function suggestSpec(flags: InspectFlags, io: Io) {
   const found = await inspectFile({ ...flags, givenSets: false }, io, { isForInvitation: true });
   if (found.kind !== 'table') {
@@ -36,17 +39,19 @@ export async function suggestSpec(flags: InspectFlags, io: Io) {
       'Write one with the fields that `murmur data FILE --schema` prints, and pass it with --model.',
     );
   }
-  const { task, data } = found;
-  const table = await withFile({ file: flags.file, spec: { format: 'auto', ...data, task } }, io, readTable);
+  const { task, data, splitWay } = found;
+  const spec = { format: 'auto', ...data, task, splitWay } as const;
+  const table = await withFile({ file: flags.file, spec }, io, readTable);
   try {
     // Codes can be those of customers or patients, so an invitation lists them only if its Model does.
     const { schema, architecture, warnings } = suggestSchema(table, false, 0);
     io.note(`${flags.file}: ${taskText(found)}`);
     for (const note of [...found.notes, ...warnings]) io.note(`! ${printable(note)}`);
     const { label, missing, missingValues, columnEncoding } = data;
+    const split = splitWay && splitFieldsOf(splitWay);
     return {
       ...defined({ task, architecture }),
-      data: defined({ partition: 'own', label, missing, missingValues, columnEncoding, schema }),
+      data: defined({ partition: 'own', label, missing, missingValues, columnEncoding, split, schema }),
       learning: { pace: 'adaptive', earlyStopping: earlyStoppingOf(found) },
     };
   } finally {
@@ -81,7 +86,7 @@ export async function checkOwnFile(model: AgreedModel, own: OwnFileFlags, io: Io
     );
   }
   if (schema?.columns === undefined) return readAs(model, own, async () => undefined, io);
-  const table = await readAs(model, own, readTable, io);
+  const table = await readAs(model, own, hasOwnProbe(data) ? readToSplit : readTable, io);
   try {
     const absent = (schema.classes ?? []).filter((_, label) => !table.labels.includes(label));
     if (absent.length > 0 && hasOwnProbe(data)) {
@@ -98,11 +103,29 @@ export async function checkOwnFile(model: AgreedModel, own: OwnFileFlags, io: Io
   }
 }
 
+/** Reads a table from which our validator will hold out rows. @throws DataError if it has too few groups or times for that */
+async function readToSplit(...opened: Parameters<typeof readTable>): ReturnType<typeof readTable> {
+  const table = await readTable(...opened);
+  try {
+    splitNotes(table, { rows: table.rows });
+    return table;
+  } catch (error) {
+    table.close();
+    throw error;
+  }
+}
+
 function readAs<T>(model: AgreedModel, own: OwnFileFlags, read: Parameters<typeof withFile<T>>[2], io: Io): Promise<T> {
   const { data, task } = TrainingSpec.parse(model.spec);
   return withFile({ file: own.file, spec: { format: data.format } }, io, async (file, name, _, context) => {
     try {
-      return await read(file, name, asOwn(tableSpecOf(data, task), readingOf(own)), context);
+      const [spec, reading] = [tableSpecOf(data, task), readingOf(own)];
+      return await read(
+        file,
+        name,
+        hasOwnProbe(data) ? asOwn(spec, reading) : ownSpec(spec, undefined, reading),
+        context,
+      );
     } catch (error) {
       if (!(error instanceof DataError)) throw error;
       throw failed(

@@ -5,6 +5,7 @@ import {
   isTabular,
   loraSettingsOf,
   ModelSpec,
+  splitWayOf,
   tabularLearningOf,
   weighsByRows,
 } from '../../api/index.ts';
@@ -26,6 +27,7 @@ import { LEAVING_RISK } from '../chain/exposures.ts';
 import { policyRows } from '../chain/policy.ts';
 import { rowLines } from '../chain/transact.ts';
 import { table } from '../render/table.ts';
+import { heldOutText } from '../train/held-out.ts';
 import { type ModelCost, PROCESS_BYTES } from './model-cost.ts';
 import { privacyOf, totalLines } from './totals.ts';
 
@@ -123,6 +125,7 @@ export function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost |
     typeof size === 'object' && size.training ? `, of which ${bytes(size.training)} for training` : '';
   const columns = data?.schema?.columns?.map((column) => column.name) ?? data?.text;
   const { privacy } = learning;
+  const splitWay = splitWayOf(data?.split);
   const settings = isTabular(spec) ? tabularLearningOf(learning) : learning;
   const { localSteps, batchSize } = pretrained?.lora === undefined ? settings : loraSettingsOf(spec);
   const fullSpeed = hasAdaptivePace(learning) ? 'at full speed until the model is trained, then ' : '';
@@ -137,6 +140,7 @@ export function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost |
         : `about ${bytes(PROCESS_BYTES + size.memory)} of memory in each validator${forTraining}; ${bytes(size.bytes)} of disk ${stored}`,
     training: `${plural(localSteps, 'step')} of ${plural(batchSize, 'row')} ${fullSpeed}every ${count(learning.waitMilliseconds)} ms`,
     reads: `your own rows${columns === undefined ? '' : `: ${columns.join(', ')}`}${data?.label === undefined ? '' : `; label ${data.label}`}`,
+    ...(splitWay && { 'holds out': heldOutText(splitWay) }),
     privacy:
       privacy === undefined
         ? `none. Rows stay here, but the weights reveal information about them${weighsByRows(spec) ? '. The others learn their number' : ''}`

@@ -4,7 +4,7 @@ import { releaseVersion } from '../../client/folders.ts';
 import { readCount, readNames, withApiKey, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { plotFormats } from '../plot/formats.ts';
-import { withReading, withWords } from './reading-flags.ts';
+import { withGroupAndTime, withReading, withWords } from './reading-flags.ts';
 
 const THRESHOLD_HELP =
   'choose this class if it has at least this probability, such as fraud=0.2 (default: the most probable class)';
@@ -98,7 +98,7 @@ export function addEvaluate(program: Command, io: Io): void {
 }
 
 export function addData(program: Command, io: Io): void {
-  const data = withWords(withReading(program.command('data'), 'refuse'))
+  const data = withGroupAndTime(withWords(withReading(program.command('data'), 'refuse')))
     .description('Show how validators will read a data file, and what to write into the Model. Needs no cluster.')
     .argument('<file>', 'a table, NumPy arrays, images in folders, or a fine-tuning file')
     .addOption(
@@ -114,7 +114,12 @@ export function addData(program: Command, io: Io): void {
       readCount,
     )
     .option('--labels <file>', 'file with the labels, if they are not in the first one')
-    .option('--own <file>', 'another table, read by the columns and classes of the first, as data of one validator')
+    .addOption(
+      new Option(
+        '--own <file>',
+        'another table, read by the columns and classes of the first, as data of one validator',
+      ).conflicts('time'),
+    )
     .option('--own-label <column>', 'label column of the --own table, if it differs')
     .option('--own-dialect <field=value...>', 'how the --own table is written, where it differs')
     .addOption(

@@ -1,6 +1,19 @@
 import { type Command, Option } from 'commander';
 import { readCount, readNames } from '../flags.ts';
 
+/** Adds --group and --time. @param conflicts further flags that neither can be used with */
+export const withGroupAndTime = (command: Command, conflicts: readonly string[] = []): Command =>
+  command
+    .addOption(
+      new Option('--group <column>', 'hold out whole groups, such as patients or machines').conflicts([
+        'time',
+        ...conflicts,
+      ]),
+    )
+    .addOption(
+      new Option('--time <column>', 'hold out the newest rows, by dates or numbers').conflicts([...conflicts]),
+    );
+
 /** Adds the flags that say how a data file is read. @param missing the command's default for --missing */
 export const withReading = (command: Command, missing: string): Command =>
   command

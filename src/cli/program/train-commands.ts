@@ -3,7 +3,7 @@ import { readCount, readDuration, readNames, withCluster, withExamples, withOutp
 import type { Io } from '../io.ts';
 import { givenTimeoutOf, withCode } from './code-flags.ts';
 import { withLora } from './lora-flags.ts';
-import { withReading, withWords } from './reading-flags.ts';
+import { withGroupAndTime, withReading, withWords } from './reading-flags.ts';
 
 const minute = 60_000;
 
@@ -33,14 +33,8 @@ export function addTrain(program: Command, io: Io): void {
       'columns to use although they look like identifiers, give the label away or name the group',
       readNames,
     )
-    .option('--test-rows <count>', 'rows held out for the metrics (default: a fifth, at most 2000)', readCount)
-    .addOption(
-      new Option('--group <column>', 'hold out whole groups, such as patients or machines').conflicts([
-        'time',
-        'testFile',
-      ]),
-    )
-    .addOption(new Option('--time <column>', 'hold out the newest rows, by dates or numbers').conflicts('testFile'))
+    .option('--test-rows <count>', 'rows held out for the metrics (default: a fifth, at most 2000)', readCount);
+  withGroupAndTime(train, ['testFile'])
     .addOption(new Option('--test-file <file>', 'hold out the rows of this table').conflicts('givenSets'))
     .option('--no-given-sets', 'hold out rows of the training files, although the folder has test files')
     .option('--class-weights <weights>', 'how much rows count by their class: balanced, or such as fraud=10,unclear=2')

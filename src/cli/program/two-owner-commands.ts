@@ -4,11 +4,24 @@ import { readDuration, readNames, withCluster, withExamples, withOutput } from '
 import type { Io } from '../io.ts';
 import { givenTimeoutOf } from './code-flags.ts';
 import { checkFlagsFitPath, withAgreedCode, withOwnCode } from './joint-code-flags.ts';
-import { withReading } from './reading-flags.ts';
+import { withGroupAndTime, withReading } from './reading-flags.ts';
 
 const TIMEOUT_MS = 600_000;
 /** Flags that only shape the suggested Model. */
-const SUGGESTING = ['task', 'classes', 'format', 'text', 'ignore', 'keep', 'categories', 'missing', 'missingValues'];
+const SUGGESTING = [
+  'task',
+  'classes',
+  'format',
+  'text',
+  'ignore',
+  'keep',
+  'categories',
+  'missing',
+  'missingValues',
+  'columnEncoding',
+  'group',
+  'time',
+];
 
 const OWN = 'your rows, or your script or Flower app; they stay in your cluster';
 
@@ -57,7 +70,7 @@ export function addTwoOwners(network: Command, io: Io): void {
       ]),
     )
     .option('--out <file>', 'file for the invitation (default: <name>-invitation.json)');
-  withReading(withSeat(invite), 'fill; drop if labels are missing')
+  withGroupAndTime(withReading(withSeat(invite), 'fill; drop if labels are missing'))
     .addOption(
       new Option('--task <task>', 'what is learned (default: guessed)').choices(['classification', 'regression']),
     )

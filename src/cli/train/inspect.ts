@@ -15,6 +15,7 @@ import {
   tableSpecOf,
 } from '../../ml/data/index.ts';
 import { notExtended, type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
+import { withSplitFlags } from '../data/split-flags.ts';
 import type { Io } from '../io.ts';
 import type { HeldOutFlags } from './held-out.ts';
 import { inspectSplit } from './inspect-split.ts';
@@ -37,7 +38,7 @@ interface InspectFileOptions {
   /** The spec of the Model that gets the file, if that exists. Flags replace its fields. */
   readonly earlier?: TrainingSpec | undefined;
   readonly onProgress?: OnDataProgress;
-  /** Whether the Model is suggested for an invitation, whose command has no --group and --time. */
+  /** Whether the Model is suggested for an invitation, which lists no codes. */
   readonly isForInvitation?: boolean;
 }
 
@@ -98,16 +99,13 @@ export async function inspectFile(
   }
   // The line of the task names the classes, and users of these commands never see their numbers.
   const numbering = numberingNote(classes);
-  const notes = found.notes.filter((note) => note !== numbering).map(isForInvitation ? inReadingFlags : inFlags);
+  const notes = found.notes.filter((note) => note !== numbering).map(inFlags);
   return { ...found, data: { ...given, ...found.data }, notes };
 }
 
 /** Replaces the fields of a Model in a message with the flags that set them. */
 export const inFlags = (message: string): string =>
-  inReadingFlags(message).replaceAll(/\bdata\.split\.(group|time)\b/g, '--$1');
-
-const inReadingFlags = (message: string): string =>
-  printable(message)
+  withSplitFlags(printable(message))
     .replaceAll(/\bdata\.dialect\.(\w+)( to )?/g, (_, field, to) => `--dialect ${field}${to ? '=' : ''}`)
     .replaceAll('data.split.testRows', '--test-rows')
     .replaceAll('data.columnEncoding', '--column-encoding')

@@ -31,6 +31,7 @@ export { smallerPhoto } from './images/smaller-photo.ts';
 export { formatToRead, inspectData } from './inspect/inspect-data.ts';
 export type { Inspection } from './inspect/inspection.ts';
 export { reviewTable } from './inspect/review-table.ts';
+export { splitNotes } from './inspect/split-notes.ts';
 export { type Cell, featuresOf, type Instance, isToken, MAX_INSTANCES, overflowMessage } from './instances.ts';
 export { concatTables, memoryTable } from './joined-tables.ts';
 export { concatLabels, labelsAt } from './label-arrays.ts';

@@ -21,6 +21,7 @@ import type { CodeSource } from '../../train/code/source.ts';
 import { followTraining, type Trained } from '../../train/follow.ts';
 import { heldBackError, noGateNote, pinnedWarning } from '../../train/gate.ts';
 import { droppedFields, refusedFields } from '../../train/older-cluster.ts';
+import { resultText } from '../../train/result.ts';
 import { byteProgress, runStep } from '../../train/steps.ts';
 import { commandsText } from '../../up/next-commands.ts';
 import type { Report } from '../../up/show-steps.ts';
@@ -168,7 +169,13 @@ async function setLocalFields(
   if (unknown !== undefined) note(noGateNote(unknown));
 }
 
-function printResult({ model, ending }: Trained, { where }: Connection, flags: Flags, io: Io): void {
+/** The figures are those of our own test rows, and go to no other owner. */
+export function printResult(
+  { model, ending, evaluation }: Trained,
+  { where }: Pick<Connection, 'where'>,
+  flags: Pick<Flags, 'file' | 'output'>,
+  io: Io,
+): void {
   const {
     metadata: { name, namespace },
     status,
@@ -176,6 +183,7 @@ function printResult({ model, ending }: Trained, { where }: Connection, flags: F
   const { cid, age, metrics: measured } = (ending === 'served' ? status?.servedVersion : status?.bestVersion) ?? {};
   const metrics = parseMetrics(measured);
   const warnings = [
+    ...(evaluation?.warnings ?? []).map(({ message }) => message),
     ...heldOutWarnings({ status }),
     ...(ending === 'pinned' ? [pinnedWarning(model, (words) => `murmur ${words} ${where}`)] : []),
   ];
@@ -186,12 +194,16 @@ function printResult({ model, ending }: Trained, { where }: Connection, flags: F
       version: cid && { cid, age },
       heldBack: heldBackJson(model),
       metrics,
+      intervals: evaluation?.intervals,
+      resampled: evaluation?.resampled,
+      classes: evaluation?.classes,
       warnings,
     });
     return;
   }
   const lines = [
     `The owners have certified model ${name}.${measured === undefined ? '' : ` On your test rows: ${metricsText(metrics, model.status?.classes)}`}`,
+    ...(evaluation === undefined ? [] : resultText(name, evaluation)),
     ...warnings.map((one) => `! ${one}`),
     ...(ending === 'heldBack'
       ? []

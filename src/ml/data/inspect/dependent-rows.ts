@@ -4,7 +4,6 @@ import type { Layout } from '../text/layout.ts';
 import { secondsOfDate } from '../text/split-column.ts';
 import { orderOf } from '../text/values.ts';
 import type { SampledColumn } from './column-roles.ts';
-import type { InspectOptions } from './inspection.ts';
 
 const ENTITY_WORDS = new Set(
   (
@@ -102,7 +101,7 @@ function datesOf(column: SampledColumn): readonly number[] | undefined {
  * The label depends on an ordinary category too. An entity differs from it in that its rows also resemble each other in other
  * columns, by which a model recognizes it. Numbers such as an age do that as well, so they count only with a name such as `subject`.
  */
-function entityNotes(label: Measure, columns: readonly SampledColumn[], setSplit: string): readonly string[] {
+function entityNotes(label: Measure, columns: readonly SampledColumn[]): readonly string[] {
   const candidates = columns.filter((one) => {
     const isNamed = hasEntityName(one);
     if (hasWord(one, CATEGORY_WORDS)) return false;
@@ -123,7 +122,7 @@ function entityNotes(label: Measure, columns: readonly SampledColumn[], setSplit
   if (entity === undefined) return [];
   return [
     `Rows with the same ${entity.name} resemble each other, and will be among both training and held-out rows. So the metrics hold ` +
-      `only for these ${groupsOf(entity).length} values of it. To measure the model on new ones, ${setSplit}.group to ${entity.name}.`,
+      `only for these ${groupsOf(entity).length} values of it. To measure the model on new ones, set data.split.group to ${entity.name}.`,
   ];
 }
 
@@ -142,7 +141,7 @@ function timesOf(column: SampledColumn): readonly number[] | undefined {
   return hasWord(column, TIME_WORDS) && isSorted(numbers) ? numbers : undefined;
 }
 
-function timeNotes(label: Measure, columns: readonly SampledColumn[], setSplit: string): readonly string[] {
+function timeNotes(label: Measure, columns: readonly SampledColumn[]): readonly string[] {
   const time = columns.find((one) => {
     const times = timesOf(one);
     if (times === undefined) return false;
@@ -153,12 +152,12 @@ function timeNotes(label: Measure, columns: readonly SampledColumn[], setSplit: 
   if (time === undefined) return [];
   return [
     `Rows that are close in ${time.name} have similar labels, and held-out rows will lie between training rows. So the metrics do not ` +
-      `hold for the future. To measure the model on the newest rows, ${setSplit}.time to ${time.name}.`,
+      `hold for the future. To measure the model on the newest rows, set data.split.time to ${time.name}.`,
   ];
 }
 
 /** Files are often sorted by their classes, their label or a feature, which says nothing about time. */
-function orderNotes(label: Measure, columns: readonly SampledColumn[], setSplit: string): readonly string[] {
+function orderNotes(label: Measure, columns: readonly SampledColumn[]): readonly string[] {
   if (!label.isOrdered || isSorted(label.values)) return [];
   if (resemblance(label, neighboursIn([...label.values.keys()])) < STRONG) return [];
   const isInRuns = (one: SampledColumn): boolean => {
@@ -170,7 +169,7 @@ function orderNotes(label: Measure, columns: readonly SampledColumn[], setSplit:
   if (columns.some((one) => !one.isIdentifier && isInRuns(one))) return [];
   return [
     'Neighbouring rows have similar labels. If the file is in the order of time, the metrics do not hold for the future. ' +
-      `Then ${setSplit}.time to a column with dates or row numbers.`,
+      'Then set data.split.time to a column with dates or row numbers.',
   ];
 }
 
@@ -179,11 +178,9 @@ export function dependenceNotes(
   { width, labelAt }: Layout,
   columnAt: (at: number) => SampledColumn,
   task: string,
-  { isForInvitation }: Pick<InspectOptions, 'isForInvitation'>,
 ): readonly string[] {
-  const setSplit = isForInvitation ? 'pass a Model with --model, and set its data.split' : 'set data.split';
   const columns = [...Array(width).keys()].filter((at) => at !== labelAt).map(columnAt);
   const measure = measureOf(columnAt(labelAt), task === 'regression');
-  const notes = [...entityNotes(measure, columns, setSplit), ...timeNotes(measure, columns, setSplit)];
-  return notes.length > 0 ? notes : orderNotes(measure, columns, setSplit);
+  const notes = [...entityNotes(measure, columns), ...timeNotes(measure, columns)];
+  return notes.length > 0 ? notes : orderNotes(measure, columns);
 }

@@ -105,9 +105,7 @@ async function inspectRows(
       ...listLabelNotes(layout),
       ...guess.notes,
       ...ofSplit,
-      ...(isRandom
-        ? dependenceNotes(layout, columnsIn(table, layout, records, given.missingValues), guess.task, options)
-        : []),
+      ...(isRandom ? dependenceNotes(layout, columnsIn(table, layout, records, given.missingValues), guess.task) : []),
       ...besideTextNotes(table, wanted, context, stepsToColumns(options)),
       ...(isSampled ? [`A sample of ${records.length} rows was checked. Validators check all.`] : []),
       ...notesBesideReview(read),

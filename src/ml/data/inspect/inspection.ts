@@ -36,7 +36,7 @@ export interface InspectOptions {
   readonly isPretrained?: boolean;
   /** Whether the spec is that of a Model, so that nothing is left to guess. */
   readonly isSettled?: boolean;
-  /** Whether the Model is suggested for an invitation. That lists no codes, and its command has no flags for the split. */
+  /** Whether the Model is suggested for an invitation. That lists no codes. */
   readonly isForInvitation?: boolean | undefined;
   /** Whether `spec.splitWay` comes from the names of the files, and not from the user. */
   readonly isSplitGuessed?: boolean;

@@ -1,4 +1,4 @@
-/** Warns the user of rows that are no records, and of columns that a Model of texts does not use. */
+/** Warns the user of rows that are no records or that belong together, and of columns that a Model of texts does not use. */
 import type { Dataset, ReadContext } from '../dataset.ts';
 import type { DataFile } from '../files/data-file.ts';
 import { readFile } from '../read-file.ts';
@@ -7,10 +7,12 @@ import type { CellTable } from '../text/cell-table.ts';
 import type { TableRecord } from '../text/cells.ts';
 import { type CsvOptions, openedTable } from '../text/csv.ts';
 import type { Layout } from '../text/layout.ts';
-import { isBlank } from '../text/row-writer.ts';
 import { allBut } from '../text/text-columns.ts';
 import { TotalRows } from '../text/total-rows.ts';
+import { columnsIn } from './column-roles.ts';
+import { dependenceNotes } from './dependent-rows.ts';
 import { FurtherHeaders, firstRowNotes } from './doubtful-headers.ts';
+import { sampleTable } from './sample-table.ts';
 import { besideTextNotes } from './unused-columns.ts';
 
 type ReaderNotes = Pick<Dataset, 'notes' | 'totalNote'>;
@@ -68,10 +70,11 @@ export async function reviewTable(
     async table(table, wanted) {
       const { source, layout } = openedTable(table, wanted, context);
       const review = new RowReview(table, layout, wanted);
-      for await (const records of source.records()) {
-        for (const record of records) if (record.row > layout.above && !isBlank(record)) review.add(record);
-      }
+      const { records } = await sampleTable(source, layout, context, (record) => review.add(record));
+      const columnAt = columnsIn(table, layout, records, spec.missingValues);
+      const isRandom = spec.splitWay === undefined && layout.labelAt >= 0;
       reviewed = review.before([
+        ...(isRandom ? dependenceNotes(layout, columnAt, spec.task ?? 'classification') : []),
         ...besideTextNotes(table, wanted, context, ['remove data.text']),
         ...notesBesideReview(read),
       ]);

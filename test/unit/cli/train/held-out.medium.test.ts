@@ -183,12 +183,14 @@ describe('the Model of an invitation', () => {
   it.each<[string, string, Columns]>([
     ['group', 'machine', MACHINES],
     ['time', 'day', PRICES],
-  ])('advises data.split.%s, and no flag', async (field, column, columns) => {
+  ])('advises --%s, and then has that split', async (field, column, columns) => {
     const io = await homeWith({ 'set/rows.csv': csv(columns, 240) });
-    const spec = await suggestSpec(flags, io);
-    expect(io.written.err()).toContain(`pass a Model with --model, and set its data.split.${field} to ${column}.`);
-    const advised = { ...spec, data: { ...spec.data, split: { [field]: column } } };
-    await checkOwnFile({ name: 'rows', uid: 'uid', spec: advised }, flags, io);
+    await suggestSpec(flags, io);
+    expect(io.written.err()).toContain(`set --${field} to ${column}.`);
+    const spec = await suggestSpec({ ...flags, [field]: column }, io);
+    expect(spec.data.split).toEqual({ [field]: column });
+    expect(JSON.stringify(spec)).not.toContain('M12');
+    await checkOwnFile({ name: 'rows', uid: 'uid', spec }, flags, io);
   });
 });
 
