@@ -136,6 +136,7 @@ export {
   VLLM_FILES,
 } from './pod-layout.ts';
 export { fieldAt, withValue } from './rules.ts';
+export { TRUNCATED_HEADER } from './serving-headers.ts';
 export * from './stake-key-reservation.ts';
 export * from './user-entry.ts';
 export * from './validator-fleet.ts';

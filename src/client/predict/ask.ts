@@ -1,12 +1,10 @@
+import { TRUNCATED_HEADER } from '../../api/index.ts';
 import type { Instance } from '../../ml/data/index.ts';
 import { reasonOf } from '../errors.ts';
 import { errorIn, exchange, keyHeaders, MAX_JSON_BYTES, type Pod, parseJson, printable } from '../pod/exchange.ts';
 import { modelPath } from './describe.ts';
 import { overflowIn, type Predictions, type ReceiptReader, readPredictions } from './instances.ts';
 import { INFERENCE_TIMEOUT_MS } from './servers.ts';
-
-/** Has the number of texts that were cut. */
-const TRUNCATED_HEADER = 'murmuration-truncated';
 
 /** A prediction request and the pod to send it to. */
 export interface PredictRequest extends Pod {

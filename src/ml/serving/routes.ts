@@ -1,4 +1,5 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import { TRUNCATED_HEADER } from '../../api/index.ts';
 import { RECEIPT_HEADER, receiptHeaderOf } from '../../network/audit/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import { errorAnswer } from './answers.ts';
@@ -12,8 +13,6 @@ import { splitName } from './version-names.ts';
 /** Has the CID of the version that answered, or `training`. */
 const VERSION_HEADER = 'murmuration-version';
 const WARNING_HEADER = 'murmuration-warning';
-/** Has the number of texts that were cut. */
-const TRUNCATED_HEADER = 'murmuration-truncated';
 const RETRY_AFTER_SECONDS = 2;
 
 export interface RoutesOptions {

@@ -60,8 +60,10 @@ async function countWithTokenizer(
     const signal = AbortSignal.any([io.signal, AbortSignal.timeout(HUB_TIMEOUT_MS)]);
     const wanted = { repository: hub, revision, scratch, hasWeights: false };
     const folder = await downloadFromHub(wanted, { env: io.env, signal });
-    const { isTruncated, maxTokens } = await openEncoder(await openCheckpoint(folder, { hasWeights: false }));
-    return { count: texts.filter((text) => isTruncated(text)).length, maxTokens };
+    const { prepareWithDetails, maxTokens } = await openEncoder(await openCheckpoint(folder, { hasWeights: false }));
+    let count = 0;
+    for (const text of texts) count += Number((await prepareWithDetails(text)).isTruncated);
+    return { count, maxTokens };
   } catch {
     io.signal.throwIfAborted();
     // No fault of the hub, a proxy or the files is worth ending the command for a note. Validators report those that they meet too.

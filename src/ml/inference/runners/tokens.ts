@@ -27,11 +27,11 @@ export interface EncoderInput {
 
 /** @throws BadInputError */
 export async function encoderInputOf(model: EncoderModel, raw: RawInput, index: number): Promise<EncoderInput> {
-  const input = await model.prepare(raw).catch((error: unknown) => {
+  const { input, isTruncated } = await model.prepareWithDetails(raw).catch((error: unknown) => {
     throw error instanceof BadInputError ? new BadInputError(`Input ${index}: ${error.message}`) : error;
   });
   const tokens = model.modality === 'text' ? input.length : model.maxTokens;
-  return { index, input, tokens, isTruncated: model.isTruncated(raw) };
+  return { index, input, tokens, isTruncated };
 }
 
 /** @throws BadInputError */

@@ -4,7 +4,7 @@ import type { Checkpoint } from '../checkpoint/index.ts';
 import type { Layers } from '../checkpoint/layers.ts';
 import type { Sizes } from './block.ts';
 import type { Pool, PoolingMode } from './pooling.ts';
-import type { EncoderInput, EncoderModel, PreparedInput } from './types.ts';
+import type { EncoderInput, EncoderModel, Preparation } from './types.ts';
 
 /** Reads the config.json of one `model_type`. @throws PretrainedError */
 export type Family = (checkpoint: Checkpoint) => TextNetwork | ImageNetwork;
@@ -82,9 +82,7 @@ export interface ImageNetwork extends Network {
 export interface Input extends Pick<EncoderModel, 'maxTokens' | 'feeds'> {
   readonly pooling: PoolingMode;
   readonly isNormalized: boolean;
-  prepare(input: EncoderInput, tokenization: Tokenization): Promise<PreparedInput>;
-  /** Only for texts. */
-  isTruncated?(input: EncoderInput, tokenization: Tokenization): boolean;
+  prepare(input: EncoderInput, tokenization: Tokenization): Promise<Preparation>;
   /** Adds the inputs and the network to a graph. */
   encode(layers: Layers): Pool;
 }

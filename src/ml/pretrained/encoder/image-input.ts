@@ -40,7 +40,7 @@ export async function imageInput(checkpoint: Checkpoint, network: ImageNetwork):
             for (let x = 0; x < patchSize; x++)
               result[at++] = normalized(pixels[(corner + y * crop.width + x) * 3 + channel] ?? 0, channel);
       }
-      return result;
+      return { input: result, isTruncated: false };
     },
     encode(layers) {
       const { g } = layers;

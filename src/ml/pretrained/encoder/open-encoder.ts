@@ -74,8 +74,8 @@ export async function openEncoder(checkpoint: Checkpoint): Promise<EncoderModel>
     ...(classifier === undefined ? {} : { classifier }),
     // Scores before and after the mask and softmax, and the widest layers.
     activationBytes: (tokens) => 4 * tokens * (3 * sizes.heads * tokens + 3 * sizes.inner + 6 * sizes.size),
-    prepare: (given) => input.prepare(given, tokenization),
-    isTruncated: (given) => input.isTruncated?.(given, tokenization) ?? false,
+    prepare: async (given) => (await input.prepare(given, tokenization)).input,
+    prepareWithDetails: (given) => input.prepare(given, tokenization),
     tokenization,
     withTokenization,
     feeds: input.feeds,

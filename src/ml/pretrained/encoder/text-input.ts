@@ -51,19 +51,13 @@ export async function textInput(checkpoint: Checkpoint, network: TextNetwork): P
       // The receipt for a pair thus names a tokenization that 0.3.0 does not judge. That release would take the answer for forged.
       if (typeof input !== 'string' && tokenization === 1)
         throw new BadInputError('Tokenization 1 has no pairs. Send one text.');
-      const idsOf = (text: string): readonly number[] => tokensOf(text, tokenization);
-      const all = Int32Array.from(
-        typeof input === 'string' ? single(idsOf(input)) : pair(idsOf(input[0]), idsOf(input[1])),
-      );
-      if (all.length === 0) throw new BadInputError('The text has no tokens. Send a text that is not empty.');
-      return all;
-    },
-    isTruncated(input, tokenization) {
-      if (input instanceof Uint8Array) return false;
       const texts: readonly string[] = typeof input === 'string' ? [input] : input;
-      if (texts.some(({ length }) => length > Math.max(...CHARACTERS_PER_TOKEN) * maxTokens)) return true;
-      const tokens = texts.reduce((sum, text) => sum + tokensOf(text, tokenization).length, 0);
-      return tokens > (typeof input === 'string' ? room : maxTokens - tokenizer.pair([], []).ids.length);
+      const [first = [], second] = texts.map((text) => tokensOf(text, tokenization));
+      const all = Int32Array.from(second === undefined ? single(first) : pair(first, second));
+      if (all.length === 0) throw new BadInputError('The text has no tokens. Send a text that is not empty.');
+      const fitting = second === undefined ? room : maxTokens - tokenizer.pair([], []).ids.length;
+      const isReadInPart = texts.some(({ length }) => length > Math.max(...CHARACTERS_PER_TOKEN) * maxTokens);
+      return { input: all, isTruncated: isReadInPart || first.length + (second?.length ?? 0) > fitting };
     },
     encode(layers) {
       const { g } = layers;

@@ -13,6 +13,12 @@ export type EncoderInput = string | readonly [string, string] | Uint8Array;
  */
 export type PreparedInput = Int32Array | Float32Array;
 
+export interface Preparation {
+  readonly input: PreparedInput;
+  /** Whether the end of a text is left out. False for images. */
+  readonly isTruncated: boolean;
+}
+
 /** The values that an encoder adds to a graph. */
 export interface EncoderValues {
   /** [batch, dimensions], pooled and normalized as the checkpoint says. */
@@ -39,8 +45,8 @@ export interface EncoderModel {
   activationBytes(tokens: number): number;
   /** @throws BadInputError if it is of the other modality, or not a valid image */
   prepare(input: EncoderInput): Promise<PreparedInput>;
-  /** Whether `prepare` leaves out the end of a text. False for images. */
-  isTruncated(input: EncoderInput): boolean;
+  /** Like `prepare`, and also tells whether a text was cut. */
+  prepareWithDetails(input: EncoderInput): Promise<Preparation>;
   readonly tokenization: Tokenization;
   /** The same model, whose `prepare` follows these rules. */
   withTokenization(tokenization: Tokenization): EncoderModel;
