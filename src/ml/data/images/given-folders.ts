@@ -51,24 +51,32 @@ export async function hasGivenFolders(
   const sets = new Set<GivenSet | undefined>();
   // Otherwise a folder named train is a class.
   let hasLabels = hasLabelFile;
+  const isComplete = (): boolean => hasLabels && sets.has('train') && (sets.has('test') || sets.has('validation'));
   for await (const entry of filesIn(source, isLinkedImage, context)) {
     hasLabels ||= mayBeTable(entry);
     if (!isImage(entry.path)) continue;
     const above = setAboveClass(entry.path);
     hasLabels ||= above === 'train';
     sets.add(above ?? setAround(entry.path));
+    if (isComplete()) break;
   }
-  return hasLabels && sets.has('train') && (sets.has('test') || sets.has('validation'));
+  return isComplete();
+}
+
+async function* imagePathsIn(source: ImageSource, context: ReadContext): AsyncGenerator<string> {
+  for await (const { path, linkTo } of filesIn(source, isLinkedImage, context)) if (linkTo !== '') yield path;
 }
 
 /**
  * Competitions keep the labels of their test images secret, and many data sets have none. The validation images then take their place.
  * @param table the labels, unless the folders are the classes
+ * @param paths those of the images, if they were listed already
  * @throws DataError unless there are labelled images to train on and to hold out
  */
 export async function givenFoldersIn(
   source: ImageSource,
   table: ImageLabels | undefined,
+  paths: readonly string[] | undefined,
   context: ReadContext,
 ): Promise<GivenFolders> {
   const namedSetOf = (path: string): GivenSet | undefined => {
@@ -76,8 +84,8 @@ export async function givenFoldersIn(
     return table.byPath.has(path) ? setAround(path) : undefined;
   };
   const contents = new Map<GivenSet, Content>();
-  for await (const { path, linkTo } of filesIn(source, isLinkedImage, context)) {
-    const set = isImage(path) && linkTo !== '' ? namedSetOf(path) : undefined;
+  for await (const path of paths ?? imagePathsIn(source, context)) {
+    const set = isImage(path) ? namedSetOf(path) : undefined;
     if (set === undefined) continue;
     const content = contents.get(set) ?? { example: path, classes: new Set() };
     contents.set(set, content);
@@ -108,6 +116,30 @@ export async function givenFoldersIn(
         : [`These classes have no training images, so they cannot be learned: ${listed(untrained)}.`]),
     ],
   };
+}
+
+/** Without given sets, each folder of images is a class. This finds those that are probably none, such as test/unknown. */
+export class UntrainedFolders {
+  readonly #trained = new Set<string>();
+  /** The path of the first folder with each name. */
+  readonly #paths = new Map<string, string>();
+
+  /** @param path that of an image whose folder is its class */
+  add(path: string): void {
+    const folders = foldersOf(path);
+    const name = folders.at(-1) ?? '';
+    if (!this.#paths.has(name)) this.#paths.set(name, folders.join('/'));
+    if (!this.#trained.has(name) && setAboveClass(path) === 'train') this.#trained.add(name);
+  }
+
+  notes(): readonly string[] {
+    const untrained = [...this.#paths].filter(([name]) => !this.#trained.has(name)).map(([, path]) => shownName(path));
+    if (this.#trained.size === 0 || untrained.length === 0) return [];
+    return [
+      `These folders are read as classes, although the training images have no such class: ${listed(untrained)}. ` +
+        'If their images have no labels, give only the folder of the training images.',
+    ];
+  }
 }
 
 /** @param sets the set of each image that was read @throws DataError if none is left for training or for testing */

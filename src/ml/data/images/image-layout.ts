@@ -60,19 +60,20 @@ export async function imageLayout(
   wanted: CsvOptions,
   context: ReadContext,
 ): Promise<ImageLayout> {
-  const layout = await layoutOfLabels(source, labels, wanted, context);
+  const listing = await listingOf(source, context);
+  const layout = await layoutOfLabels(source, labels, listing, wanted, context);
   if (wanted.splitWay?.kind !== 'given') return layout;
-  return { ...layout, given: await givenFoldersIn(source, layout.table, context) };
+  return { ...layout, given: await givenFoldersIn(source, layout.table, listing.images, context) };
 }
 
 async function layoutOfLabels(
   source: ImageSource,
   labels: ByteSource | undefined,
+  listing: Listing,
   wanted: CsvOptions,
   context: ReadContext,
 ): Promise<ImageLayout> {
   const { name } = source;
-  const listing = await listingOf(source, context);
   const { classes, splits, hasSplits, hasLooseImages } = listing;
   const [only = ''] = classes;
   const isKnownClass = /^\d+$/.test(only) || indexOfName(wanted.schema?.classes ?? [], only) >= 0;

@@ -5,7 +5,7 @@ import { type ArchivedFile, isContent } from '../files/zip.ts';
 import type { GivenSet } from '../given-split.ts';
 import type { CsvOptions } from '../text/csv.ts';
 import { ClassFolders } from './class-folders.ts';
-import { splitByOf } from './given-folders.ts';
+import { splitByOf, UntrainedFolders } from './given-folders.ts';
 import { ImageDecoder } from './image-decoder.ts';
 import { filesIn, type ImageSource } from './image-files.ts';
 import { isImage, isLinkedImage, isOtherImage, otherFormatError } from './image-index.ts';
@@ -93,6 +93,7 @@ export async function visitImages(
   const [links, unlabelled] = [new LeftOut(), new LeftOut()];
   const sets: GivenSet[] = [];
   const splits = new Set<string>();
+  const untrained = new UntrainedFolders();
   const classOf = (path: string): number | undefined => {
     const folder = folderOf(path);
     // Such as a logo beside the folders.
@@ -108,6 +109,7 @@ export async function visitImages(
     const isSplit = SPLITS.test(name) && (!SPLITS.test(parent) || (name === parent && /^test/i.test(name)));
     if (layout.hasSplits && isSplit) return undefined;
     if (SPLITS.test(parent)) splits.add(parent);
+    if (given === undefined) untrained.add(path);
     folders.add(folder);
     return folders.use(name);
   };
@@ -164,6 +166,7 @@ export async function visitImages(
             `The folders ${[...splits].sort().join(', ')} are read as one set, from which data.split holds out images for testing. ` +
               'To learn from one of them only, use a path or an archive with only that folder.',
           ]),
+      ...untrained.notes(),
     ],
   };
 }

@@ -137,6 +137,15 @@ describe('images', () => {
     expect(notes?.[0]).toMatch(/^The folders test, train are read as one set/);
   });
 
+  it('names the classes that only the test images have', async () => {
+    const dot = png(1, 1, [1]);
+    const training = { 'train/cat/1.png': dot, 'train/dog/1.png': dot };
+    const all = zip({ ...training, 'test/cat/1.png': dot, 'test/unknown/1.png': dot });
+    const { notes } = await tableOf(all, { data: { classes: 3 } });
+    expect(notes?.at(-1)).toMatch(/^These folders are read as classes, .*: test\/unknown\. /);
+    expect((await tableOf(zip(training), { data: { classes: 2 } })).notes ?? []).toEqual([]);
+  });
+
   it('reads long names in a tar, and ignores files that macOS adds', async () => {
     const long = `${'deep/'.repeat(30)}1/a.png`;
     const archive = tar({ [long]: dark, '__MACOSX/1/._a.png': Buffer.from('no image') });
