@@ -5,7 +5,7 @@ const COLLECT_BYTES = 2 * 1024 * 1024;
 /** The heap gets its usual limit back after this long without a call. */
 const QUIET_MS = 5_000;
 
-let collect: ((options: { readonly type: 'minor' }) => void) | undefined;
+let collect: ((options?: { readonly type: 'minor' }) => void) | undefined;
 let waitingBytes = 0;
 let quiet: NodeJS.Timeout | undefined;
 
@@ -17,13 +17,20 @@ export function noteGarbage(bytes: number): void {
   waitingBytes += bytes;
   if (waitingBytes < COLLECT_BYTES) return;
   waitingBytes = 0;
-  if (collect === undefined) {
-    // Contexts that are created from now on have the function.
-    setFlagsFromString('--expose-gc');
-    collect = runInNewContext('gc') as typeof collect;
-  }
-  collect?.({ type: 'minor' });
+  collector()({ type: 'minor' });
   widenHeap();
+}
+
+/** Frees all arrays and WebAssembly memories that this thread no longer uses. It takes about 15 ms. */
+export function collectAllGarbage(): void {
+  collector()();
+}
+
+function collector(): NonNullable<typeof collect> {
+  // Contexts that are created from now on have the function.
+  if (collect === undefined) setFlagsFromString('--expose-gc');
+  collect ??= runInNewContext('gc') as NonNullable<typeof collect>;
+  return collect;
 }
 
 /**

@@ -3,7 +3,7 @@
 // It imports only base. Other modules import only this file.
 export { batched } from './batched.ts';
 export { type ExpectedErrors, fromWire, toWire, type WireError } from './errors.ts';
-export { noteGarbage, widenHeap } from './garbage.ts';
+export { collectAllGarbage, noteGarbage, widenHeap } from './garbage.ts';
 export { PROCESS_STATE, processState } from './process-state.ts';
 export { heartbeat, notify, serve } from './serve.ts';
 export { atThreadEnd, startWorker, uninterrupted, type WorkerHandle } from './start-worker.ts';

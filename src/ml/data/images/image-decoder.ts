@@ -3,7 +3,7 @@ import { DataError } from '../errors.ts';
 import { readAll } from '../files/byte-source.ts';
 import { type DataLimits, unpackedLimit } from '../files/limits.ts';
 import type { ArchivedFile } from '../files/zip.ts';
-import { checkDecodable, checkedImage, checkFileSize, decodeImage, LARGE_SHRINK, maxRecordPixels } from './decode.ts';
+import { checkDecodable, checkedImage, checkFileSize, decodeImage, maxRecordPixels } from './decode.ts';
 import type { ImageSource } from './image-files.ts';
 import type { ImageFile, ImageHeader, Picture } from './picture.ts';
 
@@ -46,11 +46,11 @@ export class ImageDecoder {
   }
 
   /** A few bytes can hold a large image of one colour, which takes long to decode. So its pixels count as unpacked bytes. */
-  #count({ header: { width, height }, bytes, isLarge }: ImageFile): void {
+  #count({ header: { width, height }, bytes, shrink }: ImageFile): void {
     this.#bytes += bytes.length;
     if (width * height <= maxRecordPixels(this.#limits)) return;
     // The pixels that are dropped while decoding cost less than the others, but not nothing.
-    this.#pixels += (width * height) / (isLarge ? LARGE_SHRINK : 1);
+    this.#pixels += (width * height) / shrink;
     const limit = unpackedLimit('folder' in this.#source ? this.#bytes : this.#source.size, this.#limits);
     if (this.#pixels <= limit) return;
     throw new DataError(

@@ -13,6 +13,8 @@ const OTHER_FRAMES = new Set([0xc3, 0xc5, 0xc6, 0xc7, 0xc9, 0xca, 0xcb, 0xcd, 0x
 /** Progressive images have about ten scans. More are refused, since a scan of few bytes can take as long as decoding the whole image. */
 const MAX_SCANS = 200;
 const COEFFICIENT_BYTES = 2;
+/** Segments with EXIF data, colour profiles and the like. libvips holds them twice, beside the file. */
+const METADATA = { first: 0xe0, last: 0xef, copies: 2 } as const;
 
 /** Whether a file starts like a JPEG. */
 export const isJpeg = (bytes: Buffer): boolean =>
@@ -27,6 +29,7 @@ export function jpegHeader(bytes: Buffer, name: string): ImageHeader {
   let scans = 0;
   let isReadByLines = true;
   let colours = 0;
+  let fileBytes = bytes.length;
   for (let at = 2; ; ) {
     at = bytes.indexOf(0xff, at);
     const marker = bytes[at + 1];
@@ -45,12 +48,14 @@ export function jpegHeader(bytes: Buffer, name: string): ImageHeader {
       if (marker === MARKER.progressive || (marker === MARKER.scan && bytes[at + 4] !== colours)) isReadByLines = false;
       if (OTHER_FRAMES.has(marker)) throw unsupported(name, 'of an unusual kind');
       if (marker === MARKER.scan && ++scans > MAX_SCANS) throw unsupported(name, `with more than ${MAX_SCANS} scans`);
-      at += 2 + bytes.readUInt16BE(at + 2);
+      const length = bytes.readUInt16BE(at + 2);
+      if (marker >= METADATA.first && marker <= METADATA.last) fileBytes += METADATA.copies * length;
+      at += 2 + length;
     }
   }
   if (header === undefined || scans === 0)
     throw new UnreadableImageError('DataMalformed', `${name} is a JPEG without an image.`);
-  return isReadByLines ? { ...header, heldBytesPerPixel: 0 } : header;
+  return { ...header, heldBytes: fileBytes + (isReadByLines ? 0 : header.heldBytes) };
 }
 
 function frameOf(bytes: Buffer, at: number, name: string): ImageHeader {
@@ -63,13 +68,14 @@ function frameOf(bytes: Buffer, at: number, name: string): ImageHeader {
     const factors = bytes[at + 7 + 3 * colour] ?? 0;
     return Math.max(1, (factors >> 4) * (factors & 15));
   });
+  const [height, width] = [bytes.readUInt16BE(at + 1), bytes.readUInt16BE(at + 3)];
   return {
     format: 'JPEG',
-    height: bytes.readUInt16BE(at + 1),
-    width: bytes.readUInt16BE(at + 3),
+    height,
+    width,
     isGrey: colours === 1,
     isCmyk: colours === 4,
-    heldBytesPerPixel: (COEFFICIENT_BYTES * samples.reduce((a, b) => a + b)) / Math.max(...samples),
+    heldBytes: (width * height * COEFFICIENT_BYTES * samples.reduce((a, b) => a + b)) / Math.max(...samples),
   };
 }
 
@@ -99,7 +105,21 @@ interface Codec {
   readonly warnings: string[];
 }
 
+/** The class in which the decoder returns pixels. Its own would keep the memory of the first decoder alive for ever. */
+class ImageData {
+  readonly data: Uint8ClampedArray;
+  readonly width: number;
+  readonly height: number;
+
+  constructor(data: Uint8ClampedArray, width: number, height: number) {
+    this.data = data;
+    this.width = width;
+    this.height = height;
+  }
+}
+
 async function load(): Promise<Codec> {
+  if (!('ImageData' in globalThis)) Object.assign(globalThis, { ImageData });
   const { default: start } = await import('@jsquash/jpeg/codec/dec/mozjpeg_dec.js');
   const file = fileURLToPath(import.meta.resolve('@jsquash/jpeg/codec/dec/mozjpeg_dec.wasm'));
   const warnings: string[] = [];

@@ -6,8 +6,10 @@ export interface ImageHeader {
   readonly isGrey: boolean;
   readonly isCmyk?: boolean;
   readonly is16Bit?: boolean;
-  /** The memory that decoding needs even at a reduced size. It is 0 if the image can be read line by line. */
-  readonly heldBytesPerPixel: number;
+  /** The memory that libvips needs even at a reduced size: for copies of the file, and for the pixels unless it reads them line by line. */
+  readonly heldBytes: number;
+  /** The most memory that decoding can need for tables whose size the header does not tell. Absent if there are none. */
+  readonly maxTableBytes?: number;
 }
 
 /** The file of an image whose size is within the limits. */
@@ -16,8 +18,8 @@ export interface ImageFile {
   /** For messages. */
   readonly name: string;
   readonly header: ImageHeader;
-  /** Whether it has too many pixels to be decoded at its full size. */
-  readonly isLarge: boolean;
+  /** Its width and height are divided by this while it is decoded. */
+  readonly shrink: 1 | 2 | 4;
 }
 
 /** A decoded image. Each pixel has four numbers: red, green, blue and alpha. */

@@ -10,6 +10,10 @@ const HEADER_BYTES = 29;
 /** Bytes for length, name and checksum of a chunk. */
 const CHUNK_OVERHEAD = 12;
 const PIXEL_CHUNKS = new Set(['IHDR', 'PLTE', 'tRNS', 'IDAT', 'IEND']);
+/** pngjs makes objects for each chunk, and for each colour of a palette. A usual file of 32 MiB has up to 4,096 chunks. */
+const MAX_PARTS = 100_000;
+/** The lines that libvips holds while it scales an image down. */
+const HELD_LINES = 1024;
 /** Samples per pixel, by colour type. */
 const SAMPLES: Readonly<Record<number, number>> = { 0: 1, 2: 3, 3: 1, 4: 2, 6: 4 };
 /** The seven Adam7 passes of an interlaced image: first column, first row, and the steps between columns and rows. */
@@ -26,21 +30,37 @@ const PASSES = [
 /** Whether a file starts like a PNG. */
 export const isPng = (bytes: Buffer): boolean => bytes.subarray(0, SIGNATURE.length).equals(SIGNATURE);
 
-/** Reads size and colours of a PNG. @throws UnreadableImageError if the header is incomplete */
+/** Reads size and colours of a PNG. @throws UnreadableImageError if the header is incomplete, or it has too many chunks */
 export function pngHeader(bytes: Buffer, name: string): ImageHeader {
   if (bytes.length < HEADER_BYTES) {
     throw new UnreadableImageError('DataTruncated', `${name} is incomplete. Copy it again.`);
   }
   const is16Bit = bytes[24] === 16;
   const isInterlaced = bytes[28] !== 0;
+  const [width, height] = [bytes.readUInt32BE(16), bytes.readUInt32BE(20)];
+  const lines = Math.min(height, HELD_LINES) + (isInterlaced ? height : 0);
+  checkChunks(bytes, name);
   return {
     format: 'PNG',
-    width: bytes.readUInt32BE(16),
-    height: bytes.readUInt32BE(20),
+    width,
+    height,
     isGrey: bytes[25] === 0 || bytes[25] === 4,
     is16Bit,
-    heldBytesPerPixel: isInterlaced ? 4 * (is16Bit ? 2 : 1) : 0,
+    heldBytes: bytes.length + lines * width * (is16Bit ? 8 : 4),
   };
+}
+
+/** @throws UnreadableImageError if the chunks would fill the heap, however small the image is */
+function checkChunks(bytes: Buffer, name: string): void {
+  let parts = 0;
+  for (const { kind, at, end } of placesOfChunks(bytes)) {
+    parts += kind === 'PLTE' ? (Math.min(end, bytes.length) - at) / 3 : 1;
+    if (parts <= MAX_PARTS) continue;
+    throw new UnreadableImageError(
+      'DataTooLarge',
+      `${name} is a PNG with more than ${MAX_PARTS} chunks or colours in its palette. Save it again.`,
+    );
+  }
 }
 
 /**
@@ -91,7 +111,7 @@ function* placesOfChunks(
 }
 
 /** A PNG with only the chunks that its pixels depend on. libpng would unpack and keep texts and profiles, which can be a thousand times larger. */
-export function withoutMetadata(bytes: Buffer): Buffer {
+export function withoutMetadata(bytes: Buffer): Buffer<ArrayBuffer> {
   const kept = Buffer.alloc(bytes.length);
   let length = bytes.copy(kept, 0, 0, SIGNATURE.length);
   for (const { kind, at, end } of placesOfChunks(bytes)) {

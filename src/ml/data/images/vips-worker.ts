@@ -1,10 +1,16 @@
 /** The thread of libvips. As WebAssembly, it gives the same pixels on all processors, and a hostile file cannot reach other memory. */
+import { workerData } from 'node:worker_threads';
 import Vips from 'wasm-vips';
-import { serve } from '../../../lib/threads/index.ts';
+import { serve, usedBytes } from '../../../lib/threads/index.ts';
 import type { ImageHeader, Picture } from './picture.ts';
 
+export interface VipsOptions {
+  /** Whether the thread is for one large image whose header tells all that it needs. */
+  readonly isRoomy: boolean;
+}
+
 export interface VipsRequest {
-  readonly bytes: Uint8Array;
+  readonly bytes: Uint8Array<ArrayBuffer>;
   readonly header: ImageHeader;
   /** Divides width and height. */
   readonly shrink: number;
@@ -17,8 +23,10 @@ export interface VipsAnswer {
   readonly picture?: Pixels | undefined;
   /** Errors, and warnings about a JPEG. */
   readonly messages: readonly string[];
-  /** Whether the image was decoded within the initial memory. Otherwise the result may depend on what earlier images have left in it. */
+  /** Whether the initial memory was enough. Otherwise the result may depend on what earlier images have left in it. */
   readonly hadRoom: boolean;
+  /** Whether the process has grown so much that the thread should end. */
+  readonly isBloated: boolean;
 }
 
 /** The types of Node lack it. */
@@ -31,10 +39,13 @@ const pagesOf = (mebibytes: number): number => (mebibytes * 1024 * 1024) / PAGE_
 /** What wasm-vips starts with. A page takes memory only when it is written. */
 const INITIAL_PAGES = pagesOf(256);
 /**
- * Enough for the largest images that `checkedImage` accepts, in files of 32 MiB, since the allocator reserves more than it writes. Which files are
- * unreadable depends on it, so it must stay.
+ * Lossless WebP data can fill all that there is, whatever their header says. Other images cannot, and for a large one the allocator reserves twice
+ * what it writes. Which files are unreadable depends on these limits, so they must stay.
  */
-const MAX_PAGES = pagesOf(768);
+const MAX_PAGES = pagesOf((workerData as VipsOptions).isRoomy ? 1024 : 336);
+/** If an image needs less, the memory can grow by what it asks for. So one that fails before any growth is damaged. */
+const SAFE_BYTES = 30_000_000;
+const MAX_KEPT_BYTES = 128_000_000;
 
 const memory = new WebAssembly.Memory({ initial: INITIAL_PAGES, maximum: MAX_PAGES, shared: true });
 const pagesNow = (): number => memory.grow(0);
@@ -60,11 +71,12 @@ async function startVips(): Promise<typeof Vips> {
 const vips = await startVips();
 vips.concurrency(1);
 vips.Cache.max(0);
+const startBytes = usedBytes();
 
 function decode(request: VipsRequest): Pixels | undefined {
   using images = new DisposableStack();
   const { header, shrink } = request;
-  const loaded = images.use(load(request));
+  const loaded = images.use(load(request, images));
   // Nothing is decoded yet, and the limits were checked with the size in the header.
   if (loaded.width * loaded.height > header.width * header.height) return undefined;
   // Unlike the other decoders, that of PNG cannot scale.
@@ -72,23 +84,47 @@ function decode(request: VipsRequest): Pixels | undefined {
   const small = isPng ? images.use(loaded.shrink(shrink, shrink, { ceil: true })) : loaded;
   const bytes = images.use(small.cast('uchar', { shift: true }));
   // Rotating needs all lines at once.
-  const upright = isPng ? bytes : images.use(images.use(bytes.copyMemory()).autorot());
+  const isTurned = !isPng && loaded.getTypeof('orientation') !== 0 && loaded.getInt('orientation') !== 1;
+  const upright = isTurned ? images.use(images.use(bytes.copyMemory()).autorot()) : bytes;
   const { width, height, bands } = upright;
   const samples = upright.writeToMemory();
   const data = header.isCmyk ? rgbaOfCmyk(samples) : rgbaOf(samples, bands);
+  (samples.buffer as ArrayBuffer).transfer(0);
   return { width, height, data, maxValue: 255 };
 }
 
+/** Lets libvips read a file in parts. Of a buffer, it would make three copies. */
+function sourceOf(bytes: Uint8Array): Vips.Source {
+  const source = new vips.SourceCustom();
+  let at = 0;
+  source.onRead = (length) => {
+    const part = bytes.subarray(at, at + Number(length));
+    at += part.length;
+    return part;
+  };
+  source.onSeek = (offset, whence) => {
+    // As in lseek: from the start, the current place, or the end.
+    at = ([0, at, bytes.length][whence] ?? 0) + Number(offset);
+    return at;
+  };
+  return source;
+}
+
 /** Only the loader of the detected format sees the bytes. */
-function load({ bytes, header, shrink }: VipsRequest): Vips.Image {
+function load({ bytes, header, shrink }: VipsRequest, used: DisposableStack): Vips.Image {
   const options = { access: 'sequential', fail_on: 'error' };
   switch (header.format) {
     case 'JPEG':
-      return vips.Image.jpegloadBuffer(bytes, { ...options, shrink });
+      return vips.Image.jpegloadSource(used.use(sourceOf(bytes)), { ...options, shrink });
     case 'WebP':
-      return vips.Image.webploadBuffer(bytes, { ...options, scale: 1 / shrink });
+      // libwebp needs the whole file at once, so libvips copies it in any case.
+      try {
+        return vips.Image.webploadBuffer(bytes, { ...options, scale: 1 / shrink });
+      } finally {
+        bytes.buffer.transfer(0);
+      }
     case 'PNG':
-      return vips.Image.pngloadBuffer(bytes, options);
+      return vips.Image.pngloadSource(used.use(sourceOf(bytes)), options);
   }
 }
 
@@ -133,12 +169,16 @@ function takeWarnings(): readonly string[] {
 }
 
 function answer(request: VipsRequest): VipsAnswer {
+  const state = () => ({ hadRoom: pagesNow() === INITIAL_PAGES, isBloated: usedBytes() - startBytes > MAX_KEPT_BYTES });
   try {
-    return { picture: decode(request), messages: takeWarnings(), hadRoom: pagesNow() === INITIAL_PAGES };
+    return { picture: decode(request), messages: takeWarnings(), ...state() };
   } catch (error) {
-    // This throws if the machine has refused memory below the limit, which is not the fault of the file.
-    memory.grow(MAX_PAGES - pagesNow());
-    return { messages: messagesOf(error), hadRoom: false };
+    const { heldBytes, maxTableBytes = 0 } = request.header;
+    // An allocation that was refused leaves no trace. This throws if the machine refuses memory below the limit, which is not the fault of the file.
+    if (heldBytes + maxTableBytes > SAFE_BYTES || pagesNow() > INITIAL_PAGES) memory.grow(MAX_PAGES - pagesNow());
+    return { messages: messagesOf(error), ...state() };
+  } finally {
+    if (!request.bytes.buffer.detached) request.bytes.buffer.transfer(0);
   }
 }
 

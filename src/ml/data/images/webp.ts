@@ -4,6 +4,7 @@ import { UnreadableImageError } from './unreadable.ts';
 
 /** The bytes of "RIFF" and of the size, which the size does not count. */
 const RIFF_BYTES = 8;
+const FIRST_CHUNK = 12;
 /** Where the data of the first chunk start. */
 const DATA = 20;
 const HEADER_BYTES = DATA + 10;
@@ -12,8 +13,11 @@ const ANIMATION_FLAG = 2;
 const MAX_FRAMES = 1000;
 /** Sides of lossy and lossless images have 14 bits. */
 const SIDE_MASK = 0x3fff;
-/** What libwebp holds of each pixel while it scales an image down. */
-const HELD_BYTES = { lossy: 0, lossless: 4, withAlpha: 5, animation: 16 } as const;
+const FILE_COPIES = 3;
+/** What libwebp holds of each pixel while it scales an image down. It does not scale animations, of which libvips makes several copies. */
+const HELD_BYTES = { lossy: 0, lossless: 4, withAlpha: 5, animation: 34 } as const;
+/** Lossless data, which alpha can be too, have up to 65,536 groups of prefix codes. libwebp reserves a table for each. */
+const CODE_GROUPS = { max: 65_536, minBits: 20, tableBytes: 21_000 } as const;
 
 /** Whether a file starts like a WebP image. */
 export const isWebp = (bytes: Buffer): boolean =>
@@ -23,12 +27,14 @@ export const isWebp = (bytes: Buffer): boolean =>
 export function webpHeader(bytes: Buffer, name: string): ImageHeader {
   if (bytes.length < HEADER_BYTES || bytes.length < RIFF_BYTES + bytes.readUInt32LE(4))
     throw new UnreadableImageError('DataTruncated', `${name} is incomplete. Copy it again.`);
+  const groups = Math.min(CODE_GROUPS.max, (8 * bytes.length) / CODE_GROUPS.minBits);
   const header = (width: number, height: number, kind: keyof typeof HELD_BYTES): ImageHeader => ({
     format: 'WebP',
     width,
     height,
     isGrey: false,
-    heldBytesPerPixel: HELD_BYTES[kind],
+    heldBytes: FILE_COPIES * bytes.length + width * height * HELD_BYTES[kind],
+    ...(kind !== 'lossy' && { maxTableBytes: groups * CODE_GROUPS.tableBytes }),
   });
   switch (bytes.toString('latin1', 12, 16)) {
     case 'VP8 ':
@@ -38,15 +44,26 @@ export function webpHeader(bytes: Buffer, name: string): ImageHeader {
       return header(1 + (sides & SIDE_MASK), 1 + ((sides >>> 14) & SIDE_MASK), 'lossless');
     }
     case 'VP8X': {
-      // The extended format can hold either kind of image, so the more expensive one is assumed.
-      const still = bytes.includes('ALPH') ? 'withAlpha' : 'lossless';
-      const kind = bytes.readUInt8(DATA) & ANIMATION_FLAG ? 'animation' : still;
+      const kind = bytes.readUInt8(DATA) & ANIMATION_FLAG ? 'animation' : kindOfStill(bytes);
       if (kind === 'animation') checkFrames(bytes, name);
       return header(1 + bytes.readUIntLE(DATA + 4, 3), 1 + bytes.readUIntLE(DATA + 7, 3), kind);
     }
     default:
       throw new UnreadableImageError('DataMalformed', `${name} is a WebP without an image. Save or copy it again.`);
   }
+}
+
+/** The kind of image in the extended format, which a photo has if it has EXIF data or a colour profile. */
+function kindOfStill(bytes: Buffer): keyof typeof HELD_BYTES {
+  for (let at = FIRST_CHUNK; at + RIFF_BYTES <= bytes.length; ) {
+    const chunk = bytes.toString('latin1', at, at + 4);
+    if (chunk === 'VP8 ') return 'lossy';
+    if (chunk === 'VP8L') return 'lossless';
+    if (chunk === 'ALPH') break;
+    const size = bytes.readUInt32LE(at + 4);
+    at += RIFF_BYTES + size + (size % 2);
+  }
+  return 'withAlpha';
 }
 
 /** Counts the name of a frame's chunk wherever it occurs, since libwebp also finds frames inside of others. @throws UnreadableImageError */

@@ -1,23 +1,16 @@
-import { setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
+import { collectAllGarbage } from '../../../lib/threads/index.ts';
 import type { LearnerInit, Snapshot } from '../types.ts';
 import { memoryOf } from './protocol.ts';
 
 /** From this size of the weights on, garbage is collected after each call. It takes about 15 ms, which is little beside such a call. */
 const LARGE_BYTES = 16 * 1024 * 1024;
 
-let gc: (() => void) | undefined;
-
 /**
  * Frees the memory of arrays that this thread no longer uses, such as received models, unless the weights are small.
  * By itself V8 lets more than 100 MB of them wait: it collects garbage when its heap is full, and arrays are outside of it.
  */
 export function collectGarbage(weightBytes = LARGE_BYTES): void {
-  if (weightBytes < LARGE_BYTES) return;
-  // Contexts that are created from now on have the function.
-  if (gc === undefined) setFlagsFromString('--expose-gc');
-  gc ??= runInNewContext('gc') as () => void;
-  gc();
+  if (weightBytes >= LARGE_BYTES) collectAllGarbage();
 }
 
 /** Frees the memory of a snapshot at once. Its weights are empty afterwards. */

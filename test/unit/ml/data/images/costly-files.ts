@@ -9,6 +9,13 @@ function chunk(kind: string, content: Buffer): Buffer {
 
 const webpOf = (...chunks: readonly Buffer[]): Buffer => chunk('RIFF', Buffer.concat([Buffer.from('WEBP'), ...chunks]));
 
+/** A file in the extended format whose header claims a square canvas. */
+export function claiming(side: number, kind: 'lossy' | 'lossless'): Buffer {
+  const header = Buffer.alloc(10);
+  for (const at of [4, 7]) header.writeUIntLE(side - 1, at, 3);
+  return webpOf(chunk('VP8X', header), webp(kind).subarray(12));
+}
+
 /** An animation that repeats one frame. */
 export function animation(frames: number): Buffer {
   const file = webp('animated');

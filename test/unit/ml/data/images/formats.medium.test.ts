@@ -1,14 +1,18 @@
 import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { setImmediate } from 'node:timers/promises';
+import { Worker } from 'node:worker_threads';
 import { describe, expect, it } from 'vitest';
 import { DEFAULT_DATA_LIMITS } from '../../../../../src/ml/data/files/limits.ts';
 import { checkedImage, decodeImage } from '../../../../../src/ml/data/images/decode.ts';
+import { inDecoderTurn } from '../../../../../src/ml/data/images/decoder-turn.ts';
 import { decodePhoto } from '../../../../../src/ml/data/images/photo.ts';
 import { readTable } from '../../../../../src/ml/data/tables.ts';
 import { featuresOf } from '../../learning/fleet.ts';
 import { png, rarePng, zip } from '../data-files.ts';
 import { problemOf, shown, tableOf } from '../read-data.ts';
 import { fixture } from '../typed/fixtures.ts';
-import { animation, withCodeGroups } from './costly-files.ts';
+import { animation, claiming, withCodeGroups } from './costly-files.ts';
 import { jpeg } from './jpeg-files.ts';
 import { greyJpeg, noisyPng, withGap } from './photo-files.ts';
 import { webp } from './webp-files.ts';
@@ -77,7 +81,21 @@ describe('WebP images', () => {
 
   it('that need too much memory are refused, and the next one is read', async () => {
     const results = await Promise.allSettled([decodePhoto(withCodeGroups(208)), decodePhoto(withCodeGroups(8))]);
-    expect(results).toMatchObject([{ reason: { name: 'BadInputError' } }, { value: { width: 32 } }]);
+    expect(results).toMatchObject([
+      { reason: { name: 'BadInputError', message: expect.stringContaining('too much memory') } },
+      { value: { width: 32 } },
+    ]);
+  });
+
+  it('of more than 3.25 megapixels are decoded at half of their width and height', () => {
+    const shrinkOf = (side: number) => checkedImage(claiming(side, 'lossy'), 'a.webp', DEFAULT_DATA_LIMITS).shrink;
+    expect([1800, 1810, 3600, 3610].map(shrinkOf)).toEqual([1, 2, 2, 4]);
+  });
+
+  it('of 50 megapixels are accepted with EXIF data if they are lossy', () => {
+    const check = (kind: 'lossy' | 'lossless') => checkedImage(claiming(7100, kind), 'a.webp', DEFAULT_DATA_LIMITS);
+    expect(check('lossy').shrink).toBe(4);
+    expect(() => check('lossless')).toThrow('the limit is 110 MB');
   });
 
   it('can be named by a table of labels, with or without their extension', async () => {
@@ -91,6 +109,31 @@ describe('WebP images', () => {
     const dot = png(1, 1, [7]);
     const converted = { '1.png': dot, '2.png': dot, '3.png': dot, 'y.csv': 'file,y\n1.png,a\n2.png,b\n3.webp,a\n' };
     expect((await readTable(zip(converted), 'a.zip', { format: 'auto', missing: 'drop' })).rows).toBe(2);
+  });
+});
+
+describe('a PNG', () => {
+  it('is refused if its palette would fill the heap', async () => {
+    const chunks = { PLTE: new Array<number>(3 * 100_001).fill(0) };
+    await expect(decodePhoto(rarePng(1, 1, [[0]], { colour: 3, depth: 8, chunks }))).rejects.toThrow('Save it again');
+  });
+});
+
+describe('the turn of a decoder', () => {
+  it('starts only after that of another thread has ended, also by its termination', async () => {
+    const entry = new URL('../../../../../src/ml/data/images/decoder-turn.ts', import.meta.url);
+    const code = `import('${entry}').then(({ inDecoderTurn }) => inDecoderTurn(() => new Promise(() => {
+      setInterval(() => {}, 1000);
+      require('node:worker_threads').parentPort.postMessage('started');
+    })))`;
+    const worker = new Worker(code, { eval: true, execArgv: [] });
+    await once(worker, 'message');
+    const events: string[] = [];
+    const turn = inDecoderTurn(async () => events.push('turn'));
+    await setImmediate();
+    events.push('termination');
+    await Promise.all([worker.terminate(), turn]);
+    expect(events).toEqual(['termination', 'turn']);
   });
 });
 
@@ -119,7 +162,7 @@ describe('JPEG images', () => {
 
   it('are refused if they would need too much memory even then', async () => {
     const file = greyJpeg(8000, 6000, { isProgressive: true });
-    await expect(decodePhoto(file)).rejects.toThrow('the limit is 39000000 pixels');
+    await expect(decodePhoto(file)).rejects.toThrow(/takes 289 MB to decode.* save it as a baseline JPEG/);
   });
 
   it('that are scaled down are refused if their last lines are missing, and the next one is read', async () => {
