@@ -1,5 +1,6 @@
 /** Finds characters that do not belong into a text table. Pure. */
 import { DataError } from '../errors.ts';
+import { markedEncoding, transcoded, unmarkedUnicode } from './encoding.ts';
 
 const NEWLINE = 0x0a;
 const BLANK = 0x20;
@@ -9,13 +10,15 @@ const MAX_BINARY_SHARE = 0.4;
 /** Tabs, line ends and form feeds, and the character that ended a text in DOS. */
 const isAllowed = (byte: number): boolean => byte >= BLANK || (byte >= 0x09 && byte <= 0x0d) || byte === 0x1a;
 
-/** Whether bytes are text: no control characters except tabs and line ends. In UTF-16, zero bytes are allowed too. */
+/** Whether bytes are text: no control characters except tabs and line ends. In UTF-16, zeros are allowed too. */
 export function isText(head: Buffer): boolean {
-  const [first, second] = head;
-  const isWide =
-    (first === 0xff && second === 0xfe) || (first === 0xfe && second === 0xff) || (first === 0) !== (second === 0);
-  const bytes = isWide && head.length > 1 ? head.filter((byte) => byte !== 0) : head;
-  return bytes.every(isAllowed);
+  const marked = markedEncoding(head);
+  const encoding = marked ?? unmarkedUnicode(head);
+  if (head.length < 2 || !encoding?.startsWith('utf-16')) return head.every(isAllowed);
+  const text = transcoded(head, encoding);
+  // Binary files that happen to start like UTF-16 soon have half of a surrogate pair.
+  if (marked === undefined && text.includes('\uFFFD')) return false;
+  return text.every((byte) => byte === 0 || isAllowed(byte));
 }
 
 /** The error for a file that is text except for some control characters; undefined if it is something else. */

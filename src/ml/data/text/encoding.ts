@@ -29,13 +29,17 @@ const DECIDING_BYTES = 256 * 1024;
 export function formOf(head: Buffer, wanted?: string): TextFormat {
   const marked = markedEncoding(head) ?? wanted ?? unmarkedUnicode(head);
   const encoding = marked ?? (isUtf8(head) ? 'utf-8' : WESTERN);
-  const text = encoding.startsWith('utf-16') ? head.filter((byte) => byte !== 0) : head;
+  const text = encoding.startsWith('utf-16') ? transcoded(head, encoding) : head;
   const hasReturnsOnly =
     text.subarray(0, -1).includes(RETURN) && (!text.includes(NEWLINE) || hasQuotedNewlinesOnly(text));
   // The last bytes may be the start of a character.
   const isUndecided = marked === undefined && encoding === 'utf-8' && isAscii(head.subarray(0, -3));
   return { encoding, hasReturnsOnly, isUndecided, isAssumed: marked === undefined && encoding === WESTERN };
 }
+
+/** The start of a text as UTF-8. In UTF-16, a byte of a letter can look like a control character, as both of "Њ" (04 0A) do. */
+export const transcoded = (head: Buffer, encoding: string): Buffer =>
+  Buffer.from(new TextDecoder(encoding).decode(head, { stream: true }));
 
 /** Whether lines end with carriage returns, and newlines are only in quoted cells. Excel for the Mac saves texts this way. */
 function hasQuotedNewlinesOnly(text: Uint8Array): boolean {
@@ -46,14 +50,14 @@ function hasQuotedNewlinesOnly(text: Uint8Array): boolean {
 }
 
 /** The encoding according to the byte order mark. */
-function markedEncoding([first, second, third]: Buffer): string | undefined {
+export function markedEncoding([first, second, third]: Buffer): string | undefined {
   if (first === 0xff && second === 0xfe) return 'utf-16le';
   if (first === 0xfe && second === 0xff) return 'utf-16be';
   return first === 0xef && second === 0xbb && third === 0xbf ? 'utf-8' : undefined;
 }
 
 /** Detects UTF-16 without a byte order mark: tables start with ASCII characters, which have one zero byte each. */
-function unmarkedUnicode(head: Buffer): string | undefined {
+export function unmarkedUnicode(head: Buffer): string | undefined {
   const [first, second] = head;
   if (first === 0 && second !== 0) return 'utf-16be';
   return second === 0 && first !== 0 ? 'utf-16le' : undefined;

@@ -54,6 +54,12 @@ describe('a table gives the same result', () => {
     ['in UTF-16', wide(PLAIN)],
     ['in UTF-16, big-endian', wide(PLAIN).swap16()],
     ['in UTF-16 without a byte order mark', wide(PLAIN).subarray(2)],
+    ['in UTF-16 with Cyrillic, Czech and emoji', wide(PLAIN.replace('a,b,', 'длина,šířka čáry 📏,'))],
+    ['the same without a byte order mark', wide(PLAIN.replace('a,b,', 'a,длина 📏,')).subarray(2).swap16()],
+    [
+      'in UTF-16 with returns, and a letter with the byte of a newline',
+      wide(PLAIN.replace('a,', '上,').replaceAll('\n', '\r')),
+    ],
     ['as Excel writes Unicode text', wide(PLAIN.replaceAll(',', '\t').replaceAll('\n', '\r\n'))],
     ['with lines that end with a carriage return', PLAIN.replaceAll('\n', '\r')],
     ['gzipped', gzipSync(PLAIN)],
