@@ -63,7 +63,7 @@ def autogluon(is_regression: bool, learned: pd.DataFrame, fresh: pd.DataFrame, s
     metric = "r2" if is_regression else "accuracy"
     with tempfile.TemporaryDirectory() as folder:
         predictor = TabularPredictor(label, problem_type=kind, eval_metric=metric, path=folder, verbosity=0)
-        predictor.fit(learned, time_limit=seconds)
+        predictor.fit(learned, time_limit=seconds, excluded_model_types=["NN_TORCH", "FASTAI"])
         return {"autogluon": predictor.evaluate(fresh, auxiliary_metrics=False)[metric]}
 
 
