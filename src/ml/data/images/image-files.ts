@@ -5,6 +5,7 @@ import { DataError } from '../errors.ts';
 import { archiveEntries } from '../files/archive.ts';
 import { ArchiveLinks, MAX_PATHS } from '../files/archive-links.ts';
 import { type ByteSource, diskSource, readAll } from '../files/byte-source.ts';
+import type { DataFolder } from '../files/data-file.ts';
 import { unpackedLimit } from '../files/limits.ts';
 import type { ArchivedFile } from '../files/zip.ts';
 
@@ -12,7 +13,7 @@ const MAX_DEPTH = 8;
 const PART_BYTES = 1024 * 1024;
 
 /** An archive of images, or a folder on disk. */
-export type ImageSource = ByteSource | { readonly folder: string; readonly name: string };
+export type ImageSource = ByteSource | (DataFolder & { readonly name: string });
 
 /**
  * The files and folders in an archive or folder. Targets of links are also returned under the path of the link. A link to somewhere

@@ -114,7 +114,7 @@ async function tablesIn(
   context: ReadContext,
 ) {
   const sizes = new Map<string, number>();
-  const skipped: string[] = [];
+  const skipped = 'folder' in source ? [...(source.skipped ?? [])] : [];
   let refusal: string | undefined;
   for await (const entry of entriesOf(source, context)) {
     const { linkTo, ...file } = entry;

@@ -3,7 +3,8 @@ import { mkdir, mkdtemp, open, readdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { errorCode, isVolumeFull } from '../../../lib/disk/index.ts';
 import { scratchFull } from '../files/store-bytes.ts';
-import type { Opened, OpenOptions, RemoteFile } from './source.ts';
+import type { ChosenFiles } from './needed-files.ts';
+import type { Opened, OpenOptions } from './source.ts';
 
 const PARALLEL_DOWNLOADS = 8;
 const COPY = /^murmuration-copy-(\d+)-/;
@@ -13,7 +14,7 @@ const OWN_COPY = `murmuration-copy-${process.pid}-${Math.round(performance.timeO
 const remove = (folder: string): Promise<void> => rm(folder, { recursive: true, force: true });
 
 /** Downloads files into a scratch folder, which `release` deletes. The digest covers their paths and all their bytes. */
-export async function copyFolder(files: readonly RemoteFile[], options: OpenOptions): Promise<Opened> {
+export async function copyFolder({ files, skipped }: ChosenFiles, options: OpenOptions): Promise<Opened> {
   await removeLeftovers(options.scratch);
   const folder = await mkdtemp(path.join(options.scratch, OWN_COPY));
   const failed = new AbortController();
@@ -43,7 +44,7 @@ export async function copyFolder(files: readonly RemoteFile[], options: OpenOpti
     throw isVolumeFull(signal.reason) ? scratchFull(options.scratch, signal.reason) : signal.reason;
   }
   const digest = createHash('sha256').update(JSON.stringify(digests)).digest('hex');
-  return { bytes: { folder }, digest, release: () => remove(folder) };
+  return { bytes: { folder, skipped }, digest, release: () => remove(folder) };
 }
 
 /** Deletes the copies of processes that were killed: the scratch volume outlives a container. */

@@ -1,5 +1,5 @@
 import { DataError } from '../errors.ts';
-import { BOOKKEEPING, forTraining, mayBeData, mayBeTable } from '../files/archived-table.ts';
+import { BOOKKEEPING, forTraining, isWorthNaming, MAX_TABLES, mayBeData, mayBeTable } from '../files/archived-table.ts';
 import { isContent } from '../files/zip.ts';
 import { isImage, isPngOrJpeg } from '../images/image-index.ts';
 import { HAS_TRANSACTION_LOG, TRANSACTION_LOG } from '../parts/table-parts.ts';
@@ -16,6 +16,12 @@ function mayHaveRows({ path }: RemoteFile): boolean {
   return !BOOKKEEPING.test(path) && (mayBeTable(file) || (mayBeData(file) && /\.json(\.gz)?$/i.test(path)));
 }
 
+export interface ChosenFiles {
+  readonly files: readonly RemoteFile[];
+  /** The paths of the other files that may have rows, for the note on what is not used. */
+  readonly skipped: readonly string[];
+}
+
 /**
  * Those files of a remote folder that may be learned from, sorted by path. Other splits and the leftovers of Spark are not among them.
  * @param name of the folder, for messages
@@ -25,7 +31,7 @@ export function neededFiles(
   all: readonly RemoteFile[],
   name: string,
   matches: (file: RemoteFile) => boolean = () => true,
-): readonly RemoteFile[] {
+): ChosenFiles {
   if (all.some(({ path }) => TRANSACTION_LOG.test(path)))
     throw new DataError('DataMalformed', `${name} ${HAS_TRANSACTION_LOG}`);
   const has = (name: string): boolean => all.some(({ path }) => path.split('/').includes(name));
@@ -37,8 +43,8 @@ export function neededFiles(
   const files = all.filter((file) => isPlainPath(file.path) && matches(file));
   files.sort((a, b) => (a.path < b.path ? -1 : 1));
   const tables = files.filter(mayHaveRows);
-  if (tables.length === 0 && files.some(({ path }) => isImage(path))) return files;
-  if (files.filter(({ path }) => isPngOrJpeg(path)).length > MAX_ILLUSTRATIONS) return files;
+  if (tables.length === 0 && files.some(({ path }) => isImage(path))) return { files, skipped: [] };
+  if (files.filter(({ path }) => isPngOrJpeg(path)).length > MAX_ILLUSTRATIONS) return { files, skipped: [] };
   const [other] = tables.length === 0 ? files.filter(({ path }) => mayBeData({ path, isFolder: false })) : [];
   if (other !== undefined && !BOOKKEEPING.test(other.path)) {
     throw new DataError(
@@ -47,5 +53,8 @@ export function neededFiles(
     );
   }
   const training = new Set(forTraining(tables.map(({ path }) => path)));
-  return tables.filter(({ path }) => training.has(path));
+  const skipped = files
+    .map(({ path }) => path)
+    .filter((path) => !training.has(path) && isWorthNaming({ path, isFolder: false }));
+  return { files: tables.filter(({ path }) => training.has(path)), skipped: skipped.slice(0, MAX_TABLES) };
 }

@@ -4,7 +4,7 @@ import { errorMessage } from '../../../lib/base/index.ts';
 import { DataError } from '../errors.ts';
 import { storeBytes, tooLarge } from '../files/store-bytes.ts';
 import { copyFolder } from './copy-folder.ts';
-import { neededFiles } from './needed-files.ts';
+import { type ChosenFiles, neededFiles } from './needed-files.ts';
 import type { DataSource, Folders, Opened, OpenOptions, RemoteFile } from './source.ts';
 
 const minute = 60_000;
@@ -34,7 +34,7 @@ export function remoteSource(url: string): DataSource {
 
 async function download(url: string, options: OpenOptions): Promise<Opened> {
   const { signal, maxBytes, onPart } = options;
-  const files = await filesAt(url, options, signal);
+  const { files, skipped } = await filesAt(url, options, signal);
   const size = files.reduce((sum, file) => sum + file.size, 0);
   if (size > maxBytes) throw tooLarge(url, maxBytes);
   const [first] = files;
@@ -43,7 +43,8 @@ async function download(url: string, options: OpenOptions): Promise<Opened> {
     options.verify(sha256);
     return { bytes, digest: sha256 };
   }
-  if (options.sha256 === undefined) return copyFolder(files, { ...options, onPart: (done) => onPart(done, size) });
+  if (options.sha256 === undefined)
+    return copyFolder({ files, skipped }, { ...options, onPart: (done) => onPart(done, size) });
   throw new DataError(
     'DataDigestMismatch',
     `${url} is a folder, so data.sha256 cannot be checked. Remove data.sha256, or name one file.`,
@@ -53,7 +54,7 @@ async function download(url: string, options: OpenOptions): Promise<Opened> {
 async function fingerprint(url: string, context: Folders): Promise<string> {
   const signal = AbortSignal.any([AbortSignal.timeout(minute), ...(context.signal ? [context.signal] : [])]);
   try {
-    const files = await filesAt(url, context, signal);
+    const { files } = await filesAt(url, context, signal);
     const versions = files.map(({ path, size, version }) => [path, size, version]);
     return createHash('sha256').update(JSON.stringify(versions)).digest('hex');
   } catch (error) {
@@ -64,7 +65,7 @@ async function fingerprint(url: string, context: Folders): Promise<string> {
 }
 
 /** The files to download; at least one. */
-async function filesAt(url: string, { list }: Folders, signal: AbortSignal): Promise<readonly RemoteFile[]> {
+async function filesAt(url: string, { list }: Folders, signal: AbortSignal): Promise<ChosenFiles> {
   if (list === undefined) throw new DataError('DataUnreachable', `Only validators can read ${url}. Use a copy.`);
   const folder = url.slice(0, url.lastIndexOf('/') + 1);
   const [start = '', end, ...more] = url.slice(folder.length).split('*');
@@ -73,8 +74,12 @@ async function filesAt(url: string, { list }: Folders, signal: AbortSignal): Pro
   const matches = ({ path }: RemoteFile): boolean =>
     !path.includes('/') && path.startsWith(start) && path.slice(start.length).endsWith(end ?? '');
   const found = await list(end === undefined ? url : folder, signal);
-  const files = found[0]?.path === '' ? found : neededFiles(found, url, end === undefined ? undefined : matches);
-  if (files.length > 0) return files.map((file) => ({ ...file, read: (signal) => wholeFile(file, url, signal) }));
+  const { files, skipped } =
+    found[0]?.path === ''
+      ? { files: found, skipped: [] }
+      : neededFiles(found, url, end === undefined ? undefined : matches);
+  if (files.length > 0)
+    return { files: files.map((file) => ({ ...file, read: (signal) => wholeFile(file, url, signal) })), skipped };
   throw new DataError('DataUnreachable', `There are no data at ${url}. Correct the URL, or put the files there.`);
 }
 

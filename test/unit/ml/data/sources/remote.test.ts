@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { loadData, type RemoteFile } from '../../../../../src/ml/data/index.ts';
 import { neededFiles } from '../../../../../src/ml/data/sources/needed-files.ts';
 import { folderWith, modelAt } from '../../downloads/granted.ts';
+import { tableOf } from '../read-data.ts';
 
 const file = (path: string, size = 4, failure?: Error): RemoteFile => ({
   path,
@@ -35,7 +36,22 @@ it.each([
   ['keys that stay in the folder', ['a.csv'], ['../b.csv', 'c/../../b.csv', '/b.csv', './a.csv', 'c//b.csv']],
 ])('downloads only %s', (_, needed, others) => {
   const all = [...needed, ...others].toReversed().map((path) => file(path));
-  expect(neededFiles(all, 'a').map(({ path }) => path)).toEqual(needed);
+  expect(neededFiles(all, 'a').files.map(({ path }) => path)).toEqual(needed);
+});
+
+it('names the files that may have rows, but are not downloaded', async () => {
+  const rows = Buffer.from('a,b\n1,0\n2,1\n');
+  const table: RemoteFile = {
+    ...file('train.csv', rows.length),
+    async *read() {
+      yield rows;
+    },
+  };
+  const others = ['test.csv', 'train-2.csv.bz2', 'README.md', '_SUCCESS'].map((path) => file(path));
+  const loaded = await load([table, ...others], await folderWith());
+  const { notes } = await tableOf(loaded.file);
+  expect(notes).toContain('The table is train.csv. Not used: test.csv, train-2.csv.bz2.');
+  await loaded.release();
 });
 
 it('waits for the end of an export', () => {
