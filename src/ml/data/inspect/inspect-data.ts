@@ -11,11 +11,12 @@ import { noImages } from '../images/image-table.ts';
 import { visitImages } from '../images/images.ts';
 import type { ImageHeader } from '../images/picture.ts';
 import { hasWebpBesideTables } from '../images/webp-set.ts';
+import { classNames } from '../names.ts';
 import { readFile, sourceOf } from '../read-file.ts';
 import type { TableSpec } from '../table-spec.ts';
 import { allBut } from '../text/text-columns.ts';
 import { inspectTable } from './inspect-table.ts';
-import { classNames, type Inspection, type InspectOptions } from './inspection.ts';
+import type { Inspection, InspectOptions } from './inspection.ts';
 
 /** Fewer images beside a table only illustrate it. */
 const MIN_IMAGES = 10;
@@ -76,7 +77,7 @@ const labelled = (
   names: readonly string[] | undefined,
 ): Pick<Inspection, 'task' | 'classes' | 'data'> => ({
   task: classes === 0 ? 'regression' : 'classification',
-  classes: classNames(classes, names),
+  classes: classNames(names, names?.length ?? classes),
   data: {},
 });
 

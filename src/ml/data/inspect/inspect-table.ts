@@ -3,6 +3,7 @@ import { suggestArchitecture } from '../bins/suggest-bins.ts';
 import type { ReadContext } from '../dataset.ts';
 import { readTextExamples } from '../examples/text-examples.ts';
 import { sampleTexts } from '../examples/text-sample.ts';
+import { classNames } from '../names.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import { indexOfColumn } from '../text/column-names.ts';
 import { type CsvOptions, noRows, openedTable, readCells } from '../text/csv.ts';
@@ -11,7 +12,7 @@ import { columnsIn, guessLabel } from './column-roles.ts';
 import { dependenceNotes } from './dependent-rows.ts';
 import { hasOverlookedHeader } from './doubtful-headers.ts';
 import { type Guess, guessSettings } from './guess-settings.ts';
-import { classNames, type Inspection, type InspectOptions } from './inspection.ts';
+import type { Inspection, InspectOptions } from './inspection.ts';
 import { checkListLabel, listLabelNotes } from './list-labels.ts';
 import { notesBesideReview, RowReview } from './review-table.ts';
 import { sampleTable } from './sample-table.ts';
@@ -96,7 +97,8 @@ async function inspectRows(
     ...guess,
     kind: wanted.text === undefined ? 'table' : 'texts',
     rows: isSampled ? Math.round((rows * read.rows) / records.length) : read.rows,
-    classes: classNames(read.classes, read.schema?.classes),
+    // `data.classes` can be more than the classes that have a name.
+    classes: classNames(read.schema?.classes, read.schema?.classes?.length ?? read.classes),
     columns: wanted.text ?? read.schema?.columns.map(({ name = '' }) => name) ?? [],
     ...('shape' in read && { shape: read.shape, ...suggestArchitecture(read) }),
     ...(texts && { texts }),

@@ -41,6 +41,3 @@ export interface InspectOptions {
   /** Whether `spec.splitWay` comes from the names of the files, and not from the user. */
   readonly isSplitGuessed?: boolean;
 }
-
-export const classNames = (classes: number, names: readonly string[] | undefined): readonly string[] =>
-  names ?? Array.from({ length: classes }, (_, label) => String(label));

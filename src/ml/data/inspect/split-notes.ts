@@ -3,11 +3,11 @@ import { ENOUGH_GROUPS } from '../content-split.ts';
 import type { Dataset, SplitBy } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { GIVEN_SETS, withoutOverlap } from '../given-split.ts';
-import { listedInFull } from '../names.ts';
+import { classNames, listedInFull } from '../names.ts';
 import { allRows, keysOf } from '../row-keys.ts';
 import type { Rows } from '../split.ts';
 import { MAX_DEFAULT_VALIDATION_ROWS } from '../validation-rows.ts';
-import { classNames, type InspectOptions } from './inspection.ts';
+import type { InspectOptions } from './inspection.ts';
 
 /** Held-out groups are about a fifth of all. */
 const FEW_GROUPS = 25;
@@ -57,7 +57,7 @@ function givenNotes(table: Dataset, sets: Float64Array, isGuessed: boolean): rea
 
   const labelsOf = (rows: Rows): ReadonlySet<number> => new Set(Array.from(rows, (row) => table.labels[row] as number));
   const [trained, tested] = [labelsOf(train), labelsOf(test)];
-  const names = classNames(table.classes, table.schema?.classes);
+  const names = classNames(table.schema?.classes, table.classes);
   const untrainedIn = (labels: Iterable<number>): number[] =>
     [...new Set(labels)].filter((label) => !trained.has(label));
   const shown = (labels: Iterable<number>): string =>
