@@ -15,10 +15,16 @@ export function isText(head: Buffer): boolean {
   const marked = markedEncoding(head);
   const encoding = marked ?? unmarkedUnicode(head);
   if (head.length < 2 || !encoding?.startsWith('utf-16')) return head.every(isAllowed);
-  const text = transcoded(head, encoding);
   // Binary files that happen to start like UTF-16 soon have half of a surrogate pair.
-  if (marked === undefined && text.includes('\uFFFD')) return false;
-  return text.every((byte) => byte === 0 || isAllowed(byte));
+  if (marked === undefined && !isWellFormed(head, encoding)) return false;
+  return transcoded(head, encoding).every((byte) => byte === 0 || isAllowed(byte));
+}
+
+function isWellFormed(head: Buffer, encoding: string): boolean {
+  const units = Buffer.from(head.subarray(0, head.length - (head.length % 2)));
+  const text = (encoding === 'utf-16be' ? units.swap16() : units).toString('utf16le');
+  // The head can end within a pair.
+  return text.replace(/[\uD800-\uDBFF]$/, '').isWellFormed();
 }
 
 /** The error for a file that is text except for some control characters; undefined if it is something else. */

@@ -56,6 +56,7 @@ describe('a table gives the same result', () => {
     ['in UTF-16 without a byte order mark', wide(PLAIN).subarray(2)],
     ['in UTF-16 with Cyrillic, Czech and emoji', wide(PLAIN.replace('a,b,', 'длина,šířka čáry 📏,'))],
     ['the same without a byte order mark', wide(PLAIN.replace('a,b,', 'a,длина 📏,')).subarray(2).swap16()],
+    ['without a byte order mark, but with a lost letter', wide(PLAIN.replace('a,b,', 'a,b\uFFFD,')).subarray(2)],
     [
       'in UTF-16 with returns, and a letter with the byte of a newline',
       wide(PLAIN.replace('a,', '上,').replaceAll('\n', '\r')),
