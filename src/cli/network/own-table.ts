@@ -116,10 +116,11 @@ async function readToSplit(...opened: Parameters<typeof readTable>): ReturnType<
 }
 
 function readAs<T>(model: AgreedModel, own: OwnFileFlags, read: Parameters<typeof withFile<T>>[2], io: Io): Promise<T> {
-  const { data, task } = TrainingSpec.parse(model.spec);
+  const { data, task, learning } = TrainingSpec.parse(model.spec);
   return withFile({ file: own.file, spec: { format: data.format } }, io, async (file, name, _, context) => {
     try {
-      const [spec, reading] = [tableSpecOf(data, task), readingOf(own)];
+      const spec = { ...tableSpecOf(data, task), isPrivate: learning.privacy !== undefined };
+      const reading = readingOf(own);
       return await read(
         file,
         name,

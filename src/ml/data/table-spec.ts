@@ -40,6 +40,8 @@ export interface TableSpec
   readonly splitWay?: SplitWay | undefined;
   /** Present for a validator's own file. */
   readonly own?: OwnReading | undefined;
+  /** Whether the Model has `learning.privacy`. */
+  readonly isPrivate?: boolean | undefined;
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Reads data files into tables of numbers. */
 import { tmpdir } from 'node:os';
-import { hasOwnProbe, type OwnReading, type TaskName } from '../../api/index.ts';
+import { hasOwnProbe, type Learning, type OwnReading, type TaskName } from '../../api/index.ts';
 import type { Dataset, ReadContext } from './dataset.ts';
 import { declaredFeatures } from './declared-features.ts';
 import { declaredScaling } from './declared-schema.ts';
@@ -37,7 +37,13 @@ const BYTE_SCALE = 255;
 
 /** The data files of a learner. */
 export interface DataInit {
-  readonly model: { readonly spec: { readonly data: DataSpec; readonly task?: TaskName | undefined } };
+  readonly model: {
+    readonly spec: {
+      readonly data: DataSpec;
+      readonly task?: TaskName | undefined;
+      readonly learning?: Partial<Learning>;
+    };
+  };
   readonly data: DataFile;
   /** Name of `data`, for messages. Default: the file of the spec's source. */
   readonly dataName?: string | undefined;
@@ -62,7 +68,7 @@ export const noOwnData = (): DataError =>
  * @throws DataError that names the row and the fix
  */
 export async function prepareData(init: DataInit, context: ReadContext): Promise<Tables> {
-  const { data, task } = init.model.spec;
+  const { data, task, learning } = init.model.spec;
   const facts = data.source?.builtin === undefined ? undefined : BUILTIN_DATASETS[data.source.builtin];
   const spec = tableSpecOf({ ...data, missing: data.missing ?? facts?.missing }, task, init.schema);
   const first = hasOwnProbe(data) ? asOwn(spec, init.ownReading) : spec;
@@ -90,10 +96,12 @@ export async function prepareData(init: DataInit, context: ReadContext): Promise
     };
     if (data.partition !== 'own' || hasOwnProbe(data)) return tables;
     if (init.ownData === undefined) throw noOwnData();
+    const { classes, timeUnits } = shared;
+    const isPrivate = learning?.privacy !== undefined;
     const own = await readTable(
       init.ownData,
       OWN_DATA,
-      ownSpec({ ...spec, classes: shared.classes, timeUnits: shared.timeUnits }, shared.schema, init.ownReading),
+      ownSpec({ ...spec, classes, timeUnits, isPrivate }, shared.schema, init.ownReading),
       context,
     );
     if (own.columns !== shared.columns) {

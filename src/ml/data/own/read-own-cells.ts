@@ -1,8 +1,9 @@
 /** Reads a validator's own table by a schema that others have written, and finds cells that would be misread without an error. */
-import type { OwnReading } from '../../../api/index.ts';
 import type { Dataset, ReadContext } from '../dataset.ts';
+import { DataError } from '../errors.ts';
 import { categoryOf, isExtended } from '../features.ts';
 import type { SourceColumn } from '../schema.ts';
+import type { TableSpec } from '../table-spec.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import { nameOfColumn } from '../text/column-names.ts';
 import { type CsvOptions, openedTable, readCells } from '../text/csv.ts';
@@ -11,6 +12,11 @@ import { type DateOrder, dateOf, isListed, isMissing, needsOrder, orderOf } from
 /** With `data.missing`, unknown categories count as empty cells. More than this share of them is worth a warning. */
 const MAX_UNKNOWN_SHARE = 0.1;
 
+const SET_DATES =
+  'Set data.dialect.dates of the ValidatorNode, or --dialect dates= of murmur own-data, to dayFirst or monthFirst.';
+
+type OwnOptions = CsvOptions & Pick<TableSpec, 'own' | 'isPrivate'>;
+
 /** Sees all cells of a column, and then says how to read it. */
 interface ColumnCheck {
   add(cell: string): void;
@@ -18,14 +24,10 @@ interface ColumnCheck {
 }
 
 /** @throws DataError that names the row and the fix */
-export async function readOwnCells(
-  source: CellTable,
-  wanted: CsvOptions & { readonly own?: OwnReading | undefined },
-  context: ReadContext,
-): Promise<Dataset> {
+export async function readOwnCells(source: CellTable, wanted: OwnOptions, context: ReadContext): Promise<Dataset> {
   const { schema, missing = 'refuse' } = wanted;
   const checks = (schema?.columns ?? []).map((column): ColumnCheck | undefined => {
-    if (column.kind === 'date') return dateCheck(column, wanted.own?.dialect?.dates, wanted.dialect?.dates);
+    if (column.kind === 'date') return dateCheck(column, wanted);
     return column.categories && missing !== 'refuse'
       ? categoryCheck(column.categories, wanted, isExtended(column))
       : undefined;
@@ -46,8 +48,13 @@ export async function readOwnCells(
   return { ...table, misfits: found.flatMap((one) => one?.misfit ?? []) };
 }
 
-/** The order is the owner's, else the Model's, else the one that a day above 12 shows, else that of the reference file. */
-function dateCheck(column: SourceColumn, stated: DateOrder | undefined, agreed: DateOrder | undefined): ColumnCheck {
+/**
+ * The order is the owner's, else the Model's, else the one that a day above 12 shows, else that of the reference file.
+ * Differential privacy allows no row to change the features of the others. So a private file cannot choose its order, and is refused if
+ * it shows another one. Stored Models depend on that choice, so it stays for the basic encoding.
+ */
+function dateCheck(column: SourceColumn, { own, dialect, isPrivate }: OwnOptions): ColumnCheck {
+  const [stated, agreed] = [own?.dialect?.dates, dialect?.dates];
   const assumed = agreed ?? column.dates;
   const [days, months] = [new Set<number>(), new Set<number>()];
   let shown: DateOrder | undefined;
@@ -60,13 +67,18 @@ function dateCheck(column: SourceColumn, stated: DateOrder | undefined, agreed: 
       months.add(date.getUTCMonth());
     },
     finish(name) {
-      const dates = stated ?? agreed ?? shown ?? assumed ?? 'monthFirst';
+      const expected = stated ?? assumed ?? 'monthFirst';
+      const dates = stated ?? agreed ?? shown ?? expected;
+      if (isPrivate === true && isExtended(column) && dates !== expected) {
+        throw new DataError(
+          'DataMalformed',
+          `Column ${name} has dates that are ${dates}, but with learning.privacy their order is not taken from private rows. ${SET_DATES}`,
+        );
+      }
       // Monthly dates that are read the wrong way round become the first days of one month.
       const isDoubtful = assumed === undefined ? days.size > 0 : days.size > months.size;
       if ((stated ?? shown) !== undefined || !isDoubtful) return { dates };
-      const misfit =
-        `Column ${name} is read as ${dates}, but has no day above 12, so day and month may be swapped. ` +
-        'Set data.dialect.dates of the ValidatorNode, or --dialect dates= of murmur own-data, to dayFirst or monthFirst.';
+      const misfit = `Column ${name} is read as ${dates}, but has no day above 12, so day and month may be swapped. ${SET_DATES}`;
       return { dates, misfit };
     },
   };

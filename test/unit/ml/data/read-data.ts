@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import type { ModelData } from '../../../../src/api/index.ts';
+import type { Learning, ModelData } from '../../../../src/api/index.ts';
 import type { Dataset } from '../../../../src/ml/data/dataset.ts';
 import { DataError } from '../../../../src/ml/data/errors.ts';
 import type { DataFile } from '../../../../src/ml/data/files/data-file.ts';
@@ -18,19 +18,21 @@ process.once('exit', () => rmSync(scratch, { recursive: true, force: true }));
 
 export interface Given {
   readonly data?: Partial<ModelData>;
+  readonly learning?: Partial<Learning>;
   readonly limits?: Partial<DataLimits>;
 }
 
 /** The tables of a model, with three classes by default. */
 export function tablesOf(
   file: DataFile,
-  { data = {}, limits = {} }: Given = {},
+  { data = {}, learning, limits = {} }: Given = {},
   ownData?: DataFile | undefined,
 ): Promise<Tables> {
   const spec = digitsSpec();
   const model = {
     spec: {
       ...spec,
+      learning: { ...spec.learning, ...learning },
       data: { ...spec.data, source: { claim: { claimName: 'c', path: 'train.bin' } }, classes: 3, ...data },
     },
   };
