@@ -16,6 +16,8 @@ import { type FittedColumn, FOLDS, mostFrequent, type TrainingRows } from './fit
 
 /** Codes, words and effects of all columns must fit into a manifest. */
 const MAX_CODE_BYTES = 768 * 1024;
+/** With fewer groups, one fold could get most of the rows. */
+const MIN_GROUPS = 4 * FOLDS;
 const READ_VALUES = 256 * 1024;
 
 export interface FitCodesOptions {
@@ -39,8 +41,7 @@ export function fitCodes(tables: Tables, { train, hasRepeats, stored }: FitCodes
   const coded = columns.filter(needsEffects).length;
   if (coded === 0) return tables;
   const rows = train.toSorted();
-  const folds = new Uint8Array(shared.rows).fill(FOLDS);
-  for (const row of rows) folds[row] = (mix(FOLDS, hasRepeats ? row : (shared.keys?.[row] ?? row) | 0) >>> 0) % FOLDS;
+  const folds = foldsOf(shared, rows, hasRepeats);
   const starts = startsOf(columns);
   const texts = columns.filter(({ kind }) => kind === 'text');
   const fitted = columns.map((column, i): FittedColumn => {
@@ -58,6 +59,20 @@ export function fitCodes(tables: Tables, { train, hasRepeats, stored }: FitCodes
     shared: { ...viewOf(shared, fitted, folds), notes: [...notes, ...(shared.notes ?? [])] },
     ...(own && { own: viewOf(own, fitted) }),
   };
+}
+
+/**
+ * The fold of each row. If whole groups are held out, a group has one fold. Otherwise, a text or code that all rows of a patient have
+ * would give their label away in training, and tell nothing about a new patient.
+ */
+function foldsOf({ rows, keys, splitBy }: Dataset, train: Rows, hasRepeats: boolean): Uint8Array {
+  const groups = splitBy?.kind === 'group' ? splitBy.values : undefined;
+  const seen = new Set<number | undefined>();
+  const hasManyGroups = groups !== undefined && train.some((row) => seen.add(groups[row]).size >= MIN_GROUPS);
+  const together = hasManyGroups ? groups : hasRepeats ? undefined : keys;
+  const folds = new Uint8Array(rows).fill(FOLDS);
+  for (const row of train) folds[row] = (mix(FOLDS, (together?.[row] ?? row) | 0) >>> 0) % FOLDS;
+  return folds;
 }
 
 /** @param indexes the code of each training row */

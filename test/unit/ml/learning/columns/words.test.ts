@@ -53,6 +53,20 @@ describe('the effects of words', () => {
     expect(rows.filter(({ label }, row) => Number(sums[row]! > median) === label).length).toBeLessThan(0.62 * 400);
   });
 
+  it('do not give a training row the label of its group', async () => {
+    const random = seeded(1);
+    const patients = tickets(100).map(({ comment }, id) => ({
+      comment: `${comment} p${id}`,
+      label: Number(random() < 0.5),
+    }));
+    const rows = patients.flatMap(({ comment, label }) => [1, 2, 3, 4, 5].map((visit) => ({ comment, visit, label })));
+    const values = Float64Array.from(rows.keys(), (row) => Math.floor(row / 5));
+    const table = fitted({ ...(await read(rows)), splitBy: { kind: 'group', values } }, allRows({ rows: 500 }));
+    const sums = table.read(allRows(table)).filter((_, at) => at % table.columns === 0);
+    const median = sums.toSorted()[250]!;
+    expect(rows.filter(({ label }, row) => Number(sums[row]! > median) === label).length).toBeLessThan(0.7 * 500);
+  });
+
   it('give a held-out row the features that it gets in a request, also with gaps and two texts', async () => {
     const rows = ROWS.map((row, i) => ({ title: ['', 'NA', 'late again', `t${i}`][i % 4]!, ...row }));
     const table = fitted(await read(rows, { words: ['comment', 'title'] }));
