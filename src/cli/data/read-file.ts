@@ -57,6 +57,8 @@ export function specOf(flags: ReadingFlags): TableSpec {
       '--words is for a model of a table, and --text and --base for a pretrained one.',
       'Choose one way.',
     );
+  if (flags.words !== undefined && flags.columnEncoding === 'basic')
+    throw usageError('--column-encoding basic has no words.', 'Leave out that flag, or --words.');
   const dialect = dialectOf(flags.dialect);
   const source = { claim: { claimName: 'data', path: 'data' } };
   const given = {

@@ -192,6 +192,12 @@ export function ranksOf(numbers: readonly number[]): readonly number[] {
   return numbers.map((value) => places.get(value) ?? []).map(({ 0: first = 0, length }) => first + length / 2);
 }
 
+/** Whether a text is there for one class and missing for the other, as a reason for cancelling is. */
+export function leaksByGaps({ name, cells }: SampledColumn, label: SampledColumn): boolean {
+  const isFilled = cells.map((cell) => (cell === '' ? '' : '1'));
+  return leaks(new SampledColumn(name, isFilled, 'point'), label, false);
+}
+
 /** Whether a column restates the label, by its values or by where it has none. */
 export function leaks(column: SampledColumn, label: SampledColumn, isRegression: boolean): boolean {
   if (isRegression) return isMonotonic(column.numbers, label.numbers);

@@ -7,19 +7,17 @@ import { SEVERAL_LABELS_ADVICE, severalLabelsIn } from '../several-labels.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import type { TableRecord } from '../text/cells.ts';
 import { columnFor } from '../text/column-names.ts';
-import { escapeInvisible } from '../text/control-characters.ts';
 import type { Layout } from '../text/layout.ts';
-import { columnsIn, leaks, namesOf, type SampledColumn, SENTENCE_WORDS } from './column-roles.ts';
+import { columnsIn, leaks, leaksByGaps, namesOf, type SampledColumn, SENTENCE_WORDS } from './column-roles.ts';
 import { taskNotes } from './doubtful-task.ts';
 import type { Inspection, InspectOptions } from './inspection.ts';
 import { tellsLabel } from './tells-label.ts';
 import { constantNotes } from './unused-columns.ts';
+import { wordColumns, wordNotes } from './word-columns.ts';
 
 const TITLE_WORDS = 3;
 /** A table with more features than this besides its texts gets no pretrained model. */
 const MAX_BESIDE_TEXTS = 3;
-/** As many as `data.words` can name. */
-const MAX_WORD_COLUMNS = 16;
 const MAX_DROPPED_SHARE = 0.1;
 
 export type Guess = Pick<Inspection, 'task' | 'data' | 'leaks' | 'notes'>;
@@ -69,11 +67,11 @@ export function guessSettings(
   const texts = isText && (spec.text ?? spec.words) === undefined ? textColumns(table.name, features) : [];
   // The Model of an invitation has a schema, which cannot have words.
   const canUseWords = isExtended && options.isForInvitation !== true;
+  const wanted = layout.features.filter((at) => kept.includes(at) && !stated.includes(at)).map(columnAt);
   const hasTellingColumn = (): boolean => {
     const usable = features.filter((one) => !texts.includes(one) && (!textual.includes(one) || coded.includes(one)));
     // A copy of the label, such as its name beside its number, is no reason to give up the pretrained model.
     const honest = usable.filter((one) => !leaks(one, label, isRegression));
-    const wanted = kept.filter((at) => layout.features.includes(at)).map(columnAt);
     return [...honest, ...wanted].some((one) => tellsLabel(one, label, isRegression));
   };
   const isTextAlone = texts.length > 0 && (isPretrained === true || !canUseWords || !hasTellingColumn());
@@ -81,11 +79,21 @@ export function guessSettings(
   if (text !== undefined)
     return { task, data: { label: label.name, text: [...text], missing: spec.missing ?? 'drop' }, notes: doubts };
 
+  const mayHaveWords = ({ name }: SampledColumn): boolean => canUseWords && !spec.categories?.includes(name);
   const isPhrase = (one: SampledColumn): boolean =>
-    textual.includes(one) && !coded.includes(one) && !identifiers.includes(one.name) && one.hasWords(TITLE_WORDS);
-  const worded = features
-    .filter((one) => canUseWords && (texts.includes(one) || isPhrase(one)) && !spec.categories?.includes(one.name))
-    .slice(0, MAX_WORD_COLUMNS - stated.length);
+    one.hasWords(TITLE_WORDS) && one.isFreeText && !identifiers.includes(one.name) && !one.hasCodes(share);
+  const candidates = features.filter((one) => mayHaveWords(one) && (texts.includes(one) || isPhrase(one)));
+  // With drop or refuse, a remark that most rows lack would cost these rows.
+  const costsNoRows = (one: SampledColumn): boolean => (spec.missing ?? 'fill') === 'fill' || !one.cells.includes('');
+  const given = [...new Set(stated)].map(columnAt);
+  const worded = wordColumns({
+    stated: given,
+    kept: wanted.filter((one) => mayHaveWords(one) && isPhrase(one)),
+    found: candidates.filter((one) => texts.includes(one) || costsNoRows(one)),
+  });
+  const keptNames = namesOf(kept.map(columnAt));
+  const leaking = worded.filter((one) => !isRegression && !keptNames.includes(one.name) && leaksByGaps(one, label));
+  const alone = isText ? texts : sentences.filter((one) => worded.includes(one)).slice(0, 1);
   const asCodes = coded.filter((one) => !worded.includes(one));
   const unused = textual.filter((one) => !coded.includes(one) && !worded.includes(one));
   const used = features.filter((one) => !unused.includes(one) && !worded.includes(one));
@@ -98,10 +106,10 @@ export function guessSettings(
       label: label.name,
       ignore: extended(spec.ignore, unused),
       categories,
-      words: extended(spec.words, worded),
+      words: extended(spec.words, worded.slice(given.length)),
       missing,
     }),
-    leaks: namesOf(used.filter((one) => leaks(one, label, isRegression))),
+    leaks: namesOf([...used.filter((one) => leaks(one, label, isRegression)), ...leaking]),
     notes: [
       ...doubts,
       ...(unused.length === 0
@@ -110,7 +118,11 @@ export function guessSettings(
       ...(asCodes.length === 0 || options.isForInvitation === true
         ? []
         : [`Used as codes, by the labels that each has in the training rows: ${listedInFull(namesOf(asCodes))}.`]),
-      ...textNotes(worded, spec.words === undefined ? (isText ? texts : sentences.slice(0, 1)) : []),
+      ...wordNotes({
+        worded,
+        leftOut: unused.filter((one) => candidates.includes(one)),
+        alone: given.length > 0 ? [] : alone,
+      }),
       ...(codes.length === 0
         ? []
         : [
@@ -120,16 +132,6 @@ export function guessSettings(
       ...(share < 1 ? [] : constantNotes(used)),
     ],
   };
-}
-
-/** @param alone the columns that a pretrained model would read */
-function textNotes(worded: readonly SampledColumn[], alone: readonly SampledColumn[]): readonly string[] {
-  const names = escapeInvisible(namesOf(alone).join(','));
-  const used =
-    worded.length === 0 ? [] : [`Used by their words, beside the other columns: ${listedInFull(namesOf(worded))}.`];
-  const advice =
-    alone.length === 0 ? [] : [`To learn from the text alone, with a pretrained model, set data.text to ${names}.`];
-  return used.length + advice.length === 0 ? [] : [[...used, ...advice].join(' ')];
 }
 
 /** The columns with codes, without those that have more of them than validators take. */

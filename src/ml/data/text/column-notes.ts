@@ -112,11 +112,13 @@ export function leakNotes(
     next += width;
     const valueAt = (row: number): number => {
       const at = row * table.columns + start;
+      // The first feature of a text counts its words, and the last one says whether it is empty.
+      if (column.kind === 'text') return features[at + width - 1] ?? 0;
       return column.categories === undefined ? (features[at] ?? 0) : features.subarray(at, at + width).indexOf(1);
     };
     // The feature of a code is its index, which is no quantity.
     if (column.codes !== undefined && table.classes === 0) continue;
-    if (column.kind === 'text') continue;
+    if (column.kind === 'text' && column.empty !== 'feature') continue;
     if (notes.length === MAX_LEAKS || !restates(valueAt, labels)) continue;
     notes.push(
       `Column ${nameOf(i)} gives away the label in all ${count} rows that were checked. If it is not known at prediction time, add it to data.ignore.`,

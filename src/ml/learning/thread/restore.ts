@@ -170,15 +170,12 @@ function checkSpec({ task = 'classification', data, learning }: LearnableModelSp
       );
   }
   const columns = pulled.schema?.columns ?? [];
+  const names = columns.map(({ name = '' }) => name);
+  const hasWords = columns.some(({ kind }) => kind === 'text');
   for (const name of data.words ?? []) {
-    const kind =
-      columns[
-        indexOfName(
-          columns.map((one) => one.name ?? ''),
-          name,
-        )
-      ]?.kind ?? 'text';
-    if (kind !== 'text' || columns.every((one) => one.kind !== 'text'))
+    // A column that the spec names by its number is not found.
+    const column = columns[indexOfName(names, name)];
+    if (column === undefined ? !hasWords : column.kind !== 'text')
       throw new ModelError(
         `The model of architecture.from does not take the words of "${name}". Remove it from data.words.`,
       );

@@ -34,7 +34,7 @@ it('finds a number that matters for a quantity', async () => {
 
 it('says how to learn from the text alone, and that works', async () => {
   expect((await inspect(ROWS)).notes).toContain(
-    'Used by their words, beside the other columns: comment. To learn from the text alone, with a pretrained model, set --text to comment.',
+    'To learn from the text alone, with a pretrained model, set --text to comment.',
   );
   expect((await inspect(ROWS, { text: ['comment'] })).kind).toBe('texts');
 });
@@ -54,6 +54,45 @@ it.each([
   const earlier = TrainingSpec.parse({ ...spec, data: { source: { configMap: { name: 'a' } }, ...spec.data } });
   const found = await inspect(ROWS, {}, { earlier });
   expect([found.columns, found.data.words]).toEqual([columns, undefined]);
+});
+
+const wide = (others: (row: Row, at: number) => Row): Row[] =>
+  withColumns((row, at) => ({ a: noise(), b: noise(), c: noise(), d: noise(), ...others(row, at) }));
+
+it('uses the words of names and addresses only if asked to, and says who sees words', async () => {
+  const rows = wide((_, at) => ({
+    customer: `Anna Maria Mill${at}`,
+    address: `flat ${at} of the old mill in north street`,
+    title: `a red box${at}`,
+  }));
+  const { data, notes } = await inspect(rows);
+  expect(data).toMatchObject({ words: ['comment', 'title'], ignore: ['customer', 'address'] });
+  expect(notes.join()).toContain('Whoever may pull a version sees the words that 3 or more rows have');
+  expect(notes).toContain('To use the words of customer, address, set --words to comment,title,customer,address.');
+  const words = ['comment', 'title', 'customer', 'address'];
+  expect((await inspect(rows, { words })).data.words).toEqual(words);
+});
+
+it('adds no text to those of --words, so that the same command fits the Model later', async () => {
+  const rows = wide(({ comment }) => ({ answer: comment! }));
+  expect((await inspect(rows, { words: ['comment'] })).data).toMatchObject({ words: ['comment'], ignore: ['answer'] });
+});
+
+it('stops at a text that only one class has, and uses its words with --keep', async () => {
+  const rows = wide(() => ({})).map((row, at) => ({ ...row, comment: at % 2 ? row.comment! : '', label: at % 2 }));
+  await expect(inspect(rows)).rejects.toThrow('can be read off comment');
+  const { data, notes } = await inspect(rows, { keep: ['comment'] });
+  expect(data.words).toEqual(['comment']);
+  expect(notes.join()).toContain('Column comment gives away the label');
+});
+
+it.each(['drop', 'refuse'] as const)('loses no rows to a text with gaps with --missing %s', async (missing) => {
+  const rows = wide(({ comment }, at) => ({ comment: at % 4 === 0 ? comment! : '' }));
+  expect(await inspect(rows, { missing })).toMatchObject({ rows: 200, data: { ignore: ['comment'] } });
+});
+
+it('refuses --words with the basic encoding', async () => {
+  await expect(inspect(ROWS, { words: ['comment'], columnEncoding: 'basic' })).rejects.toThrow('basic has no words');
 });
 
 it('refuses --words beside --text', async () => {
