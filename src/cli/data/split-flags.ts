@@ -1,4 +1,4 @@
-/** What `--group` and `--time` of `murmur data` change in how a table is read, and in the Model. Pure. */
+/** What `--group` and `--time` change in how a table is read, and in the Model. Pure. */
 import { splitWayOf } from '../../api/index.ts';
 import { usageError } from '../../client/errors.ts';
 import type { TableSpec } from '../../ml/data/index.ts';
@@ -8,15 +8,27 @@ export interface SplitFlags {
   readonly time?: string;
 }
 
-/** The column of the groups is no feature. New groups have other names, and a schema would have to list those of patients. */
 export function withSplit(spec: TableSpec, { group, time }: SplitFlags): TableSpec {
   const splitWay = splitWayOf({ group, time });
   if (splitWay === undefined) return spec;
-  // The reader refuses a group that is the label. Beside texts, no column is a feature.
-  const others = [spec.label, ...(spec.ignore ?? [])].map((name) => name?.toLowerCase());
-  if (group === undefined || spec.text !== undefined || others.includes(group.toLowerCase()))
-    return { ...spec, splitWay };
-  return { ...spec, splitWay, ignore: [...(spec.ignore ?? []), group] };
+  const ignore = ignoredWithGroup(spec, group);
+  return { ...spec, splitWay, ...(ignore && { ignore }) };
+}
+
+/**
+ * The columns to leave out. That of the groups is no feature, unless the user keeps it: new groups have other names, and a schema would
+ * have to list those of patients.
+ */
+export function ignoredWithGroup(
+  { label, text, ignore }: Pick<TableSpec, 'label' | 'text' | 'ignore'>,
+  group: string | undefined,
+  keep: readonly string[] = [],
+): TableSpec['ignore'] {
+  // Beside texts, no column is a feature.
+  if (group === undefined || text !== undefined) return ignore;
+  // The reader refuses a group that is the label.
+  const isSettled = [label, ...(ignore ?? []), ...keep].some((name) => name?.toLowerCase() === group.toLowerCase());
+  return isSettled ? ignore : [...(ignore ?? []), group];
 }
 
 /** For data that have neither groups nor times. */

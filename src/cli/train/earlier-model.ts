@@ -50,7 +50,7 @@ export function specToContinue(model: Model, flags: Flags): TrainingSpec {
     ['--network', flags.network, spec.network],
     ['--label', flags.label, spec.data.label],
     ['--text', flags.text, spec.data.text],
-    ['--words', flags.words, spec.data.words],
+    ['--words', hasWords(spec, flags.words) ? undefined : flags.words, spec.data.words],
     ['--column-encoding', flags.columnEncoding, spec.data.columnEncoding ?? 'basic'],
     ['--test-rows', flags.testRows, spec.data.split.testRows],
     ...loraFieldsOf(flags)
@@ -63,6 +63,10 @@ export function specToContinue(model: Model, flags: Flags): TrainingSpec {
   }
   return spec;
 }
+
+/** The Model can have further columns of words, since `--keep` adds those that are texts. */
+const hasWords = ({ data }: TrainingSpec, columns: readonly string[] = []): boolean =>
+  columns.every((column) => data.words?.some((one) => one.toLowerCase() === column.toLowerCase()));
 
 /** With audits and a schedule, epochs count from a Model's first step, so a new file would not be learned without more. @throws CommandError */
 export function checkAuditedEpochs({ metadata, spec, status }: Model, upload: string, { epochs = 0 }: LoraFlags): void {

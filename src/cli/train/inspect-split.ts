@@ -11,6 +11,7 @@ import {
   inspectData,
   type ReadContext,
 } from '../../ml/data/index.ts';
+import { ignoredWithGroup } from '../data/split-flags.ts';
 import { type HeldOutFlags, wayOfFlags } from './held-out.ts';
 
 type Options = Parameters<typeof inspectData>[2];
@@ -21,8 +22,6 @@ interface OpenFile {
   readonly name: string;
   readonly flags: HeldOutFlags;
 }
-
-const isSame = (a: string | undefined, b: string): boolean => a?.toLowerCase() === b.toLowerCase();
 
 /** An existing Model keeps its way. A new one gets that of the flags, or else the sets that the data come with. @throws DataError, CommandError */
 export async function inspectSplit(file: OpenFile, options: Options, context: ReadContext): Promise<Found> {
@@ -61,12 +60,8 @@ async function inspectWith(
   options: Options,
   context: ReadContext,
 ): Promise<Found> {
-  const { spec, keep = [] } = options;
-  const { group } = flags;
-  // New groups have other names, so these say nothing about them. The reader refuses a group that is the label.
-  const isLeftOut =
-    group !== undefined && ![...keep, ...(spec.ignore ?? []), spec.label].some((one) => isSame(one, group));
-  const ignore = isLeftOut ? [...(spec.ignore ?? []), group] : spec.ignore;
+  const { spec, keep } = options;
+  const ignore = ignoredWithGroup(spec, flags.group, keep);
   const found = await inspectData(data, name, { ...options, spec: { ...spec, ignore, splitWay } }, context);
   if (found.kind === 'table') return { ...found, splitWay, data: { ...(ignore && { ignore }), ...found.data } };
   if (found.kind === 'texts' || (found.kind === 'images' && splitWay.kind === 'given')) return { ...found, splitWay };

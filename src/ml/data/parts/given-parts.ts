@@ -32,7 +32,8 @@ export function givenSetOf(path: string): GivenSet | undefined {
 export const noGivenSets = (name: string): DataError =>
   new DataError(
     'DataMalformed',
-    `data.split.given needs a folder or an archive with tables such as train.csv and test.csv, or with images in folders such as train/cat and test/cat, but ${name} is none.`,
+    `data.split.given needs a folder or an archive with tables such as train.csv and test.csv, or with images in folders such as train/cat and test/cat, but ${name} is none. ` +
+      'In a bucket or on a hub, the files must be in one archive.',
   );
 
 /** The parts of all sets. Undefined unless there are tables both for training and for testing. @throws DataError */

@@ -72,6 +72,16 @@ describe('the flags for held-out rows', () => {
   });
 });
 
+it('an existing Model goes on with --words if it has these columns among its words', async () => {
+  const model = Model.parse(parse((await onRows(PRICES, '--time', 'day')).out));
+  const worded = Model.parse({
+    ...model,
+    spec: { ...model.spec, data: { ...model.spec.data, words: ['Title', 'body'] } },
+  });
+  expect(specToContinue(worded, { file: 'new.csv', words: ['title'] })).toBe(worded.spec);
+  expect(() => specToContinue(worded, { file: 'new.csv', words: ['remark'] })).toThrow('has --words Title,body');
+});
+
 describe('given sets', () => {
   const LABELLED: Columns = { heat: noise, volume: noise, y: (row) => row % 2 };
   const FEW_INPUTS: Columns = { shade: (row) => 'xyz'[row % 3], size: (row) => 'sm'[row % 2], y: noise };
