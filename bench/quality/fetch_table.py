@@ -1,6 +1,7 @@
 """fetch_table.py PATH [REQUIREMENT]: prints the rows of a CSV file as JSON. The file may be compressed.
 
-With a requirement, PATH lies in that Python package. Its wheel is kept in the virtual environment, and is not installed.
+With a requirement, PATH lies in that Python package. Its wheel is kept in the virtual environment,
+and is not installed.
 """
 
 import bz2

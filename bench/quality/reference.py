@@ -1,4 +1,7 @@
-"""Trains scikit-learn with its defaults on a fleet's rows, which are JSON on standard input. Prints accuracy or R² on the test rows."""
+"""Trains scikit-learn with its defaults on a fleet's rows, which are JSON on standard input.
+
+Prints accuracy or R² on the test rows.
+"""
 
 import json
 import sys
