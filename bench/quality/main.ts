@@ -4,16 +4,17 @@ import { join } from 'node:path';
 import { grid } from '../figures.ts';
 import { commandLine, wholeNumber } from '../parts.ts';
 import { measure, type Run } from './one-run.ts';
-import { cellsOf, TUNING, UNSEEN } from './public-tables.ts';
+import { cellsOf, TUNING, UNSEEN, VARIANTS } from './public-tables.ts';
 import { installAutoGluon, installScikitLearn } from './reference.ts';
 
-const TABLES = { ...UNSEEN, ...TUNING };
+const TABLES = { ...UNSEEN, ...VARIANTS, ...TUNING };
 const HELP = `Measures murmur train on public tables beside HistGradientBoosting and a linear model, and whether the metric that it
 reports holds on rows that it never got. It needs python3.
 
     npm run bench -- quality [TABLE...] [--seed N] [--runs N] [--autogluon]
 
   TABLE        default: ${Object.keys(UNSEEN).join(', ')}
+               variants of these: ${Object.keys(VARIANTS).join(', ')}
                used for tuning: ${Object.keys(TUNING).join(', ')}
   --seed N     chooses the fresh half of the rows in the first run (default 101)
   --runs N     number of runs, each with the next seed (default 3)
