@@ -137,6 +137,7 @@ const SCHEMA: Readonly<Record<string, Sample>> = {
   classes: { valid: [['a', 'b', 'c']], nonsense: [['a'], ['a', '']], alongside: withSchema },
   'target.offset': { ...signed, alongside: withTarget },
   'target.factor': { ...signed, alongside: withTarget },
+  'target.nonNegative': { valid: [true], alongside: { ...withTarget, 'data.columnEncoding': 'extended' } },
 };
 
 const sentFile = { node: 'west', cid: `bafyrei${'a'.repeat(52)}` };
