@@ -20,7 +20,7 @@ describe('the fresh rows of the quality benchmark', () => {
     const { given, fresh } = divided(CELLS, { ...TABLE, group: 'patient' }, 1);
     const patients = new Set(columnOf(fresh, 1));
     expect(patients.size).toBe(5);
-    expect(patients.isDisjointFrom(new Set(columnOf(given, 1)))).toBe(true);
+    expect(columnOf(given, 1).filter((patient) => patients.has(patient))).toEqual([]);
   });
 
   it('are the later ones', () => {
