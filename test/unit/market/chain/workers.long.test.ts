@@ -56,6 +56,8 @@ describe('the client of Workers, beside the contracts of 0.3.0,', () => {
     const pay = (total: bigint) => keys.map((key): Call => ({ do: 'payWorker', contract, key, total }));
     const [before, sender] = [await tokensOf(lender), newSender()];
     expect(await step(sender, ...pay(5n))).toEqual(['Waiting', 'Waiting']);
+    // The approval must be mined before the snapshot. Two payments make it final, and no reorganization undoes a final block.
+    await anvil.request('evm_mine');
     const snapshot = await anvil.request('evm_snapshot');
     await expect.poll(() => step(sender, ...pay(5n)), { timeout: patient(10_000) }).toEqual(['Mined', 'Mined']);
     await anvil.request('evm_revert', snapshot);
