@@ -70,7 +70,8 @@ export async function inspectFile(
     inspectSplit({ data, name, flags }, options, { ...context, onProgress: watch }).catch((error: unknown) => {
       if (!(error instanceof DataError)) throw error;
       const lines = error instanceof Refusal ? [error.summary, ...error.problems] : [error.message];
-      throw failed(lines.map(inFlags).join('\n- '));
+      const advised = earlier === undefined ? lines : lines.map(forExistingModel);
+      throw failed(advised.map(inFlags).join('\n- '));
     }),
   );
   const { rows, classes, leaks = [] } = found;
@@ -102,6 +103,13 @@ export async function inspectFile(
   const notes = found.notes.filter((note) => note !== numbering).map(inFlags);
   return { ...found, data: { ...given, ...found.data }, notes };
 }
+
+/** A Model that exists keeps the columns of its labels, texts, groups and times, so it refuses a flag that names another. */
+const forExistingModel = (message: string): string =>
+  message.replace(
+    /Set data\.(label|text|words|split\.group|split\.time) to one of them\./,
+    'The Model needs that column. Give it this name in the file, or train a new Model with another --name.',
+  );
 
 /** Replaces the fields of a Model in a message with the flags that set them. */
 export const inFlags = (message: string): string =>

@@ -56,6 +56,18 @@ it.each([
   expect([found.columns, found.data.words]).toEqual([columns, undefined]);
 });
 
+it.each([
+  ['comment', { data: { columnEncoding: 'extended', words: ['comment'] } }],
+  ['comment', { architecture: { pretrained: { hub: 'a/b' } }, data: { text: ['comment'] } }],
+  ['label', { data: { label: 'label', ignore: ['comment'] } }],
+  ['amount', { data: { ignore: ['comment'], split: { time: 'amount' } } }],
+])('asks for the column %s under its name if a Model that exists needs it, and that works: %#', async (name, spec) => {
+  const earlier = TrainingSpec.parse({ ...spec, data: { source: { configMap: { name: 'a' } }, ...spec.data } });
+  const renamed = ROWS.map(({ [name]: cell, ...others }) => ({ other: cell!, ...others }));
+  await expect(inspect(renamed, {}, { earlier })).rejects.toThrow(/has no column .* Give it this name in the file/);
+  expect((await inspect(ROWS, {}, { earlier })).rows).toBe(ROWS.length);
+});
+
 const wide = (others: (row: Row, at: number) => Row): Row[] =>
   withColumns((row, at) => ({ a: noise(), b: noise(), c: noise(), d: noise(), ...others(row, at) }));
 
