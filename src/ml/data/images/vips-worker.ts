@@ -39,8 +39,9 @@ const pagesOf = (mebibytes: number): number => (mebibytes * 1024 * 1024) / PAGE_
 /** What wasm-vips starts with. A page takes memory only when it is written. */
 const INITIAL_PAGES = pagesOf(256);
 /**
- * Lossless WebP data can fill all that there is, whatever their header says. Other images cannot, and for a large one the allocator reserves twice
- * what it writes. Which files are unreadable depends on these limits, so they must stay.
+ * The lower limit is for small images and for lossless WebP, whose data can fill all the memory that there is, whatever their header says.
+ * The higher one is for other large images. Their header bounds what they write, but the allocator reserves twice as much.
+ * Which files are unreadable depends on these limits, so they must stay.
  */
 const MAX_PAGES = pagesOf((workerData as VipsOptions).isRoomy ? 1024 : 336);
 /** If an image needs less, the memory can grow by what it asks for. So one that fails before any growth is damaged. */

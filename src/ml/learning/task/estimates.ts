@@ -96,6 +96,9 @@ function logitIntervalOf({ value, low, high }: Required<Estimate>): Interval | u
  * An interval that reaches further to the side to which single rows pull the value. It is the score interval for a variance that grows
  * towards that side, as that of a count does. So if three rows make all of a loss, it ends at about three times that loss, just as a
  * count of 3 can come from a mean of 8.8. No side grows more than 2.4 times.
+ *
+ * If an end is `x` symmetric radii away from the value, the variance there is `1 + 2 * shift * x` times that at the value. So `x` solves
+ * `x² = 1 + 2 * shift * x`, which gives `shift + hypot(1, shift)`.
  * @param rows how many independent rows the value is worth
  */
 function skewedIntervalOf(
