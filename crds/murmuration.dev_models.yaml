@@ -2425,9 +2425,9 @@ spec:
               type: object
               properties:
                 observedGeneration:
-                  description: Generation of the object that this status is about.
+                  description: Generation of the object that this status is about. It is -1 until the operator has seen the object.
                   type: integer
-                  minimum: 0
+                  minimum: -1
                   format: int64
                 conditions:
                   maxItems: 16
@@ -3100,9 +3100,9 @@ spec:
                   type: object
                   properties:
                     policy:
+                      description: "Which weights answer: best, latest or pinned."
                       type: string
                       maxLength: 16
-                      description: "Which weights answer: best, latest or pinned."
                     defaultVersion:
                       description: "What an unset spec.serving.version means for this Model: best or latest."
                       type: string
@@ -3148,8 +3148,6 @@ spec:
                       description: URL for predictions inside the cluster.
                       type: string
                       maxLength: 512
-                  required:
-                    - policy
                 code:
                   description: The run of spec.code.
                   type: object
@@ -3691,6 +3689,10 @@ spec:
                     - ready
                     - total
                     - summary
+              default:
+                observedGeneration: -1
+                serving:
+                  defaultVersion: best
           required:
             - spec
           x-kubernetes-validations:

@@ -183,9 +183,9 @@ spec:
               type: object
               properties:
                 observedGeneration:
-                  description: Generation of the object that this status is about.
+                  description: Generation of the object that this status is about. It is -1 until the operator has seen the object.
                   type: integer
-                  minimum: 0
+                  minimum: -1
                   format: int64
                 conditions:
                   maxItems: 16
@@ -384,6 +384,8 @@ spec:
                   required:
                     - since
                     - lost
+              default:
+                observedGeneration: -1
           required:
             - spec
           x-kubernetes-validations:

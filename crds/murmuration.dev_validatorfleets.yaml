@@ -870,9 +870,9 @@ spec:
               type: object
               properties:
                 observedGeneration:
-                  description: Generation of the object that this status is about.
+                  description: Generation of the object that this status is about. It is -1 until the operator has seen the object.
                   type: integer
-                  minimum: 0
+                  minimum: -1
                   format: int64
                 conditions:
                   maxItems: 16
@@ -1085,6 +1085,8 @@ spec:
                     - since
                     - to
                     - before
+              default:
+                observedGeneration: -1
           required:
             - spec
           x-kubernetes-validations:

@@ -794,9 +794,9 @@ spec:
               type: object
               properties:
                 observedGeneration:
-                  description: Generation of the object that this status is about.
+                  description: Generation of the object that this status is about. It is -1 until the operator has seen the object.
                   type: integer
-                  minimum: 0
+                  minimum: -1
                   format: int64
                 conditions:
                   maxItems: 16
@@ -1219,6 +1219,8 @@ spec:
                     - id
                     - publicKey
                     - model
+              default:
+                observedGeneration: -1
           required:
             - spec
           x-kubernetes-validations:

@@ -794,9 +794,9 @@ spec:
               type: object
               properties:
                 observedGeneration:
-                  description: Generation of the object that this status is about.
+                  description: Generation of the object that this status is about. It is -1 until the operator has seen the object.
                   type: integer
-                  minimum: 0
+                  minimum: -1
                   format: int64
                 conditions:
                   maxItems: 16
@@ -1219,6 +1219,8 @@ spec:
                     - id
                     - publicKey
                     - model
+              default:
+                observedGeneration: -1
           required:
             - spec
           x-kubernetes-validations:
@@ -2100,9 +2102,9 @@ spec:
               type: object
               properties:
                 observedGeneration:
-                  description: Generation of the object that this status is about.
+                  description: Generation of the object that this status is about. It is -1 until the operator has seen the object.
                   type: integer
-                  minimum: 0
+                  minimum: -1
                   format: int64
                 conditions:
                   maxItems: 16
@@ -2315,6 +2317,8 @@ spec:
                     - since
                     - to
                     - before
+              default:
+                observedGeneration: -1
           required:
             - spec
           x-kubernetes-validations:
@@ -4751,9 +4755,9 @@ spec:
               type: object
               properties:
                 observedGeneration:
-                  description: Generation of the object that this status is about.
+                  description: Generation of the object that this status is about. It is -1 until the operator has seen the object.
                   type: integer
-                  minimum: 0
+                  minimum: -1
                   format: int64
                 conditions:
                   maxItems: 16
@@ -5426,9 +5430,9 @@ spec:
                   type: object
                   properties:
                     policy:
+                      description: "Which weights answer: best, latest or pinned."
                       type: string
                       maxLength: 16
-                      description: "Which weights answer: best, latest or pinned."
                     defaultVersion:
                       description: "What an unset spec.serving.version means for this Model: best or latest."
                       type: string
@@ -5474,8 +5478,6 @@ spec:
                       description: URL for predictions inside the cluster.
                       type: string
                       maxLength: 512
-                  required:
-                    - policy
                 code:
                   description: The run of spec.code.
                   type: object
@@ -6017,6 +6019,10 @@ spec:
                     - ready
                     - total
                     - summary
+              default:
+                observedGeneration: -1
+                serving:
+                  defaultVersion: best
           required:
             - spec
           x-kubernetes-validations:
@@ -6208,9 +6214,9 @@ spec:
               type: object
               properties:
                 observedGeneration:
-                  description: Generation of the object that this status is about.
+                  description: Generation of the object that this status is about. It is -1 until the operator has seen the object.
                   type: integer
-                  minimum: 0
+                  minimum: -1
                   format: int64
                 conditions:
                   maxItems: 16
@@ -6409,6 +6415,8 @@ spec:
                   required:
                     - since
                     - lost
+              default:
+                observedGeneration: -1
           required:
             - spec
           x-kubernetes-validations:
@@ -6828,9 +6836,9 @@ spec:
               type: object
               properties:
                 observedGeneration:
-                  description: Generation of the object that this status is about.
+                  description: Generation of the object that this status is about. It is -1 until the operator has seen the object.
                   type: integer
-                  minimum: 0
+                  minimum: -1
                   format: int64
                 conditions:
                   maxItems: 16
@@ -7297,6 +7305,8 @@ spec:
                     - deposited
                     - earned
                     - jobs
+              default:
+                observedGeneration: -1
           required:
             - spec
           x-kubernetes-validations:
@@ -7403,9 +7413,9 @@ spec:
               type: object
               properties:
                 observedGeneration:
-                  description: Generation of the object that this status is about.
+                  description: Generation of the object that this status is about. It is -1 until the operator has seen the object.
                   type: integer
-                  minimum: 0
+                  minimum: -1
                   format: int64
                 conditions:
                   maxItems: 16

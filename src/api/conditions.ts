@@ -161,6 +161,8 @@ export const REASONS = {
   ImagePullFailed: 'ImagePullFailed',
   /** The scheduler has found no node for the pod. */
   Unschedulable: 'Unschedulable',
+  /** A scheduling gate holds the pod back, for example until a queue has quota for it. The message names the gate. */
+  SchedulingGated: 'SchedulingGated',
   /** No node has a free GPU of the requested kind. */
   NoGpuFree: 'NoGpuFree',
   /** A GPU was asked for, but the validator computes on the CPU. */
@@ -486,9 +488,21 @@ export function readyText(ready: Pick<Condition, 'status' | 'reason'> | undefine
   return `${ready.status === 'False' ? 'no' : 'unknown'}: ${ready.reason}`;
 }
 
+/** The `observedGeneration` that the API server gives a new object. Helm and Flux would take one without a status for healthy. */
+export const UNOBSERVED = -1;
+
+/** The status that the operator has written; undefined while an object has none, or only the default one. */
+export const writtenStatus = <Status extends { readonly observedGeneration?: number | undefined }>(object: {
+  readonly status?: Status | undefined;
+}): Status | undefined => (object.status?.observedGeneration === UNOBSERVED ? undefined : object.status);
+
 /** Fields in the status of every kind. */
 export const statusBase = {
-  observedGeneration: z.int().min(0).optional().describe('Generation of the object that this status is about.'),
+  observedGeneration: z
+    .int()
+    .min(UNOBSERVED)
+    .optional()
+    .describe('Generation of the object that this status is about. It is -1 until the operator has seen the object.'),
   conditions: conditions.optional(),
 };
 /** `status.ready`, for the READY column. */

@@ -1,4 +1,5 @@
 import { COLUMNS } from './columns.ts';
+import { UNOBSERVED } from './conditions.ts';
 import { KINDS, type Kind, type KindName } from './kinds.ts';
 import { GROUP, VERSION } from './names.ts';
 import { type JsonSchema, structuralSchema } from './structural.ts';
@@ -21,6 +22,15 @@ const SCALE = {
   labelSelectorPath: '.status.selector',
 } as const;
 
+/**
+ * The status of an object that the operator has not seen. During an upgrade, the operator of release 0.4.0 can meet a Model with it.
+ * Without `defaultVersion`, it would take that Model for one of release 0.2.0, and let its weights in training answer for good.
+ */
+const defaultStatus = (name: KindName): object => ({
+  observedGeneration: UNOBSERVED,
+  ...(name === 'Model' && { serving: { defaultVersion: 'best' } }),
+});
+
 /** The schema of a whole object. The API server checks metadata itself. */
 function objectSchema(name: KindName, kind: Kind): JsonSchema {
   const schema = structuralSchema(kind.schema);
@@ -33,6 +43,8 @@ function objectSchema(name: KindName, kind: Kind): JsonSchema {
       apiVersion: { type: 'string' },
       kind: { type: 'string' },
       metadata: { type: 'object' },
+      // Nobody waits for a reservation, which only the operator creates.
+      ...(name !== 'StakeKeyReservation' && { status: { ...properties.status, default: defaultStatus(name) } }),
     },
     required: ['spec'],
   };

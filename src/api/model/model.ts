@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { ready, statusBase } from '../conditions.ts';
+import { ready, statusBase, writtenStatus } from '../conditions.ts';
 import { label, object, plainName } from '../metadata.ts';
 import { ANNOTATIONS, DEFAULT_NETWORK, NAME_MAX } from '../names.ts';
 import { immutable, integer, type Transition, text, withRules } from '../rules.ts';
@@ -214,7 +214,7 @@ const modelStatus = z.object({
     ),
   serving: z
     .object({
-      policy: z.string().max(16).describe('Which weights answer: best, latest or pinned.'),
+      policy: z.string().max(16).optional().describe('Which weights answer: best, latest or pinned.'),
       defaultVersion: z
         .string()
         .max(16)
@@ -383,8 +383,9 @@ export type ModelStatus = z.output<typeof modelStatus>;
  * The uid that a Model has in the agreement of its network; undefined for other Models. The annotation counts only until the first status, so a
  * Model never changes its uid. It gives no rights: a charter has such a Model only if the agreement of that very network has its name and uid.
  */
-export function agreedUidOf({ metadata, status }: Pick<Model, 'metadata' | 'status'>): string | undefined {
-  return status === undefined ? metadata.annotations?.[ANNOTATIONS.agreedUid]?.slice(0, 64) : status.agreedUid;
+export function agreedUidOf(model: Pick<Model, 'metadata' | 'status'>): string | undefined {
+  const status = writtenStatus(model);
+  return status === undefined ? model.metadata.annotations?.[ANNOTATIONS.agreedUid]?.slice(0, 64) : status.agreedUid;
 }
 
 /** The uid by which validators know a model: in charters, reports, votes and manifests. It is unique only within a network. */

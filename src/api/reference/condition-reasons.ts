@@ -60,6 +60,7 @@ const node: Readonly<Record<NodeConditionType, ConditionReasons>> = {
       REASONS.ScaledToZero,
       REASONS.ImagePullFailed,
       REASONS.Unschedulable,
+      REASONS.SchedulingGated,
       REASONS.NoGpuFree,
       REASONS.VolumePending,
       REASONS.PodNotReady,

@@ -4,7 +4,7 @@ import type { Pod } from '../../lib/kube/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import { isOutOfService } from '../model/learners.ts';
 import { lacksGpu } from '../node/gpu.ts';
-import { isImageMissing } from '../node/pod-state.ts';
+import { isImageMissing, whyGated } from '../node/pod-state.ts';
 import { type EndedPod, endOf } from './ended-pod.ts';
 import { currentPod, isDismissed } from './plan.ts';
 import { chooseRuntime } from './runtime.ts';
@@ -27,7 +27,7 @@ export function obstacleOf(world: CodeWorld, trainer: Trainer, report: ModelRepo
   if (isDismissed(trainer, pod)) return undefined;
   const end = endOf(pod);
   if (end !== undefined) return endedObstacle(pod, end);
-  if (pod.status?.phase !== 'Running') return waiting(whyNotRunning(pod));
+  if (pod.status?.phase !== 'Running') return waiting(whyGated(pod) ?? whyNotRunning(pod));
   if (problem?.reason !== REASONS.WaitingForCode) return undefined;
   return waiting(`Pod ${pod.metadata.name} is running, but its code has not joined yet. ${logsOf(pod)}`);
 }
@@ -70,7 +70,7 @@ function whyNotRunning(pod: Pod): string {
   if (scheduled?.status === 'False') {
     const fix = lacksGpu(scheduled.message ?? '')
       ? 'Add a node with a free GPU, or remove resources.gpu from the runtime.'
-      : 'Add a node, or correct resources or podTemplate of the runtime. A pod in a queue waits for its turn.';
+      : 'Add a node, or correct resources or podTemplate of the runtime.';
     return `Pod ${name} cannot be scheduled: ${quoted(scheduled.message)}. ${fix}`;
   }
   const blocked = [...initContainerStatuses, ...containerStatuses].find(({ state }) => state?.waiting?.message);

@@ -1,4 +1,12 @@
-import { isTrue, LABELS, maxUnavailableOf, NODE_CONDITIONS, nodeName, ordinalOf } from '../../api/index.ts';
+import {
+  isTrue,
+  LABELS,
+  maxUnavailableOf,
+  NODE_CONDITIONS,
+  nodeName,
+  ordinalOf,
+  writtenStatus,
+} from '../../api/index.ts';
 import { type Existing, keyOf, mergePatchOf } from '../../lib/kube/index.ts';
 import { disruptionGuard } from '../disruption/disruption-guard.ts';
 import { servingBlocker } from '../disruption/serving-guard.ts';
@@ -48,7 +56,7 @@ export const MAX_PENDING_CREATES = 64;
 function planGrowth(world: FleetWorld): readonly Action[] {
   const { fleet, members, restored, taken } = world;
   const names = new Set([...members.map(({ node }) => node), ...restored].map(({ metadata }) => metadata.name));
-  const unseen = members.filter(({ node }) => node.status === undefined).length;
+  const unseen = members.filter(({ node }) => writtenStatus(node) === undefined).length;
   return wantedOrdinals(fleet)
     .map((ordinal) => ({ ordinal, name: nodeName(fleet.metadata.name, ordinal) }))
     .filter(({ name }) => !names.has(name) && !taken.has(name))

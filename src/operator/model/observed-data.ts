@@ -1,4 +1,4 @@
-import type { ModelStatus } from '../../api/index.ts';
+import { type ModelStatus, writtenStatus } from '../../api/index.ts';
 import { effectiveSpec } from '../objects/effective-spec.ts';
 import { digestOf } from '../reconcile/digest.ts';
 import { counts, currentReports, type RecentReport, type Reported } from './world.ts';
@@ -16,7 +16,8 @@ export interface DataInUse {
 
 /** Data change with `spec.data`, and with the content of a file once validators with more than half of the stake have read it. */
 export function dataInUse(world: Reported): DataInUse {
-  const { metadata, status } = world.model;
+  const { metadata } = world.model;
+  const status = writtenStatus(world.model);
   const spec = effectiveSpec(world.model);
   // Who may send rows does not change what is measured. Regression reads the same labels as quantities.
   const task = spec.task === 'regression' ? spec.task : undefined;

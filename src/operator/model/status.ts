@@ -11,6 +11,7 @@ import {
   type ServingPolicy,
   serviceName,
   servingPolicyOf,
+  writtenStatus,
 } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
@@ -55,7 +56,7 @@ export function modelStatus(
   const isGone = learners.length === 0 || (model.status?.version?.age ?? 0) > (versions.version?.age ?? 0);
   const isOutdated = isChanged || isGone;
   const before = isOutdated ? undefined : model.status;
-  const isSameSpec = (model.status?.observedGeneration ?? generation) === generation;
+  const isSameSpec = (writtenStatus(model)?.observedGeneration ?? generation) === generation;
   const isWaiting = !listening && isSameSpec && !isOutdated;
   const goal = progressOf({ ...world, curve: isOutdated ? [] : world.curve }, reports, before, isWaiting);
   const { defaultVersion = defaultVersionOf(model), serviceRefusal } = world;

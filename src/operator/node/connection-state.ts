@@ -27,6 +27,8 @@ export function connectedCondition(world: NodeWorld): DesiredCondition {
   const { node, pod, received, now, listening, others } = world;
   if (pod === undefined && mustStop(node))
     return falseCondition('Connected', REASONS.NoReports, 'The validator is stopped.');
+  if (pod?.spec?.schedulingGates?.length)
+    return falseCondition('Connected', REASONS.NoReports, 'The pod has not started. Condition PodReady says why.');
   if (isReporterGone(world)) return falseCondition('Connected', REASONS.NoReports, NOT_YET);
   if (isFresh(received, now)) {
     const { peers } = received.report;

@@ -107,7 +107,19 @@ function crashed(status: ContainerStatus, pod: string): DesiredCondition {
   );
 }
 
+/** Names the scheduling gates that hold a pod back; undefined if it has none. */
+export function whyGated({ metadata, spec }: Pod): string | undefined {
+  const gates = (spec?.schedulingGates ?? []).map(({ name }) => name);
+  if (gates.length === 0) return undefined;
+  const until = gates.includes('kueue.x-k8s.io/admission')
+    ? 'It starts when its queue in Kueue has quota for it.'
+    : 'It starts when the controller that has set a gate removes it.';
+  return `Pod ${metadata.name} waits behind the scheduling gate ${gates.join(' and ')}. ${until}`;
+}
+
 function waitingCondition(pod: Pod, node: string): DesiredCondition {
+  const gated = whyGated(pod);
+  if (gated !== undefined) return falseCondition('PodReady', REASONS.SchedulingGated, gated);
   const scheduled = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled');
   if (scheduled?.status === 'False') {
     const message = scheduled.message ?? 'no message';

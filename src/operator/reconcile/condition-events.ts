@@ -21,6 +21,7 @@ const ASKED_FOR: ReadonlySet<string> = new Set<Reason>([
   'Downloading',
   'Paused',
   'ScaledToZero',
+  'SchedulingGated',
   'TargetReached',
   'Plateau',
   'EarlyStopped',

@@ -3,12 +3,12 @@ import { type DesiredCondition, unknownCondition } from './conditions.ts';
 
 /**
  * The existing condition, for use while the reports that it depends on are missing.
- * @param otherwise message for a new object. Default: that of an operator that has just started
+ * @param otherwise message for a new object
  */
 export function unchangedCondition(
   object: Conditioned,
   type: string,
-  otherwise = 'The operator has just started and is waiting for reports.',
+  otherwise = 'The operator is waiting for the first reports.',
 ): DesiredCondition {
   const before = findCondition(object, type);
   if (before === undefined) return unknownCondition(type, REASONS.Pending, otherwise);

@@ -1,4 +1,4 @@
-import type { Condition } from '../../api/index.ts';
+import { type Condition, writtenStatus } from '../../api/index.ts';
 import { deepEqual, dropOldest } from '../../lib/base/index.ts';
 import type { EventNote, Existing, KubeObject, ReconcileContext } from '../../lib/kube/index.ts';
 import { statusIntervalMs } from './numbers.ts';
@@ -80,7 +80,7 @@ export class StatusWriter<T extends KubeObject & { readonly status?: S | undefin
     if (!decision.write) return decision.afterMs;
     await context.setStatus(object, next);
     this.#remember(uid, now);
-    for (const note of this.#eventsOf(object, object.status, next)) context.events.record(object, note);
+    for (const note of this.#eventsOf(object, writtenStatus<S>(object), next)) context.events.record(object, note);
     return undefined;
   }
 

@@ -1,4 +1,4 @@
-import { findCondition, type ModelShardStatus, REASONS, readyText } from '../../api/index.ts';
+import { findCondition, type ModelShardStatus, REASONS, readyText, writtenStatus } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
 import { memoryText } from '../../ml/pipeline/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
@@ -61,7 +61,8 @@ function isVersionForgotten({ shard, model, version, isLost }: ShardWorld): bool
 /** The status of a ModelShard: which validators hold it, how many copies are complete, and what is being repaired. */
 export function shardStatus(world: ShardWorld): ModelShardStatus {
   const { shard, version, now, assignment } = world;
-  if (shard.status !== undefined && isVersionForgotten(world)) return shard.status;
+  const written = writtenStatus(shard);
+  if (written !== undefined && isVersionForgotten(world)) return written;
   const { replicas } = shard.spec;
   const before = shard.status;
   const input = holdersInput(world);

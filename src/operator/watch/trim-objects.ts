@@ -194,6 +194,7 @@ export function trimPod(pod: Existing<Pod>): Existing<Pod> {
       ...(spec?.resourceClaims === undefined
         ? {}
         : { resourceClaims: shared(spec.resourceClaims.map(({ name }) => ({ name }))) }),
+      ...(spec?.schedulingGates === undefined ? {} : { schedulingGates: shared(spec.schedulingGates) }),
       ...(volumes.length === 0 ? {} : { volumes: shared(volumes) }),
       containers: shared(containers.map(({ name, image }) => ({ name, ...(image === undefined ? {} : { image }) }))),
     },

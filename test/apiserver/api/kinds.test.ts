@@ -158,7 +158,7 @@ describe('a fleet', () => {
     await api.call('POST', path('validatorfleets'), { ...fleet('honest'), status: { readyReplicas: 7 } });
     await api.call('PATCH', `${path('validatorfleets')}/honest`, { status: { readyReplicas: 7 } }, MERGE);
     const { body } = await api.call('GET', `${path('validatorfleets')}/honest`);
-    expect(body.status).toBeUndefined();
+    expect(body.status).toEqual({ observedGeneration: -1 });
     expect(body.metadata.generation).toBe(1);
   });
 
@@ -195,4 +195,18 @@ test('podTemplate keeps fields that our schema does not know', async () => {
     spec,
   });
   expect(body.spec.podTemplate).toEqual(spec.podTemplate);
+});
+
+test.each([
+  ['ValidatorFleet', {}],
+  ['ValidatorNode', {}],
+  ['Model', { data: { source: { builtin: 'digits' } } }],
+  ['ModelShard', { modelRef: { name: 'digits' }, index: 0, of: 1 }],
+  ['Network', { owner: 'west', seats: [{ node: 'robin' }] }],
+] as const)('a new %s says that the operator has not seen it', async (kind, spec) => {
+  const collection = path(KINDS[kind].plural);
+  const object = { apiVersion: API_VERSION, kind, metadata: { name: 'unseen' }, spec };
+  const created = await api.call('POST', collection, object);
+  expect(created.code, created.body.message).toBe(201);
+  expect((await api.call('GET', `${collection}/unseen`)).body.status.observedGeneration).toBe(-1);
 });

@@ -98,9 +98,9 @@ spec:
               type: object
               properties:
                 observedGeneration:
-                  description: Generation of the object that this status is about.
+                  description: Generation of the object that this status is about. It is -1 until the operator has seen the object.
                   type: integer
-                  minimum: 0
+                  minimum: -1
                   format: int64
                 conditions:
                   maxItems: 16

@@ -2,6 +2,13 @@ import { compareQuantities } from '../../../lib/base/index.ts';
 import type { KubeObject } from '../../json.ts';
 import type { Container, Pod, PodSpec, ResourceList, ResourceRequirements, Toleration, Volume } from '../../pod.ts';
 
+const GATED = {
+  type: 'PodScheduled',
+  status: 'False',
+  reason: 'SchedulingGated',
+  message: 'Scheduling is blocked due to non-empty scheduling gates',
+} as const;
+
 /** Fills in defaults of a pod that depend on its other fields. */
 export function setPodDefaults(object: KubeObject, before: KubeObject | undefined): KubeObject {
   const { spec, status } = object as Pod;
@@ -16,7 +23,12 @@ export function setPodDefaults(object: KubeObject, before: KubeObject | undefine
     ...(account === undefined ? {} : { serviceAccountName: account, serviceAccount: account }),
   };
   if (before !== undefined) return { ...object, spec: full };
-  return { ...object, spec: full, status: { ...status, phase: status?.phase ?? 'Pending', qosClass: qosOf(full) } };
+  const gated = spec.schedulingGates?.length ? { conditions: [GATED] } : {};
+  return {
+    ...object,
+    spec: full,
+    status: { ...status, ...gated, phase: status?.phase ?? 'Pending', qosClass: qosOf(full) },
+  };
 }
 
 function setContainerDefaults(container: Container, hostNetwork: boolean): Container {

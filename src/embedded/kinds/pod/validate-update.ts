@@ -25,6 +25,11 @@ export function validatePodUpdate({ spec }: Pod, { spec: before }: Pod): readonl
     const why = 'must be less than or equal to previous value';
     causes.push(invalidValue('spec.activeDeadlineSeconds', deadline ?? null, why));
   }
+  for (const [index, { name }] of (spec.schedulingGates ?? []).entries()) {
+    if (before.schedulingGates?.some((gate) => gate.name === name)) continue;
+    const why = `only deletion is allowed, but found new scheduling gate '${name}'`;
+    causes.push(forbiddenChange(`spec.schedulingGates[${index}].name`, why));
+  }
   const [now, old] = [immutableFields(spec), immutableFields(before)];
   const changed = [...new Set([...Object.keys(now), ...Object.keys(old)])].filter(
     (name) => !deepEqual(now[name], old[name]),
@@ -37,7 +42,14 @@ export function validatePodUpdate({ spec }: Pod, { spec: before }: Pod): readonl
 
 /** The part of a spec that may not change. */
 function immutableFields(spec: PodSpec): Readonly<Record<string, unknown>> {
-  const { tolerations: _, activeDeadlineSeconds: __, containers, initContainers = [], ...rest } = spec;
+  const {
+    tolerations: _,
+    activeDeadlineSeconds: __,
+    schedulingGates: _gates,
+    containers,
+    initContainers = [],
+    ...rest
+  } = spec;
   const withoutImage = ({ image: ___, ...container }: Container): unknown => container;
   return { ...rest, containers: containers.map(withoutImage), initContainers: initContainers.map(withoutImage) };
 }

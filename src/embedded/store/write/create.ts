@@ -58,7 +58,9 @@ export function createFrom(
     updateManagedFields(resource.schema, undefined, identified, fieldManagerOf(context, resource, options));
   const admitted = withNamespaceFinalizer(resource, resource.admit?.(identified) ?? identified);
   const owners = owned.length === 0 ? {} : { managedFields: owned };
-  const made = { ...admitted, metadata: { ...admitted.metadata, ...owners } };
+  // Kubernetes applies defaults again when it reads a custom object, so a default status returns, and has no owner.
+  const defaulted = context.resources.isCustom(resource) ? applyDefaults(resource.schema, admitted) : admitted;
+  const made = { ...defaulted, metadata: { ...admitted.metadata, ...owners } };
   const present = context.state.table(table).get(keyOfObject(made));
   if (present !== undefined) throw existsError(resource, present);
   const stored = options.dryRun === true ? made : fromStorage(context.state.put(table, toStorage(made)));

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
-import type { Node, Pod } from '../../../../src/lib/kube/index.ts';
+import type { Existing, Node, Pod } from '../../../../src/lib/kube/index.ts';
 import { podCondition } from '../../../../src/operator/node/pod-state.ts';
+import { trimPod } from '../../../../src/operator/watch/trim-objects.ts';
 
 const pod = (status: object): Pod =>
   ({
@@ -84,4 +85,13 @@ it('a pod on a node that does not respond is lost, whatever its last status', ()
   const judged = podCondition(pod({ phase: 'Running', conditions: [{ type: 'Ready', status: 'True' }] }), machine);
   expect(judged).toMatchObject({ status: 'False', reason: 'NodeLost' });
   expect(judged.message).toContain('murmuration.dev/pod-is-gone=u1');
+});
+
+it('a pod behind a scheduling gate names the gate, also as the cache has it', () => {
+  const blocked = unscheduled('Scheduling is blocked due to non-empty scheduling gates');
+  const spec = { containers: [], schedulingGates: [{ name: 'kueue.x-k8s.io/admission' }] };
+  expect(podCondition(trimPod({ ...blocked, spec } as Existing<Pod>), undefined)).toMatchObject({
+    reason: 'SchedulingGated',
+    message: expect.stringContaining('gate kueue.x-k8s.io/admission'),
+  });
 });
