@@ -129,6 +129,9 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
                       message: network must be lower-case letters, digits and "-", beginning with a letter, such as "default".
+                suspend:
+                  description: While this is true, the Model is not trained and has no training pods. It goes on answering.
+                  type: boolean
                 task:
                   description: "classification: the labels are classes. regression: they are quantities. embedding: a vector for each text or image. generation: a language model. Default: classification."
                   type: string
@@ -1822,6 +1825,17 @@ spec:
                           - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
                             message: a label must be at most 63 letters, digits, "-", "_" and ".", beginning and ending with a letter or digit.
                       maxProperties: 64
+                    scaleToZero:
+                      description: "Lets fleets with sleep give up the last pod that answers. {} has the defaults. Default: one fleet stays awake."
+                      type: object
+                      properties:
+                        holdSeconds:
+                          default: 300
+                          description: How long a pod that still runs holds a request while others wake. Then the request gets status 503.
+                          type: integer
+                          minimum: 1
+                          maximum: 1800
+                          format: int32
                     receipts:
                       description: "Which answers are computed with exact arithmetic and signed. onRequest (default): those for which the client asks. always: all."
                       type: string
@@ -1896,6 +1910,9 @@ spec:
                 - rule: "!has(self.learning) || !has(self.learning.validatorSelector) || (has(self.data) || has(self.code))"
                   message: "learning.validatorSelector needs data to train on: remove it, or use serving.validatorSelector."
                   fieldPath: .learning.validatorSelector
+                - rule: "!has(self.suspend) || !self.suspend || (has(self.data) || has(self.code))"
+                  message: "suspend stops training, and this Model has nothing to train: remove it, or suspend the fleet."
+                  fieldPath: .suspend
                 - rule: "!has(self.code) || !has(self.data) || (has(self.data.partition) && self.data.partition == 'own' && !(has(self.data.source) && (has(self.data.source.builtin) || has(self.data.source.url) || has(self.data.source.configMap) || has(self.data.source.claim) || has(self.data.source.upload))))"
                   message: "data.source and any data.partition but own cannot be used with code, which reads its own rows on each validator: remove data."
                   fieldPath: .data

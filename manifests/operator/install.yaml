@@ -1280,6 +1280,11 @@ spec:
           jsonPath: .status.ready
           description: yes, or no and the reason
           priority: 1
+        - name: Sleep
+          type: string
+          jsonPath: .status.sleep.phase
+          description: "with spec.sleep: Needed, Idle or Asleep"
+          priority: 1
       subresources:
         status: {}
         scale:
@@ -1306,6 +1311,20 @@ spec:
                   minimum: 0
                   maximum: 1000
                   format: int32
+                suspend:
+                  description: While this is true, the fleet has no pods. It keeps its volumes, keys and signing history.
+                  type: boolean
+                sleep:
+                  description: "Gives up the pods while no Model needs them. {} has the defaults. Default: the fleet never sleeps."
+                  type: object
+                  properties:
+                    afterSeconds:
+                      default: 600
+                      description: How long the pods stay after they were last needed.
+                      type: integer
+                      minimum: 5
+                      maximum: 604800
+                      format: int32
                 template:
                   description: Template of the ValidatorNodes.
                   default: {}
@@ -2157,7 +2176,7 @@ spec:
                   type: string
                   maxLength: 128
                 replicas:
-                  description: Number of ValidatorNodes, without those that are stopped because replicas is 0.
+                  description: Number of ValidatorNodes, without those that are stopped because the fleet is at zero, suspended or asleep.
                   type: integer
                   minimum: 0
                   format: int64
@@ -2225,6 +2244,33 @@ spec:
                       - image
                       - since
                       - pod
+                sleep:
+                  description: "With spec.sleep: whether the fleet sleeps, and if not, why."
+                  type: object
+                  properties:
+                    phase:
+                      type: string
+                      enum:
+                        - Needed
+                        - Idle
+                        - Asleep
+                      description: "Needed: something keeps the fleet awake. Idle: it sleeps after sleep.afterSeconds. Asleep: it wants no pods."
+                    since:
+                      type: string
+                      format: date-time
+                      description: When this phase began.
+                    message:
+                      description: What keeps the fleet awake.
+                      type: string
+                      maxLength: 1024
+                    digest:
+                      type: string
+                      maxLength: 64
+                      description: Digest of the specs of the fleet and its Models. A change wakes the fleet.
+                  required:
+                    - phase
+                    - since
+                    - digest
                 upgrade:
                   description: The last update of the validators.
                   type: object
@@ -2459,6 +2505,9 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
                       message: network must be lower-case letters, digits and "-", beginning with a letter, such as "default".
+                suspend:
+                  description: While this is true, the Model is not trained and has no training pods. It goes on answering.
+                  type: boolean
                 task:
                   description: "classification: the labels are classes. regression: they are quantities. embedding: a vector for each text or image. generation: a language model. Default: classification."
                   type: string
@@ -4152,6 +4201,17 @@ spec:
                           - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
                             message: a label must be at most 63 letters, digits, "-", "_" and ".", beginning and ending with a letter or digit.
                       maxProperties: 64
+                    scaleToZero:
+                      description: "Lets fleets with sleep give up the last pod that answers. {} has the defaults. Default: one fleet stays awake."
+                      type: object
+                      properties:
+                        holdSeconds:
+                          default: 300
+                          description: How long a pod that still runs holds a request while others wake. Then the request gets status 503.
+                          type: integer
+                          minimum: 1
+                          maximum: 1800
+                          format: int32
                     receipts:
                       description: "Which answers are computed with exact arithmetic and signed. onRequest (default): those for which the client asks. always: all."
                       type: string
@@ -4226,6 +4286,9 @@ spec:
                 - rule: "!has(self.learning) || !has(self.learning.validatorSelector) || (has(self.data) || has(self.code))"
                   message: "learning.validatorSelector needs data to train on: remove it, or use serving.validatorSelector."
                   fieldPath: .learning.validatorSelector
+                - rule: "!has(self.suspend) || !self.suspend || (has(self.data) || has(self.code))"
+                  message: "suspend stops training, and this Model has nothing to train: remove it, or suspend the fleet."
+                  fieldPath: .suspend
                 - rule: "!has(self.code) || !has(self.data) || (has(self.data.partition) && self.data.partition == 'own' && !(has(self.data.source) && (has(self.data.source.builtin) || has(self.data.source.url) || has(self.data.source.configMap) || has(self.data.source.claim) || has(self.data.source.upload))))"
                   message: "data.source and any data.partition but own cannot be used with code, which reads its own rows on each validator: remove data."
                   fieldPath: .data

@@ -49,6 +49,7 @@ export const COLUMNS: Readonly<Record<KindName, readonly Column[]>> = {
     AGE,
     wide(text('Network', '.spec.template.spec.network')),
     wide(text('State', '.status.ready', 'yes, or no and the reason')),
+    wide(text('Sleep', '.status.sleep.phase', 'with spec.sleep: Needed, Idle or Asleep')),
   ],
   Model: [
     text('Network', '.spec.network'),

@@ -142,8 +142,14 @@ export const REASONS = {
   InProgress: 'InProgress',
   /** spec.paused is true, so the operator changes nothing. */
   Paused: 'Paused',
-  /** The fleet is scaled to zero. Its pods are stopped, and its volumes and keys are kept. */
+  /** The fleet is scaled to zero, by spec.replicas, suspend or sleep. Its pods are stopped, and its volumes and keys are kept. */
   ScaledToZero: 'ScaledToZero',
+  /** spec.suspend is true. A fleet has no pods, and a Model is not trained. */
+  Suspended: 'Suspended',
+  /** spec.suspend is not followed, since that could cost a bond, a paid job or the quorum of other owners. */
+  SuspendRefused: 'SuspendRefused',
+  /** A fleet with spec.sleep has given up its pods, until a Model needs them. */
+  Asleep: 'Asleep',
   /** The object is being deleted. A validator's chunks are copied to others first. */
   Deleting: 'Deleting',
   /** The validator is cordoned or being deleted, and its chunks are being copied to others. */

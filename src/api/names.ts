@@ -53,6 +53,10 @@ export const ANNOTATIONS = {
   rolledBackTo: 'murmuration.dev/rolled-back-to',
   /** On a Model: `latest`, if that was its `serving.version` before the rollback. It returns to it afterwards. */
   rolledBackFrom: 'murmuration.dev/rolled-back-from',
+  /** On a Model: each new value wakes the sleeping fleets that train or serve it. */
+  wake: 'murmuration.dev/wake',
+  /** On a Model: each new value wakes the fleets that a request would wake. */
+  wakeServing: 'murmuration.dev/wake-serving',
   /** On a Network: what `murmur network invite` has written. */
   invitation: 'murmuration.dev/invitation',
   /** On a Model that the operator has created for a job. It names job and deployment. */

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { ready, statusBase } from './conditions.ts';
+import { findCondition, REASONS, ready, statusBase } from './conditions.ts';
 import { annotations, labels, object, plainName } from './metadata.ts';
 import { FLEET_NAME_MAX } from './names.ts';
 import { immutable, integer, type Transition, withRules } from './rules.ts';
@@ -63,6 +63,16 @@ export const ValidatorFleetSpec = withRules(
       .describe(
         'Desired number of validators. Scaling down deletes validators. 0 only stops them, and keeps their volumes and keys.',
       ),
+    suspend: z
+      .boolean()
+      .optional()
+      .describe('While this is true, the fleet has no pods. It keeps its volumes, keys and signing history.'),
+    sleep: z
+      .object({
+        afterSeconds: integer(5, 604_800).default(600).describe('How long the pods stay after they were last needed.'),
+      })
+      .optional()
+      .describe('Gives up the pods while no Model needs them. {} has the defaults. Default: the fleet never sleeps.'),
     template: z
       .object({
         metadata: z
@@ -155,12 +165,26 @@ const upgrade = z.object({
     .describe('The regression that was detected. The update is paused or rolled back if it persists.'),
 });
 
+const sleep = z.object({
+  phase: z
+    .enum(['Needed', 'Idle', 'Asleep'])
+    .describe(
+      'Needed: something keeps the fleet awake. Idle: it sleeps after sleep.afterSeconds. Asleep: it wants no pods.',
+    ),
+  since: time.describe('When this phase began.'),
+  message: z.string().max(1024).optional().describe('What keeps the fleet awake.'),
+  digest: z.string().max(64).describe('Digest of the specs of the fleet and its Models. A change wakes the fleet.'),
+});
+export type SleepStatus = z.output<typeof sleep>;
+
 const fleetStatus = z.object({
   ...statusBase,
   ready,
   replicas: count
     .optional()
-    .describe('Number of ValidatorNodes, without those that are stopped because replicas is 0.'),
+    .describe(
+      'Number of ValidatorNodes, without those that are stopped because the fleet is at zero, suspended or asleep.',
+    ),
   readyReplicas: count.optional().describe('Number of ValidatorNodes that are Ready.'),
   updatedReplicas: count.optional().describe('Number of validators that run the current template.'),
   selector: z.string().max(1024).optional().describe('Label selector of the pods, for kubectl scale and autoscalers.'),
@@ -173,6 +197,7 @@ const fleetStatus = z.object({
     .max(10)
     .optional()
     .describe('Revision history of the template, oldest first. `murmur upgrade undo` returns to an earlier one.'),
+  sleep: sleep.optional().describe('With spec.sleep: whether the fleet sleeps, and if not, why.'),
   upgrade: upgrade.optional().describe('The last update of the validators.'),
 });
 
@@ -186,6 +211,12 @@ export const ValidatorFleet = object(
 );
 export type ValidatorFleet = z.output<typeof ValidatorFleet>;
 export type ValidatorFleetStatus = z.output<typeof fleetStatus>;
+
+/** How many pods a fleet should have now, as far as its status tells: none while it is suspended or asleep. */
+export function wantedReplicasOf(fleet: Pick<ValidatorFleet, 'spec' | 'status'>): number {
+  const reason = findCondition(fleet, 'Converged')?.reason;
+  return reason === REASONS.Suspended || reason === REASONS.Asleep ? 0 : fleet.spec.replicas;
+}
 
 /**
  * How many validators may be unavailable at once. A percentage of `replicas` is rounded down, but is at least 1, so that an

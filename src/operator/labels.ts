@@ -20,7 +20,7 @@ export const REVISION = 'murmuration.dev/revision';
 /** Annotation on a ValidatorNode that was cordoned by its fleet, and not by a user. */
 export const CORDONED_BY_FLEET = 'murmuration.dev/cordoned-by-fleet';
 
-/** Annotation on a ValidatorNode whose fleet has no replicas: it has no pod, and keeps its volume and keys. */
+/** Annotation on a ValidatorNode whose fleet wants no pods: it has none, and keeps its volume and keys. Its value is `true`, `Suspended` or `Asleep`. */
 export const SCALED_TO_ZERO = 'murmuration.dev/scaled-to-zero';
 
 /** Annotation on a StakeKeyReservation: name of the Secret that contains the key. */

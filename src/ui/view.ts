@@ -19,6 +19,7 @@ import {
   type ValidatorNode,
   type VersionsOfModel,
   versionsOfModel,
+  wantedReplicasOf,
   whyUnaudited,
 } from '../api/index.ts';
 import { defined } from '../lib/base/index.ts';
@@ -270,7 +271,7 @@ function fleetOf({ metadata, spec, status }: ValidatorFleet): ShownFleet {
   const imageOf = (number: number | undefined) => revisions.find((one) => one.number === number)?.image;
   return defined({
     name: metadata.name,
-    wanted: spec.replicas,
+    wanted: wantedReplicasOf({ spec, status }),
     ready: status?.readyReplicas ?? 0,
     updated: status?.updatedReplicas ?? 0,
     image: revisions.at(-1)?.image ?? spec.template.spec.image ?? status?.defaultImage,

@@ -13,7 +13,7 @@ export interface TrainingGate {
   state(uid: string): TrainingState;
   /** See ModelReport.isDone. A model that is done here may still be trained for the sake of others. */
   isDone?(uid: string): boolean;
-  /** Whether the model will never be trained again, and so needs no learner. Asked with each charter. */
+  /** Whether the model needs no learner under this charter. Asked with each charter. */
   isOver?(uid: string): boolean;
   /** Wraps each new learner, to count or ration its work. */
   meter?(model: TrainingModel, learner: Exchanging): Exchanging;

@@ -102,6 +102,11 @@ export const PARTS: Readonly<Record<string, Part>> = {
     tests: ['scenario/{lost-volumes,advice-after-loss}.long'],
     sources: ['src/validator/replicas', 'src/validator/versions', 'src/operator/model'],
   },
+  sleep: {
+    about: 'suspended Models and fleets, and fleets that sleep and wake',
+    tests: ['scenario/sleep*'],
+    sources: ['src/operator/fleet', 'src/ml/serving/demand.ts', 'src/client/cluster/wake.ts'],
+  },
   workers: {
     about: 'lent computers: rounds, replays, verdicts, and hiring',
     tests: [

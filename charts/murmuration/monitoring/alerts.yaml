@@ -229,7 +229,7 @@ groups:
     rules:
       - alert: MurmurationModelNotLearning
         expr: >-
-          max by (namespace, network, model) (delta(murmuration_model_updates[15m])) <= 0 unless max by (namespace, network, model) (murmuration_model_converged_bool) == 1 unless max by (namespace, network, model) (murmuration_model_early_stopped_bool) == 1 unless max by (namespace, network, model) (murmuration_model_code_training_bool) == 1 unless max by (namespace, network, model) (murmuration_model_privacy_budget_spent_bool) == 1 unless max by (namespace, network, model) (murmuration_model_unmet_condition{reason="JobPaused"}) == 1 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
+          max by (namespace, network, model) (delta(murmuration_model_updates[15m])) <= 0 unless max by (namespace, network, model) (murmuration_model_converged_bool) == 1 unless max by (namespace, network, model) (murmuration_model_early_stopped_bool) == 1 unless max by (namespace, network, model) (murmuration_model_code_training_bool) == 1 unless max by (namespace, network, model) (murmuration_model_privacy_budget_spent_bool) == 1 unless max by (namespace, network, model) (murmuration_model_unmet_condition{reason=~"JobPaused|Suspended|Asleep"}) == 1 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
         for: 15m
         labels:
           severity: warning

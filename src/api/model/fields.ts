@@ -57,6 +57,13 @@ const USE_URL = 'use data.source.url, or remove data.source and set data.schema'
 /** A parent comes before its fields. The items of a list have the path of the list. */
 const TABLE: Readonly<Record<string, SpecField>> = {
   network: local('0.1.0', { views: ['evidence'] }),
+  // The operator does not follow it for an agreement or a job, and says so.
+  suspend: local('0.5.0', {
+    views: [],
+    keepsTrainer: true,
+    olderReaders: 'ignore',
+    newValues: { '0.5.0': oneOf([true]) },
+  }),
   task: agreed('0.3.0', { views: STEPS, olderReaders: 'ignore', newValues: { '0.3.0': oneOf(['regression']) } }),
 
   architecture: agreed('0.1.0', { views: STEPS, fields: ['vocabulary', 'lambda'] }),
@@ -241,6 +248,8 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'serving.receipts': local('0.3.0', { olderReaders: 'ignore', newValues: { '0.3.0': oneOf(['always']) } }),
   'serving.apiKeySecretRef': local('0.3.0', { ...SECRET, sentTo: [] }),
   'serving.validatorSelector': local('0.4.0'),
+  // No fleet sleeps while an older validator runs.
+  'serving.scaleToZero': local('0.5.0', { olderReaders: 'ignore', fields: ['holdSeconds'] }),
   'serving.prefixCache': local('0.4.0', { olderReaders: 'ignore' }),
   'serving.service': local('0.4.0', { olderReaders: 'ignore', fields: ['type', 'annotations'] }),
 

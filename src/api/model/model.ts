@@ -85,6 +85,10 @@ export const modelTransitions: readonly Transition[] = [
 export const ModelSpec = withRules(
   z.object({
     network: label('network').default(DEFAULT_NETWORK).describe('Network whose validators train the model.'),
+    suspend: z
+      .boolean()
+      .optional()
+      .describe('While this is true, the Model is not trained and has no training pods. It goes on answering.'),
     task: z
       .enum(TASK_NAMES)
       .optional()
@@ -131,6 +135,11 @@ export const ModelSpec = withRules(
       cel: `!has(self.learning) || !has(self.learning.validatorSelector) || ${IS_TRAINED}`,
       says: 'learning.validatorSelector needs data to train on: remove it, or use serving.validatorSelector.',
       at: '.learning.validatorSelector',
+    },
+    {
+      cel: `!has(self.suspend) || !self.suspend || ${IS_TRAINED}`,
+      says: 'suspend stops training, and this Model has nothing to train: remove it, or suspend the fleet.',
+      at: '.suspend',
     },
     ...codeRules,
     ...taskRules,

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { annotations, objectName, selector } from '../metadata.ts';
-import { type Rule, text } from '../rules.ts';
+import { integer, type Rule, text } from '../rules.ts';
 import { gate } from './gate.ts';
 import { VERSION_NAME } from './history.ts';
 
@@ -24,6 +24,18 @@ export const serving = z.object({
   validatorSelector: selector
     .optional()
     .describe('Labels of the ValidatorNodes that compute answers. The others forward requests to them. Default: all.'),
+  scaleToZero: z
+    .object({
+      holdSeconds: integer(1, 1800)
+        .default(300)
+        .describe(
+          'How long a pod that still runs holds a request while others wake. Then the request gets status 503.',
+        ),
+    })
+    .optional()
+    .describe(
+      'Lets fleets with sleep give up the last pod that answers. {} has the defaults. Default: one fleet stays awake.',
+    ),
   receipts: z
     .enum(['onRequest', 'always'])
     // No default: it would change the digests of existing specs.

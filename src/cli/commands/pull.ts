@@ -1,10 +1,11 @@
 import { glob } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type ModelStatus, roundOfVersion } from '../../api/index.ts';
+import { isTrue, type ModelStatus, roundOfVersion } from '../../api/index.ts';
 import { chooseModel } from '../../client/cluster/choose.ts';
 import { toCommandError, withConnection } from '../../client/cluster/connection.ts';
 import { listFleets } from '../../client/cluster/list.ts';
 import { checkNotLost } from '../../client/cluster/lost-version.ts';
+import { wake } from '../../client/cluster/wake.ts';
 import { failed } from '../../client/errors.ts';
 import { bytes, count } from '../../client/numbers.ts';
 import { signersText } from '../../client/pull/check-certificate.ts';
@@ -50,6 +51,9 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
     const format = chooseFormat(model, spec, flags.format);
     const isOnlyBase = format === 'transformers' && flags.merge !== true;
     if (!isOnlyBase && status?.version === undefined) checkNotLost(chosen, 'Replicated');
+    // Servers have only the version that they serve.
+    const isServedOne = flags.version === undefined && isTrue(chosen, 'Serving');
+    if (!isServedOne) await wake(connection, chosen, 'all', io);
     const pullOptions = { ...target, model, version, format, authority, release };
     const stepsOf = format === 'transformers' ? baseSteps : pullSteps;
     const abort = new AbortController();

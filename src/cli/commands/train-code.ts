@@ -36,6 +36,7 @@ import { chooseFleet } from '../train/fleet.ts';
 import { KEEPS_GATE } from '../train/gate.ts';
 import { checkName } from '../train/new-model.ts';
 import { fleetOfDryRun } from '../train/printed-network.ts';
+import { readyToTrain } from '../train/resting-model.ts';
 import { sendData, whileTraining } from '../train/send.ts';
 import { detail } from '../train/steps.ts';
 import { applyManifest } from '../up/manifest.ts';
@@ -164,6 +165,7 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   const runtime = chooseRuntime({ ...listed, fleets: others }, network, wanted);
   if (weights !== undefined)
     checkRoom(listed, { network, weights, needs: needsOfCode(weights, earlier?.spec, validators), where });
+  if (earlier !== undefined) await readyToTrain(connection, earlier, io);
   const options = { ...settings, namespace, network, validators, runtime, command, upload: packed.source };
   detail('model', `${settings.name} ${before === undefined ? 'is new' : continuationText(before, packed)}`, io);
   if (isAgreedCode(earlier)) detail('note', AGREED_NOTE, io);

@@ -26,6 +26,7 @@ import { droppedFields, refusedFields } from '../train/older-cluster.ts';
 import { checkArguments, type Prepared, prepare } from '../train/prepare.ts';
 import { printResult } from '../train/print-result.ts';
 import { fleetOfDryRun } from '../train/printed-network.ts';
+import { readyToTrain } from '../train/resting-model.ts';
 import { awaitTraining, sendData, undo } from '../train/send.ts';
 import { detail } from '../train/steps.ts';
 import { applyManifest } from '../up/manifest.ts';
@@ -172,6 +173,7 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   });
   if (earlier !== undefined) checkSameClassWeights(earlier, settings, found);
   if (earlier !== undefined) checkAuditedEpochs(earlier, packed.source.cid, settings);
+  if (earlier !== undefined) await readyToTrain(connection, earlier, io);
   const modelOf = (draft: Draft) =>
     newModel(draft.found, packed.source, { ...settings, ...draft.flags, namespace, network, validators });
   // A Model that exists gets no new fields.

@@ -33,6 +33,8 @@ const normalReasons: ReadonlySet<string> = new Set<string>([
   REASONS.Downloading,
   REASONS.Paused,
   REASONS.ScaledToZero,
+  REASONS.Suspended,
+  REASONS.Asleep,
   REASONS.Deleting,
   REASONS.Draining,
   REASONS.Drained,

@@ -30,9 +30,11 @@ import {
   versionsOfModel,
   type WorkersStatus,
   type WorkStatus,
+  wantedReplicasOf,
   whyUnaudited,
 } from '../../api/index.ts';
 import type { Listed } from '../../client/cluster/list.ts';
+import { isAsleep } from '../../client/cluster/wake.ts';
 import { compareNames, defined } from '../../lib/base/index.ts';
 import { type ChainLine, chainLines } from './chain-line.ts';
 import { type NetworkLine, networkLine } from './network-line.ts';
@@ -99,6 +101,10 @@ export interface ModelLine extends VersionsOfModel {
   readonly warnings?: readonly string[];
   /** Set while its validators are scaled to zero. */
   readonly scaledToZero?: true;
+  /** Set while its trainers or its servers sleep. */
+  readonly asleep?: true;
+  /** Set while `spec.suspend` keeps it from being trained. */
+  readonly suspended?: true;
   /** From the creation of the Model until it converged, milliseconds. */
   readonly convergedAfter?: number;
   /** From the first update of the model until it first reached its target, milliseconds. */
@@ -210,7 +216,7 @@ function fleetLine(fleet: ValidatorFleet): FleetLine {
     ...objectKeyOf(fleet),
     network: fleet.spec.template.spec.network,
     ready: isReady(fleet),
-    desiredReplicas: fleet.spec.replicas,
+    desiredReplicas: wantedReplicasOf(fleet),
     readyReplicas: fleet.status?.readyReplicas ?? 0,
     updatedReplicas: fleet.status?.updatedReplicas ?? 0,
   };
@@ -257,16 +263,19 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
     code: model.spec.code && { ...run, completed },
     ...versionsOfModel(model),
     serving:
-      serving &&
-      defined({
-        policy: serving.policy,
-        url: serving.url,
-        training: isTrainingServed(model) || undefined,
-        validators: serving.validators,
-      }),
+      serving?.policy === undefined
+        ? undefined
+        : defined({
+            policy: serving.policy,
+            url: serving.url,
+            training: isTrainingServed(model) || undefined,
+            validators: serving.validators,
+          }),
     unaudited: whyUnaudited(model),
     warnings: warnings.length === 0 ? undefined : warnings,
     scaledToZero: findCondition(model, MODEL_CONDITIONS.Ready)?.reason === REASONS.ScaledToZero || undefined,
+    asleep: isAsleep(model, 'all') || undefined,
+    suspended: findCondition(model, MODEL_CONDITIONS.Learning)?.reason === REASONS.Suspended || undefined,
     convergedAfter: convergedAfter(model, converged),
     timeToTarget: milliseconds(status?.target?.secondsTaken),
     timeLeft: milliseconds(status?.target?.secondsLeft),

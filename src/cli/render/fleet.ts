@@ -199,6 +199,8 @@ export function plateauText({
 }
 
 function progressText(model: ModelLine): string {
+  if (model.asleep) return 'asleep';
+  if (model.suspended) return 'suspended';
   const plateau = plateauText(model);
   if (model.converged) {
     const after = model.timeToTarget ?? model.convergedAfter;

@@ -83,13 +83,17 @@ export const newFleet = ({
   },
 });
 
+/** @param object such as `vf flock` */
+export const resumeAdvice = (object: string, where = ''): string =>
+  `Resume it: kubectl patch ${object} --type merge -p '{"spec":{"suspend":false}}' ${where}`.trim();
+
 /** @throws CommandError if the user has to choose a network, or to provide validators */
 export function chooseFleet({ fleets, nodes, networks = [] }: Listed, options: FleetOptions): FleetChoice {
   const { isOwnCluster, needs = NO_NEEDS, machineBytes = Number.POSITIVE_INFINITY } = options;
   const { replicas = REPLICAS * needs.memoryBytes > machineBytes ? 1 : REPLICAS } = options;
   // The validators of a new fleet may not exist yet.
   const specs = [
-    ...fleets.flatMap(({ spec }) => Array.from({ length: spec.replicas }, () => spec.template.spec)),
+    ...fleets.flatMap(({ spec }) => Array.from({ length: spec.suspend ? 0 : spec.replicas }, () => spec.template.spec)),
     ...nodes.filter(({ metadata }) => !metadata.ownerReferences?.length).map(({ spec }) => spec),
   ].filter((spec) => !isServer({ spec }));
   const members = Map.groupBy(specs, ({ network }) => network);
@@ -100,7 +104,11 @@ export function chooseFleet({ fleets, nodes, networks = [] }: Listed, options: F
   const usual = [OWN_NETWORK, DEFAULT_NETWORK].find((name) => usable.includes(name));
   if ((options.network ?? usual) === undefined && usable.length > 1)
     throw usageError('There are several networks of validators.', `Set --network to one of: ${usable.join(', ')}.`);
-  const network = options.network ?? usual ?? usable[0] ?? OWN_NETWORK;
+  // In a cluster of the user, a stopped fleet is the one to name.
+  const ofStopped = isOwnCluster
+    ? undefined
+    : fleets.map(({ spec }) => spec.template).find((one) => !isServer(one) && !joint.includes(one.spec.network));
+  const network = options.network ?? usual ?? usable[0] ?? ofStopped?.spec.network ?? OWN_NETWORK;
   if (joint.includes(network))
     throw usageError(
       `Network ${network} trains only what its owners agree on.`,
@@ -110,12 +118,16 @@ export function chooseFleet({ fleets, nodes, networks = [] }: Listed, options: F
   if (validators !== undefined) return { network, validators };
   const name = network === OWN_NETWORK ? network : `${network}-${OWN_NETWORK}`;
   // Servers do not train, whether they run or not.
-  const stopped = fleets.find(({ spec: { template } }) => template.spec.network === network && !isServer(template))
-    ?.metadata.name;
+  const stopped = fleets.find(({ spec: { template } }) => template.spec.network === network && !isServer(template));
+  if (stopped?.spec.suspend)
+    throw failed(
+      `The fleet ${stopped.metadata.name} is suspended.`,
+      resumeAdvice(`vf ${stopped.metadata.name}`, options.where),
+    );
   if (stopped !== undefined)
     throw failed(
-      `The fleet ${stopped} is scaled to zero.`,
-      `Start it: kubectl scale vf ${stopped} --replicas ${replicas} ${options.where ?? ''}`.trim(),
+      `The fleet ${stopped.metadata.name} is scaled to zero.`,
+      `Start it: kubectl scale vf ${stopped.metadata.name} --replicas ${replicas} ${options.where ?? ''}`.trim(),
     );
   if (isOwnCluster && !fleets.some(({ metadata }) => metadata.name === name))
     return {

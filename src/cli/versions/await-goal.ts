@@ -2,6 +2,7 @@
 import { findCondition, MODEL_CONDITIONS, type Model, REASONS } from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { listedKinds } from '../../client/cluster/list.ts';
+import { isAsleep } from '../../client/cluster/wake.ts';
 import { failed, reasonOf, timedOut } from '../../client/errors.ts';
 import { duration } from '../../client/numbers.ts';
 import { keyOf } from '../../lib/kube/index.ts';
@@ -25,7 +26,7 @@ export interface GoalOptions {
 /** Whether all validators that could answer are stopped, so that waiting would not help. */
 export const isUnattended = (model: Model): boolean =>
   model.spec.code === undefined
-    ? model.status?.serving?.validators?.total === 0
+    ? model.status?.serving?.validators?.total === 0 && !isAsleep(model, 'serving')
     : findCondition(model, MODEL_CONDITIONS.Ready)?.reason === REASONS.ScaledToZero;
 
 /** @returns the Model as it is at the end @throws CommandError */

@@ -1,5 +1,14 @@
 /** Selects the validators to ask: those of the model's network, ready ones first. Pure. */
-import { findCondition, isTrue, type Model, NODE_CONDITIONS, selectable, trains } from '../../api/index.ts';
+import {
+  findCondition,
+  isTrue,
+  type Model,
+  NODE_CONDITIONS,
+  REASONS,
+  selectable,
+  trains,
+  wakeCommand,
+} from '../../api/index.ts';
 import { failed, usageError } from '../errors.ts';
 import type { Connection } from './connection.ts';
 import type { Listed } from './list.ts';
@@ -41,7 +50,8 @@ export function runningIn(network: string, { nodes }: Pick<Listed, 'nodes'>): re
 }
 
 /** Validators that know a model, in the order in which to ask them. @throws CommandError if none is running */
-export function runningFor({ metadata, spec }: Model, listed: Listed, location: Location): readonly Running[] {
+export function runningFor(model: Model, listed: Listed, location: Location): readonly Running[] {
+  const { metadata, spec } = model;
   const running = runningIn(spec.network, listed);
   // Only trainers have its data, evaluations and learning curves.
   const trainers = new Set(listed.nodes.flatMap((node) => (trains(selectable(node), spec) ? node.metadata.name : [])));
@@ -49,7 +59,9 @@ export function runningFor({ metadata, spec }: Model, listed: Listed, location: 
     return running.toSorted((a, b) => Number(trainers.has(b.node)) - Number(trainers.has(a.node)));
   throw failed(
     `No validator of network ${spec.network} in namespace ${location.namespace} runs, so model ${metadata.name} cannot be asked.`,
-    `See why: murmur status ${location.where}`,
+    findCondition(model, 'Ready')?.reason === REASONS.Asleep
+      ? `Wake them: ${wakeCommand(model)}`
+      : `See why: murmur status ${location.where}`,
   );
 }
 

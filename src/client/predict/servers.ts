@@ -6,6 +6,7 @@ import type { Connection } from '../cluster/connection.ts';
 import type { ClusterOptions } from '../cluster/find-kubeconfig.ts';
 import { listFleets } from '../cluster/list.ts';
 import { checkNotLost } from '../cluster/lost-version.ts';
+import { listAwake } from '../cluster/wake.ts';
 import { CommandError, failed, usageError, withSource } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import { fetchJson, type Pod, type Refused, type Result } from '../pod/exchange.ts';
@@ -68,9 +69,12 @@ export async function findServed(
   const listed = await listFleets(connection.client, connection.namespace, io.signal);
   const model = chooseModel(listed, options.model, connection);
   checkCommand(model, command);
+  const isOtherVersion = 'version' in options && options.version !== undefined;
   // Another version, or the base of an adapter, may still be there.
-  if (!('version' in options && options.version !== undefined)) checkNotLost(model, 'Serving');
-  const pods = chooseValidators(listed, options.model, connection);
+  if (!isOtherVersion) checkNotLost(model, 'Serving');
+  // Servers give no receipts, and need not have an earlier version.
+  const wanted = isOtherVersion || ('verify' in options && options.verify === true) ? 'all' : 'serving';
+  const pods = chooseValidators(await listAwake(connection, { listed, model, wanted }, io), options.model, connection);
   return { model, pods, apiKey: await apiKeyOf(model, options.apiKeyFile, connection, io) };
 }
 

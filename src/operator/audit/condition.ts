@@ -13,7 +13,7 @@ export function auditedCondition(found: Findings, hasTallies: boolean): DesiredC
   const bySpec = unauditedBySpec(model.spec);
   if (bySpec !== undefined) return falseCondition('Audited', bySpec.reason, bySpec.message);
   if (isScaledToZero(found))
-    return falseCondition('Audited', REASONS.ScaledToZero, `The validators of network ${network} are scaled to zero.`);
+    return falseCondition('Audited', REASONS.ScaledToZero, `The validators of network ${network} have no pods.`);
   const staying = learners.filter(({ leaving, stopped }) => !leaving && stopped !== true).length;
   // In a joint network, the seats of other owners audit too.
   if (staying < (agreedUidOf(model) === undefined ? 2 : 1)) {

@@ -2,6 +2,7 @@
 import { LABELS } from '../../api/index.ts';
 import { controllerOf, type Existing, Pod } from '../../lib/kube/index.ts';
 import { isOutOfService } from '../model/learners.ts';
+import { isSuspended } from '../objects/effective-spec.ts';
 import { isPodTerminal, podHashOf } from '../objects/pod.ts';
 import { isConvicted } from '../objects/stake.ts';
 import { isStopped, mustStop } from '../objects/stopped.ts';
@@ -27,7 +28,13 @@ function planTrainer(world: CodeWorld, trainer: Trainer): readonly Action[] {
   if (node.spec.paused) return [];
   const choice = chooseRuntime(world, node);
   const pods = podsOf(world, trainer);
-  if (choice.is === 'refused' || isFinished(world.model) || isStopped(node) || isConvicted(node))
+  if (
+    choice.is === 'refused' ||
+    isFinished(world.model) ||
+    isSuspended(world.model) ||
+    isStopped(node) ||
+    isConvicted(node)
+  )
     return pods.map((pod) => deletion(Pod, pod));
   const current = currentPod(world, trainer);
   const deletions = pods.filter((pod) => pod !== current).map((pod) => deletion(Pod, pod));

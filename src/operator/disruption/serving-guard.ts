@@ -61,7 +61,7 @@ function lacksEngine({ received, now }: ServingWorld, name: string, model: Model
 }
 
 /** The last report may be that of the pod before. Times of pods are rounded down to seconds. */
-const isServing = (world: ServingWorld, member: NetworkMember, model: Model): boolean =>
+export const isServing = (world: ServingWorld, member: NetworkMember, model: Model): boolean =>
   isPodReady(member.pod) &&
   !member.isReplaced &&
   servedAt(world, member.node.metadata.name, model) > startedAt(member) + 1000;

@@ -35,9 +35,11 @@ import type { ValidatorReports } from '../reports/validator-reports.ts';
 import { candidatesOf } from '../shard/candidates.ts';
 import { keysOf, labelledFleet, lookup, relevant, watched } from '../watch/watched.ts';
 import { isRestored } from './adoption.ts';
-import { eventOf } from './events.ts';
+import { eventOf, sleepEvents } from './events.ts';
 import type { FleetMetrics } from './metrics.ts';
 import { planFleet } from './plan.ts';
+import { withRest } from './rest/resting.ts';
+import { sleepStatus } from './rest/sleep.ts';
 import { fleetStatus } from './status.ts';
 import { followingRelease, releaseRefusals } from './upgrade/recommended-release.ts';
 import { isRecorded, isWanted } from './upgrade/rollout.ts';
@@ -48,6 +50,8 @@ const THROTTLE_MS = 200;
 const RETRY_MS = 10_000;
 /** Requeue interval during a rollout. */
 const ROLLOUT_POLL_MS = 5_000;
+/** Requeue interval with `spec.sleep`, which depends on time and on reports. A held request waits this much longer. */
+const SLEEP_POLL_MS = 1_000;
 
 /** What the controller of ValidatorFleets needs. */
 export interface FleetDependencies {
@@ -62,7 +66,8 @@ export interface FleetDependencies {
 /** Reconciles ValidatorFleets: their ValidatorNodes and PodDisruptionBudget. No other controller writes their status. */
 export function fleetController(deps: FleetDependencies): Controller<ValidatorFleet> {
   const writer = new StatusWriter<ValidatorFleet, ValidatorFleetStatus>(
-    ({ replicas, readyReplicas, updatedReplicas, currentVersion, targetVersion, revisions, upgrade }) => [
+    ({ replicas, readyReplicas, updatedReplicas, currentVersion, targetVersion, revisions, upgrade, sleep }) => [
+      [sleep?.phase, sleep?.digest],
       replicas,
       readyReplicas,
       updatedReplicas,
@@ -100,7 +105,12 @@ export function fleetController(deps: FleetDependencies): Controller<ValidatorFl
       })
       .watches(Network, ({ metadata }, stores) => keysOf(fleetsOf(stores, metadata.namespace, metadata.name)), {
         ...watched.networks,
-        on: ({ spec, status }) => [spec.chain !== undefined, status?.chain?.release],
+        on: ({ spec, status }) => [
+          spec,
+          status?.chain?.release,
+          status?.chain?.bonds,
+          status?.chain?.jobs.map(({ phase }) => phase),
+        ],
       })
       .reads(Namespace)
       .on(withOldRelease(deps))
@@ -118,10 +128,11 @@ function withOldRelease({ reports }: FleetDependencies): Wakeups {
   return fleets;
 }
 
-/** Events of Ready and Converged, and only one where both say the same. */
+/** Events of sleep, Ready and Converged, and only one where the two conditions say the same. */
 function eventsOf(before: ValidatorFleetStatus | undefined, next: ValidatorFleetStatus): readonly EventNote[] {
   const events = conditionEvents(['Ready', 'Converged'], before?.conditions, next.conditions);
-  return events.filter(({ reason }, index) => events.findIndex((event) => event.reason === reason) === index);
+  const distinct = events.filter(({ reason }, index) => events.findIndex((event) => event.reason === reason) === index);
+  return [...sleepEvents(before?.sleep, next.sleep), ...distinct];
 }
 
 const fleetsOf = (stores: Stores, namespace: string | undefined, network: string | undefined) =>
@@ -147,7 +158,7 @@ async function reconcileFleet(
   const { leaving } = deps;
   const found = observeFleet(context, deps);
   if (found === undefined) return {};
-  const isKnown = isRecorded(found);
+  const isKnown = isRecorded(found) && sleepStatus(found)?.phase === found.fleet.status?.sleep?.phase;
   if (!isKnown) await writer.write(context, found.fleet, fleetStatus(found), deps.now());
   const world = isKnown ? found : observeFleet(context, deps);
   if (world === undefined) return {};
@@ -170,10 +181,7 @@ async function reconcileFleet(
   }
   const after = actions.length === 0 ? world : observeFleet(context, deps);
   if (after === undefined) return {};
-  const status = fleetStatus(after, [
-    ...refused,
-    ...releaseRefusals(after.fleet, networkOf(context.stores, after.fleet)),
-  ]);
+  const status = fleetStatus(after, [...refused, ...releaseRefusals(after.fleet, after.network)]);
   const afterMs = await writer.write(context, after.fleet, status, deps.now());
   deps.metrics.observeFleet(after.fleet, status);
   const [refusal] = refused;
@@ -182,7 +190,11 @@ async function reconcileFleet(
     context.events.record(after.fleet, { type: 'Warning', reason, action: 'Apply', note: message });
     return { requeueAfterMs: RETRY_MS };
   }
-  return requeueAfter(afterMs, after.fleet.spec.replicas > 0 && isInProgress(status) ? ROLLOUT_POLL_MS : undefined);
+  return requeueAfter(
+    afterMs,
+    after.fleet.spec.replicas > 0 && isInProgress(status) ? ROLLOUT_POLL_MS : undefined,
+    status.sleep && SLEEP_POLL_MS,
+  );
 }
 
 /** An update depends on time, on reports, and on validators of other fleets, which cause no reconcile. */
@@ -219,8 +231,11 @@ function observeFleet({ stores, key }: ReconcileContext, deps: FleetDependencies
   const setting = deps.settings.of(stores, namespace, network);
   const isCordoned = (node: string): boolean => lookup.isOnCordonedNode(stores, namespace, node);
   const received = (node: string) => deps.reports.received(`${namespace}/${network}`, node);
-  return {
+  return withRest({
     fleet,
+    network: networkOf(stores, stored),
+    maySleep: (name = '') => stores.of(ValidatorFleet).get({ namespace, name })?.spec.sleep !== undefined,
+    isListening: deps.reports.isListening(`${namespace}/${network}`),
     now: deps.now(),
     namespaceTerminating: lookup.isTerminating(stores, namespace),
     members: mine.map((node) => ({ node, pod: stores.of(Pod).get({ namespace, name: node.metadata.name }) })),
@@ -240,7 +255,7 @@ function observeFleet({ stores, key }: ReconcileContext, deps: FleetDependencies
     networkMembers: () =>
       lookup.nodesWithServersOf(stores, namespace, network).map((node) => networkMemberOf(stores, node, deps.leaving)),
     electorate: () => electorateOf(stores, namespace, network, deps.leaving, deps.now()),
-  };
+  });
 }
 
 /** The validators whose pods these actions allow to be replaced. */

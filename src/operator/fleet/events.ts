@@ -1,3 +1,4 @@
+import type { SleepStatus } from '../../api/index.ts';
 import type { EventNote } from '../../lib/kube/index.ts';
 import { ValidatorNode } from '../kinds.ts';
 import { mustStop } from '../objects/stopped.ts';
@@ -25,4 +26,11 @@ export function eventOf(action: Action, { members }: Pick<FleetWorld, 'members'>
       `Draining ${name}: its chunks are copied to other validators before it is removed.`,
     );
   return event('ValidatorUpdated', `Updated ${name} to the fleet's template.`);
+}
+
+/** The event if a fleet has fallen asleep, or has woken. It tells the cause, which the status soon replaces. */
+export function sleepEvents(before: SleepStatus | undefined, next: SleepStatus | undefined): readonly EventNote[] {
+  if (next === undefined || (before?.phase === 'Asleep') === (next.phase === 'Asleep')) return [];
+  const reason = next.phase === 'Asleep' ? 'FellAsleep' : 'WokeUp';
+  return [{ type: 'Normal', reason, action: 'Scale', note: next.message ?? 'No Model needs the pods.' }];
 }

@@ -122,7 +122,7 @@ function planShrink(world: FleetWorld): readonly Action[] {
   const leaving = surplus(world).filter(({ node }) => node.metadata.deletionTimestamp === undefined);
   const isZero = world.fleet.spec.replicas === 0;
   const actions: Action[] = leaving
-    .filter(({ node }) => !node.spec.cordon || mustStop(node) !== isZero)
+    .filter(({ node }) => !node.spec.cordon || node.metadata.annotations?.[SCALED_TO_ZERO] !== stopMarkOf(world))
     .map(({ node }) => ({ do: 'apply', kind: ValidatorNode, object: cordoned(world, node) }));
   const [highest] = leaving;
   if (
@@ -147,12 +147,18 @@ export function whyShrinkWaits(world: FleetWorld): string | undefined {
 const isDrained = (node: ValidatorNode): boolean =>
   isTrue(node, NODE_CONDITIONS.Drained) && node.status?.observedGeneration === node.metadata.generation;
 
+/** The value of {@link SCALED_TO_ZERO}; undefined if the fleet wants pods. */
+const stopMarkOf = ({ fleet, rest }: FleetWorld): string | undefined =>
+  fleet.spec.replicas === 0 ? (rest ?? 'true') : undefined;
+
 /** The validator with `cordon` set, and stopped if the fleet is at zero. All else is unchanged, so that its pod is not replaced. */
-function cordoned({ fleet }: FleetWorld, node: Existing<ValidatorNode>): ValidatorNode {
+function cordoned(world: FleetWorld, node: Existing<ValidatorNode>): ValidatorNode {
+  const { fleet } = world;
   const built = buildNode(fleet, ordinalOf(fleet.metadata.name, node.metadata.name) ?? 0);
   const { labels } = node.metadata;
   const { [SCALED_TO_ZERO]: _, ...others } = node.metadata.annotations ?? {};
-  const annotations = fleet.spec.replicas === 0 ? { ...others, [SCALED_TO_ZERO]: 'true' } : others;
+  const mark = stopMarkOf(world);
+  const annotations = mark === undefined ? others : { ...others, [SCALED_TO_ZERO]: mark };
   const { paused, ...spec } = node.spec;
   return annotated(
     {

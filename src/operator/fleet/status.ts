@@ -8,7 +8,7 @@ import {
   readyText,
   type ValidatorFleetStatus,
 } from '../../api/index.ts';
-import { parseQuantity } from '../../lib/base/index.ts';
+import { defined, parseQuantity } from '../../lib/base/index.ts';
 import type { ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { isStopped } from '../objects/stopped.ts';
 import {
@@ -23,6 +23,8 @@ import type { Refusal } from '../reconcile/refusal.ts';
 import { templateHash } from './children/node.ts';
 import type { MemberState } from './member-state.ts';
 import { planUpdates, surplus, whyShrinkWaits } from './plan.ts';
+import { suspendRefusals } from './rest/resting.ts';
+import { sleepStatus } from './rest/sleep.ts';
 import { rolloutOf } from './upgrade/rollout.ts';
 import type { FleetWorld } from './world.ts';
 
@@ -36,7 +38,7 @@ const STARTING: ReadonlySet<string> = new Set([REASONS.Pending, REASONS.InProgre
 export function fleetStatus(world: FleetWorld, refused: readonly Refusal[] = []): ValidatorFleetStatus {
   const { fleet, members, now } = world;
   const { states: all, revisions, upgrade } = rolloutOf(world);
-  const desiredConditions = fleetConditions(world, all, refused);
+  const desiredConditions = fleetConditions(world, all, [...refused, ...suspendRefusals(world)]);
   const conditions = updateConditions(fleet.status?.conditions, desiredConditions, fleet.metadata.generation, now);
   const target = templateHash(fleet);
   const converged = desiredConditions.some(({ type, status }) => type === 'Converged' && status === 'True');
@@ -55,7 +57,7 @@ export function fleetStatus(world: FleetWorld, refused: readonly Refusal[] = [])
     targetVersion: target,
     defaultImage: world.image,
     revisions: [...revisions],
-    ...(upgrade === undefined ? {} : { upgrade }),
+    ...defined({ upgrade, sleep: sleepStatus(world) }),
   };
 }
 
@@ -161,11 +163,15 @@ function readyCondition(
 }
 
 /** A fleet without replicas is as its spec says once all its pods have stopped. */
-function scaledToZeroCondition(type: 'Ready' | 'Converged', { members }: FleetWorld): DesiredCondition {
+function scaledToZeroCondition(type: 'Ready' | 'Converged', { members, rest }: FleetWorld): DesiredCondition {
   const running = members.map(({ node }) => node).filter((node) => !isStopped(node));
   if (running.length === 0) {
-    if (members.length === 0) return trueCondition(type, REASONS.Reconciled, 'The fleet has no validators.');
-    return trueCondition(type, REASONS.ScaledToZero, 'All validators are stopped. Their volumes and keys are kept.');
+    if (members.length === 0) return trueCondition(type, rest ?? REASONS.Reconciled, 'The fleet has no validators.');
+    return trueCondition(
+      type,
+      rest ?? REASONS.ScaledToZero,
+      'All validators are stopped. Their volumes and keys are kept.',
+    );
   }
   const count = `${running.length} of ${members.length} validators have not stopped yet.`;
   const paused = running.find(({ spec }) => spec.paused);

@@ -1,6 +1,6 @@
 import type { Existing, Pod, PodDisruptionBudget } from '../../lib/kube/index.ts';
 import type { DisruptionWorld } from '../disruption/world.ts';
-import type { ValidatorFleet, ValidatorNode } from '../kinds.ts';
+import type { Network, ValidatorFleet, ValidatorNode } from '../kinds.ts';
 
 /** One validator of the fleet, and its pod. */
 export interface FleetMember {
@@ -11,6 +11,14 @@ export interface FleetMember {
 /** Everything known about one fleet at one moment. Its plan and its status depend on nothing else. */
 export interface FleetWorld extends DisruptionWorld {
   readonly fleet: Existing<ValidatorFleet>;
+  /** Why `fleet` has no replicas here, although the stored one has some. */
+  readonly rest?: 'Suspended' | 'Asleep';
+  /** Only a joint network, or one with a chain, has this object. */
+  readonly network: Network | undefined;
+  /** Whether a fleet of the namespace has `spec.sleep`. */
+  readonly maySleep: (fleet: string | undefined) => boolean;
+  /** The operator has listened to the network for long enough to call a validator silent. */
+  readonly isListening: boolean;
   readonly namespaceTerminating: boolean;
   /** The ValidatorNodes of the fleet. */
   readonly members: readonly FleetMember[];

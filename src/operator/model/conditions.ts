@@ -1,6 +1,6 @@
 import { findCondition, isTrained, meets, metricOf, REASONS } from '../../api/index.ts';
 import type { ModelShard } from '../kinds.ts';
-import { isServed } from '../objects/effective-spec.ts';
+import { isServed, isSuspended } from '../objects/effective-spec.ts';
 import {
   type DesiredCondition,
   falseCondition,
@@ -17,17 +17,18 @@ import { differingData } from './data-status.ts';
 import { shardCountOf } from './division.ts';
 import type { Findings } from './findings.ts';
 import { heldOutCondition } from './held-out-status.ts';
-import { EARLY_STOPPED, EPOCHS_COMPLETED, isEarlyStopped, JOB_PAUSED } from './improving.ts';
+import { EARLY_STOPPED, EPOCHS_COMPLETED, isEarlyStopped, JOB_PAUSED, SUSPENDED } from './improving.ts';
 import { lostReplicas } from './lost-conditions.ts';
 import { isPinStored, unknownResumeFrom } from './missing-version.ts';
 import type { ModelPart } from './part.ts';
 import { notStored, reportedProblem } from './pretrained-condition.ts';
 import { reportingVotes } from './reporting-votes.ts';
+import { readyAsleep, readySuspended, stopped } from './rest-conditions.ts';
 import { servingCondition, WRONG_SERVING } from './serving-condition.ts';
 import { storedCondition } from './stored-condition.ts';
 import { isTrainingStopped, reachedOf } from './target-progress.ts';
 import { amongServing, isAnswered, isSwitching, stillLoading } from './working-condition.ts';
-import { counts, currentReports, isScaledToZero, type ModelWorld, recentReports } from './world.ts';
+import { areAsleep, counts, currentReports, isScaledToZero, type ModelWorld, recentReports } from './world.ts';
 
 /** Every condition of a Model, Ready first. One that is undefined does not apply, and is removed from the status. */
 export function modelConditions(
@@ -58,13 +59,6 @@ export function modelConditions(
   ].filter((one) => one !== undefined);
 }
 
-const stopped = (type: string, { model }: ModelWorld): DesiredCondition =>
-  falseCondition(
-    type,
-    REASONS.ScaledToZero,
-    `The validators of network ${model.spec.network} are scaled to zero. The model is kept on their volumes, and continues when they are scaled up.`,
-  );
-
 /** Why a Model is not ready, whether it is trained or not. */
 function failureOf(
   found: Findings,
@@ -76,7 +70,10 @@ function failureOf(
     return falseCondition('Ready', REASONS.Deleting, 'The Model is being deleted.');
   if (refusal !== undefined) return falseCondition('Ready', refusal.reason, refusal.message);
   if (WRONG_SERVING.has(serving.reason)) return { ...serving, type: 'Ready' };
+  if (areAsleep(found)) return readyAsleep(found, serving);
   if (isScaledToZero(found)) return stopped('Ready', found);
+  const suspended = readySuspended(found);
+  if (suspended !== undefined) return suspended;
   const unknown = unknownResumeFrom(found);
   if (unknown !== undefined) return { ...unknown, type: 'Ready' };
   const lacksStage =
@@ -86,7 +83,9 @@ function failureOf(
 }
 
 /** Condition Ready while requests fail. They do not with the last known API key, nor while a rollback is being loaded. */
-function notServing(found: Findings, { status, reason, message }: DesiredCondition): DesiredCondition | undefined {
+function notServing(found: Findings, serving: DesiredCondition): DesiredCondition | undefined {
+  const { status, reason, message } = serving;
+  if (reason === REASONS.Asleep) return readyAsleep(found, serving);
   const isHarmless =
     reason === REASONS.ApiKeyUnreadable || (reason === REASONS.InProgress && isPinStored(amongServing(found)));
   return status === 'True' || (isHarmless && [isAnswered, isSwitching].some((is) => is(amongServing(found))))
@@ -171,6 +170,8 @@ function learningCondition(found: Findings, parts: readonly ModelPart[]): Desire
   }
   const unknown = unknownResumeFrom(found);
   if (unknown !== undefined) return unknown;
+  if (isSuspended(model) && reports.every(({ report }) => report.isAtRest))
+    return falseCondition('Learning', REASONS.Suspended, SUSPENDED);
   const [ofFeature] = parts.flatMap((part) => part.learning?.(found) ?? []);
   if (ofFeature !== undefined) return ofFeature;
   if (reports.every(({ report }) => report.hasEnded))
@@ -192,6 +193,8 @@ function learningCondition(found: Findings, parts: readonly ModelPart[]): Desire
   if (reports.every(({ report }) => report.isPaused)) return falseCondition('Learning', REASONS.JobPaused, JOB_PAUSED);
   const [waiting] = parts.flatMap((part) => part.whyIdle?.(found) ?? []);
   if (waiting !== undefined) return waiting;
+  if (reports.every(({ report }) => report.isAtRest))
+    return falseCondition('Learning', REASONS.Pending, 'The validators have not taken up training again yet.');
   const began = reports.some(({ trainedAt }) => trainedAt !== undefined);
   return began
     ? falseCondition(

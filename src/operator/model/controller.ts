@@ -10,7 +10,7 @@ import {
 import { Model, ModelShard, ValidatorNode } from '../kinds.ts';
 import { defaultVersionOf, effectiveSpec, isServed } from '../objects/effective-spec.ts';
 import { networkKey } from '../objects/network-key.ts';
-import { isStopped } from '../objects/stopped.ts';
+import { isAsleep, isStopped } from '../objects/stopped.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
 import { perform } from '../reconcile/perform.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
@@ -94,6 +94,7 @@ export function modelController(deps: ModelDependencies, features: readonly Mode
             node.metadata.labels,
             node.spec,
             isStopped(node),
+            isAsleep(node),
             isOutOfService(node),
           ],
         },

@@ -10,6 +10,7 @@ import {
 } from '../../api/index.ts';
 import { median } from '../../network/trust/index.ts';
 import type { Model } from '../kinds.ts';
+import { isSuspended } from '../objects/effective-spec.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import type { FindMajority } from './majority.ts';
@@ -23,6 +24,8 @@ export const BUDGET_SPENT =
 export const EPOCHS_COMPLETED = 'Training has ended after learning.epochs. To train on, raise it, or change the data.';
 
 export const ROUNDS_COMPLETED = 'The code has finished its run. Condition Learning of the Model says how to train on.';
+
+export const SUSPENDED = 'Training is suspended. It goes on where it stopped once spec.suspend of the Model is false.';
 
 export const JOB_PAUSED =
   'Jobs are trained only while the work is paid. See status.chain.jobs of the Network, and condition Audited of the Model.';
@@ -77,10 +80,17 @@ export const isEarlyStopped = (
   improving: Pick<Condition, 'reason'> | undefined,
 ): boolean => spec.learning.earlyStopping !== undefined && improving?.reason === REASONS.Plateau;
 
+export type Pause =
+  | 'Suspended'
+  | 'TargetReached'
+  | 'EarlyStopped'
+  | 'EpochsCompleted'
+  | 'RoundsCompleted'
+  | 'PrivacyBudgetSpent';
+
 /** Why validators have paused the training of a Model, according to its status; undefined if they have not. */
-export function whyPaused(
-  model: Model,
-): 'TargetReached' | 'EarlyStopped' | 'EpochsCompleted' | 'RoundsCompleted' | 'PrivacyBudgetSpent' | undefined {
+export function whyPaused(model: Model): Pause | undefined {
+  if (isSuspended(model)) return REASONS.Suspended;
   const reason = findCondition(model, 'Learning')?.reason;
   if (reason === REASONS.PrivacyBudgetSpent || reason === REASONS.EpochsCompleted) return reason;
   // Code rests only once its run is finished, whatever has ended that.

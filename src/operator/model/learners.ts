@@ -11,7 +11,7 @@ import {
 } from '../../api/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import { factorOf, isConvicted } from '../objects/stake.ts';
-import { isStopped } from '../objects/stopped.ts';
+import { isAsleep, isStopped } from '../objects/stopped.ts';
 import type { ReceivedReport } from '../reports/received-report.ts';
 import type { Learner, ModelWorld } from './world.ts';
 
@@ -38,6 +38,7 @@ export function learnersOf(
     factor: factorOf(node),
     leaving: node.metadata.deletionTimestamp !== undefined,
     stopped: isStopped(node),
+    isAsleep: isAsleep(node),
     isOutOfService: isOutOfService(node),
     onlyForwards: !serves(selectable(node), spec),
     received: received(node.metadata.name),

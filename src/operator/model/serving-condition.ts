@@ -15,9 +15,10 @@ import type { Findings } from './findings.ts';
 import { lostServing } from './lost-conditions.ts';
 import { unservedPin } from './missing-version.ts';
 import { reportedProblem } from './pretrained-condition.ts';
+import { servingAsleep } from './rest-conditions.ts';
 import { missingStage } from './stages-condition.ts';
 import { amongServing, isAnswered, isSwitching } from './working-condition.ts';
-import { counts, currentReports, isScaledToZero } from './world.ts';
+import { areAsleep, counts, currentReports, isScaledToZero } from './world.ts';
 
 /** Reasons of Serving that need a change of the spec, of its Secret or of the validators. They are reasons of Ready too. */
 export const WRONG_SERVING: ReadonlySet<Reason> = new Set([
@@ -45,11 +46,13 @@ export function servingCondition(all: Findings): DesiredCondition {
   if (serviceRefusal !== undefined) return falseCondition('Serving', serviceRefusal.reason, serviceRefusal.message);
   if (found.learners.length === 0 && (all.learners.length > 0 || all.hasNoShards))
     return falseCondition('Serving', REASONS.TooFewValidators, whyNobody(found));
+  // The stages of a pipeline run on validators, whoever answers.
+  if (areAsleep(found) || (model.spec.pipeline !== undefined && areAsleep(all))) return servingAsleep(all);
   if (isScaledToZero(found))
     return falseCondition(
       'Serving',
       REASONS.ScaledToZero,
-      `The validators of network ${model.spec.network} that serve this Model are scaled to zero.`,
+      `The validators of network ${model.spec.network} that serve this Model are scaled to zero or suspended.`,
     );
   if (reports.length === 0) {
     if (isWaiting) return unchangedCondition(model, 'Serving');

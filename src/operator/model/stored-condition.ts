@@ -3,6 +3,7 @@ import { type DesiredCondition, falseCondition, trueCondition } from '../reconci
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import type { Findings } from './findings.ts';
 import { notStored } from './pretrained-condition.ts';
+import { readyAsleep } from './rest-conditions.ts';
 import { stillLoading } from './working-condition.ts';
 import { counts } from './world.ts';
 
@@ -40,6 +41,7 @@ export function storedCondition(
     const shortage = SHORTAGES.find((one) => shards.some((shard) => findCondition(shard, 'Ready')?.reason === one));
     return falseCondition('Ready', shortage ?? REASONS.InProgress, replicated.message);
   }
+  if (serving.reason === REASONS.Asleep) return readyAsleep(found, serving);
   if (serving.status !== 'True') return falseCondition('Ready', serving.reason, serving.message);
   return (
     stillLoading(found) ??

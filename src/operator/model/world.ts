@@ -21,6 +21,8 @@ export interface Learner {
   readonly leaving: boolean;
   /** Its fleet is scaled to zero. It has no pod, but keeps its volume. */
   readonly stopped?: boolean;
+  /** Its fleet has fallen asleep. The pod may still be stopping. */
+  readonly isAsleep?: boolean;
   /** The Service does not reach it: its pod is not ready, or it is convicted. Its last report may still be recent. */
   readonly isOutOfService?: boolean;
   /** The Model does not let it compute answers. */
@@ -80,11 +82,15 @@ export const keepsNothing = ({ model, learners, now }: Reported, node: Learner):
 export const outdatedLearners = ({ learners, now }: Reported): readonly Learner[] =>
   learners.filter(counts).filter(({ received }) => isFresh(received, now) && received.report.manifests === undefined);
 
-/** Whether the network has validators, and all of them are stopped. */
+/** Whether the network has validators, and all of them are stopped or falling asleep. */
 export function isScaledToZero({ learners }: Pick<ModelWorld, 'learners'>): boolean {
   const staying = learners.filter(({ leaving }) => !leaving);
-  return staying.length > 0 && staying.every(({ stopped }) => stopped === true);
+  return staying.length > 0 && staying.every(({ stopped, isAsleep }) => stopped === true || isAsleep === true);
 }
+
+/** Whether all validators are stopped, and some come back by themselves when they are needed. */
+export const areAsleep = (world: Pick<ModelWorld, 'learners'>): boolean =>
+  isScaledToZero(world) && world.learners.some(({ isAsleep }) => isAsleep);
 
 /** Whether a report is about the current spec, as far as training reads it. It may still be about an earlier `serving`. */
 export const isCurrent = (model: Model, { generation }: ModelReport): boolean =>

@@ -1,7 +1,7 @@
 import { ANNOTATIONS, findCondition, REASONS } from '../../api/index.ts';
 import type { ModelShard } from '../kinds.ts';
 import { isCertified, isWanted } from '../objects/shard.ts';
-import { mustStop } from '../objects/stopped.ts';
+import { mustStop, stopText } from '../objects/stopped.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import { DELETION_WARNING } from '../reconcile/deletion-warning.ts';
 import type { UploadHandover } from './upload-handover.ts';
@@ -50,8 +50,7 @@ export function drainOf(world: NodeWorld): Drain {
   const unplaceable = all.filter(({ isShort }) => isShort).map(({ shard }) => shard);
   const isStopping = mustStop(node) && !isDeleted;
   if (isStopping && (canTerminate || world.pod === undefined)) {
-    const message =
-      'The fleet is scaled to zero. The chunks stay on the volume, and others cannot fetch them until it is scaled up.';
+    const message = `The fleet is ${stopText(node)}. The chunks stay on the volume, and others cannot fetch them until it runs again.`;
     return { canTerminate, condition: falseCondition('Drained', REASONS.Reconciled, message) };
   }
   const whyStuck = unplaceable.length > 0 ? whyUnplaceable(unplaceable) : whyUploadsStay(uploads);

@@ -8,10 +8,18 @@ import {
   type ValidatorNodeStatus,
 } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
-import { BUDGET_SPENT, EARLY_STOPPED, EPOCHS_COMPLETED, JOB_PAUSED, ROUNDS_COMPLETED } from '../model/improving.ts';
+import {
+  BUDGET_SPENT,
+  EARLY_STOPPED,
+  EPOCHS_COMPLETED,
+  JOB_PAUSED,
+  type Pause,
+  ROUNDS_COMPLETED,
+  SUSPENDED,
+} from '../model/improving.ts';
 import { validatorImage } from '../objects/pod.ts';
 import { isReservedFor } from '../objects/reservation.ts';
-import { mustStop } from '../objects/stopped.ts';
+import { mustStop, stopText } from '../objects/stopped.ts';
 import {
   type DesiredCondition,
   falseCondition,
@@ -48,10 +56,7 @@ const FETCH_GRACE_MS = 20_000;
 export type ModelNames = ReadonlyMap<string, string>;
 
 /** Why models are not being trained, by uid. */
-export type PausedModels = ReadonlyMap<
-  string,
-  'TargetReached' | 'EarlyStopped' | 'EpochsCompleted' | 'RoundsCompleted' | 'PrivacyBudgetSpent' | 'NoData' | undefined
->;
+export type PausedModels = ReadonlyMap<string, Pause | 'NoData' | undefined>;
 
 /**
  * The status of a ValidatorNode. A recorded peer id and public key are never removed.
@@ -190,7 +195,7 @@ function ownPodCondition({ node, pod, kubeNode, failed, now }: NodeWorld): Desir
     return falseCondition(
       'PodReady',
       REASONS.ScaledToZero,
-      'The fleet is scaled to zero. The volume and the keys are kept.',
+      `The fleet is ${stopText(node)}. The volume and the keys are kept.`,
     );
   const isBackingOff = pod?.metadata.deletionTimestamp === undefined && failed !== undefined && failed.replaceAt > now;
   return pod !== undefined && isBackingOff ? failedPodCondition(pod, failed) : podCondition(pod, kubeNode);
@@ -295,6 +300,8 @@ function learningCondition(world: NodeWorld, paused: PausedModels): DesiredCondi
   if (models.length === 0) return falseCondition('Learning', REASONS.Pending, 'There is no Model in this network yet.');
   const pauses = models.map(({ uid }) => paused.get(uid));
   // Before the other cases, since a validator that has joined later never trains.
+  if (pauses.every((why) => why !== undefined) && pauses.includes(REASONS.Suspended))
+    return falseCondition('Learning', REASONS.Suspended, SUSPENDED);
   if (pauses.every((why) => why !== undefined) && pauses.includes(REASONS.PrivacyBudgetSpent))
     return falseCondition('Learning', REASONS.PrivacyBudgetSpent, BUDGET_SPENT);
   if (pauses.every((why) => why !== undefined) && pauses.includes(REASONS.EpochsCompleted))

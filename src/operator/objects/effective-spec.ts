@@ -30,7 +30,8 @@ export function defaultVersionOf({ status }: Model, remembered?: string): Defaul
  * so an upgrade does not change the specs of older Models.
  */
 export function effectiveSpec(model: Model, defaultVersion: DefaultVersion = defaultVersionOf(model)): ModelSpec {
-  const spec = withVersionCids(completeSpec(model.spec, originOf(model)), model.status);
+  const { suspend: _, ...complete } = withVersionCids(completeSpec(model.spec, originOf(model)), model.status);
+  const spec = isSuspended(model) ? { ...complete, suspend: true } : complete;
   // Whoever sets a gate wants certified versions to answer.
   if (spec.serving?.version !== undefined || (defaultVersion === 'latest' && !spec.serving?.gate)) return spec;
   return { ...spec, serving: { ...spec.serving, version: 'best' } };
@@ -43,8 +44,14 @@ export const isServed = (spec: ModelSpec): boolean => spec.code === undefined;
 export const longestRoundMs = ({ code }: ModelSpec): number =>
   code === undefined ? 0 : 3 * 1000 * (code.timeoutSeconds ?? DEFAULT_CODE_TIMEOUT_SECONDS);
 
+/** Whether a Model stands for that of an agreement or a job. */
+const isSigned = (model: Model): boolean =>
+  agreedUidOf(model) !== undefined || model.metadata.annotations?.[ANNOTATIONS.job] !== undefined;
+
+/** Whether `spec.suspend` is set and followed. Other owners and buyers count on the training of their Models. */
+export const isSuspended = (model: Model): boolean => model.spec.suspend === true && !isSigned(model);
+
 /** The spec of an agreement or a job means the same to all owners, whatever it was before. */
 export function originOf(model: Model): SpecOrigin {
-  const isSigned = agreedUidOf(model) !== undefined || model.metadata.annotations?.[ANNOTATIONS.job] !== undefined;
-  return isSigned ? {} : { defaulted: model.status?.defaulted };
+  return isSigned(model) ? {} : { defaulted: model.status?.defaulted };
 }

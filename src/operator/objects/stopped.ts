@@ -11,6 +11,16 @@ export const mustStop = ({ metadata }: Pick<ValidatorNode, 'metadata'>): boolean
 export const isStopped = (node: Pick<ValidatorNode, 'metadata' | 'status'>): boolean =>
   mustStop(node) && findCondition(node, NODE_CONDITIONS.PodReady)?.reason === REASONS.ScaledToZero;
 
+/** Whether it is stopped only until a Model needs its fleet. */
+export const isAsleep = ({ metadata }: Pick<ValidatorNode, 'metadata'>): boolean =>
+  metadata.annotations?.[SCALED_TO_ZERO] === REASONS.Asleep;
+
+/** What has stopped it, as it reads after "The fleet is". */
+export function stopText(node: Pick<ValidatorNode, 'metadata'>): string {
+  if (isAsleep(node)) return 'asleep';
+  return node.metadata.annotations?.[SCALED_TO_ZERO] === REASONS.Suspended ? 'suspended' : 'scaled to zero';
+}
+
 /** Whether a network has validators, and all of them are stopped. */
 export const areAllStopped = (nodes: readonly ValidatorNode[]): boolean => nodes.length > 0 && nodes.every(isStopped);
 

@@ -21,6 +21,8 @@ const ASKED_FOR: ReadonlySet<string> = new Set<Reason>([
   'Downloading',
   'Paused',
   'ScaledToZero',
+  'Suspended',
+  'Asleep',
   'SchedulingGated',
   'TargetReached',
   'Plateau',

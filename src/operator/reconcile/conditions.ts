@@ -59,6 +59,7 @@ const STALLED: ReadonlySet<string> = new Set<Reason>([
   REASONS.NameTaken,
   REASONS.SpecInvalid,
   REASONS.Paused,
+  REASONS.SuspendRefused,
   REASONS.Forbidden,
   REASONS.ImagePullFailed,
   REASONS.VolumeFull,
@@ -75,13 +76,16 @@ const STALLED: ReadonlySet<string> = new Set<Reason>([
   REASONS.SecretInvalid,
 ]);
 
+/** Reasons of a state that was asked for, so there is nothing to wait for. */
+const AT_REST: ReadonlySet<string> = new Set<Reason>([REASONS.ScaledToZero, REASONS.Suspended, REASONS.Asleep]);
+
 /**
  * Conditions Reconciling and Stalled (kstatus), which follow from Ready. They tell `kubectl wait`, Helm and Argo CD whether to keep
  * waiting.
  */
 export function kstatusOf(ready: DesiredCondition): readonly DesiredCondition[] {
   const stalled = ready.status !== 'True' && STALLED.has(ready.reason);
-  const reconciling = ready.status !== 'True' && !stalled && ready.reason !== REASONS.ScaledToZero;
+  const reconciling = ready.status !== 'True' && !stalled && !AT_REST.has(ready.reason);
   return [
     reconciling
       ? trueCondition('Reconciling', ready.reason, ready.message)

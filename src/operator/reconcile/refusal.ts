@@ -3,7 +3,7 @@ import { BadRequest, Forbidden, Invalid } from '../../lib/kube/index.ts';
 
 /** An error of the API server that needs a user. It becomes a condition instead of being retried. */
 export interface Refusal {
-  readonly reason: 'Forbidden' | 'SpecInvalid' | 'NameTaken' | 'NotInAgreement';
+  readonly reason: 'Forbidden' | 'SpecInvalid' | 'NameTaken' | 'NotInAgreement' | 'SuspendRefused';
   /** What was refused, why, and what to do about it. */
   readonly message: string;
   /** Kind of the object that was refused, or whose name is taken. */

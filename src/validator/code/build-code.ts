@@ -51,6 +51,8 @@ export function buildCode(components: CodeComponents): Service {
   const pods = new Map<string, { readonly pod: TrainingPod; program: unknown }>();
   const modelOf = (uid: string) => charter()?.models.find((one) => one.uid === uid);
   const isFinished = (uid: string): boolean => modelOf(uid)?.code?.isFinished === true;
+  const hasNoPod = (uid: string): boolean =>
+    isFinished(uid) || (modelOf(uid)?.spec.code !== undefined && modelOf(uid)?.spec.suspend === true);
   const foreignSeats = (): number => components.topology().partners().length;
   const rooms = codeRooms({ world, volume: state.volume, modelOf, isFinished, foreignSeats });
   const otherMetric = codeMetric(components.metrics.registry);
@@ -94,7 +96,7 @@ export function buildCode(components: CodeComponents): Service {
     const { age, problem, rounds = model.spec.code?.rounds } = task.progress;
     const known = defined({ rounds, firstAge: task.run && (task.runs?.epochsFrom?.age ?? 0) });
     if (isFinished(model.uid)) return { ...known, ...describeFinished(model, age) };
-    if (pod.hasJoined || problem !== undefined) return known;
+    if (pod.hasJoined || hasNoPod(model.uid) || problem !== undefined) return known;
     return { ...known, problem: { reason: REASONS.WaitingForCode, message: cannotListen ?? WAITING } };
   };
 
@@ -109,7 +111,7 @@ export function buildCode(components: CodeComponents): Service {
       const trained = models.filter(({ uid, spec }) => spec.code && roster.trainersOf(uid).self() !== undefined);
       for (const [uid, known] of pods) {
         const model = trained.find((one) => one.uid === uid);
-        if (model === undefined || isFinished(uid) || !deepEqual(programOf(model), known.program)) known.pod.dismiss();
+        if (model === undefined || hasNoPod(uid) || !deepEqual(programOf(model), known.program)) known.pod.dismiss();
         if (model === undefined) pods.delete(uid);
         else known.program = programOf(model);
       }
@@ -117,7 +119,7 @@ export function buildCode(components: CodeComponents): Service {
         if (!pods.has(model.uid)) pods.set(model.uid, { pod: new TrainingPod(systemClock), program: programOf(model) });
       if (pods.size > 0) wakeup.wake();
     },
-    gate: { state: (uid) => (isFinished(uid) ? 'paused' : 'train'), isOver: isFinished },
+    gate: { state: (uid) => (isFinished(uid) ? 'paused' : 'train'), isOver: hasNoPod },
     learnerHooks: {
       create({ codeStart, ...init }, next, stopped) {
         const task = tasks.get(init.model.uid);

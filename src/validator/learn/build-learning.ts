@@ -3,6 +3,7 @@ import type { OnDataProgress, OpenUpload } from '../../ml/data/index.ts';
 import { CheckpointStore, type TrainingSlot } from '../../ml/learning/index.ts';
 import type { Charter, CharterModel } from '../../network/membership/index.ts';
 import { hasData, startAgeOf, type TrainingModel } from '../../network/membership/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
 import { askWithoutDecoding } from '../../network/protocol/index.ts';
 import { trustInModels } from '../../network/trust/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
@@ -11,7 +12,7 @@ import { reachOf } from '../model-limits.ts';
 import type { BaseSource } from '../pretrained/types.ts';
 import { slotOf } from '../roster.ts';
 import type { Service } from '../service.ts';
-import { allGates } from '../training-gate.ts';
+import { allGates, type TrainingGate } from '../training-gate.ts';
 import type { CertifiedVersions } from './certified-versions.ts';
 import { earlyStopping } from './early-stopping.ts';
 import type { EmbeddingKeepers } from './embeddings/build-embeddings.ts';
@@ -104,15 +105,35 @@ export function buildLearning(components: LearningComponents): Learning {
     manifest: (uid) => (versions.stored.needsNewVersion(uid) ? undefined : versions.stored.newest(uid)?.manifest),
     certifyAt: (uid, height) => versions.certifyLast(uid, height),
   });
+  const needsNoTraining = (uid: string): boolean =>
+    epochs.hasEnded(uid) || [pause, plateau].some((one) => one.state(uid) === 'paused');
   // The operator then deletes the training pods, without which nothing can be measured.
   const hasEnded = (model: CharterModel): boolean => {
     const { uid, spec } = model;
     if (spec.code === undefined) return epochs.hasEnded(uid);
-    const hasStopped = epochs.hasEnded(uid) || [pause, plateau].some((one) => one.state(uid) === 'paused');
-    return hasStopped && versions.reports.isComplete(model);
+    return needsNoTraining(uid) && versions.reports.isComplete(model);
   };
   const describe: Service['modelReport'] = (model) => (hasEnded(model) ? { hasEnded: true } : {});
-  const gate = allGates(() => [epochs, pause, plateau, ...services().flatMap((service) => service.gate ?? [])]);
+  const isSuspended = (uid: string): boolean => tasks.get(uid)?.model.spec.suspend === true;
+  const suspension: TrainingGate = { state: (uid) => (isSuspended(uid) ? 'paused' : 'train') };
+  const gate = allGates(() => [
+    epochs,
+    suspension,
+    pause,
+    plateau,
+    ...services().flatMap((service) => service.gate ?? []),
+  ]);
+  const describeRest = ({ uid, spec }: CharterModel): Partial<ModelReport> => {
+    const task = tasks.get(uid);
+    if (task === undefined) return {};
+    // Code is at rest only once its run is finished, and its training pod is no longer needed.
+    const hasStopped = spec.code === undefined && needsNoTraining(uid);
+    const hasOwnVolume = task.ownData !== undefined && components.options.ownData !== undefined;
+    return {
+      ...((isSuspended(uid) || hasStopped || gate.isOver(uid)) && { isAtRest: true }),
+      ...((task.sameData.mayChange || hasOwnVolume) && { watchesData: true }),
+    };
+  };
   const pace = buildPace({ ...components, gate, trainers, isAtPlateau: plateau.isAtPlateau });
   const curves = new LearningCurves({
     file: state.curve,
@@ -141,7 +162,7 @@ export function buildLearning(components: LearningComponents): Learning {
     isDone: gate.isDone,
     hasStopped: (uid) => gate.isDone(uid) || epochs.hasEnded(uid) || pause.state(uid) === 'paused',
     onCharter,
-    modelReport: describe,
+    modelReport: (model) => ({ ...describe(model), ...describeRest(model) }),
     modelStatus: describe,
     loops: [
       { what: 'update learning curves', everyMs: LOOK_MS, run: () => curves.look() },

@@ -14,7 +14,7 @@ export interface WantedTasks<T extends Task = ModelTask> {
   readonly models: readonly TrainingModel[];
   readonly slotOf: (uid: string) => TrainingSlot;
   readonly create: (model: TrainingModel, slot: TrainingSlot) => T;
-  /** Whether a model will never be trained again. Its task is listed, but has no learner, which would take memory. Default: none is. */
+  /** Whether a model is finished or has no code to run. Its task is listed, but has no learner, which would take memory. Default: none is. */
   readonly isOver?: (uid: string) => boolean;
 }
 

@@ -3,6 +3,7 @@ import { type Engine, PretrainedCache, type QueueState } from '../../ml/inferenc
 import type { BaseModel } from '../../ml/learning/index.ts';
 import {
   answerForwarded,
+  Demand,
   Drain,
   Forwarder,
   type ForwarderOptions,
@@ -14,7 +15,7 @@ import {
   type VersionStore,
 } from '../../ml/serving/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
-import type { ModelReport } from '../../network/overlay/index.ts';
+import { type ModelReport, reportLimits, requestTag } from '../../network/overlay/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
 import { whyElsewhere } from '../duties.ts';
 import type { ModelTask } from '../learn/model-task.ts';
@@ -96,6 +97,7 @@ export function buildServing(components: ServingComponents): Serving {
   });
   const peers = () => roster.withServers.peers().filter((peer) => !state.reputation.isConvicted(peer));
   const reportOf = (peer: string, uid: string) => neighbours.report(peer)?.models.find((one) => one.uid === uid);
+  const isServedByPeer = (uid: string): boolean => peers().some((peer) => reportOf(peer, uid)?.serves !== undefined);
   const baseState = steadyBases(bases, models);
   const startedAt = clock.monotonic();
   const drain = new Drain(clock, () => models().some(({ spec }) => spec.architecture.pretrained !== undefined));
@@ -125,7 +127,7 @@ export function buildServing(components: ServingComponents): Serving {
       forwarder.forwardIfCheaper(model, call, { serves: server.serves(model.uid), load: loadOf(model) }),
     isExpected: ({ uid, base, certified }) =>
       ((base ?? certified) !== undefined && clock.monotonic() - startedAt < JOINING_MS) ||
-      (server.serves(uid) === undefined && peers().some((peer) => reportOf(peer, uid)?.serves !== undefined)),
+      (server.serves(uid) === undefined && isServedByPeer(uid)),
     isPendingElsewhere: ({ uid }) => peers().some((peer) => reportOf(peer, uid)?.isServingPending === true),
     onLoaded: () => wakeup.wake(),
     sign: (answer) => receipts.sign(answer),
@@ -144,6 +146,17 @@ export function buildServing(components: ServingComponents): Serving {
     },
     clock,
     log,
+  });
+  const demand = new Demand({
+    answer: (model, call) => server.answer(model, call),
+    model: (uid) => models().find((model) => model.uid === uid),
+    isUnserved: (model) =>
+      (model.spec.pipeline !== undefined || whyElsewhere(roster, model, false) !== undefined) &&
+      server.serves(model.uid) === undefined &&
+      !isServedByPeer(model.uid),
+    isDraining: () => drain.isDraining,
+    onRequested: () => events.emit('news'),
+    clock,
   });
   answerForwarded(overlay, (uid, call) => server.answerForwarded(uid, call), drain);
   streamForwarded(overlay, (uid, call) => server.streamForwarded(uid, call), drain);
@@ -180,13 +193,14 @@ export function buildServing(components: ServingComponents): Serving {
     forwarder,
     api: {
       model: (name) => models().find((model) => model.name === name),
-      answer: (model, call) => server.answer(model, call),
+      answer: (model, call) => demand.answer(model, call),
       drain,
       predicted: (model, code, seconds) => metrics.predictionSeconds.observe({ model, code }, seconds),
       completed: (model, code, seconds) => metrics.completionSeconds.observe({ model, code }, seconds),
       clock,
     },
     onCharter: () => wakeup.wake(),
+    report: () => ({ requested: demand.requested().slice(0, reportLimits.requested).map(requestTag) }),
     modelReport: (model) => ({
       ...(model.spec.architecture.pretrained !== undefined && { load: loadOf(model) }),
       ...(!drain.isDraining && server.isPending(model.uid) && { isServingPending: true }),

@@ -24,6 +24,7 @@ import {
 import type { Report } from '../../../src/network/overlay/index.ts';
 import type { Electorate } from '../../../src/operator/disruption/votes.ts';
 import { isRestored } from '../../../src/operator/fleet/adoption.ts';
+import { withRest } from '../../../src/operator/fleet/rest/resting.ts';
 import { fleetStatus } from '../../../src/operator/fleet/status.ts';
 import { followingRelease } from '../../../src/operator/fleet/upgrade/recommended-release.ts';
 import { isWanted } from '../../../src/operator/fleet/upgrade/rollout.ts';
@@ -305,8 +306,11 @@ export class Cluster {
     const names = new Set(mine.map(({ metadata }) => metadata.name));
     const others = nodes.filter((node) => !mine.includes(node));
     const restored = others.filter((node) => isWanted(fleet, node) && isRestored(node, fleet));
-    return {
+    return withRest({
       fleet,
+      network: this.network,
+      maySleep: (one = '') => this.get<ValidatorFleet>('ValidatorFleet', one)?.spec.sleep !== undefined,
+      isListening: true,
       now: this.now,
       namespaceTerminating: this.namespaceTerminating,
       members: mine.map((node) => ({ node, pod: this.get<Pod>('Pod', node.metadata.name) })),
@@ -332,7 +336,7 @@ export class Cluster {
           return { node, pod, isReplaced: pod !== undefined && (permission ?? podHashOf(pod)) !== podHashOf(pod) };
         }),
       electorate: () => this.electorate(fleet.spec.template.spec.network),
-    };
+    });
   }
 
   /** The Network whose recommended release fleets can follow. */

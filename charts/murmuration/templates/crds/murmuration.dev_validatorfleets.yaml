@@ -48,6 +48,11 @@ spec:
           jsonPath: .status.ready
           description: yes, or no and the reason
           priority: 1
+        - name: Sleep
+          type: string
+          jsonPath: .status.sleep.phase
+          description: "with spec.sleep: Needed, Idle or Asleep"
+          priority: 1
       subresources:
         status: {}
         scale:
@@ -74,6 +79,20 @@ spec:
                   minimum: 0
                   maximum: 1000
                   format: int32
+                suspend:
+                  description: While this is true, the fleet has no pods. It keeps its volumes, keys and signing history.
+                  type: boolean
+                sleep:
+                  description: "Gives up the pods while no Model needs them. {} has the defaults. Default: the fleet never sleeps."
+                  type: object
+                  properties:
+                    afterSeconds:
+                      default: 600
+                      description: How long the pods stay after they were last needed.
+                      type: integer
+                      minimum: 5
+                      maximum: 604800
+                      format: int32
                 template:
                   description: Template of the ValidatorNodes.
                   default: {}
@@ -925,7 +944,7 @@ spec:
                   type: string
                   maxLength: 128
                 replicas:
-                  description: Number of ValidatorNodes, without those that are stopped because replicas is 0.
+                  description: Number of ValidatorNodes, without those that are stopped because the fleet is at zero, suspended or asleep.
                   type: integer
                   minimum: 0
                   format: int64
@@ -993,6 +1012,33 @@ spec:
                       - image
                       - since
                       - pod
+                sleep:
+                  description: "With spec.sleep: whether the fleet sleeps, and if not, why."
+                  type: object
+                  properties:
+                    phase:
+                      type: string
+                      enum:
+                        - Needed
+                        - Idle
+                        - Asleep
+                      description: "Needed: something keeps the fleet awake. Idle: it sleeps after sleep.afterSeconds. Asleep: it wants no pods."
+                    since:
+                      type: string
+                      format: date-time
+                      description: When this phase began.
+                    message:
+                      description: What keeps the fleet awake.
+                      type: string
+                      maxLength: 1024
+                    digest:
+                      type: string
+                      maxLength: 64
+                      description: Digest of the specs of the fleet and its Models. A change wakes the fleet.
+                  required:
+                    - phase
+                    - since
+                    - digest
                 upgrade:
                   description: The last update of the validators.
                   type: object

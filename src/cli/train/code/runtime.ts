@@ -17,7 +17,7 @@ interface Trainer {
 }
 
 const trainingFleets = ({ fleets }: Listed): readonly ValidatorFleet[] =>
-  fleets.filter(({ spec }) => spec.replicas > 0 && !isServer(spec.template));
+  fleets.filter(({ spec }) => spec.replicas > 0 && spec.suspend !== true && !isServer(spec.template));
 
 export const trainersOf = (listed: Listed): readonly Trainer[] => [
   ...trainingFleets(listed).map(

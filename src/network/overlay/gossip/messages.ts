@@ -25,6 +25,11 @@ import { HeldBackReport, reportedMetrics as metrics, StoredVersionReport } from 
 
 export type * from './report-types.ts';
 
+const REQUEST_TAG_LENGTH = 8;
+
+/** Stands for a model in `requested`, where whole uids would take too much room. At worst, two models wake each other's servers. */
+export const requestTag = (uid: string): string => uid.slice(-REQUEST_TAG_LENGTH);
+
 /** Maximum number of entries of each list in a report, and its other limits. The whole report must have less than 16 KiB. */
 export const reportLimits = {
   models: 16,
@@ -35,6 +40,7 @@ export const reportLimits = {
   inventoryTag: 4,
   problems: 16,
   closed: 64,
+  requested: 64,
   evidence: 2,
   evidenceBytes: 2048,
   bitmapBytes: 4096,
@@ -121,6 +127,8 @@ const report = z.object({
         firstAge: count.exactOptional(),
         hasEnded: z.literal(true).exactOptional(),
         isPaused: z.literal(true).exactOptional(),
+        isAtRest: z.literal(true).exactOptional(),
+        watchesData: z.literal(true).exactOptional(),
         best: version.exactOptional(),
         pinned: version.exactOptional(),
         versions: z.array(StoredVersionReport).max(MAX_LISTED_VERSIONS).exactOptional(),
@@ -171,6 +179,7 @@ const report = z.object({
   splits: count.min(1).exactOptional(),
   manifests: count.min(1).exactOptional(),
   keepsHistory: z.literal(true).exactOptional(),
+  requested: z.array(z.string().max(REQUEST_TAG_LENGTH)).max(reportLimits.requested).exactOptional(),
   closed: z
     .array(z.object({ uid: uidText, from: count }))
     .max(reportLimits.closed)

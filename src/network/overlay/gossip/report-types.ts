@@ -110,6 +110,10 @@ export interface ModelReport {
   readonly hasEnded?: true;
   /** The model of a job is not trained now, since the work would not be paid. */
   readonly isPaused?: true;
+  /** No more training is wanted here for the present spec and data. */
+  readonly isAtRest?: true;
+  /** Its files can change while the spec stays the same, and only a validator that runs notices that. */
+  readonly watchesData?: true;
   /** The best version, as the newest certified one names it, or as the owner's validators have chosen it by `losses`. */
   readonly best?: VersionReport;
   /** The version that the spec pins, if it is known to be certified. */
@@ -245,6 +249,8 @@ export interface Report {
   /** Which report of its sender this is: `number` counts up, `run` is another random number after each start. Release 0.1.0 does not send it. */
   readonly sent?: { readonly run: number; readonly number: number };
   readonly charterSeq: number;
+  /** The `requestTag` of each model that clients have asked for here in the last seconds. Releases before 0.5.0 send no list. */
+  readonly requested?: readonly string[];
   readonly peers: number;
   /** What trains its first model, such as `wasm`, `tensorflow` or `onnxruntime`. All releases accept any name. */
   readonly backend: string;

@@ -1,0 +1,60 @@
+/** Wakes the sleeping fleets of a Model for a command that needs them. */
+import { ANNOTATIONS, findCondition, isTrue, type Model, REASONS } from '../../api/index.ts';
+import { keyOf } from '../../lib/kube/index.ts';
+import { failed, timedOut } from '../errors.ts';
+import type { ClientIo } from '../io.ts';
+import { type Connection, unlessForbidden } from './connection.ts';
+import { type Listed, listedKinds, listFleets } from './list.ts';
+
+const POLL_MS = 500;
+/** A cluster may have to add a machine with a GPU first. */
+const WAKE_MINUTES = 15;
+
+/** `serving`: only the pods that answer. `all`: the trainers too. */
+export type Wanted = 'serving' | 'all';
+
+const conditionsFor = (wanted: Wanted): readonly string[] =>
+  wanted === 'all' ? ['Serving', 'Replicated', 'Learning'] : ['Serving'];
+
+export const isAsleep = (model: Model, wanted: Wanted): boolean =>
+  conditionsFor(wanted).some((type) => findCondition(model, type)?.reason === REASONS.Asleep);
+
+/** Returns at once if nothing sleeps. Otherwise it waits until the Model is ready, or has a fault for the command to show. @throws CommandError */
+export async function wake({ client, where }: Connection, model: Model, wanted: Wanted, io: ClientIo): Promise<void> {
+  if (!isAsleep(model, wanted)) return;
+  const { name } = model.metadata;
+  const annotations = { [wanted === 'all' ? ANNOTATIONS.wake : ANNOTATIONS.wakeServing]: String(io.now()) };
+  if (
+    (await unlessForbidden(client.patch(listedKinds.models, keyOf(model), { metadata: { annotations } }))) === undefined
+  )
+    throw failed(`The pods of Model ${name} are asleep.`, 'To wake them, you need the permission to patch Models.');
+  io.note(`Waking the pods of Model ${name}.`);
+  for (const end = io.now() + WAKE_MINUTES * 60_000; io.now() < end; await io.wait(POLL_MS, io.signal)) {
+    const present = await client.find(listedKinds.models, keyOf(model));
+    if (present === undefined || isAwake(present, wanted)) return;
+  }
+  throw timedOut(
+    `The pods of Model ${name} have not woken within ${WAKE_MINUTES} minutes.`,
+    `See why: murmur status ${where}`,
+  );
+}
+
+/** Like {@link wake}. @returns the objects with the pods that run afterwards */
+export async function listAwake(
+  connection: Connection,
+  { listed, model, wanted }: { readonly listed: Listed; readonly model: Model; readonly wanted: Wanted },
+  io: ClientIo,
+): Promise<Listed> {
+  if (!isAsleep(model, wanted)) return listed;
+  await wake(connection, model, wanted, io);
+  return listFleets(connection.client, connection.namespace, io.signal);
+}
+
+function isAwake(model: Model, wanted: Wanted): boolean {
+  if (isTrue(model, 'Stalled') || findCondition(model, 'Ready')?.reason === REASONS.VersionLost) return true;
+  if (wanted === 'serving') return isTrue(model, 'Serving');
+  // Learning is Unknown until a trainer reports.
+  return (
+    !isAsleep(model, wanted) && !isTrue(model, 'Reconciling') && findCondition(model, 'Learning')?.status !== 'Unknown'
+  );
+}
