@@ -12,6 +12,7 @@ help: ## Show this list
 	@sed -n 's/^\([a-z0-9-]*\):.*## \(.*\)/  make \1|\2/p' $(MAKEFILE_LIST) | awk -F '|' '{ printf "%-22s%s\n", $$1, $$2 }'
 	@echo
 	@echo '  CLUSTER=current   use the cluster of the current kubeconfig context (up, down)'
+	@echo '  REGISTRY=host/path  with CLUSTER=current: build the image, and push it there (up)'
 	@echo '  IMAGE=name:tag    use an image that the cluster can pull (up)'
 	@echo '  PERIOD=20         length of a period in seconds (market)'
 	@echo '  PART=name         run only this part; PART=list describes them (test-full)'
@@ -19,7 +20,7 @@ help: ## Show this list
 	@echo '  KEEP=1            keep the cluster "murmuration-e2e" for the next run (test-cluster, test-full)'
 
 up: ## Create a cluster with four validators that learn handwritten digits
-	@tools/up.sh up
+	@tools/up.sh up $(if $(filter command line,$(origin REGISTRY)),--registry '$(REGISTRY)')
 
 joint: ## Create three embedded clusters whose owners train one model, each on its own rows
 	@tools/joint.sh up

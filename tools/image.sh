@@ -5,6 +5,7 @@
 # image.sh anvil FOLDER TAG     builds an image of the program FOLDER/anvil, unless TAG exists
 # image.sh numpy TAG            builds an image with Python, NumPy and safetensors, unless TAG exists
 # image.sh load TAG CLUSTER     loads TAG into the nodes of a kind cluster
+# image.sh push TAG NAME        pushes TAG under NAME, which begins with a registry
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 cd "$REPO"
@@ -97,6 +98,13 @@ load() {
     die "kind could not load $tag into the cluster \"$cluster\"." "Check that the cluster exists: $kind get clusters"
 }
 
+push() {
+  local tag=$1 name=$2
+  docker tag "$tag" "$name"
+  patiently "pushing $name" "$CACHE/log/image-push.log" docker push "$name" ||
+    die "The image could not be pushed as $name." "Check the address, and log in: docker login ${name%%/*}"
+}
+
 case ${1:-} in
   tag) tag ;;
   build)
@@ -106,6 +114,7 @@ case ${1:-} in
   anvil) once image-anvil anvil_image "$2" "$3" ;;
   numpy) once image-numpy numpy_image "$2" ;;
   load) load "$2" "$3" ;;
+  push) push "$2" "$3" ;;
   base) once base-image base_image ;;
-  *) die "usage: tools/image.sh tag | base | build TARGET TAG | anvil FOLDER TAG | numpy TAG | load TAG CLUSTER" ;;
+  *) die "usage: tools/image.sh tag | base | build TARGET TAG | anvil FOLDER TAG | numpy TAG | load TAG CLUSTER | push TAG NAME" ;;
 esac

@@ -137,23 +137,36 @@ async function existingCluster(flags: ClusterFlags, io: Io): Promise<Cluster> {
   return { flags: { ...flags, context }, text: `context "${context}" at ${server}`, created: false };
 }
 
-/** Builds the image while the cluster is being created, and loads it when the cluster is ready. */
+/** Builds the image while the cluster is being created, and then pushes it, or loads it into the nodes of a kind cluster. */
 async function provideImage(settings: Settings, cluster: Promise<Cluster>, options: ToolOptions): Promise<Image> {
-  if (settings.image !== undefined)
-    return { reference: settings.image, text: `${settings.image}, pulled by the cluster` };
+  const { image, registry } = settings;
+  if (image !== undefined) return { reference: image, text: `${image}, pulled by the cluster` };
+  // Before the build, which takes minutes.
+  const kindName = registry === undefined ? await kindNameOf(settings, cluster) : undefined;
   const tag = await script('image', ['tag'], options);
   await script('image', ['build', imageTarget, tag], options);
   options.say?.(`${tag} is built; waiting for the cluster`);
-  const { flags } = await cluster;
-  const kindName = settings.cluster === 'kind' ? settings.name : /^kind-(.+)$/.exec(flags.context ?? '')?.[1];
-  if (kindName === undefined) {
-    throw failed(
-      `The image ${tag} was built on this machine, and the cluster of context "${flags.context}" has no access to it.`,
-      `Push it to a registry that the cluster can reach: docker push ...; IMAGE=registry/name:tag CLUSTER=current murmur up`,
-    );
+  await cluster;
+  const size = await sizeOf(tag, options);
+  if (kindName !== undefined) {
+    await script('image', ['load', tag, kindName], options);
+    return { reference: tag, text: `${tag}, ${size}, in the nodes of "${kindName}"` };
   }
-  await script('image', ['load', tag, kindName], options);
-  return { reference: tag, text: `${tag}, ${await sizeOf(tag, options)}, in the nodes of "${kindName}"` };
+  const reference = `${registry}/${tag}`;
+  await script('image', ['push', tag, reference], options);
+  return { reference, text: `${reference}, ${size}, pushed` };
+}
+
+/** @throws CommandError if it is no kind cluster, and so cannot get an image without a registry */
+async function kindNameOf(settings: Settings, cluster: Promise<Cluster>): Promise<string> {
+  if (settings.cluster === 'kind') return settings.name;
+  const { context = '' } = (await cluster).flags;
+  const name = /^kind-(.+)$/.exec(context)?.[1];
+  if (name !== undefined) return name;
+  throw failed(
+    `The cluster of context "${context}" has no access to an image that is built on this machine.`,
+    'Name a registry that it can pull from: make up CLUSTER=current REGISTRY=registry.example/team',
+  );
 }
 
 async function sizeOf(tag: string, options: ToolOptions): Promise<string> {

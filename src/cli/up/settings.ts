@@ -14,6 +14,7 @@ export interface SettingFlags extends ClusterFlags {
   /** Name of the cluster and of the Helm release. */
   readonly name: string;
   readonly cluster?: ClusterKind;
+  readonly registry?: string;
 }
 
 /** The settings as the user gave them. */
@@ -26,6 +27,8 @@ export interface RequestedSettings {
   readonly chart: string;
   /** An image that the cluster can pull. Undefined to build one. */
   readonly image: string | undefined;
+  /** Where the built image is pushed, such as `registry.example/team`. */
+  readonly registry?: string | undefined;
 }
 
 /** The settings after a cluster was chosen. */
@@ -56,7 +59,27 @@ export function readSettings(flags: SettingFlags, io: Io): RequestedSettings {
     manifest: namedFile(flags.manifest, io.folder),
     chart: join(projectFolder, 'charts', 'murmuration'),
     image: io.env.IMAGE === undefined || io.env.IMAGE === '' ? undefined : io.env.IMAGE,
+    registry: registryOf(flags, cluster, io.env),
   };
+}
+
+/** It is never read from the environment: many shells have a REGISTRY for other purposes, and nothing must be pushed there. */
+function registryOf({ registry }: SettingFlags, cluster: ClusterKind | undefined, env: Io['env']): string | undefined {
+  if (registry === undefined) return undefined;
+  if (cluster !== 'current' || env.IMAGE)
+    throw usageError(
+      'A registry is for an image that is built for a cluster of yours.',
+      'Set CLUSTER=current and no IMAGE, or leave the registry out.',
+    );
+  const name = registry.replace(/^(https?|oci):\/\//, '').replace(/\/$/, '');
+  // Without a host, Docker would push to a public registry.
+  const [host = '', ...path] = name.split('/');
+  const isHost = /^[A-Za-z0-9][-A-Za-z0-9.]*(:\d+)?$/.test(host) && (/[.:]/.test(host) || host === 'localhost');
+  if (isHost && path.every((part) => /^[a-z0-9][-a-z0-9._]*$/.test(part))) return name;
+  throw usageError(
+    `"${registry}" is not the address of a registry.`,
+    'Write its host and a path in lower case, without the name of the image: registry.example/team',
+  );
 }
 
 /** The name of a cluster is also part of file names. */
