@@ -22,6 +22,7 @@ spec:
     target:
       metric: accuracy
       value: "0.95"
+    stopAtTarget: true # without it, training goes on for ever
   versions:
     everyAge: 500
     quorum: "2/3"

@@ -1,7 +1,8 @@
-import { chmod, copyFile, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { chmod, copyFile, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, test } from 'vitest';
+import { endlessManifest } from '../endless-manifest.ts';
 import { Cluster, command, condition, eventually } from './cluster.ts';
 
 const HONEST = ['flock-0', 'flock-1', 'flock-2'];
@@ -43,7 +44,7 @@ async function liarsImage(): Promise<string> {
 
 /** The fleet in manifests/ with three validators, and an attacker. */
 async function manifest(image: string, name: string): Promise<string> {
-  const text = await readFile(new URL('../../manifests/validator.yaml', import.meta.url), 'utf8');
+  const text = await endlessManifest();
   const [model = '', fleet = ''] = text.split('\n---\n');
   const liar = { network: 'default', image, resources: { requests: { cpu: '50m' } }, storage: { size: '128Mi' } };
   return [

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, inject, test } from 'vitest';
+import { endlessManifestFlag } from '../endless-manifest.ts';
 import { patient } from '../time-limits.ts';
 import { Cluster, command, condition, eventually } from './cluster.ts';
 
@@ -135,7 +136,15 @@ export const flock = (): void => {
       // also after a helm upgrade was killed, which leaves the release locked
       await killedHelm(cluster, name);
       const started = performance.now();
-      await command(process.execPath, ['dist/cli/main.js', 'up', '--name', name, '--timeout', '2m']);
+      await command(process.execPath, [
+        'dist/cli/main.js',
+        'up',
+        '--name',
+        name,
+        '--timeout',
+        '2m',
+        await endlessManifestFlag(),
+      ]);
       expect(performance.now() - started).toBeLessThan(patient(90_000));
       const pods = await cluster.list('pod', 'app.kubernetes.io/name=murmuration-validator');
       const containers = pods.flatMap(({ status }) => status.containerStatuses);

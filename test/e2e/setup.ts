@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import type { TestProject } from 'vitest/node';
+import { endlessManifestFlag } from '../endless-manifest.ts';
 
 declare module 'vitest' {
   interface ProvidedContext {
@@ -19,7 +20,7 @@ export async function setup(project: TestProject): Promise<void> {
   await shown('npx', ['tsc', '-p', 'tsconfig.build.json', '--noCheck', '--declaration', 'false'], root);
   await shown(
     process.execPath,
-    ['dist/cli/main.js', 'up', '--cluster', 'kind', '--name', name, '--timeout', '10m'],
+    ['dist/cli/main.js', 'up', '--cluster', 'kind', '--name', name, '--timeout', '10m', await endlessManifestFlag()],
     root,
   );
   project.provide('kubeconfig', kubeconfig);

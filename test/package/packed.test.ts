@@ -1,6 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { endlessManifestFlag } from '../endless-manifest.ts';
 import { Home } from '../scenario/cluster.ts';
 import { laterLife } from '../scenario/later-life.ts';
 import { Folder, root } from './folder.ts';
@@ -24,6 +25,6 @@ it('the packed package has the same files as the one from git', async () => {
 });
 
 describe('a fleet of the packed package', () => {
-  beforeAll(() => home.done('up', '--cluster', 'embedded'));
+  beforeAll(async () => home.done('up', '--cluster', 'embedded', await endlessManifestFlag(home.folder)));
   laterLife(() => home);
 });

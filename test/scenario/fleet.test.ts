@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Pod } from '../../src/lib/kube/index.ts';
-import { ModelShard } from '../../src/operator/kinds.ts';
+import { Model, ModelShard } from '../../src/operator/kinds.ts';
 import { condition, eventually, Home } from './cluster.ts';
 import { left } from './processes.ts';
 
@@ -24,9 +24,10 @@ describe('a fleet on the embedded cluster', () => {
     expect(err).toContain('Next:');
     for (const name of NODES) {
       await eventually(
-        `${name} to be at 0.95`,
+        `${name} to be at its target`,
         60,
-        async () => ((await home.status(name)).models[0]?.accuracy ?? 0) >= 0.95,
+        // Training stops once all have reached 0.95, and goes on only for one that is then more than 0.01 below.
+        async () => ((await home.status(name)).models[0]?.accuracy ?? 0) >= 0.94,
       );
     }
   });
@@ -78,6 +79,14 @@ describe('a fleet on the embedded cluster', () => {
     const { out } = await home.done('pull', 'digits', '--out', folder, '-o', 'json');
     expect((JSON.parse(out) as { signedBy: string[] }).signedBy.length).toBeGreaterThanOrEqual(3);
     expect(JSON.parse(await readFile(join(folder, 'model.json'), 'utf8'))).toHaveProperty('weightsManifest');
+  });
+
+  test('comes to rest', async () => {
+    const model = await eventually('training to stop', 60, async () => {
+      const found = await home.find(Model, 'digits');
+      return condition(found, 'Learning').reason === 'TargetReached' && found;
+    });
+    expect(condition(model, 'Ready').status).toBe('True');
   });
 
   test('is removed completely by `down`, which can be repeated', async () => {

@@ -4,6 +4,7 @@ import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { Pod } from '../../src/lib/kube/index.ts';
 import { Model, ValidatorFleet, ValidatorNode } from '../../src/operator/kinds.ts';
+import { endlessManifestFlag } from '../endless-manifest.ts';
 import { patient } from '../time-limits.ts';
 import { findPrometheus } from '../unit/lib/metrics/prometheus-programs.ts';
 import { panels } from '../unit/lib/metrics/queries.ts';
@@ -76,7 +77,7 @@ export function laterLife(home: () => Home): void {
     await eventually('every process of a pod to end', 30, async () => (await left(processes)).length === 0);
     const lost = await home().murmur('status');
     expect(lost).toMatchObject({ code: 1, err: expect.stringMatching(/is not running.*\nFix: .*murmur up/) });
-    await home().done('up', '--cluster', 'embedded');
+    await home().done('up', '--cluster', 'embedded', await endlessManifestFlag(home().folder));
     const after = await eventually('flock-0 to learn on', 60, async () => {
       const status = await home().status('flock-0');
       return status.models[0]?.startedFrom !== undefined && status;

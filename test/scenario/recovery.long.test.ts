@@ -1,13 +1,14 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { Pod } from '../../src/lib/kube/index.ts';
 import { ValidatorNode } from '../../src/operator/kinds.ts';
+import { endlessManifestFlag } from '../endless-manifest.ts';
 import { condition, eventually, Home } from './cluster.ts';
 
 describe('a fleet on the embedded cluster', () => {
   let home: Home;
   beforeAll(async () => {
     home = await Home.make();
-    await home.done('up', '--cluster', 'embedded');
+    await home.done('up', '--cluster', 'embedded', await endlessManifestFlag(home.folder));
   });
   afterAll(() => home.remove());
 

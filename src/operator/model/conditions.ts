@@ -177,7 +177,7 @@ function learningCondition(found: Findings, parts: readonly ModelPart[]): Desire
   if (reports.every(({ report }) => report.hasEnded))
     return falseCondition('Learning', REASONS.EpochsCompleted, EPOCHS_COMPLETED);
   const growing = reports.filter(({ trainedAt }) => trainedAt !== undefined && now - trainedAt < STUCK_MS).length;
-  if (growing > 0)
+  if (growing > 0 && !reports.every(({ report }) => report.isAtTarget))
     return trueCondition(
       'Learning',
       REASONS.Reconciled,

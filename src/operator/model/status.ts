@@ -184,10 +184,11 @@ function progressOf(
     return { ...started, target: before.target };
   // Stopped validators keep their weights, and with them what was reached.
   const isKept = staying.length > 0 || isScaledToZero(world);
+  const haveStopped = staying.length > 0 && reports.filter(({ report }) => report.isAtTarget).length === staying.length;
   const curve = staying.length === 0 ? [] : world.curve;
   return {
     ...started,
-    target: targetProgress(target, { before: isKept ? before : undefined, started, values, curve, now }),
+    target: targetProgress(target, { before: isKept ? before : undefined, started, values, curve, haveStopped, now }),
   };
 }
 

@@ -1,4 +1,4 @@
-import { judgeTarget, type ModelStatus, type Target, type TargetState } from '../../api/index.ts';
+import { isClearlyShort, judgeTarget, type ModelStatus, type Target, type TargetState } from '../../api/index.ts';
 import { defined, durationText } from '../../lib/base/index.ts';
 import type { Model } from '../kinds.ts';
 import { timeText } from '../reconcile/time-text.ts';
@@ -25,15 +25,21 @@ export interface TargetWorld {
   /** Of all validators that are not being deleted; undefined for one that is not reporting. */
   readonly values: readonly (number | null | undefined)[];
   readonly curve: readonly Point[];
+  /** All validators have stopped because they have seen the target reached. The operator may have missed that moment. */
+  readonly haveStopped?: boolean;
   /** Unix ms. */
   readonly now: number;
 }
 
 /** How far the model is from its target. What was recorded for another target is dropped. */
-export function targetProgress(target: Target, { before, started, values, curve, now }: TargetWorld): TargetStatus {
+export function targetProgress(
+  target: Target,
+  { before, started, values, curve, haveStopped, now }: TargetWorld,
+): TargetStatus {
   const { metric, value } = target;
   const same = before?.target?.metric === metric && before.target.value === value ? before.target : undefined;
-  const standing = judgeTarget(target, standingOf(same), values, now);
+  const isReached = haveStopped === true && !values.some((one) => isClearlyShort(target, one));
+  const standing = judgeTarget(target, isReached ? { reached: true } : standingOf(same), values, now);
   const beginning = Date.parse(started.startedAt ?? '');
   const reachedAt = same?.reachedAt ?? (standing.reached ? timeText(now) : undefined);
   // Computed from the recorded text, so that it never changes.

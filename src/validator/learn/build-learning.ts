@@ -131,6 +131,7 @@ export function buildLearning(components: LearningComponents): Learning {
     const hasOwnVolume = task.ownData !== undefined && components.options.ownData !== undefined;
     return {
       ...((isSuspended(uid) || hasStopped || gate.isOver(uid)) && { isAtRest: true }),
+      ...(pause.isAtTarget(task.model) && { isAtTarget: true }),
       ...((task.sameData.mayChange || hasOwnVolume) && { watchesData: true }),
     };
   };

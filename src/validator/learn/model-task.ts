@@ -96,6 +96,8 @@ export class ModelTask {
   readonly #roundFiles: RoundFiles | undefined;
   #arrivals: RoundArrivals | undefined;
   #settles = 0;
+  /** The revision of the learner that the shown figures were measured for. */
+  #evaluatedRevision: number | undefined;
   #running: Promise<void> = Promise.resolve();
 
   constructor(model: TrainingModel, partition: TrainingSlot, options: ModelTaskOptions) {
@@ -346,7 +348,8 @@ export class ModelTask {
   /** Trains, exchanges, evaluates and saves until `end` or new own data; rejects when one of these fails. */
   async #work(learner: Learner, loop: Loop, end: AbortSignal): Promise<void> {
     const saveEvery = this.model.spec.learning.checkpointSeconds * second;
-    const save = () => this.#checkpoints.saveIfChanged(learner, learner.code && this.#settles);
+    const save = () =>
+      this.#checkpoints.saveIfChanged(learner, learner.code === undefined ? learner.revision : this.#settles);
     await Promise.race([
       loop.run(end).catch(async (error: unknown) => {
         for (const hooks of this.#options.hooks ?? []) await hooks.failed?.(this.model, error);
@@ -434,17 +437,28 @@ export class ModelTask {
       throw new AgeOutdatedError('the versions are lost; starting the learner again at an age above theirs');
     }
     if (this.runs?.agree()) await this.#applyPartition();
+    const { revision } = learner;
     const shared = this.sharedEvaluation;
     const dueInMs = shared?.dueInMs() ?? 0;
     if (dueInMs > 0) {
       const borrowed = shared?.toBorrow();
-      if (borrowed !== undefined) this.#show(borrowed);
+      if (borrowed !== undefined) {
+        this.#evaluatedRevision = undefined;
+        this.#show(borrowed);
+      }
       return Math.min(dueInMs, this.progress.evaluation === undefined ? FIRST_FIGURES_MS : EVALUATE_MS);
+    }
+    // The weights of code are in its pod, and an evaluation is what notices a missing stage of a pipeline.
+    const isComputedHere = learner.code === undefined && this.model.spec.pipeline === undefined;
+    if (isComputedHere && revision !== undefined && revision === this.#evaluatedRevision) {
+      this.#show({});
+      return EVALUATE_MS;
     }
     const { age } = this.progress;
     const { loss, accuracy, metrics, alone, otherMetrics, milliseconds } = await learner.evaluate();
     if (learner !== this.#learner) return EVALUATE_MS;
     const figures = { loss: reportedLoss(loss), accuracy, metrics, alone, otherMetrics };
+    this.#evaluatedRevision = revision;
     shared?.evaluated(figures, age, milliseconds);
     this.#show({ ...figures, evaluation: shared && { age, milliseconds: Math.round(milliseconds) } });
     return shared === undefined ? pauseAfter(milliseconds) : EVALUATE_MS;

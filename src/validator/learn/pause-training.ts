@@ -27,6 +27,7 @@ export interface TrainingPauseOptions {
 }
 
 interface Judged {
+  readonly generation: number;
   /** The data that were measured on. */
   readonly data: string;
   readonly target: string;
@@ -56,6 +57,12 @@ export class TrainingPause implements TrainingGate {
 
   state(uid: string): TrainingState {
     return this.#standings.get(uid)?.isPaused ? 'paused' : 'train';
+  }
+
+  /** Whether training is paused at the target of this spec. Until the next look, `state` can still be about an earlier one. */
+  isAtTarget({ uid, generation }: TrainingModel): boolean {
+    const judged = this.#standings.get(uid);
+    return judged?.isPaused === true && judged.generation === generation;
   }
 
   /** Decides again for all models. */
@@ -94,7 +101,14 @@ export class TrainingPause implements TrainingGate {
         reachedAge !== undefined &&
         certified !== undefined &&
         (onSameData?.isPaused === true || isFetchable(reachedAge));
-      this.#standings.set(model.uid, { data, target: named, standing, reachedAge, isPaused });
+      this.#standings.set(model.uid, {
+        generation: model.generation,
+        data,
+        target: named,
+        standing,
+        reachedAge,
+        isPaused,
+      });
       if (isPaused === (last?.isPaused ?? false)) continue;
       log.info(
         { model: model.name, target: named, age: progress.age },

@@ -34,6 +34,7 @@ export class CheckpointSaver {
   /** Saves that failed in a row. */
   #failed = 0;
   #savedChanges: number | undefined;
+  #savedAge = 0;
 
   constructor(model: TrainingModel, options: CheckpointSaverOptions) {
     this.#model = model;
@@ -64,12 +65,13 @@ export class CheckpointSaver {
    * @param changes counts how often the weights of snapshots have changed, in all learners; undefined if that is not known
    */
   async saveIfChanged(learner: Learner, changes: number | undefined): Promise<boolean> {
-    if (changes === undefined || changes !== this.#savedChanges) {
+    if (changes === undefined || changes !== this.#savedChanges || this.#failed > 0) {
       const isSaved = await this.save(learner);
       if (isSaved) this.#savedChanges = changes;
       return isSaved;
     }
     try {
+      await this.#options.before?.(this.#savedAge);
       await this.#options.after?.();
       return true;
     } catch {
@@ -88,6 +90,7 @@ export class CheckpointSaver {
       await store.save(snapshot);
       await after?.();
       saved = true;
+      this.#savedAge = snapshot.age;
       this.#reportSuccess(snapshot.age);
     } catch (error) {
       this.#reportFailure(snapshot.age, error);

@@ -4,6 +4,9 @@ import { ReputationBook } from '../../network/trust/index.ts';
 import type { Problems } from '../problems.ts';
 import type { Service } from '../service.ts';
 
+/** Passed challenges move reputations a little for ever, and an idle validator must not write for that. A failed one moves them further. */
+const MIN_CHANGE = 0.1;
+
 /** Loads the reputation of the peers from before a restart; empty if the file is missing or cannot be read. */
 export async function loadReputation(file: string, monotonic: () => number, log: Logger): Promise<ReputationBook> {
   const clock = { now: monotonic };
@@ -18,7 +21,16 @@ export async function loadReputation(file: string, monotonic: () => number, log:
 }
 
 export function reputationService(book: ReputationBook, file: string, problems: Problems): Service {
+  /** What a restart would load. Its clock stands still, since reputations do not decay in the file. */
+  let saved: ReputationBook | undefined;
   const save = () =>
-    problems.writing('reputation', () => replaceFile(realDisk, file, Buffer.from(JSON.stringify(book))));
-  return { loops: [{ what: 'save reputation', everyMs: 30_000, run: save }], stop: save };
+    problems.writing('reputation', async () => {
+      const json = book.toJSON();
+      await replaceFile(realDisk, file, Buffer.from(JSON.stringify(json)));
+      saved = ReputationBook.fromJSON(json, { now: () => 0 });
+    });
+  const saveIfChanged = async (): Promise<void> => {
+    if (saved === undefined || book.distanceTo(saved) >= MIN_CHANGE) await save();
+  };
+  return { loops: [{ what: 'save reputation', everyMs: 30_000, run: saveIfChanged }], stop: save };
 }

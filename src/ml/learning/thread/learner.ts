@@ -36,6 +36,11 @@ const PATIENCE_TOKENS = 256;
  * worker has crashed, every call rejects with LearnerStoppedError. Its other methods are the operations of the core and of the features.
  */
 export interface Learner extends LearnerFacts, Client<Operations> {
+  /**
+   * While this number stays the same, so do the weights, and they need not be saved or evaluated again. No two learners share one.
+   * Undefined once calls are refused, so that the next call is made and shows why.
+   */
+  readonly revision?: number | undefined;
   /** Resolves when data and model are loaded; rejects with DataError or ModelError. */
   ready(): Promise<void>;
   /** With `code`: resolves when the round of `beginRound` is over. */
@@ -44,6 +49,7 @@ export interface Learner extends LearnerFacts, Client<Operations> {
 }
 
 let nextId = 0;
+let nextRevision = 0;
 
 /**
  * Starts to train one model in a worker. The caller awaits `ready` and, in the end, `close`.
@@ -87,6 +93,7 @@ class WorkerClient implements Omit<Learner, keyof Operations>, Tenant {
   #thread: TrainingThread | undefined;
   #left: Promise<void> | undefined;
   #mustMove = false;
+  #revision = nextRevision++;
   /** What the start does, for messages. */
   #activity = 'started';
 
@@ -128,6 +135,10 @@ class WorkerClient implements Omit<Learner, keyof Operations>, Tenant {
     this.#started.catch((error: unknown) => this.#end(toError(error)));
   }
 
+  get revision(): number | undefined {
+    return this.#mustMove || this.#stopped.signal.aborted ? undefined : this.#revision;
+  }
+
   async ready(): Promise<void> {
     await this.#started;
   }
@@ -144,6 +155,8 @@ class WorkerClient implements Omit<Learner, keyof Operations>, Tenant {
   async call(request: Request): Promise<unknown> {
     if (this.#mustMove && OPERATIONS[request.operation].isRefusedWhenTooBusy)
       throw new LearnerMovedError(`Model ${this.name} is too busy to share a training thread, and gets its own.`);
+    // Calls run in order, so every later one sees this change.
+    if (!OPERATIONS[request.operation].keepsWeights) this.#revision = nextRevision++;
     const answer = await this.#send(request);
     this.#init.spent?.(request.operation, answer.cpuSeconds);
     if (this.#thread?.isOpen === true && this.#isBusyAfter(answer.cpuSeconds)) this.#outgrow(this.#thread.size === 1);

@@ -128,6 +128,7 @@ const report = z.object({
         hasEnded: z.literal(true).exactOptional(),
         isPaused: z.literal(true).exactOptional(),
         isAtRest: z.literal(true).exactOptional(),
+        isAtTarget: z.literal(true).exactOptional(),
         watchesData: z.literal(true).exactOptional(),
         best: version.exactOptional(),
         pinned: version.exactOptional(),

@@ -112,6 +112,8 @@ export interface ModelReport {
   readonly isPaused?: true;
   /** No more training is wanted here for the present spec and data. */
   readonly isAtRest?: true;
+  /** That is because of `learning.stopAtTarget`. */
+  readonly isAtTarget?: true;
   /** Its files can change while the spec stays the same, and only a validator that runs notices that. */
   readonly watchesData?: true;
   /** The best version, as the newest certified one names it, or as the owner's validators have chosen it by `losses`. */

@@ -126,6 +126,15 @@ export class ReputationBook {
     return { score: scoreOf({ storage, learning, interactions }), storage, learning, interactions };
   }
 
+  /** The largest difference between a stored part of a reputation here and in another book, 0..1. */
+  distanceTo(other: ReputationBook): number {
+    const differences = [...this.#peers.keys()].flatMap((peer) => {
+      const [ours, theirs] = [this.#now(peer), other.#now(peer)];
+      return (['storage', 'learning', 'interactions'] as const).map((part) => Math.abs(ours[part] - theirs[part]));
+    });
+    return differences.reduce((largest, one) => Math.max(largest, one), 0);
+  }
+
   /** As JSON, to restore it after a restart. */
   toJSON(): unknown {
     const now = this.#clock.now();

@@ -15,7 +15,7 @@ import type { TrainingModel } from '../../../network/membership/index.ts';
 import type { ModelReport } from '../../../network/overlay/index.ts';
 import { type TrainingRun, validationSha256Of, withHeldOut } from '../training-run.ts';
 import { basisOf, isWithin, leadsTo, leaksAfter, type SplitVoter } from './agree-split.ts';
-import type { HistoryFile } from './history-file.ts';
+import type { HistoryFile, StoredHistory } from './history-file.ts';
 
 /** The fleet holds out other rows than the learner, which must be started again. */
 export class SplitOutdatedError extends Error {
@@ -61,6 +61,7 @@ export class SplitKeeper {
   #history: HeldOutHistory | undefined;
   /** See StoredHistory.age. */
   #age = 0;
+  #saved: StoredHistory | undefined;
   #isDamaged = false;
   #certified: CertifiedRows | undefined;
   #start: Start | undefined;
@@ -146,7 +147,10 @@ export class SplitKeeper {
   async save(age: number): Promise<void> {
     if (this.#history === undefined) return;
     this.#age = Math.max(this.#age, age);
-    await this.#options.file.write({ history: this.#history, age: this.#age });
+    const stored = { history: this.#history, age: this.#age };
+    if (deepEqual(stored, this.#saved)) return;
+    await this.#options.file.write(stored);
+    this.#saved = stored;
   }
 
   async #read(): Promise<void> {

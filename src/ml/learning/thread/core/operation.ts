@@ -20,6 +20,8 @@ export interface OperationOptions {
    * regularly. The others still work then, so that the weights can be saved.
    */
   readonly isRefusedWhenTooBusy?: boolean;
+  /** Whether snapshots and evaluations of the local weights are the same afterwards. See Learner.revision. */
+  readonly keepsWeights?: boolean;
 }
 
 export interface Operation<Handler extends Signature = Signature> extends OperationOptions {

@@ -31,17 +31,21 @@ export const coreOperations = {
 
   /** Metrics of other weights, or of the local ones, on the test rows, and how long they took the thread. */
   evaluate: timed(
-    operation<(snapshot?: Snapshot) => Evaluation>({ movesFirstArgument: true, isRefusedWhenTooBusy: true }),
+    operation<(snapshot?: Snapshot) => Evaluation>({
+      movesFirstArgument: true,
+      isRefusedWhenTooBusy: true,
+      keepsWeights: true,
+    }),
   ),
   /** Loss of other weights, or of the local ones, on the validation rows; undefined if no rows are held out for validation. */
-  validate: operation<(snapshot?: Snapshot) => number | undefined>({ movesFirstArgument: true }),
+  validate: operation<(snapshot?: Snapshot) => number | undefined>({ movesFirstArgument: true, keepsWeights: true }),
   /** Loss and accuracy of other weights, or of the local ones, on the reference set. The local model does not change. */
-  score: operation<(snapshot?: Snapshot) => Evaluation>({ movesFirstArgument: true }),
+  score: operation<(snapshot?: Snapshot) => Evaluation>({ movesFirstArgument: true, keepsWeights: true }),
 
   /** A copy of the local weights, and their age. */
-  snapshot: operation<() => Snapshot>(),
+  snapshot: operation<() => Snapshot>({ keepsWeights: true }),
   /** The local weights with the lowest validation loss since the start, if it is below `limit`. */
-  best: operation<(limit: number) => ValidatedSnapshot | undefined>(),
+  best: operation<(limit: number) => ValidatedSnapshot | undefined>({ keepsWeights: true }),
   /** Loads the weights and age of `snapshot`; rejects with ModelError if it belongs to another model. */
   load: operation<(snapshot: Snapshot) => void>({ movesFirstArgument: true }),
 };

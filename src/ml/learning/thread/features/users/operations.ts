@@ -4,7 +4,7 @@ import { operation } from '../../core/operation.ts';
 /** Users of a network do not take part in its strategy. They exchange whole models with a validator, or lend it rows. */
 export const userOperations = {
   /** The local weights and age, compressed, but complete with every strategy. */
-  frame: operation<() => Uint8Array>(),
+  frame: operation<() => Uint8Array>({ keepsWeights: true }),
   /** Merges the weights of such a frame; age and strategy do not change. Never rejects because of its content. */
   blend: operation<(bytes: Uint8Array, terms: BlendTerms) => MergeOutcome>(),
   /** Replaces the local weights and age with those of such a frame, without checking how good they are; rejects with ModelError. */

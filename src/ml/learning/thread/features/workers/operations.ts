@@ -4,7 +4,7 @@ import { type Client, operation } from '../../core/operation.ts';
 /** For a learner that hosts workers. A round is `openRound`, `Round.updates` calls of `update`, and `closeRound`. */
 export const workerOperations = {
   /** What all tasks share. Rejects with ModelError if workers cannot train this model. */
-  taskSetup: operation<() => TaskSetup>(),
+  taskSetup: operation<() => TaskSetup>({ keepsWeights: true }),
   /** Draws tasks that start at the present weights, and forgets an open round. Undefined if no steps are left. */
   openRound: operation<(plan: RoundPlan) => Round | undefined>(),
   /** Takes the outer step. Merges during the round are kept. Never rejects because of the results, which are copied. */
