@@ -9,7 +9,7 @@ import type { Wakeup } from './wakeup.ts';
 export interface Loop {
   /** For the log, as it reads after "could not". */
   readonly what: string;
-  /** The pause before each call. Without it, `run` is called once and keeps its own pace. */
+  /** The pause before each call, which is longer while the validator is idle. Without it, `run` is called once and keeps its own pace. */
   readonly everyMs?: number;
   /** Ends the pause early. */
   readonly wakeup?: Wakeup;

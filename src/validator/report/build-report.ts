@@ -9,6 +9,7 @@ import type { Service } from '../service.ts';
 import type { Serving } from '../serving/build-serving.ts';
 import { closedHeights } from '../versions/closed-heights.ts';
 import type { Versions } from '../versions/versions.ts';
+import { Idleness } from './idleness.ts';
 import { withOwnData } from './own-data-report.ts';
 import { composeReport, MAX_EARLIER, type ReportOptions } from './report.ts';
 import { Reporter } from './reporter.ts';
@@ -77,7 +78,13 @@ export function buildReporting(components: ReportingComponents): Reporting {
   const fitting = roundRobin<ModelReport>(reportLimits.models);
   const run = Math.floor(world.random() * 2 ** 48);
   let number = 0;
+  const idleness = new Idleness(world.monotonic, (isIdle) => events.emit('idle', isIdle));
+  // Other owners and a chain set deadlines of their own.
+  const hasDuties = ({ models }: Report): boolean =>
+    (charter()?.joint ?? charter()?.chain) !== undefined ||
+    models.some(({ uid, isAtRest }) => tasks.get(uid) !== undefined && isAtRest !== true);
   const reporter = new Reporter({
+    isIdle: () => idleness.isIdle,
     peers: () => peers().length,
     publish: async () => {
       const report = withOwnData(await composeReport(facts, fitting), {
@@ -85,6 +92,7 @@ export function buildReporting(components: ReportingComponents): Reporting {
         members: charter()?.members ?? [],
         label: options.ownReading?.label,
       });
+      idleness.observe(report, hasDuties(report));
       await publish({ ...report, sent: { run, number: number++ } });
     },
     sleep: world.sleep,
@@ -96,6 +104,7 @@ export function buildReporting(components: ReportingComponents): Reporting {
   events.on('certified', () => reporter.reportNow());
   return {
     facts,
+    onCharter: () => idleness.interrupt(),
     loops: [{ what: 'send reports', run: (until) => reporter.run(until) }],
   };
 }

@@ -14,6 +14,8 @@ export const reportIntervalMs = (peers: number): number =>
 export interface ReporterOptions {
   /** Number of connected peers. */
   readonly peers: () => number;
+  /** While this is true, the longest interval applies. */
+  readonly isIdle?: () => boolean;
   /** Composes a report and sends it to the other members. */
   readonly publish: () => Promise<void>;
   readonly sleep: World['sleep'];
@@ -41,9 +43,9 @@ export class Reporter {
 
   /** Runs until aborted. */
   async run(signal: AbortSignal): Promise<void> {
-    const { peers, publish, sleep, onError } = this.#options;
+    const { peers, isIdle, publish, sleep, onError } = this.#options;
     while (!signal.aborted) {
-      const wait = reportIntervalMs(peers());
+      const wait = isIdle?.() ? MAX_INTERVAL_MS : reportIntervalMs(peers());
       await sleep(wait, AbortSignal.any([signal, this.#wake.signal])).catch(() => undefined);
       const isUrgent = this.#isUrgent;
       if (this.#wake.signal.aborted && !isUrgent) await sleep(DEBOUNCE_MS, signal).catch(() => undefined);

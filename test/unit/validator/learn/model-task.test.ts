@@ -1,5 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { sleep as sleepOn } from '../../../../src/lib/base/index.ts';
 import { type Disk, realDisk } from '../../../../src/lib/disk/index.ts';
 import { DataError, ModelError, type PartitionSlot } from '../../../../src/ml/data/index.ts';
 import {
@@ -20,6 +21,7 @@ import { ModelTask } from '../../../../src/validator/learn/model-task.ts';
 import type { ModelTaskOptions } from '../../../../src/validator/learn/task-options.ts';
 import { Problems } from '../../../../src/validator/problems.ts';
 import { userRowsHooks } from '../../../../src/validator/users/feed-user-rows.ts';
+import { ManualClock } from '../../network/chunks/manual-clock.ts';
 import { folder, gate, keptLog, Sleeps, silent } from '../fixtures.ts';
 import { digits } from '../flock.ts';
 import { ADAPTER } from './adapter-spec.ts';
@@ -682,4 +684,33 @@ it('reports a crash without a loss, until a learner has outlived the one that cr
   expect(await after(2000)).toEqual([undefined, 'TrainerCrashed']);
   expect(await after(40_000)).toEqual([1, 'TrainerCrashed']);
   expect(await after(40_000)).toEqual([1, undefined]);
+});
+
+it('saves and evaluates the weights of a paused model once, and again when they change', async () => {
+  const clock = new ManualClock();
+  let [revision, evaluations] = [0, 0];
+  const { task: paused, saved } = task({
+    gate: { state: () => 'paused' },
+    monotonic: () => clock.monotonic(),
+    sleep: (ms, signal) => sleepOn(clock, ms, signal),
+    createLearner(init) {
+      const learner = fakeLearner(init, 4, []);
+      return {
+        ...learner,
+        get revision() {
+          return revision;
+        },
+        evaluate() {
+          evaluations++;
+          return learner.evaluate();
+        },
+      };
+    },
+  });
+  paused.start();
+  await clock.pass(45_000);
+  expect([saved.length, evaluations]).toEqual([1, 1]);
+  revision++;
+  await clock.pass(45_000);
+  expect([saved.length, evaluations]).toEqual([2, 2]);
 });

@@ -1,9 +1,12 @@
-import { once } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import { setImmediate as turn } from 'node:timers/promises';
 import { pino } from 'pino';
 import { expect, it } from 'vitest';
+import { sleep } from '../../../../src/lib/base/index.ts';
+import type { ValidatorEventMap } from '../../../../src/validator/events.ts';
 import type { Service, Services } from '../../../../src/validator/service.ts';
 import { runServices } from '../../../../src/validator/start/run-services.ts';
+import { ManualClock } from '../../network/chunks/manual-clock.ts';
 
 /** Records the calls of services, the pauses of loops and the log in one list. */
 function recorder() {
@@ -83,4 +86,25 @@ it('logs the failure of a loop that keeps its own pace, and does not call it aga
   await turn();
   await close();
   expect(events).toEqual(['could not listen']);
+});
+
+it('runs a loop less often while the validator is idle, and at once when that ends', async () => {
+  const [clock, events] = [new ManualClock(), new EventEmitter<ValidatorEventMap>()];
+  const times: number[] = [];
+  await using opened = new AsyncDisposableStack();
+  await runServices(
+    { a: { loops: [{ what: 'look', everyMs: 1000, run: () => times.push(clock.monotonic()) }] } },
+    {
+      charters: { open: async () => undefined },
+      events,
+      sleep: (ms, signal) => sleep(clock, ms, signal),
+      log: pino({ level: 'silent' }),
+    },
+    opened,
+  );
+  events.emit('idle', true);
+  await clock.pass(20_000);
+  events.emit('idle', false);
+  await clock.pass(1000);
+  expect(times).toEqual([1000, 16_000, 20_000, 21_000]);
 });
