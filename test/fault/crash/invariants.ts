@@ -11,6 +11,7 @@ import {
 } from '../../../src/lib/kube/index.ts';
 import type { StakeKeyReservation, ValidatorFleet, ValidatorNode } from '../../../src/operator/kinds.ts';
 import { CHARTER_SEQ } from '../../../src/operator/network/charter-record.ts';
+import { mustStop } from '../../../src/operator/objects/stopped.ts';
 import type { Change } from './history.ts';
 
 /**
@@ -79,6 +80,8 @@ class Witness {
       this.#nodes.set(name, { node, keys: new Map(), wasReady: false });
     } else {
       before.node = node;
+      // A fleet that stops does so all at once.
+      if (mustStop(node)) before.wasReady = false;
     }
   }
 
@@ -148,7 +151,7 @@ class Witness {
     else this.#pods.set(uid, pod);
     const seen = this.#nodes.get(node);
     if (seen === undefined) return;
-    if (isReady(pod)) seen.wasReady = true;
+    if (isReady(pod) && !mustStop(seen.node)) seen.wasReady = true;
     if (is === 'removed' || deletionTimestamp !== undefined) this.#mayBeDown(seen);
   }
 

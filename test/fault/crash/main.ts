@@ -7,15 +7,16 @@ import { installKinds } from '../../apiserver/harness.ts';
 import { History } from './history.ts';
 import { Milestones } from './milestones.ts';
 import { type Replay, replay } from './replay.ts';
-import { SCENARIO } from './scenario.ts';
+import { SCENARIO, SLEEP_SCENARIO } from './scenario.ts';
 
 const HELP = `Kills the operator after each of its writes while users create, change and delete a fleet, and checks that the result is the same.
 
-Usage: npm run test:crash -- [--from N] [--to N] [--parallel P]
+Usage: npm run test:crash -- [--from N] [--to N] [--parallel P] [--sleep]
 
   --from N      first write to kill after (default 1)
   --to N        last write to kill after (default: until the scenario has no further one)
   --parallel P  replays side by side, each in namespaces of its own (default: 3 a core)
+  --sleep       let the fleet sleep, wake, and be suspended instead
   --help        this text
 
 Examples:
@@ -38,6 +39,7 @@ const { values } = parseArgs({
     from: { type: 'string' },
     to: { type: 'string' },
     parallel: { type: 'string' },
+    sleep: { type: 'boolean' },
     help: { type: 'boolean' },
   },
 });
@@ -66,7 +68,7 @@ async function run(access: Access): Promise<number> {
   config.loadFromFile(access.kubeconfig);
   const client = Client.from(config);
   const history = await History.begin(client);
-  const scenario = SCENARIO;
+  const scenario = values.sleep ? SLEEP_SCENARIO : SCENARIO;
   const milestones = new Milestones();
   const whole = replay({ access, history, scenario, milestones });
   whole.then((done) => say('undisturbed', done));

@@ -158,3 +158,55 @@ export const SCENARIO: readonly Step[] = [
     },
   },
 ];
+
+/** Returns what is still missing for a fleet without pods, and for the version of its Model. */
+async function restMissing(place: Place, reason: string): Promise<string | undefined> {
+  const fleet = await place.client.find(ValidatorFleet, key(place, FLEET));
+  if (findCondition(fleet ?? {}, 'Ready')?.reason !== reason)
+    return `the fleet is not ${reason}: ${fleet?.status?.sleep?.message}`;
+  const model = await place.client.find(Model, key(place, MODEL));
+  return model?.status?.version === undefined ? 'the version is lost' : fleetMissing(place, 0);
+}
+
+const change =
+  (kind: typeof ValidatorFleet | typeof Model, name: string, spec: object): Step['act'] =>
+  async (place) => {
+    await place.client.patch(kind as typeof Model, key(place, name), { spec });
+  };
+
+const trainingMissing: Step['missing'] = (place) =>
+  first(fleetMissing(place, 3), conditionMissing(place, Model, MODEL, ['Ready', 'Learning', 'Replicated']));
+
+/** A fleet falls asleep, wakes, is suspended and is resumed. */
+export const SLEEP_SCENARIO: readonly Step[] = [
+  {
+    name: 'create a model, and a fleet that may sleep',
+    act: async (place) => {
+      await apply(place, Model as never, {
+        apiVersion: API_VERSION,
+        kind: 'Model',
+        metadata: { name: MODEL },
+        spec: { data: { source: { builtin: 'digits' }, classes: 10 }, serving: { scaleToZero: {} } },
+      });
+      await apply(place, ValidatorFleet, {
+        apiVersion: API_VERSION,
+        kind: 'ValidatorFleet',
+        metadata: { name: FLEET },
+        spec: { replicas: 3, sleep: { afterSeconds: 5 }, template: { spec: { image: IMAGES.first } } },
+      });
+    },
+    missing: trainingMissing,
+  },
+  {
+    name: 'suspend the model',
+    act: change(Model, MODEL, { suspend: true }),
+    missing: (place) => restMissing(place, 'Asleep'),
+  },
+  { name: 'resume the model', act: change(Model, MODEL, { suspend: false }), missing: trainingMissing },
+  {
+    name: 'suspend the fleet',
+    act: change(ValidatorFleet, FLEET, { suspend: true }),
+    missing: (place) => restMissing(place, 'Suspended'),
+  },
+  { name: 'resume the fleet', act: change(ValidatorFleet, FLEET, { suspend: false }), missing: trainingMissing },
+];

@@ -141,6 +141,7 @@ const MOVING = [
     'divergence',
     'startedAt',
     'target',
+    'sleep',
   ],
 ];
 

@@ -25,8 +25,10 @@ export const saidBy = (
   volumes: Volumes,
   age: number,
   at: number,
-): Pick<Report, 'models' | 'held'> => ({
-  models: models.map(({ metadata }) => ({
+): Pick<Report, 'models' | 'held' | 'requested'> => ({
+  requested: [],
+  models: models.map(({ metadata, spec }) => ({
+    ...(spec.suspend && { isAtRest: true }),
     uid: metadata.uid ?? '',
     age,
     loss: 0.1,

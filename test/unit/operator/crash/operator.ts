@@ -12,6 +12,7 @@ import { CHARTER_CONTENT, CHARTER_SEQ } from '../../../../src/operator/network/c
 import { contentDigest, planCharter } from '../../../../src/operator/network/plan.ts';
 import { planNode } from '../../../../src/operator/node/plan.ts';
 import { nodeStatus } from '../../../../src/operator/node/status.ts';
+import { isAsleep, isStopped } from '../../../../src/operator/objects/stopped.ts';
 import type { Action } from '../../../../src/operator/reconcile/action.ts';
 import { canonical } from '../../../../src/operator/reconcile/digest.ts';
 import type { ReceivedReport } from '../../../../src/operator/reports/received-report.ts';
@@ -148,7 +149,8 @@ export class CrashOperator {
   #fleet(name: string, pass: Pass): void {
     const { seen } = pass;
     if (seen.get('ValidatorFleet', name) === undefined) return;
-    const world = seen.fleetWorld(name);
+    const heard = this.#heardAll(seen);
+    const world = { ...seen.fleetWorld(name), received: (node: string) => heard.get(node) };
     const wave = planFleet(world);
     this.#perform(wave, pass);
     if (wave.length === 0) this.#setStatus(world.fleet, fleetStatus(world));
@@ -189,7 +191,9 @@ export class CrashOperator {
     const service = seen.get<Service>('Service', serviceName(name));
     this.#perform(planService({ model, service, namespaceTerminating: false }), pass);
     const all = this.#heardAll(seen);
-    const learners = seen.list<ValidatorNode>('ValidatorNode').map(({ metadata, spec }) => ({
+    const learners = seen.list<ValidatorNode>('ValidatorNode').map(({ metadata, spec, status }) => ({
+      stopped: isStopped({ metadata, status }),
+      isAsleep: isAsleep({ metadata }),
       node: metadata.name,
       weight: spec.stake.amount,
       leaving: metadata.deletionTimestamp !== undefined,

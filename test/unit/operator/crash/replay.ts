@@ -38,6 +38,7 @@ export class Replay {
   readonly cluster: RecordedCluster;
   readonly flock: Flock;
   operator: CrashOperator;
+  scenario: readonly Step[] = SCENARIO;
   readonly after: Snapshot[] = [];
   /** Which actions of a wave are done, in which order, where nothing else is said. */
   habit: (wave: readonly Action[]) => readonly Action[] = (wave) => wave;
@@ -58,13 +59,14 @@ export class Replay {
   fork(): Replay {
     const fork = new Replay(this.cluster.fork());
     fork.flock.volumes = this.flock.volumes.fork();
+    fork.scenario = this.scenario;
     fork.after.push(...this.after);
     return fork;
   }
 
   /** Plays the scenario to its end, beginning (or going on) with the step that is next. */
   async play(isUnderWay = false): Promise<this> {
-    for (const [index, step] of SCENARIO.entries()) {
+    for (const [index, step] of this.scenario.entries()) {
       if (index < this.after.length) continue;
       if (index > this.after.length || !isUnderWay) await step.act(this.cluster.place);
       await this.settle(step);
@@ -126,7 +128,10 @@ export class Replay {
       keys = all;
       // Twice: what a new process learns in its first look at everything may be what it needed for the second.
       still = changes.length === 0 && wasWhole ? still + 1 : 0;
-      if (still < 2) continue;
+      const isAboutToSleep = this.cluster
+        .list<Loose>('ValidatorFleet')
+        .some(({ status }) => status?.sleep?.phase === 'Idle');
+      if (still < 2 || isAboutToSleep) continue;
       const what = await missing(this.cluster.place);
       if (what !== undefined) throw new Error(`nothing happens any more after "${name}", and ${what}`);
       this.after.push(snapshotFrom([...this.cluster.objects.values()], NAMESPACE, 'system'));
@@ -137,7 +142,7 @@ export class Replay {
 
   /** In what the whole replay differs from the other, and what it broke on the way. */
   problems(undisturbed: Replay): readonly string[] {
-    const different = SCENARIO.flatMap(({ name }, step) =>
+    const different = this.scenario.flatMap(({ name }, step) =>
       differences(undisturbed.after[step]!, this.after[step]!).map((one) => `after "${name}": ${one}`),
     );
     return [...different, ...breaches(this.cluster.changes), ...this.flock.volumes.breaches];

@@ -1,0 +1,84 @@
+import { expect, it } from 'vitest';
+import { Demand, MAX_HELD_REQUESTS } from '../../../../src/ml/serving/demand.ts';
+import type { Call } from '../../../../src/ml/serving/types.ts';
+import type { CharterModel } from '../../../../src/network/membership/index.ts';
+import { ManualClock } from '../../network/chunks/manual-clock.ts';
+
+/** A pod that only forwards, while the servers sleep. */
+function holder(serving: object = { scaleToZero: { holdSeconds: 5 } }) {
+  const clock = new ManualClock();
+  const model = { uid: 'uid', name: 'loans', spec: { serving } } as CharterModel;
+  const state = { isServed: false, isDraining: false };
+  const demand = new Demand({
+    async answer() {
+      await Promise.resolve();
+      return { status: state.isServed ? 200 : 503, body: '' };
+    },
+    model: () => model,
+    isUnserved: () => !state.isServed,
+    isDraining: () => state.isDraining,
+    onRequested: () => undefined,
+    clock,
+  });
+  const statuses: number[] = [];
+  const ask = (verb: Call['verb'] = 'predict'): void =>
+    void demand.answer(model, { verb, body: '{}' }).then(({ status }) => statuses.push(status));
+  return { clock, state, demand, statuses, ask };
+}
+
+it('holds a request until a server has woken, and reports it for a while longer', async () => {
+  const { clock, state, demand, statuses, ask } = holder();
+  ask();
+  await clock.pass(4000);
+  expect([statuses, demand.requested()]).toEqual([[], ['uid']]);
+  state.isServed = true;
+  await clock.pass(10_000);
+  expect([statuses, demand.requested()]).toEqual([[200], ['uid']]);
+  await clock.pass(10_000);
+  expect(demand.requested()).toEqual([]);
+});
+
+it('holds a request whose server stops while it is asked', async () => {
+  const { clock, state, statuses, ask } = holder();
+  state.isServed = true;
+  ask();
+  state.isServed = false;
+  await clock.pass(1000);
+  state.isServed = true;
+  await clock.pass(1000);
+  expect(statuses).toEqual([200]);
+});
+
+it.each(['status', 'metadata'] as const)(
+  'neither holds nor reports a call for the %s, which needs no key',
+  async (verb) => {
+    const { clock, demand, statuses, ask } = holder();
+    ask(verb);
+    await clock.pass(0);
+    expect([statuses, demand.requested()]).toEqual([[503], []]);
+  },
+);
+
+it('holds nothing for a Model without scaleToZero', async () => {
+  const { clock, statuses, ask } = holder({});
+  ask();
+  await clock.pass(0);
+  expect(statuses).toEqual([503]);
+});
+
+it('gives up after holdSeconds', async () => {
+  const { clock, statuses, ask } = holder();
+  ask();
+  await clock.pass(5000);
+  expect(statuses).toEqual([503]);
+});
+
+it('refuses more requests than it may hold, and lets all go when the pod stops', async () => {
+  const { clock, state, statuses, ask } = holder();
+  for (let count = 0; count <= MAX_HELD_REQUESTS; count++) ask();
+  await clock.pass(0);
+  expect(statuses).toEqual([429]);
+  state.isDraining = true;
+  await clock.pass(250);
+  expect(statuses).toEqual([429, ...Array(MAX_HELD_REQUESTS).fill(503)]);
+});
