@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual, parseArgs } from 'node:util';
 import { onMachine } from '../../bench/replication/list-chunks.ts';
 import { Cluster, command, condition, eventually } from '../e2e/cluster.ts';
+import { sleepAndWake } from './sleep.ts';
 import { WAYS, type Way } from './ways.ts';
 
 const NAME = 'murmuration-gpu';
@@ -17,6 +18,7 @@ const HELP = `Checks on a kind cluster that each validator gets a GPU of its own
 
 A program on one machine offers two GPUs that do not exist to the kubelet, as a device plugin and as a DRA driver. For each of both,
 three validators ask for one GPU each. Two must get different ones, and the third must get that of the first one that is deleted.
+Then fleets with sleep must give their GPUs back, and wake for a new export and for requests.
 The kind cluster "${NAME}" is deleted at the end; KEEP=1 keeps it for the next run.`;
 
 if (parseArgs({ options: { help: { type: 'boolean', default: false } } }).values.help) {
@@ -27,7 +29,8 @@ if (parseArgs({ options: { help: { type: 'boolean', default: false } } }).values
 try {
   const up = ['up', '--cluster', 'kind', '--name', NAME, '--manifest', 'test/gpu/device-class.yaml'];
   await command(process.execPath, ['src/cli/main.ts', ...up]);
-  const cluster = new Cluster((await command('bash', ['tools/cluster.sh', 'create', NAME])).trim());
+  const kubeconfig = (await command('bash', ['tools/cluster.sh', 'create', NAME])).trim();
+  const cluster = new Cluster(kubeconfig);
   await offer(cluster);
   for (const way of WAYS) {
     await share(cluster.in(way.namespace), way);
@@ -35,6 +38,8 @@ try {
       `${way.name}: two validators had a GPU each, and the third one got that of the first one that was deleted`,
     );
   }
+  await sleepAndWake(cluster, kubeconfig);
+  console.log('sleep: fleets gave their GPUs back, and woke for a new export, for one request and for fifty');
 } finally {
   if (process.env.KEEP !== '1') await command('bash', ['tools/cluster.sh', 'delete', NAME]);
 }

@@ -50,7 +50,7 @@ export function nextText(options: NextOptions): readonly string[] {
         `let ${others.join(' and ')} find this cluster`,
       ],
     kubectl !== undefined && [`${kubectl} get vn,mdl,ms${where}`, 'list validators, models and shards'],
-    [`${murmur} top${where}`, state.verdict === 'serving' ? 'watch the validators' : 'watch the validators learn'],
+    [`${murmur} top${where}`, state.verdict === 'serving' ? 'watch the validators' : 'watch the validators'],
     ...uses.map(([words, meaning]): Row => [`${murmur} ${words}${where}`, meaning]),
     kubectl !== undefined &&
       pod !== undefined && [

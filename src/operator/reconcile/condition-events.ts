@@ -1,5 +1,6 @@
 import type { Condition, Reason } from '../../api/index.ts';
 import type { EventNote } from '../../lib/kube/index.ts';
+import { AT_REST } from './conditions.ts';
 
 /** Reasons that need no event, since they resolve themselves. */
 const NO_EVENT: ReadonlySet<string> = new Set<Reason>([
@@ -36,7 +37,7 @@ const ASKED_FOR: ReadonlySet<string> = new Set<Reason>([
   'WaitingForDeposits',
 ]);
 
-/** Reasons that a normal start passes through: a Warning only if the condition was True before. */
+/** Reasons that a normal start passes through: a Warning only if the condition was True before, with pods that ran. */
 const STARTING: ReadonlySet<string> = new Set<Reason>([
   'NoReports',
   'NoPeers',
@@ -66,7 +67,8 @@ export function conditionEvents(
     }
     if (NO_EVENT.has(is.reason) || is.status === 'Unknown') return [];
     if (FIRST.has(is.reason) && (was === undefined || was.status === 'Unknown')) return [];
-    const isNormal = ASKED_FOR.has(is.reason) || (STARTING.has(is.reason) && was?.status !== 'True');
+    const wasRunning = was?.status === 'True' && !AT_REST.has(was.reason);
+    const isNormal = ASKED_FOR.has(is.reason) || (STARTING.has(is.reason) && !wasRunning);
     return [{ type: isNormal ? 'Normal' : 'Warning', reason: is.reason, action: 'Observe', note: is.message }];
   });
   return notes.filter(

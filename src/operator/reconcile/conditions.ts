@@ -77,7 +77,7 @@ const STALLED: ReadonlySet<string> = new Set<Reason>([
 ]);
 
 /** Reasons of a state that was asked for, so there is nothing to wait for. */
-const AT_REST: ReadonlySet<string> = new Set<Reason>([REASONS.ScaledToZero, REASONS.Suspended, REASONS.Asleep]);
+export const AT_REST: ReadonlySet<string> = new Set<Reason>([REASONS.ScaledToZero, REASONS.Suspended, REASONS.Asleep]);
 
 /**
  * Conditions Reconciling and Stalled (kstatus), which follow from Ready. They tell `kubectl wait`, Helm and Argo CD whether to keep

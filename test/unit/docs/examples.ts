@@ -8,13 +8,15 @@ interface Example {
 }
 
 /** The objects in the guides, with titles. A block with only a `spec` is a Model if it has data or an architecture. */
-export const examples = globSync(['docs/{guides,pretrained,tutorials}/*.md', 'docs/operations/backup.md']).flatMap(
-  (page) =>
-    [...readFileSync(page, 'utf8').matchAll(/```yaml\n([^`]+)/g)]
-      .map(([, text = '']) => parse(text))
-      .filter(({ kind, spec }) => kind ?? spec.data ?? spec.architecture)
-      .map((shown, i): [string, Example] => [
-        `example ${i + 1} of ${page}`,
-        { apiVersion: API_VERSION, kind: 'Model', metadata: { name: 'example' }, ...shown },
-      ]),
+export const examples = globSync([
+  'docs/{guides,pretrained,tutorials}/*.md',
+  'docs/operations/{backup,sleep}.md',
+]).flatMap((page) =>
+  [...readFileSync(page, 'utf8').matchAll(/```yaml\n([^`]+)/g)]
+    .map(([, text = '']) => parse(text))
+    .filter(({ kind, spec }) => kind ?? spec.data ?? spec.architecture)
+    .map((shown, i): [string, Example] => [
+      `example ${i + 1} of ${page}`,
+      { apiVersion: API_VERSION, kind: 'Model', metadata: { name: 'example' }, ...shown },
+    ]),
 );
