@@ -51,6 +51,10 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     summary: 'Speed of completions, compared with llama.cpp',
     command: script('generation/main.ts'),
   },
+  idle: {
+    summary: 'CPU time, writes and memory of a fleet at rest, compared with the last release',
+    command: script('idle/main.ts'),
+  },
   joint: {
     summary: 'Three owners who train together, compared with one machine and Flower',
     command: script('joint/main.ts'),
