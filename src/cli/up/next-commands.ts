@@ -99,7 +99,7 @@ function useOf({ name, task, builtinData, pretrained, code }: ModelLine): Row {
 
 /** How to continue or remove an `up` that was interrupted. The commands repeat the flags that select the cluster. */
 export function resumeText(
-  requested: ClusterFlags & Pick<RequestedSettings, 'cluster' | 'name' | 'manifest'>,
+  requested: ClusterFlags & Pick<RequestedSettings, 'cluster' | 'name' | 'manifest' | 'registry'>,
   folder: string,
 ): string {
   const { cluster, name, manifest, kubeconfig, context, namespace } = requested;
@@ -111,7 +111,7 @@ export function resumeText(
     ...given('--namespace', namespace),
   ];
   const files = given('--manifest', relative(folder, manifest));
-  const again = ['murmur up', ...files, ...same].join(' ');
+  const again = ['murmur up', ...files, ...same, ...given('--registry', requested.registry)].join(' ');
   const down = ['murmur down', ...(cluster === 'current' ? files : []), ...same].join(' ');
   return `Continue with: ${again}. Remove it with: ${down}`;
 }
