@@ -74,6 +74,9 @@ describe('an interrupted up', () => {
       'Continue with: murmur up --manifest fleet.yaml --cluster embedded --name second. ' +
         'Remove it with: murmur down --cluster embedded --name second',
     );
+    expect(resumeText({ ...asked, cluster: 'current', registry: 'registry.example' }, '/people/kim')).toMatch(
+      /--registry registry.example\. Remove .* --cluster current$/,
+    );
     expect(resumeText({ ...asked, cluster: 'current', context: 'prod' }, '/people/kim')).toContain(
       'murmur down --manifest fleet.yaml --cluster current --context prod',
     );
