@@ -2,6 +2,7 @@
 import { type Clock, sleep } from '../../lib/base/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import { errorAnswer } from './answers.ts';
+import { followedBy } from './routing/events.ts';
 import type { Answer, Call } from './types.ts';
 
 /** A model counts as requested for this long after its last answer, so that several reports name it. */
@@ -27,7 +28,7 @@ export interface DemandOptions {
 export class Demand {
   readonly #options: DemandOptions;
   /** By uid. */
-  readonly #requests = new Map<string, { open: number; endedAt: number }>();
+  readonly #requests = new Map<string, { readonly open: Set<Call>; endedAt: number }>();
   #held = 0;
   #heldBytes = 0;
 
@@ -35,12 +36,12 @@ export class Demand {
     this.#options = options;
   }
 
-  /** The uids of the models with an open or a recent request, those with open ones first. */
+  /** The uids of the models with an open or a recent request or stream, those with open ones first. */
   requested(): readonly string[] {
     const now = this.#options.clock.monotonic();
     for (const [uid, { open, endedAt }] of this.#requests)
-      if (open === 0 && now - endedAt >= RECENT_MS) this.#requests.delete(uid);
-    return [...this.#requests].toSorted(([, a], [, b]) => b.open - a.open).map(([uid]) => uid);
+      if (open.size === 0 && now - endedAt >= RECENT_MS) this.#requests.delete(uid);
+    return [...this.#requests].toSorted(([, a], [, b]) => b.open.size - a.open.size).map(([uid]) => uid);
   }
 
   /** Answers the call of a client, whose API key the caller has checked. */
@@ -49,18 +50,31 @@ export class Demand {
     // These need no API key, so they must wake nothing.
     if (call.verb === 'status' || call.verb === 'metadata') return answer(model, call);
     if (!this.#requests.has(model.uid)) onRequested();
-    const requests = this.#requests.get(model.uid) ?? { open: 0, endedAt: 0 };
+    const requests = this.#requests.get(model.uid) ?? { open: new Set<Call>(), endedAt: 0 };
     this.#requests.set(model.uid, requests);
-    requests.open += 1;
+    requests.open.add(call);
+    const end = (): void => {
+      if (requests.open.delete(call)) requests.endedAt = clock.monotonic();
+    };
+    let isStreaming = false;
     try {
-      const given = this.#mayBeAsleep(model) ? undefined : await answer(model, call);
-      // The last server may have stopped while it was asked.
-      if (given !== undefined && !(given.status === 503 && this.#mayBeAsleep(model))) return given;
-      return (await this.#hold(model, call)) ?? (await answer(this.#options.model(model.uid) ?? model, call));
+      const given = await this.#answerOnceAwake(model, call);
+      if (given.events === undefined || call.signal?.aborted) return given;
+      isStreaming = true;
+      // The client may leave before the first event is read.
+      call.signal?.addEventListener('abort', end);
+      return { ...given, events: followedBy(given.events, end) };
     } finally {
-      requests.open -= 1;
-      requests.endedAt = clock.monotonic();
+      if (!isStreaming) end();
     }
+  }
+
+  async #answerOnceAwake(model: CharterModel, call: Call): Promise<Answer> {
+    const { answer } = this.#options;
+    const given = this.#mayBeAsleep(model) ? undefined : await answer(model, call);
+    // The last server may have stopped while it was asked.
+    if (given !== undefined && !(given.status === 503 && this.#mayBeAsleep(model))) return given;
+    return (await this.#hold(model, call)) ?? (await answer(this.#options.model(model.uid) ?? model, call));
   }
 
   #mayBeAsleep(model: CharterModel | undefined): boolean {

@@ -74,3 +74,12 @@ export function uncollected(answer: Answer): Answer {
   const events = jsonObjectIn(answer.body)?.events;
   return Array.isArray(events) ? { ...answer, events: events.filter(isRecord) } : answer;
 }
+
+/** Calls `end` when the events are over, fail or are given up, but not if nobody begins to read them. */
+export async function* followedBy(events: NonNullable<Answer['events']>, end: () => void): AsyncIterable<object> {
+  try {
+    yield* events;
+  } finally {
+    end();
+  }
+}

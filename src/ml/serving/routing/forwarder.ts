@@ -9,7 +9,7 @@ import { isPretrained } from '../served-models.ts';
 import type { Answer, Call } from '../types.ts';
 import { bindingOf, type Policy } from './binding.ts';
 import { conversationOf, isCompletion } from './conversation.ts';
-import { decodeEvents, uncollected } from './events.ts';
+import { decodeEvents, followedBy, uncollected } from './events.ts';
 import {
   ALL_BUSY,
   CHECK_ANSWER_PROTOCOL,
@@ -201,13 +201,5 @@ export class Forwarder {
     if (receipt !== undefined && isSigned(receipt, answer.body)) return { ...answer, receipt };
     // A validator of an earlier release ignores the wish for a receipt.
     return call.needsReceipt === true ? undefined : answer;
-  }
-}
-
-async function* followedBy(events: NonNullable<Answer['events']>, end: () => void): AsyncIterable<object> {
-  try {
-    yield* events;
-  } finally {
-    end();
   }
 }

@@ -10,9 +10,9 @@ function holder(serving: object = { scaleToZero: { holdSeconds: 5 } }) {
   const model = { uid: 'uid', name: 'loans', spec: { serving } } as CharterModel;
   const state = { isServed: false, isDraining: false };
   const demand = new Demand({
-    async answer() {
+    async answer(_, { body }) {
       await Promise.resolve();
-      return { status: state.isServed ? 200 : 503, body: '' };
+      return { status: state.isServed ? 200 : 503, body: '', events: body === 'stream' ? [{ text: 'a' }] : undefined };
     },
     model: () => model,
     isUnserved: () => !state.isServed,
@@ -23,7 +23,11 @@ function holder(serving: object = { scaleToZero: { holdSeconds: 5 } }) {
   const statuses: number[] = [];
   const ask = (verb: Call['verb'] = 'predict'): void =>
     void demand.answer(model, { verb, body: '{}' }).then(({ status }) => statuses.push(status));
-  return { clock, state, demand, statuses, ask };
+  const stream = (signal: AbortSignal) => {
+    state.isServed = true;
+    return demand.answer(model, { verb: 'predict', body: 'stream', signal });
+  };
+  return { clock, state, demand, statuses, ask, stream };
 }
 
 it('holds a request until a server has woken, and reports it for a while longer', async () => {
@@ -81,4 +85,23 @@ it('refuses more requests than it may hold, and lets all go when the pod stops',
   state.isDraining = true;
   await clock.pass(250);
   expect(statuses).toEqual([429, ...Array(MAX_HELD_REQUESTS).fill(503)]);
+});
+
+it.each(['is read to its end', 'is left unread'])('reports a model until its stream %s', async (how) => {
+  const { clock, demand, stream } = holder();
+  const client = new AbortController();
+  const { events } = await stream(client.signal);
+  await clock.pass(60_000);
+  expect(demand.requested()).toEqual(['uid']);
+  if (how === 'is left unread') client.abort();
+  else expect(await Array.fromAsync(events!)).toEqual([{ text: 'a' }]);
+  await clock.pass(15_000);
+  expect(demand.requested()).toEqual([]);
+});
+
+it('does not go on reporting a stream whose client has left before it began', async () => {
+  const { clock, demand, stream } = holder();
+  await stream(AbortSignal.abort());
+  await clock.pass(15_000);
+  expect(demand.requested()).toEqual([]);
 });
