@@ -10,6 +10,8 @@ const GOALS = {
   verify_mb_s: { least: 0.8 },
   open_ms: { most: 1.5 },
   entry_bytes: { most: 300 },
+  restart_chunks_s_gb: { most: 0.5 },
+  restart_whole_s_gb: { most: 0.5 },
 } as const satisfies Readonly<Record<string, shared.Goal>>;
 
 export type FigureName = keyof typeof GOALS;

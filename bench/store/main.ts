@@ -3,11 +3,13 @@ import { writeFigures } from '../figures.ts';
 import { commandLine, listed, type PartFigures, Parts, wholeNumber } from '../parts.ts';
 import { type FigureName, type Row, table } from './figures.ts';
 import { opening, reading, type Settings, writing } from './measures.ts';
+import { restart } from './restart.ts';
 
 const PARTS = {
   writing: ['put_mb_s', 'put_durable_mb_s', 'flush_ms'],
   reading: ['get_disk_mb_s', 'get_cached_mb_s', 'verify_mb_s'],
   opening: ['open_ms', 'entry_bytes'],
+  restart: ['restart_chunks_s_gb', 'restart_whole_s_gb'],
 } as const satisfies PartFigures<FigureName>;
 
 const HELP = `Measures the speed of the chunk store, compared with plain file operations on the same blocks.
@@ -17,7 +19,7 @@ const HELP = `Measures the speed of the chunk store, compared with plain file op
   --json FILE   also write the figures to a file, as a JSON array
   --only NAMES  run only these comma-separated parts or figures
   --rounds N    number of rounds, of which the median counts (default 7)
-  --blocks N    number of 128 KiB blocks per round (default 512)
+  --blocks N    number of blocks per round, of 128 KiB, or 1 MiB for restart (default 512)
   --files N     number of files for the part opening (default 65536)
   --dir FOLDER  folder on the disk to measure (default: the folder for temporary files)
   --help        show this help
@@ -50,6 +52,7 @@ const parts = new Parts<keyof typeof PARTS, Row>(PARTS, values.only, console.err
 await parts.run('writing', () => writing(settings));
 await parts.run('reading', () => reading(settings));
 await parts.run('opening', () => opening(settings));
+await parts.run('restart', () => restart(settings));
 
 console.log(table(parts.rows));
 if (values.json !== undefined) await writeFigures(values.json, parts.rows);

@@ -1,9 +1,10 @@
 import { availableParallelism } from 'node:os';
 import type { CID } from 'multiformats/cid';
-import { inBlocks, VolumeFullError } from '../../lib/disk/index.ts';
+import { type Disk, inBlocks, VolumeFullError } from '../../lib/disk/index.ts';
 import type { BlockCache } from './block-cache.ts';
 import type { BlockFiles } from './block-files.ts';
 import { Checksums } from './checksum.ts';
+import { ChecksumFile } from './checksum-file.ts';
 import { DAG_CBOR, isBlockCid } from './cid.ts';
 import { WrongBytesError } from './errors.ts';
 import { Hasher } from './hasher.ts';
@@ -15,7 +16,7 @@ const INLINE_HASH_BYTES_PER_SECOND = 16 * 1024 * 1024;
 
 export interface Entry {
   readonly bytes: number;
-  /** Its hash was checked since the store was opened. */
+  /** Its hash or its stored checksum was checked since the store was opened. */
   checked: boolean;
   /** Of the bytes whose hash was checked, unless they are few. */
   checksum: string | undefined;
@@ -34,7 +35,8 @@ interface Checked {
   readonly replacesLink?: boolean;
 }
 
-interface CheckedBlocksOptions extends Pick<ChunkStoreOptions, 'maxBytes' | 'inlineHashBytesPerSecond'> {
+interface CheckedBlocksOptions extends Pick<ChunkStoreOptions, 'maxBytes' | 'inlineHashBytesPerSecond' | 'secret'> {
+  readonly disk: Disk;
   readonly dir: string;
   readonly clock: NonNullable<ChunkStoreOptions['clock']>;
   readonly files: BlockFiles;
@@ -50,7 +52,8 @@ export class CheckedBlocks {
   linkedBytes = 0;
   reservedBytes = 0;
   readonly hasher: Hasher;
-  readonly checksums = new Checksums();
+  readonly checksums: Checksums;
+  readonly checksumFile: ChecksumFile | undefined;
   /** By the text of the CID. A CID object needs more memory, and may keep the whole message that it came in. */
   readonly entries = new Map<string, Entry>();
   readonly writing = new Map<string, Promise<Entry>>();
@@ -61,6 +64,9 @@ export class CheckedBlocks {
 
   constructor(options: CheckedBlocksOptions) {
     this.#options = options;
+    this.checksums = new Checksums(options.secret);
+    const current = (): readonly string[] => [...this.entries.values()].flatMap(({ checksum }) => checksum ?? []);
+    this.checksumFile = options.secret && new ChecksumFile({ ...options, current });
     // With one core, a thread would hash no faster, and each block would be copied for it.
     const inline = availableParallelism() > 1 ? INLINE_HASH_BYTES_PER_SECOND : Number.POSITIVE_INFINITY;
     this.hasher = new Hasher(options.clock, options.inlineHashBytesPerSecond ?? inline);
@@ -73,11 +79,12 @@ export class CheckedBlocks {
     const isKept = (): boolean => before !== undefined && [...this.keptFiles.values()].some((names) => names.has(key));
     if (before?.link !== undefined || isKept()) return;
     const bytes = await link.read(memory);
-    const checksum = this.checksums.of(bytes);
-    const isKnown = checksum !== undefined && checksum === before?.checksum;
+    const checksum = this.checksums.of(cid, bytes);
+    const isKnown = this.#isKnown(checksum, before);
     if (!isKnown && !(await this.hasher.matches(cid, bytes))) return;
     if (this.entries.get(key) !== before || this.writing.has(key) || this.removing.has(key) || isKept()) return;
     this.add(key, { bytes: bytes.byteLength, checked: true, checksum, durable: undefined, link });
+    if (!isKnown && checksum !== undefined) this.checksumFile?.added(bytes.byteLength);
     const removed = before && this.#removeFile(key);
     if (before?.checked !== true) this.#emit((events) => events.onHave?.(cid));
     await removed;
@@ -93,7 +100,7 @@ export class CheckedBlocks {
   }
 
   async checkAndWrite(cid: CID, bytes: Uint8Array, cache = true): Promise<Entry> {
-    const checksum = this.checksums.of(bytes);
+    const checksum = this.checksums.of(cid, bytes);
     const answer = this.hasher.matches(cid, bytes);
     // Without a thread the write begins in this turn, so that a flush or delete that follows waits for it.
     if (answer !== true && !(await answer)) throw new WrongBytesError(cid.toString(), bytes.byteLength);
@@ -138,6 +145,7 @@ export class CheckedBlocks {
     }
     const entry: Entry = { bytes: size, checked: true, checksum, durable: undefined };
     this.add(key, entry);
+    if (checksum !== undefined) this.checksumFile?.added(size);
     if (cache) this.#options.cache.set(key, bytes);
     entry.durable = written.durable.then(
       () => {
@@ -162,19 +170,20 @@ export class CheckedBlocks {
   async read(
     cid: CID,
     key: string,
-    { memory, mustHash = false }: { readonly memory?: Uint8Array; readonly mustHash?: boolean } = {},
+    { memory, mustHash = false }: { readonly memory?: Uint8Array | undefined; readonly mustHash?: boolean } = {},
   ): Promise<Uint8Array | 'corrupt' | 'gone'> {
     for (;;) {
       const entry = this.entries.get(key);
       if (entry === undefined) return 'gone';
-      // Until the hash is checked, the whole file has to be read: its size is not known to be right.
-      const fits = entry.checked && memory !== undefined && entry.bytes <= memory.byteLength;
-      const into = fits ? memory.subarray(0, entry.bytes) : undefined;
+      // Until a block is checked, its size is not known to be right. One more byte shows that its file is longer.
+      const length = entry.checked ? entry.bytes : entry.bytes + 1;
+      const into = memory !== undefined && length <= memory.byteLength ? memory.subarray(0, length) : undefined;
       const bytes = await (entry.link?.read(into) ?? this.#options.files.read(key, into));
-      const checksum = bytes && this.checksums.of(bytes);
-      const isKnown = !mustHash && checksum !== undefined && checksum === entry.checksum;
-      if (bytes !== undefined && (isKnown || (await this.hasher.matches(cid, bytes)))) {
+      const checksum = bytes && this.checksums.of(cid, bytes);
+      const isKnown = this.#isKnown(checksum, entry);
+      if (bytes !== undefined && ((isKnown && !mustHash) || (await this.hasher.matches(cid, bytes)))) {
         entry.checksum = checksum;
+        if (!isKnown && checksum !== undefined) this.checksumFile?.added(bytes.byteLength);
         if (!entry.checked && this.entries.get(key) === entry) {
           entry.checked = true;
           this.#emit((events) => events.onHave?.(cid));
@@ -188,6 +197,11 @@ export class CheckedBlocks {
       this.#options.onCorrupt();
       return 'corrupt';
     }
+  }
+
+  /** Whether bytes with this checksum have matched their CID before, in this process or an earlier one. */
+  #isKnown(checksum: string | undefined, entry: Entry | undefined): boolean {
+    return checksum !== undefined && (checksum === entry?.checksum || this.checksumFile?.claim(checksum) === true);
   }
 
   add(key: string, entry: Entry): void {

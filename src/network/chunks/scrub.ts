@@ -1,4 +1,5 @@
 import { type Clock, sleep } from '../../lib/base/index.ts';
+import { MAX_BASE_CHUNK_BYTES } from './manifest.ts';
 
 /** Result of checking one file. `unreadable`: the disk returned an error. `skipped`: the file is gone or was checked already. */
 export type CheckResult = 'valid' | 'corrupt' | 'unreadable' | 'skipped';
@@ -12,7 +13,7 @@ export interface Verification {
 
 /** Results of all checks since the store was opened. */
 export interface ScrubCounts {
-  /** Files that were read and hashed. */
+  /** Files that were read and checked. */
   readonly checked: number;
   readonly corrupt: number;
   /** How often a file could not be read. */
@@ -32,8 +33,8 @@ export interface ScrubOptions {
   readonly usedBytes: () => number;
   /** Size of a file in bytes; undefined when it is gone. */
   readonly sizeOf: (name: string) => number | undefined;
-  /** Reads and hashes a file, and removes it when it is corrupt. */
-  readonly check: (name: string, when: 'first' | 'again') => Promise<CheckResult>;
+  /** Reads and checks a file, and removes it when it is corrupt. @param memory may be used for its bytes */
+  readonly check: (name: string, when: 'first' | 'again', memory?: Uint8Array) => Promise<CheckResult>;
   /** Bytes per second to check after the first round; undefined: {@link scrubRate}. */
   readonly bytesPerSecond: number | undefined;
   /** Stores the name of the last checked file for the next process. Must not throw. */
@@ -45,7 +46,7 @@ const DAY_SECONDS = 24 * HOUR_SECONDS;
 const GIBIBYTE = 1024 ** 3;
 /** Files that are read in parallel in the first round, so that one is hashed while others are read. */
 const FIRST_READERS = 4;
-/** How often the position is stored. */
+/** How often the position is stored in the first round. Later rounds write nothing, since every start checks all files anyway. */
 const SAVE_CURSOR_MS = 60_000;
 /** Shorter pauses are added up. */
 const MIN_SLEEP_MS = 10;
@@ -58,7 +59,7 @@ const ALARM_MS = 600_000;
 export const scrubRate = (usedBytes: number): number => Math.max(GIBIBYTE / HOUR_SECONDS, usedBytes / DAY_SECONDS);
 
 /**
- * Checks the hash of every file, repeatedly. The first round runs at full speed, because chunks are announced only after it. Later rounds
+ * Checks every file, repeatedly. The first round runs at full speed, because chunks are announced only after it. Later rounds
  * are slow and start at most once an hour, except after a corrupt file was found: then all others are checked at once. The first round starts
  * where the last process stopped, so that every file is checked even if no process lives long enough for a full round.
  *
@@ -101,14 +102,18 @@ export class Scrub {
    * @param cursor the last file that an earlier process checked
    */
   async first(cursor?: string): Promise<Verification> {
-    const { names, signal } = this.#options;
+    const { names, sizeOf, signal } = this.#options;
     const all = names();
     const from = cursor === undefined ? 0 : Math.max(0, all.indexOf(cursor));
     const rest = [...all.slice(from), ...all.slice(0, from)].values();
     const reader = async (): Promise<void> => {
+      // New memory for each file would cost more than its check.
+      let memory = new Uint8Array();
       for (const name of rest) {
         if (signal.aborted) return;
-        await this.#check(name, 'first');
+        const bytes = Math.min(sizeOf(name) ?? 0, MAX_BASE_CHUNK_BYTES);
+        if (bytes >= memory.length) memory = new Uint8Array(bytes + 1);
+        await this.#check(name, 'first', memory);
         await turn();
       }
     };
@@ -163,14 +168,14 @@ export class Scrub {
     }
   }
 
-  async #check(name: string, when: 'first' | 'again'): Promise<void> {
+  async #check(name: string, when: 'first' | 'again', memory?: Uint8Array): Promise<void> {
     const { clock, check } = this.#options;
-    const found = await check(name, when);
+    const found = await check(name, when, memory);
     if (found === 'valid' || found === 'corrupt') this.#checked++;
     if (found === 'corrupt') this.#corrupt++;
     if (found === 'unreadable') this.#unreadable++;
     this.#cursor = name;
-    if (clock.monotonic() - this.#cursorSavedAt >= SAVE_CURSOR_MS) await this.saveCursor();
+    if (when === 'first' && clock.monotonic() - this.#cursorSavedAt >= SAVE_CURSOR_MS) await this.saveCursor();
   }
 
   #endRound(): void {

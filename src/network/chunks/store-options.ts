@@ -7,6 +7,8 @@ export interface ChunkStoreOptions {
   readonly fs?: Disk;
   /** Time. Default: the machine's own. */
   readonly clock?: Clock;
+  /** A key that is not on the volume. With it, checksums are stored, so that the next start need not hash. Default: none are stored. */
+  readonly secret?: Uint8Array;
   /** See {@link ChunkStore.maxBytes}. Default: no limit but the size of the volume. */
   readonly maxBytes?: number;
   /** Bytes of the volume to leave free for other files. A write that would leave less fails with VolumeFullError. Default 0. */
@@ -43,7 +45,7 @@ export interface BlockLink {
 export type Loss = 'deleted' | 'corrupt' | 'not durable';
 
 export interface ChunkStoreEvents {
-  /** A block is in the store and its hash was checked. It is synced to disk a moment later, unless `onLost` is called. */
+  /** A block is in the store and was checked. It is synced to disk a moment later, unless `onLost` is called. */
   readonly onHave?: (cid: CID) => void;
   /**
    * A block is no longer in the store.

@@ -20,12 +20,12 @@ const UNSYNCED_BYTES = 64 * 1024 * 1024;
  * Stores blocks on disk, named by their CID.
  *
  * Guarantees
- * - {@link ChunkStore.get} never returns wrong bytes: the hash is checked before a write and after the first read from the disk. Later reads
- *   are compared with those bytes by checksums. A corrupt file is removed, and the block counts as missing.
+ * - {@link ChunkStore.get} never returns wrong bytes: the hash is checked before a write. Reads are compared with those bytes by
+ *   a checksum, or hashed if there is none. A corrupt file is removed, and the block counts as missing.
  * - A block can be read as soon as its file was renamed to its CID, and is *durable* (survives a power cut) soon after, when the file was
  *   synced. Files are synced in groups in the background; writers wait when too many bytes are not synced. {@link ChunkStore.put},
  *   {@link ChunkStore.putAll} and {@link ChunkStore.flush} resolve when blocks are durable.
- * - Files from before the start are listed only after their hash was checked, in the background or when they are first read. A power cut may
+ * - Files from before the start are listed only after they were checked in this way, in the background or when they are first read. A power cut may
  *   have left empty or incomplete ones, which this check removes. Later all files are scrubbed: checked repeatedly, at a low rate.
  *
  * Assumptions: one process uses the folder. Callers do not change bytes that they put or got, because they are shared.
@@ -46,8 +46,9 @@ export class ChunkStore {
 
   private constructor(dir: string, options: ChunkStoreOptions) {
     const clock = options.clock ?? systemClock;
+    const disk = options.fs ?? realDisk;
     this.#dir = dir;
-    this.#files = new BlockFiles(options.fs ?? realDisk, dir, {
+    this.#files = new BlockFiles(disk, dir, {
       minFreeBytes: options.minFreeBytes ?? 0,
       maxUnsyncedBytes: options.maxUnsyncedBytes ?? UNSYNCED_BYTES,
       clock,
@@ -55,6 +56,7 @@ export class ChunkStore {
     this.#cache = new BlockCache(options.cacheBytes ?? CACHE_BYTES);
     this.#blocks = new CheckedBlocks({
       ...options,
+      disk,
       dir,
       clock,
       files: this.#files,
@@ -67,7 +69,7 @@ export class ChunkStore {
       names: () => [...this.#blocks.entries.keys()],
       usedBytes: () => this.#blocks.usedBytes,
       sizeOf: (name) => this.#blocks.entries.get(name)?.bytes,
-      check: (name, when) => this.#scrubBlock(name, when),
+      check: (...block) => this.#scrubBlock(...block),
       bytesPerSecond: options.scrubBytesPerSecond,
       saveCursor: (name) => this.#files.saveCursor(name),
     });
@@ -78,6 +80,7 @@ export class ChunkStore {
     const store = new ChunkStore(dir, options);
     for (const [name, bytes] of await store.#files.load())
       store.#blocks.add(name, { bytes, checked: false, checksum: undefined, durable: undefined });
+    await store.#blocks.checksumFile?.load();
     store.#verification = store.#scrub.first(await store.#files.loadCursor());
     store.#scrubbing = store.#verification.then(() => store.#scrub.forever());
     return store;
@@ -138,7 +141,7 @@ export class ChunkStore {
     const { durable = true, cache = true, onHashed } = options;
     const cid = cidOf(bytes, codec);
     onHashed?.(cid);
-    const entry = await this.#blocks.write(cid, { bytes, checksum: this.#blocks.checksums.of(bytes), cache });
+    const entry = await this.#blocks.write(cid, { bytes, checksum: this.#blocks.checksums.of(cid, bytes), cache });
     if (durable) await this.#untilDurable([entry]);
     return cid;
   }
@@ -204,14 +207,14 @@ export class ChunkStore {
     return bytes instanceof Uint8Array ? bytes : undefined;
   }
 
-  /** Whether the block is in the store and its hash was checked since the start. */
+  /** Whether the block is in the store and was checked since the start. */
   has(cid: CID): boolean {
     return this.#blocks.entries.get(cid.toString())?.checked === true;
   }
 
-  /** Whether the block is in the store. Checks its hash now if that was not done yet. */
-  async check(cid: CID): Promise<boolean> {
-    return this.has(cid) || (await this.#blocks.read(cid, cid.toString())) instanceof Uint8Array;
+  /** Whether the block is in the store. Checks it now if that was not done yet. @param memory see {@link ChunkStore.getInto} */
+  async check(cid: CID, memory?: Uint8Array): Promise<boolean> {
+    return this.has(cid) || (await this.#blocks.read(cid, cid.toString(), { memory })) instanceof Uint8Array;
   }
 
   /** Reads a block from the disk, and removes it if it is corrupt. @param memory see {@link ChunkStore.getInto} */
@@ -237,7 +240,7 @@ export class ChunkStore {
     if (bytes === undefined) return;
     await this.#blocks.write(cid, {
       bytes,
-      checksum: this.#blocks.checksums.of(bytes),
+      checksum: this.#blocks.checksums.of(cid, bytes),
       cache: false,
       replacesLink: true,
     });
@@ -275,6 +278,7 @@ export class ChunkStore {
     await Promise.allSettled([...this.#blocks.entries.values()].flatMap(({ durable }) => durable ?? []));
     await Promise.allSettled(this.#blocks.removing.values());
     await this.#files.close();
+    await this.#blocks.checksumFile?.save();
     await this.#scrub.saveCursor();
     this.#blocks.listeners.clear();
     this.#cache.clear();
@@ -286,11 +290,11 @@ export class ChunkStore {
     await Promise.all(waiting);
   }
 
-  async #scrubBlock(name: string, when: 'first' | 'again'): Promise<CheckResult> {
+  async #scrubBlock(name: string, when: 'first' | 'again', memory?: Uint8Array): Promise<CheckResult> {
     const cid = parseBlockCid(name);
     if (cid === undefined || (when === 'first' && this.#blocks.entries.get(name)?.checked === true)) return 'skipped';
     try {
-      const found = await this.#blocks.read(cid, name, { mustHash: true });
+      const found = await this.#blocks.read(cid, name, { memory, mustHash: when === 'again' });
       return found instanceof Uint8Array ? 'valid' : found === 'corrupt' ? 'corrupt' : 'skipped';
     } catch (error) {
       if (errorCode(error) === undefined) throw error;

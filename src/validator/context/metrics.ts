@@ -193,7 +193,7 @@ export function createValidatorMetrics(release?: string) {
     }),
     scrubbedChunks: new Counter({
       name: 'murmuration_chunks_scrubbed_total',
-      help: 'Files of the chunk store that were read and hashed to find damage.',
+      help: 'Files of the chunk store that were read and checked to find damage.',
       registers,
     }),
     corruptChunks: new Counter({

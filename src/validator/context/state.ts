@@ -76,6 +76,7 @@ export async function openState(
     const { totalBytes } = await world.disk.space(stateDir);
     const chunks = await ChunkStore.open(path.join(stateDir, 'chunks'), {
       fs: world.disk,
+      secret: key,
       clock: clockOf(world),
       minFreeBytes: reservedBytes(totalBytes),
     });

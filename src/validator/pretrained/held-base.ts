@@ -91,11 +91,14 @@ export class HeldBase {
       const { store } = this.#options;
       const linked = await this.#look(base, signal);
       const missing: number[] = [];
+      let memory: Uint8Array | undefined;
       for (const index of wantedChunks(base.layout, layers)) {
         const chunk = linked.chunks[index];
         if (chunk === undefined || store.has(chunk.cid)) continue;
         await linked.link([chunk], this.#whole, signal);
-        if (!(await store.check(chunk.cid))) missing.push(index);
+        // The store reads one byte more than a chunk has.
+        memory ??= new Uint8Array(base.layout.chunkBytes + 1);
+        if (!(await store.check(chunk.cid, memory))) missing.push(index);
       }
       return missing;
     });

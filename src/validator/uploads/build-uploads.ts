@@ -77,14 +77,14 @@ export async function buildUploads(components: UploadsComponents, opened: AsyncD
 }
 
 function openStore(
-  { options, state: { volume }, world, log }: UploadsComponents,
+  { options, state: { volume, identity }, world, log }: UploadsComponents,
   opened: AsyncDisposableStack,
 ): Promise<UploadStore> {
   // Earlier releases serve every block below chunks/, and do not look here.
   const folder = path.join(options.stateDir, 'uploads');
   return step(`open the folder ${folder}`, VOLUME_FIX, async () => {
     const minFreeBytes = reservedBytes(volume.budget().space.totalBytes);
-    const blocks = await ChunkStore.open(folder, { fs: world.disk, minFreeBytes, cacheBytes: 0 });
+    const blocks = await ChunkStore.open(folder, { fs: world.disk, secret: identity, minFreeBytes, cacheBytes: 0 });
     opened.defer(() => blocks.close());
     return new UploadStore({ blocks, volume, retention: await Retention.open(path.join(folder, 'whole'), world, log) });
   });

@@ -111,17 +111,16 @@ describe('the background check', () => {
     await again.close();
   });
 
-  it('stores its position regularly, in case the process is killed', async () => {
-    const { disk, clock, reads } = await scrubbed(100);
-    await clock.pass(hour + 90 * second);
-    const last = reads().at(-1);
-    const before = reads().length;
-    const again = await ChunkStore.open('/chunks', { fs: disk, clock });
-    await again.verified;
-    const first = reads().slice(before)[0];
-    const order = (await disk.readdir('/chunks/blocks')).map((name) => `/chunks/blocks/${name}`);
-    expect(order.indexOf(first ?? '')).toBeGreaterThan(order.indexOf(last ?? '') - 70);
-    expect(order.indexOf(first ?? '')).toBeGreaterThan(0);
+  it('stores its position during a long first round, in case the process is killed', async () => {
+    const { disk, clock, store } = await scrubbed(20);
+    await store.close();
+    disk.before = (step, path) =>
+      step === 'read' && path.startsWith('/chunks/blocks')
+        ? new Promise<void>((resolve) => clock.after(40 * second, resolve))
+        : undefined;
+    const slow = await ChunkStore.open('/chunks', { fs: disk, clock });
+    await clock.pass(90 * second);
+    expect(slow.names().slice(1)).toContain(Buffer.from(await disk.readFile('/chunks/scrub')).toString());
   });
 
   it.each(['', 'no name', 'bafkreigh2akiscaildcqabsyg3dfr6chu3fgpregiymsck7e7aqa4s52zy'])(
