@@ -11,7 +11,7 @@ const HELP = `Measures the fleet of make up after its Model has stopped, beside 
     npm run bench -- idle [--settle N] [--minutes N]
 
   --settle N    minutes to wait before the measurement (default 5)
-  --minutes N   length of the measurement (default 3)
+  --minutes N   length of the measurement (default 7, which includes one renewal of the records in the DHT)
   --help        show this help
 
 Examples:
@@ -63,7 +63,7 @@ async function measure(home: Home, minutes: number, signal: AbortSignal): Promis
 }
 
 const { values } = commandLine(HELP, {
-  options: { settle: { type: 'string', default: '5' }, minutes: { type: 'string', default: '3' } },
+  options: { settle: { type: 'string', default: '5' }, minutes: { type: 'string', default: '7' } },
 });
 const [settle, minutes] = [wholeNumber('settle', values.settle), wholeNumber('minutes', values.minutes)];
 // After Ctrl-C, this process still has to remove its clusters.

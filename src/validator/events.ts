@@ -10,8 +10,6 @@ export interface ValidatorEventMap {
   certified: [];
   /** A certified version has got its metrics, or another one is chosen as the best. */
   measured: [];
-  /** The validator has become idle, or has something to do again. See report/idleness.ts. */
-  idle: [isIdle: boolean];
   /** In a joint network, a quorum of the seats has reached this age of a model, so a new version may be due. */
   votingAge: [uid: string, age: number];
 }

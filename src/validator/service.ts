@@ -11,6 +11,8 @@ export interface Loop {
   readonly what: string;
   /** The pause before each call, which is longer while the validator is idle. Without it, `run` is called once and keeps its own pace. */
   readonly everyMs?: number;
+  /** The pause while the validator is idle, for costly work that can then wait longer than other loops. */
+  readonly idleEveryMs?: number;
   /** Ends the pause early. */
   readonly wakeup?: Wakeup;
   readonly run: (until: AbortSignal) => unknown;

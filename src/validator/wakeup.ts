@@ -14,12 +14,16 @@ export class Wakeup {
     this.#woken.abort('woken');
   }
 
-  /** Never rejects. @returns whether it has ended early */
-  async sleep(milliseconds: number, signal: AbortSignal): Promise<boolean> {
+  /**
+   * Never rejects.
+   * @param sleep takes the place of the constructor's
+   * @returns whether it has ended early
+   */
+  async sleep(milliseconds: number, signal: AbortSignal, sleep = this.#sleep): Promise<boolean> {
     const wake = (): void => this.wake();
     if (signal.aborted) return true;
     signal.addEventListener('abort', wake);
-    await this.#sleep(milliseconds, this.#woken.signal).catch(() => undefined);
+    await sleep(milliseconds, this.#woken.signal).catch(() => undefined);
     signal.removeEventListener('abort', wake);
     if (!this.#woken.signal.aborted) return false;
     this.#woken = new AbortController();

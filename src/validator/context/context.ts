@@ -4,6 +4,7 @@ import { type BackendName, webGpuModeOf } from '../../ml/learning/index.ts';
 import type { Charter } from '../../network/membership/index.ts';
 import { createOverlay, jointAddress } from '../../network/overlay/index.ts';
 import type { ValidatorEventMap, ValidatorEvents } from '../events.ts';
+import { Idleness } from '../idleness.ts';
 import type { ModelLimits } from '../model-limits.ts';
 import { Neighbours } from '../neighbours.ts';
 import { Problems } from '../problems.ts';
@@ -37,6 +38,7 @@ export interface CoreContext {
   readonly metrics: ValidatorMetrics;
   readonly problems: Problems;
   readonly events: ValidatorEvents;
+  readonly idleness: Idleness;
 }
 
 /** What services share. Each declares the part that it needs, together with the services that it calls, as its `...Components`. */
@@ -93,6 +95,7 @@ export async function openContext(
     metrics,
     problems: new Problems(),
     events: new EventEmitter<ValidatorEventMap>(),
+    idleness: new Idleness(world),
   };
   return { context, charters };
 }

@@ -61,6 +61,7 @@ export interface LearningComponents
     | 'metrics'
     | 'problems'
     | 'events'
+    | 'idleness'
     | 'services'
   > {
   readonly versions: CertifiedVersions;
@@ -267,7 +268,8 @@ function modelTaskOptions(components: LearningComponents): Omit<ModelTaskOptions
     roundFiles: ({ uid }) => new RoundFiles(path.join(state.checkpoints(uid), 'rounds'), world.disk),
     judged: (peer, gain) => reputation.mergeEffect(peer, gain),
     random: world.random,
-    sleep: world.sleep,
+    // A validator is idle only while all its models are at rest, so this slows no training.
+    sleep: components.idleness.sleep,
     monotonic: world.monotonic,
     now: world.now,
     metrics,

@@ -54,10 +54,6 @@ const MIN_WAIT_MS = 1;
 /** How soon an adaptive pace notices the certificate or report that it waits for. */
 export const RECHECK_MS = 100;
 
-/** After a pause of this length, a model asks less often whether it may train. Jobs and privacy make many short pauses. */
-const IDLE_AFTER_MS = 30_000;
-const IDLE_RECHECK_MS = 2_000;
-
 /** A model that waits to be merged. */
 interface Received {
   readonly peer: string;
@@ -86,7 +82,6 @@ export class ExchangeLoop {
   readonly #wakeup: Wakeup;
   /** When the last exchange began. */
   #began: number | undefined;
-  #pausedSince: number | undefined;
 
   constructor(options: ExchangeLoopOptions) {
     this.#options = options;
@@ -112,13 +107,7 @@ export class ExchangeLoop {
 
   /** One wait, and the exchange at its end. */
   async turn(signal: AbortSignal): Promise<void> {
-    const { waitMilliseconds, random, monotonic, isPaused } = this.#options;
-    this.#pausedSince = isPaused?.() === true ? (this.#pausedSince ?? monotonic()) : undefined;
-    const isIdle = this.#pausedSince !== undefined && monotonic() - this.#pausedSince >= IDLE_AFTER_MS;
-    if (isIdle && this.#inbox.size === 0) {
-      await this.#wakeup.sleep(IDLE_RECHECK_MS, signal);
-      return;
-    }
+    const { waitMilliseconds, random, monotonic } = this.#options;
     // Between 0.5 and 1.5 times the mean, so that validators that started together do not all send at once.
     const due = (this.#began ?? monotonic()) + waitMilliseconds * (0.5 + random());
     await this.#waitFor(Math.max(MIN_WAIT_MS, due - monotonic()), signal);

@@ -3,6 +3,7 @@ import type { WantedLayers } from '../../ml/downloads/index.ts';
 import { filesBytes, PretrainedError, type PretrainedSource } from '../../ml/pretrained/index.ts';
 import type { ChunkFetcher, ChunkStore } from '../../network/chunks/index.ts';
 import type { PretrainedReport, ProblemReport } from '../../network/overlay/index.ts';
+import type { Idleness } from '../idleness.ts';
 import { NoRoomError } from '../volume/budget.ts';
 import type { World } from '../world.ts';
 import type { BasePeers } from './base-peers.ts';
@@ -46,6 +47,7 @@ export interface BaseContext {
   /** The state has changed in a way that others wait for. */
   readonly onChange: () => void;
   readonly world: Pick<World, 'sleep' | 'monotonic' | 'random'>;
+  readonly idleness: Pick<Idleness, 'isIdle' | 'sleep'>;
   readonly log: Logger;
 }
 

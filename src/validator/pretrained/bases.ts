@@ -23,7 +23,7 @@ import type { BaseSource, BaseState } from './types.ts';
 const READY_POLL_MS = 100;
 
 export interface BasesOptions
-  extends Pick<ValidatorContext, 'overlay' | 'charter' | 'roster' | 'neighbours' | 'world' | 'log'>,
+  extends Pick<ValidatorContext, 'overlay' | 'charter' | 'roster' | 'neighbours' | 'world' | 'idleness' | 'log'>,
     Pick<BaseContext, 'store' | 'fetcher' | 'ask' | 'onReceived' | 'onChange'>,
     Pick<PretrainedModelOptions, 'source'> {
   readonly volume: Pick<Volume, 'measure' | 'budget' | 'limitChunks' | 'makeRoom'>;

@@ -18,6 +18,7 @@ export interface BasesComponents
       ValidatorContext,
       | 'options'
       | 'world'
+      | 'idleness'
       | 'log'
       | 'state'
       | 'overlay'
@@ -58,6 +59,7 @@ export function buildBases(components: BasesComponents, opened: AsyncDisposableS
     roster,
     neighbours,
     world,
+    idleness: components.idleness,
     log,
     store: state.chunks,
     fetcher,

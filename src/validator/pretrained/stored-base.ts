@@ -110,7 +110,7 @@ export class StoredBase {
 
   /** Runs until aborted, and never rejects. */
   async run(signal: AbortSignal): Promise<void> {
-    const { needs, world } = this.#context;
+    const { needs, world, idleness } = this.#context;
     while (!signal.aborted) {
       await this.#attempts.run(this.#opening, signal, async () => {
         const base = this.saved ?? (await this.#find(signal));
@@ -119,8 +119,10 @@ export class StoredBase {
           if (wanted.length > 0 && (await this.#hold(base, wanted, signal))) continue;
           const chunks = this.holds(unionOf(wanted)) ? base.manifest.chunks.length : 0;
           const pause = Math.max(WATCH_MS, WATCH_MS_PER_CHUNK * chunks);
-          for (let waited = 0; waited < pause && deepEqual(wanted, needs()); waited += POLL_MS)
-            await world.sleep(POLL_MS, signal);
+          if (idleness.isIdle) await idleness.sleep(pause, signal);
+          else
+            for (let waited = 0; waited < pause && deepEqual(wanted, needs()); waited += POLL_MS)
+              await world.sleep(POLL_MS, signal);
         }
       });
       this.#opened = undefined;

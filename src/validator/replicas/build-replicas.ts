@@ -80,7 +80,7 @@ export function buildReplicas(components: ReplicasComponents): ReplicaService {
     { what: 'fetch or delete chunks as the charter places them', everyMs: 1_000, run: (until) => replicas.sync(until) },
     { what: 'hold the chunks of pretrained models', everyMs: 1_000, run: syncBases },
     { what: 'hold earlier versions', everyMs: 1_000, run: syncHistory },
-    { what: 'challenge the storage of a neighbour', everyMs: 5_000, run: challenge },
+    { what: 'challenge the storage of a neighbour', everyMs: 5_000, idleEveryMs: 60_000, run: challenge },
   ];
   return {
     replicas,

@@ -9,7 +9,6 @@ import type { Service } from '../service.ts';
 import type { Serving } from '../serving/build-serving.ts';
 import { closedHeights } from '../versions/closed-heights.ts';
 import type { Versions } from '../versions/versions.ts';
-import { Idleness } from './idleness.ts';
 import { withOwnData } from './own-data-report.ts';
 import { composeReport, MAX_EARLIER, type ReportOptions } from './report.ts';
 import { Reporter } from './reporter.ts';
@@ -22,7 +21,17 @@ export interface Reporting extends Service {
 export interface ReportingComponents
   extends Pick<
     ValidatorContext,
-    'options' | 'world' | 'log' | 'state' | 'overlay' | 'charter' | 'roster' | 'problems' | 'events' | 'services'
+    | 'options'
+    | 'world'
+    | 'log'
+    | 'state'
+    | 'overlay'
+    | 'charter'
+    | 'roster'
+    | 'problems'
+    | 'events'
+    | 'idleness'
+    | 'services'
   > {
   readonly chunks: Pick<Chunks, 'holdings'>;
   readonly versions: Versions;
@@ -33,7 +42,7 @@ export interface ReportingComponents
 }
 
 export function buildReporting(components: ReportingComponents): Reporting {
-  const { options, state, overlay, charter, roster, problems, world, log, events } = components;
+  const { options, state, overlay, charter, roster, problems, world, log, events, idleness } = components;
   const { versions, tasks, bases, services, publish } = components;
   const { holdings } = components.chunks;
   const { server, api } = components.serving;
@@ -78,7 +87,6 @@ export function buildReporting(components: ReportingComponents): Reporting {
   const fitting = roundRobin<ModelReport>(reportLimits.models);
   const run = Math.floor(world.random() * 2 ** 48);
   let number = 0;
-  const idleness = new Idleness(world.monotonic, (isIdle) => events.emit('idle', isIdle));
   // Other owners and a chain set deadlines of their own.
   const hasDuties = ({ models }: Report): boolean =>
     (charter()?.joint ?? charter()?.chain) !== undefined ||

@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
 import { errorCode } from '../../lib/disk/index.ts';
 import type { World } from '../world.ts';
 
@@ -19,7 +19,8 @@ export async function followFile(
   let last: Buffer | undefined;
   while (!signal.aborted) {
     try {
-      const bytes = await readFile(path, { signal });
+      // The file is small and local. An asynchronous read would wake threads eight times, which is much for an idle validator.
+      const bytes = readFileSync(path);
       if (last === undefined || !bytes.equals(last)) {
         last = bytes;
         await parts.onBytes(bytes);

@@ -1,18 +1,13 @@
 import type { Logger } from 'pino';
 import type { Charter } from '../../network/membership/index.ts';
 import type { CharterFeed } from '../context/charter-feed.ts';
-import type { ValidatorEvents } from '../events.ts';
+import type { Idleness } from '../idleness.ts';
 import type { Loop, Service, Services } from '../service.ts';
 import { Wakeup } from '../wakeup.ts';
-import type { World } from '../world.ts';
-
-/** The shortest pause of a loop while the validator is idle. */
-const IDLE_PAUSE_MS = 15_000;
 
 interface RunOptions {
-  readonly events?: ValidatorEvents;
   readonly charters: Pick<CharterFeed, 'open'>;
-  readonly sleep: World['sleep'];
+  readonly idleness: Pick<Idleness, 'isIdle' | 'sleep'>;
   readonly log: Logger;
 }
 
@@ -42,15 +37,7 @@ export async function runServices(named: Services, options: RunOptions, opened: 
     for (const [name, service] of live) void deliver(charter, name, service, log);
   });
   const running = new AbortController();
-  const loops = services
-    .flatMap(({ loops = [] }) => loops)
-    .map((loop) => ({ ...loop, wakeup: loop.wakeup ?? new Wakeup(options.sleep) }));
-  let minPauseMs = 0;
-  options.events?.on('idle', (isIdle) => {
-    minPauseMs = isIdle ? IDLE_PAUSE_MS : 0;
-    if (!isIdle) for (const { wakeup } of loops) wakeup.wake();
-  });
-  const ended = loops.map((loop) => runLoop(loop, () => minPauseMs, log, running.signal));
+  const ended = services.flatMap(({ loops = [] }) => loops).map((loop) => runLoop(loop, options, running.signal));
   opened.defer(async () => {
     running.abort();
     await Promise.all(ended);
@@ -68,16 +55,12 @@ async function deliver(charter: Charter, name: string, service: Service, log: Lo
 }
 
 /** Never rejects. */
-async function runLoop(
-  { what, everyMs, wakeup, run }: Loop & { readonly wakeup: Wakeup },
-  minPauseMs: () => number,
-  log: Logger,
-  until: AbortSignal,
-): Promise<void> {
+async function runLoop(loop: Loop, { idleness, log }: RunOptions, until: AbortSignal): Promise<void> {
+  const { what, everyMs, idleEveryMs, wakeup = new Wakeup(idleness.sleep), run } = loop;
   const repeats = everyMs !== undefined;
   do {
     try {
-      if (repeats) await wakeup.sleep(Math.max(everyMs, minPauseMs()), until);
+      if (repeats) await wakeup.sleep(idleness.isIdle ? (idleEveryMs ?? everyMs) : everyMs, until, idleness.sleep);
       if (!until.aborted) await run(until);
     } catch (error) {
       if (!repeats) log.error({ err: error }, `could not ${what}`);

@@ -197,7 +197,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     evaluation: evaluationService({ tasks, stored, models: () => charter()?.models ?? [], clock: systemClock }),
     http,
     gateway: buildGateway({ ...context, baseReplicas: replicas.baseReplicas, uploads }),
-    reputation: reputationService(state.reputation, state.reputationFile, context.problems),
+    reputation: reputationService(state.reputation, state.reputationFile, context),
     curves: learning && curvesService(context, learning.curves),
     answerChecks,
     receipts,

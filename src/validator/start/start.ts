@@ -42,7 +42,7 @@ export async function startValidator(
       role,
       opened,
     );
-    await runServices(services, { charters, events: context.events, sleep: context.world.sleep, log }, opened);
+    await runServices(services, { charters, idleness: context.idleness, log }, opened);
     const { peerId, addresses } = context.overlay;
     const url = services.http.url();
     log.info({ peerId, network: options.network, addresses, url }, 'validator runs');

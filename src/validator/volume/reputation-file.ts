@@ -1,10 +1,11 @@
 import type { Logger } from 'pino';
 import { readIfThere, realDisk, replaceFile } from '../../lib/disk/index.ts';
 import { ReputationBook } from '../../network/trust/index.ts';
+import type { Idleness } from '../idleness.ts';
 import type { Problems } from '../problems.ts';
 import type { Service } from '../service.ts';
 
-/** Passed challenges move reputations a little for ever, and an idle validator must not write for that. A failed one moves them further. */
+/** Passed challenges move reputations a little for ever, which is not worth a write. A failed one moves them further. */
 const MIN_CHANGE = 0.1;
 
 /** Loads the reputation of the peers from before a restart; empty if the file is missing or cannot be read. */
@@ -20,7 +21,12 @@ export async function loadReputation(file: string, monotonic: () => number, log:
   }
 }
 
-export function reputationService(book: ReputationBook, file: string, problems: Problems): Service {
+/** Saves reputations when they have changed. An idle validator writes nothing, and catches up when it has work again or stops. */
+export function reputationService(
+  book: ReputationBook,
+  file: string,
+  { problems, idleness }: { readonly problems: Problems; readonly idleness: Pick<Idleness, 'isIdle'> },
+): Service {
   /** What a restart would load. Its clock stands still, since reputations do not decay in the file. */
   let saved: ReputationBook | undefined;
   const save = () =>
@@ -30,6 +36,7 @@ export function reputationService(book: ReputationBook, file: string, problems: 
       saved = ReputationBook.fromJSON(json, { now: () => 0 });
     });
   const saveIfChanged = async (): Promise<void> => {
+    if (idleness.isIdle) return;
     if (saved === undefined || book.distanceTo(saved) >= MIN_CHANGE) await save();
   };
   return { loops: [{ what: 'save reputation', everyMs: 30_000, run: saveIfChanged }], stop: save };

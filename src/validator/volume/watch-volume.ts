@@ -59,6 +59,6 @@ export function watchVolume(components: VolumeComponents): Service {
       volume.size = roster.withServers.self()?.storage ?? Number.POSITIVE_INFINITY;
       volume.limitChunks();
     },
-    loops: [{ what: 'measure the volume', everyMs: 2_000, run }],
+    loops: [{ what: 'measure the volume', everyMs: 2_000, idleEveryMs: 60_000, run }],
   };
 }

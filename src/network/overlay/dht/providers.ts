@@ -9,8 +9,8 @@ import { MAX_PROVIDED_KEYS } from './provider-keys.ts';
 
 const second = 1000;
 
-/** How often records are announced again, so that they do not expire while the peer is up. */
-const REPROVIDE_MS = PROVIDER_VALIDITY_MS / 3;
+/** How often records are announced again. That is costly, so it is done just often enough for a record to outlast one failure. */
+const REPROVIDE_MS = PROVIDER_VALIDITY_MS / 2 - 30 * second;
 
 /** Pause after a peer connected, in case more follow, before all keys are announced again. */
 const SETTLE_MS = 3 * second;

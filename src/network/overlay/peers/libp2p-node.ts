@@ -75,6 +75,8 @@ export async function createNode(options: NodeOptions): Promise<OverlayNode> {
         // The gater removes addresses that peers announce, and the DHT ignores peers without addresses.
         peerInfoMapper: (info) => ({ ...info, multiaddrs: options.addressesOf(info.id.toString()) }),
         allowQueryWithZeroPeers: true,
+        // Members come from the charter, so there is little to find by this query. The default is 5 minutes.
+        querySelfInterval: 60 * minute,
         reprovide: { validity: PROVIDER_VALIDITY_MS, threshold: PROVIDER_VALIDITY_MS / 3, interval: minute },
       }),
     },

@@ -192,10 +192,11 @@ export class SplitKeeper {
     const { model, dataSha256 } = this.#started();
     if (this.#certified === undefined) return this.#history === undefined && this.#hasEarlierCheckpoint();
     const { heldOut, sha256 } = this.#certified;
+    if (heldOut !== undefined || sha256.data !== dataSha256) return false;
     // learning.resumeFrom is in that digest only so that losses are compared anew. It holds out no other rows.
     const { resumeFrom: _resumeFrom, ...learning } = model.spec.learning;
     const digests = [model.spec, { ...model.spec, learning }].map(validationSha256Of);
-    return heldOut === undefined && sha256.data === dataSha256 && digests.includes(sha256.validation);
+    return digests.includes(sha256.validation);
   }
 
   #hasEarlierCheckpoint(): boolean {

@@ -108,6 +108,7 @@ export class BaseFleet {
       },
       onChange: () => undefined,
       world: { ...realWorld, monotonic: () => this.now, sleep: (_ms, signal) => realWorld.sleep(3, signal) },
+      idleness: { isIdle: false, sleep: realWorld.sleep },
       log: silent,
     });
     peer.reports = () => stored.verified;

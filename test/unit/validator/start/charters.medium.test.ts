@@ -76,7 +76,11 @@ async function openValidator() {
     }),
     adoptNext: async () => overlay.adopt(await validator.signNext()),
     run: (services: Services) =>
-      runServices({ network, ...services }, { charters, sleep: realWorld.sleep, log: options.log }, opened),
+      runServices(
+        { network, ...services },
+        { charters, idleness: { isIdle: false, sleep: realWorld.sleep }, log: options.log },
+        opened,
+      ),
     close: () => opened.disposeAsync(),
   };
 }

@@ -1,11 +1,13 @@
-import { EventEmitter, once } from 'node:events';
+import { once } from 'node:events';
 import { setImmediate as turn } from 'node:timers/promises';
 import { pino } from 'pino';
 import { expect, it } from 'vitest';
 import { sleep } from '../../../../src/lib/base/index.ts';
-import type { ValidatorEventMap } from '../../../../src/validator/events.ts';
+import type { Report } from '../../../../src/network/overlay/index.ts';
+import { Idleness } from '../../../../src/validator/idleness.ts';
 import type { Service, Services } from '../../../../src/validator/service.ts';
 import { runServices } from '../../../../src/validator/start/run-services.ts';
+import { Wakeup } from '../../../../src/validator/wakeup.ts';
 import { ManualClock } from '../../network/chunks/manual-clock.ts';
 
 /** Records the calls of services, the pauses of loops and the log in one list. */
@@ -33,7 +35,11 @@ function recorder() {
     run: (services: Services) =>
       runServices(
         services,
-        { charters: { open: async () => undefined }, sleep: (ms) => note(`sleep ${ms}`), log },
+        {
+          charters: { open: async () => undefined },
+          idleness: { isIdle: false, sleep: (ms) => note(`sleep ${ms}`) },
+          log,
+        },
         opened,
       ),
     close: () => opened.disposeAsync(),
@@ -88,23 +94,27 @@ it('logs the failure of a loop that keeps its own pace, and does not call it aga
   expect(events).toEqual(['could not listen']);
 });
 
-it('runs a loop less often while the validator is idle, and at once when that ends', async () => {
-  const [clock, events] = [new ManualClock(), new EventEmitter<ValidatorEventMap>()];
-  const times: number[] = [];
+it('runs loops less often while the validator is idle, and at once when that ends', async () => {
+  const clock = new ManualClock();
+  const world = {
+    monotonic: () => clock.monotonic(),
+    sleep: (ms: number, until: AbortSignal) => sleep(clock, ms, until),
+  };
+  const idleness = new Idleness(world);
+  const report = { models: [], problems: [] } as unknown as Report;
+  idleness.observe(report, false);
+  await clock.pass(62_000);
+  idleness.observe(report, false);
+  const [usual, costly]: [number[], number[]] = [[], []];
+  const loops = [
+    { what: 'look', everyMs: 1000, wakeup: new Wakeup(world.sleep), run: () => usual.push(clock.monotonic()) },
+    { what: 'measure', everyMs: 1000, idleEveryMs: 60_000, run: () => costly.push(clock.monotonic()) },
+  ];
   await using opened = new AsyncDisposableStack();
-  await runServices(
-    { a: { loops: [{ what: 'look', everyMs: 1000, run: () => times.push(clock.monotonic()) }] } },
-    {
-      charters: { open: async () => undefined },
-      events,
-      sleep: (ms, signal) => sleep(clock, ms, signal),
-      log: pino({ level: 'silent' }),
-    },
-    opened,
-  );
-  events.emit('idle', true);
-  await clock.pass(20_000);
-  events.emit('idle', false);
+  const charters = { open: async () => undefined };
+  await runServices({ a: { loops } }, { charters, idleness, log: pino({ level: 'silent' }) }, opened);
+  await clock.pass(30_000);
+  idleness.interrupt();
   await clock.pass(1000);
-  expect(times).toEqual([1000, 16_000, 20_000, 21_000]);
+  expect({ usual, costly }).toEqual({ usual: [75_000, 90_000, 92_000, 93_000], costly: [92_000, 93_000] });
 });

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { Report } from '../../../../src/network/overlay/index.ts';
-import { Idleness } from '../../../../src/validator/report/idleness.ts';
+import type { Report } from '../../../src/network/overlay/index.ts';
+import { Idleness } from '../../../src/validator/idleness.ts';
 
 const QUIET = { peers: 3, models: [], problems: [], requested: [] };
 
@@ -8,12 +8,10 @@ const QUIET = { peers: 3, models: [], problems: [], requested: [] };
 function changesAfter(reports: readonly object[], hasDuties = false): readonly boolean[] {
   const changes: boolean[] = [];
   let now = 0;
-  const idleness = new Idleness(
-    () => now,
-    (isIdle) => changes.push(isIdle),
-  );
+  const idleness = new Idleness({ monotonic: () => now, sleep: async () => undefined });
   for (const report of reports) {
     idleness.observe({ ...QUIET, at: now, ...report } as unknown as Report, hasDuties);
+    if (idleness.isIdle !== (changes.at(-1) ?? false)) changes.push(idleness.isIdle);
     now += 60_000;
   }
   return changes;
