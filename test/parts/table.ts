@@ -255,7 +255,16 @@ export const PARTS: Readonly<Record<string, Part>> = {
   commands: {
     about: 'the packed package, the embedded cluster with kubectl and Prometheus, and the workflows',
     tests: ['package/*', 'scenario/{kubectl,recovery}.long', 'unit/{cli,client,embedded,workflows}/**/*'],
-    sources: ['src/cli', 'src/client', 'src/embedded', 'src/ui', 'bin', 'package-lock.json', '.github'],
+    sources: [
+      'src/cli',
+      'src/client',
+      'src/embedded',
+      'src/ui',
+      'bin',
+      'tools/image/bundle.ts',
+      'package-lock.json',
+      '.github',
+    ],
   },
   operations: {
     about: 'on kind: lost pods and volumes, scaling, rollouts, and the commands of the manual',

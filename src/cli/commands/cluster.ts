@@ -3,7 +3,8 @@ import { failed } from '../../client/errors.ts';
 import { aborted, systemClock } from '../../lib/base/index.ts';
 import { clusterPaths } from '../cluster/embedded-paths.ts';
 import { fileLog } from '../cluster/file-log.ts';
-import { ownImage, ownImageEnv, ownProgram, ownRepository } from '../cluster/own-image.ts';
+import { ownImage, ownImageEnv, ownRepository } from '../cluster/own-image.ts';
+import { podProgram } from '../cluster/pod-program.ts';
 import { claim, rewrite } from '../cluster/process-record.ts';
 import { writeKubeconfig } from '../cluster/write-kubeconfig.ts';
 import type { Io } from '../io.ts';
@@ -29,12 +30,12 @@ export async function cluster({ name, debug }: ClusterCommandFlags, io: Io): Pro
       `Use it, or delete it with: murmur down${name === 'murmuration' ? '' : ` --name ${name}`}`,
     );
   }
-  const { startCluster } = await import('../../embedded/index.ts');
+  const [command, { startCluster }] = await Promise.all([podProgram(image, io), import('../../embedded/index.ts')]);
   const running = await startCluster({
     folder: place.folder,
     program: {
       name: 'murmur',
-      command: ownProgram(),
+      command,
       env: ownImageEnv(io.env),
       images: (name) => name.split(/[:@]/)[0] === ownRepository,
       launcher: ['code', 'relay'],

@@ -27,7 +27,8 @@ export interface GatedLifeOptions {
 /** Trains a Model, takes the steps, and checks its answers after each. Throws at the first violation. */
 export async function runGatedLife({ subject, seed, steps, log }: GatedLifeOptions): Promise<void> {
   await using hub = await MockHub.start({ [BASE_REPOSITORY]: modelFolder('llama') });
-  const home = await Home.make();
+  // The slow disk changes a module of the sources, of which a bundle has its own copy.
+  const home = await Home.make({ MURMURATION_BUNDLE: 'off' });
   Object.assign(home.env, { HF_ENDPOINT: hub.url });
   const life = new GatedLife(home, seed, SUBJECTS[subject]);
   try {
