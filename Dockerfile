@@ -21,10 +21,12 @@ RUN npm ci
 COPY tsconfig.json tsconfig.build.json ./
 COPY src src
 RUN npx tsc -p tsconfig.build.json --noCheck --declaration false
+COPY tools/image/bundle.ts tools/image/
+RUN node tools/image/bundle.ts bundle
 
 # Node, its libraries and a shell: no package manager, nothing else to keep patched.
 FROM ${NODE_IMAGE} AS runtime
-COPY tools/image/runtime.sh /usr/local/bin/
+COPY tools/image/runtime.sh tools/image/murmur.sh /usr/local/bin/
 RUN runtime.sh /runtime
 
 # What all images have.
@@ -38,6 +40,7 @@ COPY data data
 # The init container of a training pod copies it beside the user's code.
 COPY python/murmuration python/murmuration
 COPY --from=build /app/dist dist
+COPY --from=build /app/bundle bundle
 # V8 lets new objects fill 16 MiB three times before it looks for garbage; with 2 MiB a
 # validator that copies chunks takes a quarter less memory, and as much CPU.
 # glibc gives memory of freed arrays back to the system only if they have at least this

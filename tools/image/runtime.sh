@@ -30,6 +30,4 @@ done
 printf 'root:x:0:0::/:/sbin/nologin\nmurmur:x:65532:65532::/tmp:/sbin/nologin\n' > "$root/etc/passwd"
 printf 'root:x:0:\nmurmur:x:65532:\n' > "$root/etc/group"
 printf 'hosts: files dns\n' > "$root/etc/nsswitch.conf"
-# `exec`, so that Node is the process that gets the signals
-printf '#!/bin/sh\nexec node /app/dist/cli/main.js "$@"\n' > "$root/usr/local/bin/murmur"
-chmod 755 "$root/usr/local/bin/murmur"
+install -m 755 "$(dirname "$0")/murmur.sh" "$root/usr/local/bin/murmur"

@@ -1,7 +1,8 @@
 import { dirname, join } from 'node:path';
 import type { Logger } from 'pino';
 import { CONFIRMATION_FILE, SIGNER_VARIABLES, STAKE_KEY_VARIABLE } from '../../api/pod-layout.ts';
-import type { SignerOptions } from '../../network/trust/index.ts';
+import { mountedTerms } from '../../network/membership/index.ts';
+import { type SignerOptions, startSigner } from '../../network/trust/index.ts';
 import type { Io } from '../io.ts';
 import { podLogger } from './pod-logger.ts';
 
@@ -19,7 +20,6 @@ export interface SignerFlags {
 /** Runs the signer until it is stopped. */
 export async function signer(flags: SignerFlags, io: Io): Promise<void> {
   const log = podLogger('signer', flags.debug, io);
-  const { startSigner } = await import('../../network/trust/index.ts');
   const protectionDir = join(flags.stateDir, 'protection');
   const running = await startSigner({
     keyFile: flags.key,
@@ -27,7 +27,7 @@ export async function signer(flags: SignerFlags, io: Io): Promise<void> {
     protectionDir,
     lastVotesFile: TERMINATION_MESSAGE,
     only: io.env[STAKE_KEY_VARIABLE],
-    terms: await termsOf(io.env, log),
+    terms: termsOf(io.env, log),
     confirmationFile: join(dirname(flags.key), CONFIRMATION_FILE),
     pod: io.env[SIGNER_VARIABLES.pod],
     volume: io.env[SIGNER_VARIABLES.volume],
@@ -38,10 +38,9 @@ export async function signer(flags: SignerFlags, io: Io): Promise<void> {
 }
 
 /** undefined outside of a pod, and in one that an operator up to release 0.2.0 has created. */
-async function termsOf(env: Io['env'], log: Logger): Promise<SignerOptions['terms']> {
+function termsOf(env: Io['env'], log: Logger): SignerOptions['terms'] {
   const file = env[SIGNER_VARIABLES.charter];
   if (file === undefined) return undefined;
-  const { mountedTerms } = await import('../../network/membership/index.ts');
   const [authority = '', network = ''] = [env[SIGNER_VARIABLES.authority], env[SIGNER_VARIABLES.network]];
   return mountedTerms({ file, authority, network, log });
 }

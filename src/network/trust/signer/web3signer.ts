@@ -1,4 +1,3 @@
-import { Client } from 'undici';
 import { errorMessage } from '../../../lib/base/index.ts';
 import { errorCode } from '../../../lib/disk/index.ts';
 import { consentPreimage } from '../votes/consent.ts';
@@ -21,12 +20,16 @@ export function web3Signer(description: Web3SignerDescription, timeoutMs = 4_000
   const { web3signer, publicKey, ca, cert, key } = description;
   const { origin, hostname, pathname } = new URL(web3signer);
   const tls = Object.fromEntries(Object.entries({ ca, cert, key }).filter(([, value]) => value !== undefined));
-  const client = new Client(origin, { allowH2: false, connect: { timeout: timeoutMs, ...tls } });
+  // A signer that has the key itself does not load undici.
+  const client = import('undici').then(
+    ({ Client }) => new Client(origin, { allowH2: false, connect: { timeout: timeoutMs, ...tls } }),
+  );
+  client.catch(() => undefined); // Each request reports the failure.
   const path = `${pathname.replace(/\/$/, '')}/api/v1/eth1/sign/0x${uncompressedKey(publicKey)}`;
 
   const ask = async (data: Uint8Array): Promise<{ readonly status: number; readonly text: string }> => {
     try {
-      const answer = await client.request({
+      const answer = await (await client).request({
         method: 'POST',
         path,
         headers: { 'content-type': 'application/json' },
@@ -75,7 +78,7 @@ export function web3Signer(description: Web3SignerDescription, timeoutMs = 4_000
       return sign(votePreimage(vote));
     },
     consent: (consent) => sign(consentPreimage(consent)),
-    close: () => client.destroy(),
+    close: async () => (await client).destroy(),
   };
 }
 
