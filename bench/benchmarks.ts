@@ -127,6 +127,10 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     summary: 'Your own code on rows that are divided by label, compared with Flower',
     command: script('skewed/main.ts'),
   },
+  start: {
+    summary: 'Time of the first make up, and memory of a signer, compared with the last release',
+    command: script('start/main.ts'),
+  },
   step: {
     summary: 'Speed and memory of training steps, compared with NumPy and TensorFlow',
     command: script('step/main.ts'),

@@ -5,7 +5,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { startValidator } from '../../../src/validator/index.ts';
 
-const COMMITS = { '0.1.0': '0c13d63', '0.2.0': '81f9569', '0.3.0': '8a40d344', '0.4.0': '5d98ab3b' } as const;
+export const COMMITS = { '0.1.0': '0c13d63', '0.2.0': '81f9569', '0.3.0': '8a40d344', '0.4.0': '5d98ab3b' } as const;
 export type Release = keyof typeof COMMITS;
 /** The last release. A test about the behaviour of one particular release names that release instead. */
 export const PREVIOUS: Release = '0.4.0';
