@@ -3,4 +3,5 @@
 
 export { type GaugeOptions, gauge } from './gauge.ts';
 export { InfoMetric } from './info-metric.ts';
+export { keepSeries } from './keep-series.ts';
 export { processMetrics } from './process-metrics.ts';

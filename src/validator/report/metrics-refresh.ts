@@ -1,9 +1,11 @@
 import { METRIC_NAMES, metricOf } from '../../api/index.ts';
+import { keepSeries } from '../../lib/metrics/index.ts';
 import { filesBytes } from '../../ml/pretrained/index.ts';
 import type { ChunkStore, Swarm } from '../../network/chunks/index.ts';
-import type { Member } from '../../network/membership/index.ts';
+import type { Charter, Member } from '../../network/membership/index.ts';
 import type { ValidatorMetrics } from '../context/metrics.ts';
 import type { Replicas } from '../replicas/replicas.ts';
+import type { Service } from '../service.ts';
 import type { ReportOptions } from './report.ts';
 
 /** Sets the gauges to the present values; called when metrics are read. */
@@ -64,4 +66,13 @@ export function refreshMetrics(
   }
   metrics.problems.reset();
   for (const { reason } of parts.problems.list()) metrics.problems.inc({ reason });
+}
+
+/** Removes the series of deleted Models. It is a loop, since their last checkpoints and requests are counted after they have left the charter. */
+export function modelSeriesService({ registry }: ValidatorMetrics, charter: () => Charter | undefined): Service {
+  const run = (): Promise<void> => {
+    const { models = [], unreadable = [] } = charter() ?? {};
+    return keepSeries(registry, 'model', new Set([...models, ...unreadable].map(({ name }) => name)));
+  };
+  return { loops: [{ what: 'remove the series of deleted models', everyMs: 30_000, run }] };
 }

@@ -37,6 +37,7 @@ import { buildReplicas } from '../replicas/build-replicas.ts';
 import { buildStoredVersions } from '../replicas/build-stored-versions.ts';
 import { GoneVersions } from '../replicas/gone-versions.ts';
 import { buildReporting } from '../report/build-report.ts';
+import { modelSeriesService } from '../report/metrics-refresh.ts';
 import { buildServing } from '../serving/build-serving.ts';
 import { vllmOf } from '../serving/build-vllm.ts';
 import { followChain } from '../settlement/follow-chain.ts';
@@ -196,6 +197,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     serving,
     evaluation: evaluationService({ tasks, stored, models: () => charter()?.models ?? [], clock: systemClock }),
     http,
+    modelSeries: modelSeriesService(context.metrics, charter),
     gateway: buildGateway({ ...context, baseReplicas: replicas.baseReplicas, uploads }),
     reputation: reputationService(state.reputation, state.reputationFile, context),
     curves: learning && curvesService(context, learning.curves),
