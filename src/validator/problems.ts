@@ -21,6 +21,7 @@ export class Problems {
 
   clear(where: string): void {
     this.#by.delete(where);
+    this.#neededBytes.delete(where);
   }
 
   list(): readonly ProblemReport[] {
@@ -62,7 +63,7 @@ export class Problems {
 
   /** The sizes of the writes that wait for room, where they are known. */
   refusedBytes(): readonly number[] {
-    return [...this.#neededBytes].flatMap(([where, bytes]) => (this.#by.has(where) ? bytes : []));
+    return [...this.#neededBytes.values()];
   }
 
   /** Clears the problem of a write that would fit now. */

@@ -22,6 +22,11 @@ export class CertificationTime {
     dropOldest(heights, MAX_OPEN);
   }
 
+  /** Forgets a model that is gone. */
+  forget(uid: string): void {
+    this.#open.delete(uid);
+  }
+
   /** A version of this height was certified; lower heights no longer can be. @param now monotonic ms */
   certified(uid: string, height: number, model: string, now: number): void {
     const heights = this.#open.get(uid);

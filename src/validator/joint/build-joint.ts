@@ -43,6 +43,7 @@ export function buildJoint(components: JointComponents): Joint {
     if (roster.isOutsider(from)) otherOwners.onReport(from, report);
     votingAges.onReport(from, report);
   });
+  events.on('forgotten', (uid) => votingAges.forget(uid));
   const alone = oneOwner(roster, neighbours);
   const joined = jointTopology({ overlay, charter, roster, neighbours, seating, otherOwners, sharedBlocks });
   return {

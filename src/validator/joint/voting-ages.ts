@@ -46,6 +46,11 @@ export class VotingAges {
     }
   }
 
+  /** Forgets a model that is gone. */
+  forget(uid: string): void {
+    this.#reached.delete(uid);
+  }
+
   #quorumAge({ uid, spec }: CharterModel): number | undefined {
     const seats = this.#options.seats();
     const reported = seats.flatMap(({ peerId, weight, factor }) => {

@@ -77,6 +77,7 @@ export function buildVersions(components: VersionsComponents): Versions {
     log,
   });
   events.on('votingAge', (uid, age) => versions.advanceSeat(uid, age));
+  events.on('forgotten', (uid) => versions.forget(uid));
   return versions;
 }
 

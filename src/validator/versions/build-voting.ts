@@ -17,7 +17,17 @@ export interface Voting extends Service, VotingKey {
 
 export type VotingComponents = Pick<
   ValidatorContext,
-  'options' | 'world' | 'log' | 'state' | 'overlay' | 'charter' | 'roster' | 'topology' | 'metrics' | 'problems'
+  | 'options'
+  | 'world'
+  | 'log'
+  | 'state'
+  | 'overlay'
+  | 'charter'
+  | 'roster'
+  | 'topology'
+  | 'metrics'
+  | 'problems'
+  | 'events'
 >;
 
 /** Connects to the signer, which holds the stake key. */
@@ -59,6 +69,10 @@ export function buildVoting(components: VotingComponents, opened: AsyncDisposabl
     if (said === undefined) return;
     floor.onReport(said.witness, said.report);
     clocks.onReport(said.witness, said.report);
+  });
+  components.events.on('forgotten', (uid) => {
+    floor.forget(uid);
+    doppelganger.forget(uid);
   });
   const prepare = (): void => {
     doppelganger

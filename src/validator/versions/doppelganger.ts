@@ -97,6 +97,12 @@ export class DoppelgangerProtection {
     await this.#inTurn(() => this.#check(vote));
   }
 
+  /** Forgets a model that is gone, as a restart would. The signer still knows its votes. */
+  forget(model: string): void {
+    this.#last.delete(model);
+    this.#announced.delete(model);
+  }
+
   /** The highest age of a model for which the key may have voted; undefined while that is not known. */
   async votedUpTo(model: string, voter: string): Promise<number | undefined> {
     return this.#inTurn(async () => {

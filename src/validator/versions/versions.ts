@@ -133,6 +133,12 @@ export class Versions {
     this.#proposals.protected.keepOnly(new Set([...models, ...unreadable].map(({ uid }) => uid)));
   }
 
+  /** Forgets the votes on a model whose certificates were deleted. */
+  forget(uid: string): void {
+    this.#certifier.forget(uid);
+    this.#options.metrics.certification.forget(uid);
+  }
+
   /** The newest certificate of a model. */
   latest(uid: string): Certificate | undefined {
     return this.#certifier.latest(uid);

@@ -46,6 +46,12 @@ export class VoteFloor {
     this.#certified.clear();
   }
 
+  /** Forgets a model that is gone. */
+  forget(uid: string): void {
+    this.#reported.delete(uid);
+    this.#certified.delete(uid);
+  }
+
   /** undefined as long as too few validators have reported. */
   of(uid: string): number | undefined {
     const everyAge = this.#options.everyAge(uid);

@@ -58,6 +58,11 @@ export class CertificateStore {
     await removeIfThere(realDisk, this.#file(certificate));
   }
 
+  /** Forgets a model whose folder was deleted. */
+  forget(model: string): void {
+    this.#kept.delete(model);
+  }
+
   #keep(certificate: Certificate): Certificate[] {
     const kept = (this.#kept.get(certificate.model) ?? []).filter(({ age }) => age !== certificate.age);
     kept.push(certificate);

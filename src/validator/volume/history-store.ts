@@ -77,6 +77,12 @@ export class HistoryStore {
     if (!deepEqual(history, this.of(uid))) this.#current.set(uid, history);
   }
 
+  /** Forgets a model whose folder was deleted. */
+  forget(uid: string): void {
+    this.#current.delete(uid);
+    this.#saved.delete(uid);
+  }
+
   get isSaved(): boolean {
     return [...this.#current].every(([uid, history]) => this.#saved.get(uid) === history);
   }

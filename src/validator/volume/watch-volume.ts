@@ -1,5 +1,3 @@
-import path from 'node:path';
-import type { Logger } from 'pino';
 import { REASONS } from '../../api/index.ts';
 import type { ChunkStore } from '../../network/chunks/index.ts';
 import type { Charter } from '../../network/membership/index.ts';
@@ -9,29 +7,30 @@ import type { Roster } from '../roster.ts';
 import type { Service } from '../service.ts';
 import type { World } from '../world.ts';
 import { overflowOf, refusalOf } from './budget.ts';
-import { Leftovers } from './leftovers.ts';
+import { leftoverSweep, type SweepComponents } from './leftovers.ts';
 import type { Volume } from './volume.ts';
 
 /** Measuring a volume with many files takes at most this share of the time, unless the pauses would get too long. */
 const MAX_MEASURING_SHARE = 0.05;
 const MAX_PAUSE_MS = 15_000;
 
-export interface VolumeComponents {
-  readonly options: { readonly stateDir: string };
-  readonly state: { readonly volume: Volume; readonly chunks: Pick<ChunkStore, 'freeBytes'> };
+export interface VolumeComponents extends SweepComponents {
+  readonly state: SweepComponents['state'] & {
+    readonly volume: Volume;
+    readonly chunks: Pick<ChunkStore, 'freeBytes'>;
+  };
   readonly overlay: Pick<Overlay, 'peerId'>;
   readonly charter: () => Charter | undefined;
   readonly roster: Roster;
   readonly problems: Problems;
   readonly world: World;
-  readonly log: Logger;
 }
 
 /** Measures the volume, reports when it is full, and catches up when it has room again. */
 export function watchVolume(components: VolumeComponents): Service {
-  const { options, state, overlay, roster, problems, world, log } = components;
+  const { state, overlay, roster, problems, world } = components;
   const { volume, chunks } = state;
-  const leftovers = new Leftovers(path.join(options.stateDir, 'models'), world, log);
+  const sweep = leftoverSweep(components);
   let dueAt = Number.NEGATIVE_INFINITY;
   const run = async (): Promise<void> => {
     const begun = world.monotonic();
@@ -52,7 +51,7 @@ export function watchVolume(components: VolumeComponents): Service {
     const isFull =
       problems.list().some(({ reason }) => reason === REASONS.VolumeFull) ||
       budget.demands.some(({ key, isGranted }) => !isGranted && refusalOf(budget, key) !== undefined);
-    await leftovers.sweep(isKnown ? charter?.models.map(({ uid }) => uid) : undefined, isFull);
+    await sweep(isKnown ? charter : undefined, isFull);
   };
   return {
     onCharter() {

@@ -132,6 +132,11 @@ export class Certifier {
     return this.#stopped ? 'ignored' : this.#onCertificate(certificate);
   }
 
+  /** Forgets a model that is gone. If it comes back, slashing protection still refuses a second vote for a height. */
+  forget(model: string): void {
+    this.#models.delete(model);
+  }
+
   /** Call it about once a second: proposers take turns, and messages are sent again. */
   tick(): void {
     if (this.#stopped) return;

@@ -88,6 +88,9 @@ describe('the metrics of a validator say', () => {
     certification.certified('uid', 100, 'digits', 9_000);
     certification.certified('uid', 300, 'digits', 9_000);
     certification.certified('uid', 200, 'digits', 9_000); // too late to count
+    certification.proposed('deleted', 100, 1_000);
+    certification.forget('deleted');
+    certification.certified('deleted', 100, 'digits', 9_000);
     const text = await registry.metrics();
     expect(linesOf(text, 'murmuration_certification_seconds_sum')).toEqual(['{model="digits"} 4']);
     expect(linesOf(text, 'murmuration_certification_seconds_count')).toEqual(['{model="digits"} 1']);

@@ -57,3 +57,14 @@ it('uses the certified version where too few others have reported an age', () =>
   expect(fleet([1]).floor.of(uid)).toBe(1200);
   expect(fleet([5, 1]).floor.of(uid)).toBe(1200);
 });
+
+it('keeps nothing of a model that is forgotten', () => {
+  const { floor, hear, newest } = fleet([1, 1, 1, 1]);
+  for (const n of [1, 2]) hear(n, 1250);
+  expect(floor.of(uid)).toBe(1450);
+  floor.forget(uid);
+  expect(floor.of(uid)).toBeUndefined();
+  newest.age = 5000;
+  for (const n of [1, 2]) hear(n, 1250);
+  expect(floor.of(uid)).toBe(5200);
+});
