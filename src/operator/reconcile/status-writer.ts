@@ -3,6 +3,9 @@ import { deepEqual, dropOldest } from '../../lib/base/index.ts';
 import type { EventNote, Existing, KubeObject, ReconcileContext } from '../../lib/kube/index.ts';
 import { statusIntervalMs } from './numbers.ts';
 
+/** An object that was not written for this many intervals, such as a deleted one, no longer slows the writes of the others. */
+const MAX_QUIET_INTERVALS = 10;
+
 /** The fields that the status of every kind has. */
 export interface Status {
   readonly observedGeneration?: number | undefined;
@@ -88,5 +91,10 @@ export class StatusWriter<T extends KubeObject & { readonly status?: S | undefin
     this.#written.delete(uid);
     this.#written.set(uid, now);
     dropOldest(this.#written, 20_000);
+    const oldest = now - MAX_QUIET_INTERVALS * statusIntervalMs(this.#written.size);
+    for (const [other, at] of this.#written) {
+      if (at >= oldest) break;
+      this.#written.delete(other);
+    }
   }
 }

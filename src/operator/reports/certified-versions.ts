@@ -80,8 +80,10 @@ export class CertifiedVersions {
     return model;
   }
 
-  /** Forgets the certificates of models that start again after their version was lost. They would hide the new ones. */
+  /** Forgets the certificates of deleted models, and of those that start again after their version was lost, since they would hide the new ones. */
   forgetLost(before: Charter, next: Charter): void {
+    const uids = new Set(next.models.map(({ uid }) => uid));
+    for (const uid of this.#certificates.keys()) if (!uids.has(uid)) this.#certificates.delete(uid);
     for (const { uid, certified } of next.models) {
       const named = before.models.find((model) => model.uid === uid)?.certified;
       if ((certified?.age ?? 0) < (named?.age ?? 0)) this.#certificates.delete(uid);

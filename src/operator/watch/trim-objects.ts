@@ -22,8 +22,10 @@ import { isModelVolume } from '../objects/pod-volumes.ts';
  * Trimming an object twice is the same as once. Shared parts are safe, since cached objects are never changed.
  */
 
-/** Size of the tables of shared values: enough for ten thousand validators. When one is full, it is cleared. */
-const MAX_SHARED = 200_000;
+/** Size of the table of shared texts: enough for ten thousand validators. When a table is full, it is cleared. */
+const MAX_TEXTS = 200_000;
+/** Few values are in use at a time, but every change of a condition adds one. */
+const MAX_VALUES = 10_000;
 const texts = new Map<string, string>();
 const values = new Map<string, unknown>();
 
@@ -31,7 +33,7 @@ function text<T extends string | undefined>(value: T): T {
   if (value === undefined) return value;
   const present = texts.get(value);
   if (present !== undefined) return present as T;
-  if (texts.size >= MAX_SHARED) texts.clear();
+  if (texts.size >= MAX_TEXTS) texts.clear();
   texts.set(value, value);
   return value;
 }
@@ -45,7 +47,7 @@ function shared<T>(value: T): T {
   const json = JSON.stringify(value);
   const present = values.get(json);
   if (present !== undefined) return present as T;
-  if (values.size >= MAX_SHARED) values.clear();
+  if (values.size >= MAX_VALUES) values.clear();
   values.set(json, value);
   return value;
 }
@@ -108,7 +110,11 @@ export function trimNode(node: Existing<ValidatorNode>): Existing<ValidatorNode>
   return {
     apiVersion,
     kind,
-    metadata: metadataOf(node, shared(labels), shared(only(annotations, (name) => name !== LAST_APPLIED))),
+    metadata: metadataOf(
+      node,
+      shared(labels),
+      only(annotations, (name) => name !== LAST_APPLIED),
+    ),
     spec: shared(spec),
     ...(status === undefined
       ? {}

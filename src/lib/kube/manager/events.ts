@@ -59,6 +59,7 @@ interface Series {
  */
 export class EventSeriesRecorder implements EventRecorder {
   readonly #options: EventSeriesRecorderOptions;
+  /** The one that was observed last comes last. */
   readonly #series = new Map<string, Series>();
   readonly #queue: Series[] = [];
   readonly #timers = new Set<() => void>();
@@ -84,10 +85,17 @@ export class EventSeriesRecorder implements EventRecorder {
       note.action,
       note.note,
     ]);
+    // A series holds its whole object, which may have been deleted since.
+    for (const [other, { lastObserved }] of this.#series) {
+      if (now - lastObserved <= seriesMs) break;
+      this.#series.delete(other);
+    }
     const present = this.#series.get(id);
+    this.#series.delete(id);
     if (present !== undefined && now - present.lastObserved <= seriesMs) {
       present.count += 1;
       present.lastObserved = now;
+      this.#series.set(id, present);
       this.#schedule(present);
       return;
     }
@@ -104,7 +112,6 @@ export class EventSeriesRecorder implements EventRecorder {
       writtenAt: Number.NEGATIVE_INFINITY,
       queued: false,
     };
-    this.#series.delete(id);
     this.#series.set(id, series);
     dropOldest(this.#series, maxSeries);
     this.#schedule(series);

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { decide } from '../../../../src/operator/reconcile/status-writer.ts';
+import type { Existing, KubeObject, ReconcileContext } from '../../../../src/lib/kube/index.ts';
+import { decide, type Status, StatusWriter } from '../../../../src/operator/reconcile/status-writer.ts';
 
 describe('a status', () => {
   const condition = (status: 'True' | 'False' | 'Unknown', message: string) => ({
@@ -17,6 +18,18 @@ describe('a status', () => {
   });
   it('is written at once if a condition changes', () => {
     expect(decide(ready, { conditions: [condition('False', 'a')] }, loud, 0)).toEqual({ write: true });
+  });
+  it('is written less often among many objects, but not for those that are long gone', async () => {
+    const writer = new StatusWriter<KubeObject & { status: Status }, Status>(loud, () => []);
+    const context = { setStatus: async () => {} } as unknown as ReconcileContext;
+    const write = (uid: string, now: number) => {
+      const object = { ...({ metadata: { uid } } as Existing<KubeObject>), status: ready };
+      return writer.write(context, object, { conditions: [condition('True', 'b')] }, now);
+    };
+    for (let uid = 0; uid < 1000; uid++) await write(String(uid), 0);
+    expect(await write('0', 0)).toBe(60_000);
+    await write('0', 3_600_000);
+    expect(await write('0', 3_600_000)).toBe(5_000);
   });
   it('is written later if only numbers change', () => {
     expect(decide(ready, { conditions: [condition('True', 'b')] }, loud, 1_000)).toEqual({

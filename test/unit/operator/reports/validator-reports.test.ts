@@ -346,7 +346,7 @@ describe('the reports of validators', () => {
     expect(ago()).toBe(20);
   });
 
-  it('certify a version that one validator reports if its certificate is valid', () => {
+  it('certify a version that one validator reports if its certificate is valid, until the Model is deleted', () => {
     const votes = secrets.slice(0, 2).map((secret) => {
       const vote = {
         v: 1,
@@ -368,6 +368,9 @@ describe('the reports of validators', () => {
     report(0, { models: [learned(510, { certified: { ...certified, at: 1 } })] });
     // One validator does not decide on the time.
     expect(reports.version(NETWORK, 'uid-1')).toMatchObject({ cid: CID, at: NOW });
+    reports.join(NETWORK, { ...charter, seq: 2, models: [] });
+    reports.join(NETWORK, { ...charter, seq: 3 });
+    expect(reports.version(NETWORK, 'uid-1')).toBeUndefined();
   });
 
   it('certify a version by a certificate of the voting set that the charter names, and of no other', () => {

@@ -132,6 +132,14 @@ describe('the cached part', () => {
     expect(trimNode(copy).spec).toBe(trimNode(node).spec);
   });
 
+  it('is not remembered for ever', () => {
+    const labelsOf = (n: number) =>
+      trimNode({ metadata: { labels: { n: `${n}` } } } as unknown as typeof node).metadata.labels;
+    const first = labelsOf(0);
+    for (let n = 1; n <= 10_000; n++) labelsOf(n);
+    expect(labelsOf(0)).not.toBe(first);
+  });
+
   it('of a Service has every field that the operator sets', () => {
     const built = buildService(node);
     const edited = { ...built, spec: { ...built.spec, ports: [{ port: 1 }] } };

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { silent } from '../../../../../src/lib/base/index.ts';
 import { Client, type EventNote, EventSeriesRecorder, type Transport } from '../../../../../src/lib/kube/index.ts';
+import { collectAllGarbage } from '../../../../../src/lib/threads/index.ts';
 import { StillClock, settle } from '../clock.ts';
 import { widget } from '../objects/objects.ts';
 
@@ -59,6 +60,20 @@ describe('the event recorder', () => {
       regarding: { kind: 'Widget', namespace: 'ns', name: 'a', uid: 'uid-a' },
       related: { name: 'b' },
     });
+  });
+
+  it('lets go of the object of a series that has ended, also behind one that goes on', async () => {
+    const { clock, events } = recorder();
+    events.record(widget('stays', 5), note);
+    const deleted = new WeakRef(widget('deleted', 5));
+    events.record(deleted.deref()!, note);
+    for (let times = 0; times < 2; times += 1) {
+      await clock.pass(200_000);
+      events.record(widget('stays', 5), note);
+    }
+    await settle();
+    collectAllGarbage();
+    expect(deleted.deref()).toBeUndefined();
   });
 
   it('counts repeats in a series: the first at once, the others every 30 s, the rest at the end', async () => {
