@@ -31,6 +31,10 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     summary: 'Calibration error and log loss of the preset tabular',
     command: script('calibration/main.ts'),
   },
+  churn: {
+    summary: 'Memory, files and metric series while Models come and go for an hour',
+    command: script('churn/main.ts'),
+  },
   'code-size': {
     summary: 'Memory of validators that train all of BERT-base with a PyTorch loop',
     command: script('code-size/main.ts'),
