@@ -5,6 +5,7 @@ const GOALS = {
   converge1000_vs_bare: { most: 1.15 },
   converge10000_s: {},
   rss_10000_mb: { below: 300 },
+  rss_10000_restarted_mb: { below: 300 },
   max_wait_s_while_growing: { most: 5 },
   event_to_write_p99_ms: { below: 50 },
   cold_restart_writes: { most: 0 },

@@ -7,6 +7,7 @@ import { failover } from './failover.ts';
 import { type FigureName, type Row, table } from './figures.ts';
 import { latency } from './latency.ts';
 import { large } from './many-validators.ts';
+import { memory } from './memory.ts';
 import { reports } from './reports.ts';
 import { settledValidators } from './settled-validators.ts';
 
@@ -15,6 +16,7 @@ const PARTS = {
   latency: ['event_to_write_p99_ms'],
   failover: ['failover_crash_s', 'failover_term_s'],
   reports: ['reports1000_cpu_pct'],
+  memory: ['rss_10000_restarted_mb'],
   large: [
     'converge10000_s',
     'rss_10000_mb',
@@ -41,6 +43,7 @@ ${listed(PARTS)}
 Examples:
   npm run bench -- operator --json figures.json        everything, about 20 minutes
   npm run bench -- operator --only failover --rounds 5
+  npm run bench -- operator --only memory              what holds the memory; needs no real API server
   npm run bench -- operator --nodes 50 --rounds 1      a small test run`;
 
 const { values } = commandLine(HELP, {
@@ -74,6 +77,7 @@ if (parts.isWanted('latency') || parts.isWanted('failover')) {
   }
 }
 await parts.run('reports', () => reports(size(1000), progress));
+await parts.run('memory', () => memory(size(10_000), progress));
 await parts.run('large', () => large(size(10_000), rounds, progress));
 
 console.log(table(parts.rows));

@@ -8,9 +8,9 @@ import type { OperatorProcess } from './operator.ts';
 import { Stage } from './stage.ts';
 import { total, type Writes, without, writesBetween, writesSeen, writesText } from './writes.ts';
 
-const NAMESPACE = 'large';
+export const NAMESPACE = 'large';
 /** Validators per fleet. Each fleet has its own network, since a charter has to fit into one ConfigMap. */
-const FLEET = 500;
+export const FLEET = 500;
 /** Time limit. It takes ten minutes on two idle cores, and longer on a busy machine. */
 const LIMIT_MS = 3_600_000;
 const PROGRESS_MS = 60_000;
@@ -79,13 +79,15 @@ const memoryText = async (operator: OperatorProcess): Promise<string> => {
 };
 
 /** Waits until the operator writes nothing more. */
-async function settle(operator: OperatorProcess): Promise<void> {
+export async function settle(operator: OperatorProcess): Promise<void> {
+  // Its queues are also empty while its caches are being filled.
+  await operator.untilReady(500, LIMIT_MS);
   await operator.untilIdle(500, LIMIT_MS);
   await sleep(SILENCE_MS);
   await operator.untilIdle(500, LIMIT_MS);
 }
 
-async function createFleet(stage: Stage, name: string, replicas: number): Promise<void> {
+export async function createFleet(stage: Stage, name: string, replicas: number): Promise<void> {
   const path = `/apis/${API_VERSION}/namespaces/${NAMESPACE}/validatorfleets`;
   const { code, body } = await stage.api.call('POST', path, {
     apiVersion: API_VERSION,

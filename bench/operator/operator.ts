@@ -4,6 +4,8 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { request } from 'undici';
+import { probeFlags } from '../memory-probe.ts';
+import { IMAGE_ENV } from '../process.ts';
 import { type MemoryLimit, memoryLimit } from './memory-limit.ts';
 import { type Sample, samplesOf, sum } from './parse-metrics.ts';
 
@@ -31,6 +33,7 @@ function environment(url: string, account: string, name: string): NodeJS.Process
   const { hostname, port } = new URL(url);
   return {
     ...env,
+    ...IMAGE_ENV,
     NODE_ENV: 'production',
     POD_NAME: name,
     KUBERNETES_SERVICE_HOST: hostname,
@@ -59,6 +62,7 @@ export class OperatorProcess {
       process.execPath,
       [
         ...(profile === undefined ? [] : profile.split(' ')),
+        ...probeFlags(folder),
         join(root, 'dist', 'cli', 'main.js'),
         'operator',
         `--namespace=${system}`,
@@ -87,13 +91,18 @@ export class OperatorProcess {
   }
 
   /** Waits until its caches are complete. @throws Error with the end of its log if it ends before */
-  async untilReady(): Promise<void> {
-    await this.#until('is not ready', async () => {
-      const { health } = await this.#addresses();
-      const { statusCode, body } = await request(`${health}/readyz`);
-      await body.dump();
-      return statusCode === 200;
-    });
+  async untilReady(everyMs?: number, withinMs?: number): Promise<void> {
+    await this.#until(
+      'is not ready',
+      async () => {
+        const { health } = await this.#addresses();
+        const { statusCode, body } = await request(`${health}/readyz`);
+        await body.dump();
+        return statusCode === 200;
+      },
+      everyMs,
+      withinMs,
+    );
   }
 
   async untilLeading(): Promise<void> {

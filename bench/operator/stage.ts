@@ -58,9 +58,12 @@ export class Stage {
     open.add(this);
   }
 
-  /** @param namespaces namespaces to create */
-  static async open(namespaces: readonly string[]): Promise<Stage> {
-    const plane = await startControlPlane();
+  /**
+   * @param namespaces namespaces to create
+   * @param other an API server to use instead of a real one, which is stopped with the stage
+   */
+  static async open(namespaces: readonly string[], other?: ControlPlane): Promise<Stage> {
+    const plane = other ?? (await startControlPlane());
     try {
       const api = connect(plane);
       await api.install();

@@ -62,8 +62,13 @@ const DEPLOYMENTS: KubeObject = {
   },
 };
 
+export interface EmbeddedPlane extends ControlPlane {
+  /** Stops the server while `act` changes the folder with its objects. */
+  whileAway(act: (folder: string) => Promise<void>): Promise<void>;
+}
+
 /** Starts the API server of the embedded cluster without controllers and kubelet. */
-export async function startEmbeddedPlane(): Promise<ControlPlane> {
+export async function startEmbeddedPlane(): Promise<EmbeddedPlane> {
   const folder = await mkdtemp(join(tmpdir(), 'murmuration-embedded-'));
   const data = join(folder, 'objects');
   const token = randomBytes(24).toString('hex');
@@ -99,9 +104,9 @@ export async function startEmbeddedPlane(): Promise<ControlPlane> {
     await objects?.close();
     server = undefined;
   };
-  const whileAway = async (act: () => Promise<void>): Promise<void> => {
+  const whileAway = async (act: (folder: string) => Promise<void>): Promise<void> => {
     await stopApiServer();
-    await act();
+    await act(data);
     await startApiServer();
   };
   await startApiServer();
@@ -116,6 +121,7 @@ export async function startEmbeddedPlane(): Promise<ControlPlane> {
     kubeconfig: config,
     startApiServer,
     stopApiServer,
+    whileAway,
     writes: async () => {
       throw new Error('The embedded API server has no audit log. Run this test with a real API server.');
     },
