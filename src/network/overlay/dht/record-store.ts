@@ -1,7 +1,7 @@
 import { MemoryDatastore } from 'datastore-core/memory';
+import { Key } from 'interface-datastore/key';
 import { MAX_PROVIDED_KEYS } from './provider-keys.ts';
 
-type Key = Parameters<MemoryDatastore['put']>[0];
 type Stored = ReturnType<MemoryDatastore['put']>;
 type Options = Parameters<MemoryDatastore['put']>[2];
 type Query = Parameters<MemoryDatastore['_all']>[0];
@@ -54,15 +54,18 @@ export class RecordStore extends MemoryDatastore {
   override put(key: Key, value: Uint8Array, options?: Options): Stored {
     const name = key.toString();
     if (name.startsWith(values)) throw new Error('this peer stores provider records only, no values');
-    if (!name.startsWith(providers)) return super.put(key, value, options);
+    // Keys and values come as slices of Node's buffer pool, and each would keep 64 KiB of it alive.
+    const copy = new Uint8Array(value);
+    if (!name.startsWith(providers)) return super.put(key, copy, options);
     const { hash, peer } = partsOf(name);
     if (name.length > MAX_KEY_LENGTH || peer === '') throw new Error('this is not a provider record');
     this.#forget(name);
-    within(this.#byHash, hash).set(name, key);
+    const kept = new Key(new TextEncoder().encode(name), false);
+    within(this.#byHash, hash).set(name, kept);
     const own = within(this.#byPeer, peer);
-    own.set(name, key);
+    own.set(name, kept);
     this.#total += 1;
-    const stored = super.put(key, value, options);
+    const stored = super.put(key, copy, options);
     if (own.size > this.#limits.perPeer) this.#dropOldest(own);
     if (this.#total > this.#limits.total) this.#dropOldest(this.#largest());
     return stored;

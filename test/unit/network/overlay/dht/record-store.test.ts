@@ -1,7 +1,7 @@
+import { Key } from 'interface-datastore/key';
 import { describe, expect, it } from 'vitest';
 import { RecordStore } from '../../../../../src/network/overlay/dht/record-store.ts';
 
-type Key = Parameters<RecordStore['put']>[0];
 const named = (name: string) => ({ toString: () => name }) as unknown as Key;
 const record = (hash: string, peer: string) => named(`/dht/provider/${hash}/${peer}`);
 const value = Uint8Array.of(1);
@@ -27,6 +27,14 @@ describe('the store for provider records of other peers', () => {
     expect(await peersOf(store, 'x')).toEqual(['bert']);
     expect(await peersOf(store, 'z')).toEqual([]);
     expect(store.records).toBe(2);
+  });
+
+  it('keeps only the bytes of a record, and not the buffers that they are slices of', async () => {
+    const store = new RecordStore();
+    const name = '/dht/provider/x/anna';
+    await store.put(new Key(name), new Uint8Array(1000).subarray(0, 6));
+    const [found] = await Array.fromAsync(store.query({ prefix: name }));
+    expect([found!.key.uint8Array().buffer.byteLength, found!.value.buffer.byteLength]).toEqual([name.length, 6]);
   });
 
   it('returns all records for the cleanup', async () => {
