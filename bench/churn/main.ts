@@ -20,8 +20,8 @@ Examples:
   npm run bench -- churn --minutes 1       the shortest run, with three Models`;
 
 const SAMPLES = 9;
-/** The uploads and checkpoints of a deleted Model stay for a minute, and an idle validator looks at its volume less often. */
-const REST_MS = 90_000;
+/** The uploads and checkpoints of a deleted Model stay for a minute, and an idle validator looks at its volume once a minute. */
+const REST_MS = 140_000;
 
 const { values } = commandLine(HELP, { options: { minutes: { type: 'string', default: '60' } } });
 const totalMs = wholeNumber('minutes', values.minutes) * 60_000;
