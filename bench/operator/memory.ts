@@ -42,10 +42,13 @@ const PARTS: Readonly<Record<string, (memory: Probed) => number>> = {
 export async function memory(count: number, progress: (line: string) => void): Promise<readonly Row[]> {
   const plane = await startEmbeddedPlane();
   const stage = await Stage.open([NAMESPACE], plane);
-  const measure = async (name: string): Promise<Probed & { readonly detail: string }> => {
+  const measure = async (name: string, validators: number): Promise<Probed & { readonly detail: string }> => {
     const operator = stage.operator(name, [NAMESPACE]);
     await settle(operator);
     const probed = await probe(stage.folder, operator.pid);
+    const { length } = await operator.samples('murmuration_validator_ready_bool');
+    if (length < validators)
+      throw new Error(`the operator has checked only ${length} of ${validators} validators. Use a less busy machine`);
     const [{ peak }, writes] = [await operator.memory(), await operator.requests('writes')];
     const detail = `peak ${peak.toFixed(0)} MB, ${writes} writes, ${operator.limited ? 'with' : 'without'} the memory limit of its pod`;
     progress(`  ${name}: ${megabytes(probed.before.resident)} MB, ${detail}`);
@@ -54,13 +57,13 @@ export async function memory(count: number, progress: (line: string) => void): P
   };
   try {
     await createFleet(stage, ORIGINAL, 1);
-    const one = await measure('one');
+    const one = await measure('one', 1);
     const fleets = Math.ceil(count / FLEET);
     const size = Math.ceil(count / fleets);
     await plane.whileAway((folder) => copyFleets(folder, fleets, size));
     // This operator writes the charters, so that the next one starts in a settled cluster.
-    await measure('charters');
-    const many = await measure('many');
+    await measure('charters', fleets * size);
+    const many = await measure('many', fleets * size);
     const parts = Object.entries(PARTS).map(([name, of]) => [name, megabytes(of(one)), megabytes(of(many))]);
     console.log(`${grid(['MB', '1 validator', `${fleets * size} more`], parts)}\n`);
     console.log(`${grid(['live objects', 'MB'], await cacheSizes(stage.client))}\n`);
