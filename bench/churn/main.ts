@@ -29,7 +29,8 @@ const totalMs = wholeNumber('minutes', values.minutes) * 60_000;
 const interrupted = new AbortController();
 for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => interrupted.abort());
 const { signal } = interrupted;
-const home = await Home.make();
+// The benchmark changes a module of the validators, so they must run the sources.
+const home = await Home.make({ MURMURATION_BUNDLE: 'off' });
 try {
   await startFleet(home);
   const [measure, random, begun] = [await sampler(home), seeded(1), performance.now()];
