@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { withConnection } from '../../src/client/cluster/connection.ts';
 import type { ClientIo } from '../../src/client/io.ts';
-import { Pod } from '../../src/lib/kube/index.ts';
+import { PersistentVolumeClaim, Pod } from '../../src/lib/kube/index.ts';
 import { Model, ValidatorFleet, ValidatorNode } from '../../src/operator/kinds.ts';
 import { condition, eventually, Home } from './cluster.ts';
 import { adviceOf, commandIn, loansCsv, lossSteps, object } from './losses.ts';
@@ -98,6 +98,16 @@ test('with scaleToZero no pod is left, and the advice of the Model wakes them', 
   expect((await home.done('status')).out).toContain('asleep');
   await shell(adviceOf(asleep, 'Ready'));
   await untilPods('flock-0,flock-1');
+});
+
+test('predict names volumes that were lost during sleep, and training again restores the Model', async () => {
+  await untilPods('');
+  await hasReason('loans', 'Ready', 'Asleep');
+  for (const name of ['flock-0-data', 'flock-1-data'])
+    await home.client.delete(PersistentVolumeClaim, { namespace, name });
+  const { err } = await home.murmur('predict', 'loans', '--file', join(home.folder, 'loans.csv'));
+  expect(err).toContain('The version of model loans is lost.');
+  await shell(TRAIN);
 });
 
 test('requests with the API key wake the servers alone, and fifty at once are answered', async () => {

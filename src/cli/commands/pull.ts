@@ -53,7 +53,7 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
     if (!isOnlyBase && status?.version === undefined) checkNotLost(chosen, 'Replicated');
     // Servers have only the version that they serve.
     const isServedOne = flags.version === undefined && isTrue(chosen, 'Serving');
-    if (!isServedOne) await wake(connection, chosen, 'all', io);
+    const awake = isServedOne ? chosen : await wake(connection, chosen, 'all', io);
     const pullOptions = { ...target, model, version, format, authority, release };
     const stepsOf = format === 'transformers' ? baseSteps : pullSteps;
     const abort = new AbortController();
@@ -65,7 +65,7 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
       await runSteps(run.steps, io, (reason) => abort.abort(reason));
       return { pulled: await run.outcome(), code: spec.code && (status?.code ?? {}) };
     } catch (error) {
-      if (!io.signal.aborted && !isOnlyBase && version === undefined) checkNotLost(chosen, 'Replicated');
+      if (!io.signal.aborted && !isOnlyBase && version === undefined) checkNotLost(awake, 'Replicated');
       if (!io.signal.aborted) throw toCommandError(error, connection);
       const cid = run.version() ?? flags.version;
       const resumeFlags = [

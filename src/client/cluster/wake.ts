@@ -8,7 +8,7 @@ import { type Listed, listedKinds, listFleets } from './list.ts';
 
 const POLL_MS = 500;
 /** A cluster may have to add a machine with a GPU first. */
-const WAKE_MINUTES = 15;
+export const WAKE_MINUTES = 15;
 
 /** `serving`: only the pods that answer. `all`: the trainers too. */
 export type Wanted = 'serving' | 'all';
@@ -19,9 +19,13 @@ const conditionsFor = (wanted: Wanted): readonly string[] =>
 export const isAsleep = (model: Model, wanted: Wanted): boolean =>
   conditionsFor(wanted).some((type) => findCondition(model, type)?.reason === REASONS.Asleep);
 
-/** Returns at once if nothing sleeps. Otherwise it waits until the Model is ready, or has a fault for the command to show. @throws CommandError */
-export async function wake({ client, where }: Connection, model: Model, wanted: Wanted, io: ClientIo): Promise<void> {
-  if (!isAsleep(model, wanted)) return;
+/**
+ * Returns at once if nothing sleeps. Otherwise it waits until the Model is ready, or has a fault for the command to show.
+ * @returns the Model as it is then. A volume that was lost during sleep shows only in this one.
+ * @throws CommandError
+ */
+export async function wake({ client, where }: Connection, model: Model, wanted: Wanted, io: ClientIo): Promise<Model> {
+  if (!isAsleep(model, wanted)) return model;
   const { name } = model.metadata;
   const annotations = { [wanted === 'all' ? ANNOTATIONS.wake : ANNOTATIONS.wakeServing]: String(io.now()) };
   if (
@@ -31,7 +35,7 @@ export async function wake({ client, where }: Connection, model: Model, wanted: 
   io.note(`Waking the pods of Model ${name}.`);
   for (const end = io.now() + WAKE_MINUTES * 60_000; io.now() < end; await io.wait(POLL_MS, io.signal)) {
     const present = await client.find(listedKinds.models, keyOf(model));
-    if (present === undefined || isAwake(present, wanted)) return;
+    if (present === undefined || isAwake(present, wanted)) return present ?? model;
   }
   throw timedOut(
     `The pods of Model ${name} have not woken within ${WAKE_MINUTES} minutes.`,

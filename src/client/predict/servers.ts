@@ -74,7 +74,10 @@ export async function findServed(
   if (!isOtherVersion) checkNotLost(model, 'Serving');
   // Servers give no receipts, and need not have an earlier version.
   const wanted = isOtherVersion || ('verify' in options && options.verify === true) ? 'all' : 'serving';
-  const pods = chooseValidators(await listAwake(connection, { listed, model, wanted }, io), options.model, connection);
+  const awake = await listAwake(connection, { listed, model, wanted }, io);
+  // A volume that was lost during sleep is noticed only now.
+  if (!isOtherVersion) checkNotLost(chooseModel(awake, options.model, connection), 'Serving');
+  const pods = chooseValidators(awake, options.model, connection);
   return { model, pods, apiKey: await apiKeyOf(model, options.apiKeyFile, connection, io) };
 }
 

@@ -1,19 +1,28 @@
 /** Sends an upload to a network, through a port forward to one of its validators. The others fetch it from that one. */
-import { isServer, PORTS } from '../../api/index.ts';
+import { findCondition, isServer, NODE_CONDITIONS, PORTS, REASONS } from '../../api/index.ts';
 import { backoffMs } from '../../lib/base/index.ts';
 import { runningIn } from '../cluster/choose.ts';
 import type { Connection } from '../cluster/connection.ts';
-import { listedKinds } from '../cluster/list.ts';
+import { type Listed, listedKinds } from '../cluster/list.ts';
+import { WAKE_MINUTES } from '../cluster/wake.ts';
 import { CommandError, failed, reasonOf, timedOut, withSource } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import type { PackedUpload } from './pack.ts';
 import { transfer, UploadRefusedError } from './transfer.ts';
 
-/** How long an upload may get no further. A new fleet has to pull its image first. */
+/** How long an upload may get no further. */
 const MAX_STALL_MS = 3 * 60_000;
 const RETRY_MS = 100;
 const MAX_RETRY_MS = 1000;
 const PARALLEL_CHUNKS = 4;
+
+/** Reasons of a pod that waits for a queue, a machine or its image. */
+const WAITING: ReadonlySet<string | undefined> = new Set([
+  REASONS.SchedulingGated,
+  REASONS.NoGpuFree,
+  REASONS.Unschedulable,
+  REASONS.Pending,
+]);
 
 export interface SendOptions {
   readonly connection: Pick<Connection, 'client' | 'tunnels' | 'namespace' | 'where'>;
@@ -35,6 +44,7 @@ export async function sendUpload(
 ): Promise<{ readonly sentBytes: number }> {
   const { tunnels } = options.connection;
   const { file } = packed.source;
+  const awakeBy = now() + WAKE_MINUTES * 60_000;
   let sentBytes = 0;
   let best = { left: Number.POSITIVE_INFINITY, at: now() };
   const onSent = (bytes: number, left: number): void => {
@@ -44,7 +54,11 @@ export async function sendUpload(
   };
   for (let round = 0; ; round++) {
     const failures = new Map<string, unknown>();
-    for (const pod of await podsOf(options, signal)) {
+    const validators = await validatorsOf(options, signal);
+    const nodes = validators.filter((one) => !WAITING.has(findCondition(one, NODE_CONDITIONS.PodReady)?.reason));
+    // A fleet that is new, or that a new Model wakes, gets as much time as one that a command wakes.
+    if (nodes.length === 0 && validators.length > 0 && now() < awakeBy) best = { ...best, at: now() };
+    for (const { pod } of runningIn(options.network, { nodes })) {
       const origin = `http://127.0.0.1:${await tunnels.to(pod, PORTS.blocks)}`;
       // A transfer that began and failed may be on a line that is too slow for several chunks within their deadline.
       const parallel = Number.isFinite(best.left) ? 1 : PARALLEL_CHUNKS;
@@ -68,11 +82,13 @@ export async function sendUpload(
   }
 }
 
-async function podsOf({ connection, network, node }: SendOptions, signal: AbortSignal): Promise<readonly string[]> {
+async function validatorsOf({ connection, network, node }: SendOptions, signal: AbortSignal): Promise<Listed['nodes']> {
   const { items } = await connection.client.list(listedKinds.nodes, { namespace: connection.namespace, signal });
   // One that is being deleted could take the only copy with it.
   const nodes = items.filter((one) => one.metadata.deletionTimestamp === undefined && !isServer(one));
-  return runningIn(network, { nodes }).flatMap((each) => (node === undefined || each.node === node ? [each.pod] : []));
+  return nodes.filter(
+    ({ metadata, spec }) => spec.network === network && (node === undefined || metadata.name === node),
+  );
 }
 
 const hasStatus = (failure: unknown, status: number): boolean =>
