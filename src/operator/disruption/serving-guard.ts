@@ -6,7 +6,7 @@ import { effectiveSpec } from '../objects/effective-spec.ts';
 import { isPodReady } from '../objects/pod.ts';
 import { isConvicted } from '../objects/stake.ts';
 import { timeText } from '../reconcile/time-text.ts';
-import { isFresh, modelReport } from '../reports/received-report.ts';
+import { freshModelReport } from '../reports/received-report.ts';
 import type { DisruptionWorld, NetworkMember } from './world.ts';
 
 /** A new pod gets this time to load a Model. A Model that it cannot load must not block a rollout for ever. */
@@ -52,12 +52,11 @@ const stays = ({ node }: NetworkMember): boolean =>
 /** The time of the validator's report if that says that it serves the Model, or else 0. */
 function servedAt({ received, now }: ServingWorld, name: string, model: Model): number {
   const last = received(name);
-  return isFresh(last, now) && modelReport(last, modelUid(model))?.serves !== undefined ? last.report.at : 0;
+  return last !== undefined && freshModelReport(last, modelUid(model), now)?.serves !== undefined ? last.report.at : 0;
 }
 
 function lacksEngine({ received, now }: ServingWorld, name: string, model: Model): boolean {
-  const last = received(name);
-  return isFresh(last, now) && modelReport(last, modelUid(model))?.problem?.reason === REASONS.EngineUnavailable;
+  return freshModelReport(received(name), modelUid(model), now)?.problem?.reason === REASONS.EngineUnavailable;
 }
 
 /** The last report may be that of the pod before. Times of pods are rounded down to seconds. */

@@ -1,9 +1,10 @@
 /** The conditions of a Model that is suspended, or whose fleets have no pods. Pure. */
-import { REASONS, wakeCommand } from '../../api/index.ts';
+import { REASONS, type Reason, wakeCommand } from '../../api/index.ts';
 import { isServed, isSuspended } from '../objects/effective-spec.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import type { Findings } from './findings.ts';
 import { SUSPENDED } from './improving.ts';
+import { whyNothingToPull } from './lost-conditions.ts';
 import { areAsleep, type ModelWorld } from './world.ts';
 
 const VALIDATORS_ASLEEP = 'The validators are asleep. A new export or another change of the spec wakes them.';
@@ -32,20 +33,29 @@ export function servingAsleep(world: ModelWorld): DesiredCondition {
 }
 
 /** Condition Ready while the trainers or the servers sleep. It is True if a request gets its answer (invariant 12). */
-export function readyAsleep(world: ModelWorld, serving: DesiredCondition): DesiredCondition {
-  if (!isServed(world.model.spec) || serving.status === 'True')
-    return trueCondition('Ready', REASONS.Asleep, VALIDATORS_ASLEEP);
-  const isHeld = serving.reason === REASONS.Asleep && holdsRequests(world);
+export function readyAsleep(found: Findings, serving: DesiredCondition): DesiredCondition {
+  if (!isServed(found.model.spec)) return readyToPull(found, REASONS.Asleep, VALIDATORS_ASLEEP);
+  if (serving.status === 'True') return trueCondition('Ready', REASONS.Asleep, VALIDATORS_ASLEEP);
+  const isHeld = serving.reason === REASONS.Asleep && holdsRequests(found);
   return { ...serving, type: 'Ready', status: isHeld ? 'True' : 'False' };
 }
 
 /** Condition Ready where `spec.suspend` decides it. Other suspended Models are ready as usual, since they still answer. */
-export function readySuspended({ model, versions }: Findings): DesiredCondition | undefined {
+export function readySuspended(found: Findings): DesiredCondition | undefined {
+  const { model } = found;
   if (model.spec.suspend !== true) return undefined;
   if (!isSuspended(model)) {
     const message = 'Training goes on, since other owners or a buyer count on this Model. Remove spec.suspend.';
     return falseCondition('Ready', REASONS.SuspendRefused, message);
   }
-  if (isServed(model.spec)) return undefined;
-  return (versions.version === undefined ? falseCondition : trueCondition)('Ready', REASONS.Suspended, SUSPENDED);
+  return isServed(model.spec) ? undefined : readyToPull(found, REASONS.Suspended, SUSPENDED);
+}
+
+/** A Model that is neither served nor being trained is ready if it has a version to pull. */
+function readyToPull(found: Findings, reason: Reason, message: string): DesiredCondition {
+  const lost = whyNothingToPull(found);
+  if (lost !== undefined) return falseCondition('Ready', REASONS.VersionLost, lost);
+  if (found.versions.version === undefined)
+    return falseCondition('Ready', reason, `${message} There is no version yet.`);
+  return trueCondition('Ready', reason, message);
 }

@@ -50,3 +50,10 @@ export const isDistrusted = (received: ReceivedReport | undefined): boolean =>
 /** The part of a report that is about one model. */
 export const modelReport = (received: ReceivedReport, uid: string): ModelReport | undefined =>
   received.report.models.find((model) => model.uid === uid);
+
+/** The same, but only from a recent report. @param now unix ms */
+export const freshModelReport = (
+  received: ReceivedReport | undefined,
+  uid: string,
+  now: number,
+): ModelReport | undefined => (isFresh(received, now) ? modelReport(received, uid) : undefined);

@@ -19,7 +19,7 @@ import { isCurrent } from '../../model/world.ts';
 import { effectiveSpec, isServed, isSuspended } from '../../objects/effective-spec.ts';
 import { isConvicted } from '../../objects/stake.ts';
 import { isAsleep, mustStop } from '../../objects/stopped.ts';
-import { isFresh, modelReport } from '../../reports/received-report.ts';
+import { freshModelReport, isFresh } from '../../reports/received-report.ts';
 import type { FleetWorld } from '../world.ts';
 
 /** A woken server that does not answer after this time may lack a version that only the validators have. */
@@ -39,15 +39,14 @@ export interface Duty {
 }
 
 /** One for each Model that the fleet trains or serves. */
-export function dutiesOf(world: FleetWorld): readonly Duty[] {
+export function dutiesOf(world: FleetWorld, networkMembers: readonly NetworkMember[]): readonly Duty[] {
   const isOfServers = isServer(world.fleet.spec.template);
   const own = world.members.map(({ node }) => selectable(node));
-  const members = world
-    .networkMembers()
-    .filter(
-      ({ node }) => !node.metadata.deletionTimestamp && !isConvicted(node) && (isAsleep(node) || !mustStop(node)),
-    );
-  // Two fleets must not count on each other, or both would sleep. So only validators count on a fleet that may sleep, if it has servers.
+  const members = networkMembers.filter(
+    ({ node }) => !node.metadata.deletionTimestamp && !isConvicted(node) && (isAsleep(node) || !mustStop(node)),
+  );
+  // If two fleets with `sleep` each left the answers to the other, both would fall asleep. So between such fleets it goes one way
+  // only: the validators of `flock` may leave the answers to the servers of `web`, but `web` never leaves them to `flock`.
   const dependable = members.filter(
     ({ node }) => !world.maySleep(node.metadata.labels?.[LABELS.fleet]) || (!isOfServers && isServer(node)),
   );
@@ -87,8 +86,7 @@ function reportOf(
   { node }: Pick<NetworkMember, 'node'>,
   model: Model,
 ): ModelReport | undefined {
-  const last = received(node.metadata.name);
-  const report = isFresh(last, now) ? modelReport(last, modelUid(model)) : undefined;
+  const report = freshModelReport(received(node.metadata.name), modelUid(model), now);
   return report !== undefined && isCurrent(model, report) ? report : undefined;
 }
 
@@ -125,14 +123,17 @@ function whyRequested(world: FleetWorld, { model, members, takesRequests }: Duty
   const tag = requestTag(modelUid(model));
   const isAsked = (member: NetworkMember): boolean => {
     const last = world.received(member.node.metadata.name);
-    // A stream goes on long after its request was answered.
-    const isStreaming = (reportOf(world, member, model)?.load?.open ?? 0) > 0;
-    return isStreaming || (isFresh(last, world.now) && last.report.requested?.includes(tag) === true);
+    return isFresh(last, world.now) && last.report.requested?.includes(tag) === true;
   };
   return takesRequests && members.some(isAsked) ? 'gets requests.' : undefined;
 }
 
-/** @param wakingMs how long a stand-in of a Model with `scaleToZero` may take to answer */
+/**
+ * Why the Model needs this fleet for its answers, although no request has come. Without `scaleToZero`, it does until a stand-in answers
+ * with the served version. With it, it does only while a stand-in runs that lacks this version, and so may have to fetch it from here.
+ * @param wakingMs how long such a stand-in may load by itself. A server that a request has just woken has the version on its volume,
+ * and should not wake the validators too.
+ */
 function whyLastToAnswer(
   world: FleetWorld,
   { model, standIns, backsAnswers }: Duty,

@@ -8,6 +8,7 @@
  * Pods follow the phase only once the status records it, so an operator that is killed goes on in the same direction.
  */
 import { ANNOTATIONS, isTrue, type SleepStatus } from '../../../api/index.ts';
+import type { NetworkMember } from '../../disruption/world.ts';
 import { digestOf } from '../../reconcile/digest.ts';
 import { timeText } from '../../reconcile/time-text.ts';
 import { isFresh } from '../../reports/received-report.ts';
@@ -15,12 +16,21 @@ import type { FleetWorld } from '../world.ts';
 import { type Duty, dutiesOf, whyNeeded, whyWoken } from './needs.ts';
 import { standingObligation } from './obligations.ts';
 
-/** The next `status.sleep`; undefined for a fleet that never sleeps, or that a user has stopped. */
+const computed = new WeakMap<FleetWorld, SleepStatus | undefined>();
+
+/** The next `status.sleep`; undefined for a fleet that never sleeps, or that a user has stopped. Computed once for each world. */
 export function sleepStatus(world: FleetWorld): SleepStatus | undefined {
+  const status = computed.get(world) ?? nextStatus(world);
+  computed.set(world, status);
+  return status;
+}
+
+function nextStatus(world: FleetWorld): SleepStatus | undefined {
   const { fleet, rest, now } = world;
   if (fleet.spec.sleep === undefined || (fleet.spec.replicas === 0 && rest !== 'Asleep')) return undefined;
   const before = fleet.status?.sleep;
-  const duties = dutiesOf(world);
+  const networkMembers = world.networkMembers();
+  const duties = dutiesOf(world, networkMembers);
   const digest = digestOf([fleet.metadata.generation, duties.map(wakingPartOf).toSorted()]);
   const enter = (phase: SleepStatus['phase']): SleepStatus => ({
     phase,
@@ -29,7 +39,7 @@ export function sleepStatus(world: FleetWorld): SleepStatus | undefined {
   });
   const message =
     standingObligation(world) ??
-    olderRelease(world) ??
+    olderRelease(world, networkMembers) ??
     (rest === 'Asleep'
       ? firstNeed(world, duties, whyWoken)
       : (whyBusy(world) ?? firstNeed(world, duties, whyNeeded))) ??
@@ -62,8 +72,8 @@ function whyBusy({ fleet, members }: FleetWorld): string | undefined {
   return (fleet.status?.upgrade?.phase ?? 'Done') === 'Done' ? undefined : 'An upgrade is not done.';
 }
 
-function olderRelease({ networkMembers, received, now }: FleetWorld): string | undefined {
-  const older = networkMembers().find(({ node }) => {
+function olderRelease({ received, now }: FleetWorld, networkMembers: readonly NetworkMember[]): string | undefined {
+  const older = networkMembers.find(({ node }) => {
     const last = received(node.metadata.name);
     return isFresh(last, now) && last.report.requested === undefined;
   });

@@ -12,7 +12,7 @@ import { defined } from '../../../lib/base/index.ts';
 import type { Model } from '../../kinds.ts';
 import { effectiveSpec } from '../../objects/effective-spec.ts';
 import { formatMeasurement, mean } from '../../reconcile/numbers.ts';
-import { isFresh, modelReport } from '../../reports/received-report.ts';
+import { freshModelReport } from '../../reports/received-report.ts';
 import type { FleetMember, FleetWorld } from '../world.ts';
 
 type Upgrade = NonNullable<ValidatorFleetStatus['upgrade']>;
@@ -145,8 +145,7 @@ function reportsOf(
   return updated.flatMap((member) => {
     const { name } = member.node.metadata;
     if (ageOf(member, now) < SETTLING_MS) return [];
-    const last = received(name);
-    const report = isFresh(last, now) ? modelReport(last, modelUid(model)) : undefined;
+    const report = freshModelReport(received(name), modelUid(model), now);
     return report === undefined ? [] : [{ name, report }];
   });
 }

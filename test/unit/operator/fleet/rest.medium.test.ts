@@ -120,7 +120,6 @@ describe('validators with sleep', () => {
     ['is being trained', TO_ZERO, { isAtRest: undefined }],
     ['is being trained', TO_ZERO, { generation: 0 }],
     ['files that can change', TO_ZERO, { watchesData: true }],
-    ['gets requests', TO_ZERO, { load: { open: 1 } }],
     ['no other pod that answers', {}, {}],
     ['not backed up', { ...TO_ZERO, backup: { url: 's3://lake/loans' } }, {}],
     ['rows of users', { ...TO_ZERO, data: { source: { builtin: 'digits' }, users: {} } }, {}],
@@ -141,6 +140,12 @@ describe('validators with sleep', () => {
       expect(scene.flock.status?.sleep?.message).toContain(words);
     },
   );
+
+  it('fall asleep while only another Model of the same engine has an open stream', () => {
+    const scene = new Scene({ flock: { sleep } });
+    scene.said.set('flock-0', { load: { open: 1 } });
+    expect(scene.after(250)).toEqual([]);
+  });
 
   it('stay awake beside a release that reports no requests', () => {
     const scene = new Scene({ flock: { sleep } });

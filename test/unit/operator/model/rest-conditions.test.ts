@@ -31,6 +31,21 @@ it('a suspended Model stays ready', () => {
   expect([stateOf(model, 'Ready'), stateOf(model, 'Learning')]).toEqual(['True Reconciled', 'False Suspended']);
 });
 
+it.each([
+  ['sleep', asleep, asleep, 'Asleep'],
+  ['run', resting, four({}), 'Suspended'],
+])('suspended code whose validators %s is ready only with a version to pull', (_, withVersion, without, reason) => {
+  const model = modelWith({ data: undefined, code: { runtime: 'torch' }, suspend: true });
+  const trained = judged(model, resting);
+  const lost = { ...model, status: { lostVersion: trained.status?.version } };
+  const models = [judged(trained, withVersion), judged(model, without), judged(lost, without)];
+  expect(models.map((one) => stateOf(one, 'Ready'))).toEqual([
+    `True ${reason}`,
+    `False ${reason}`,
+    'False VersionLost',
+  ]);
+});
+
 it('the Model of an agreement is not suspended, and says so', () => {
   const model = judged(agreed(modelWith({ suspend: true })), resting);
   expect([effectiveSpec(model).suspend, stateOf(model, 'Stalled')]).toEqual([undefined, 'True SuspendRefused']);
