@@ -607,6 +607,13 @@ spec:
                           default: false
                           description: "Suspend the operator for this validator: it changes nothing while this is true."
                           type: boolean
+                        queue:
+                          description: "LocalQueue of Kueue that admits the pod. The validators of a fleet are admitted together, and servers one by one. Default: none."
+                          type: string
+                          maxLength: 63
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
+                              message: queue must be lower-case letters, digits and "-", beginning with a letter, such as "default".
                         podTemplate:
                           description: "Changes to the generated pod: scheduling, labels, env, volumes."
                           type: object
@@ -762,6 +769,13 @@ spec:
                                     x-kubernetes-validations:
                                       - rule: "(has(self.resourceName) ? 1 : 0) + (has(self.resourceClaims) ? 1 : 0) <= 1"
                                         message: "gpu takes resourceName or resourceClaims, not both: remove one."
+                              queue:
+                                description: "LocalQueue of Kueue that admits the training pods of a Model, all at once. Default: none."
+                                type: string
+                                maxLength: 63
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
+                                    message: runtimes.queue must be lower-case letters, digits and "-", beginning with a letter, such as "default".
                               podTemplate:
                                 description: "Changes to the training pod: scheduling, labels, env, volumes."
                                 type: object

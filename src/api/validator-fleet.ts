@@ -114,6 +114,7 @@ export const POD_FIELDS = [
   'data',
   'podTemplate',
   'vllm',
+  'queue',
 ] as const satisfies readonly (keyof ValidatorFleetSpec['template']['spec'])[];
 
 const count = z.int().min(0);

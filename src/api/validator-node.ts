@@ -197,6 +197,9 @@ const runtime = z.object({
     })
     .optional()
     .describe('CPU, memory and GPUs of the training pod.'),
+  queue: label('runtimes.queue')
+    .optional()
+    .describe('LocalQueue of Kueue that admits the training pods of a Model, all at once. Default: none.'),
   podTemplate: podTemplate.optional().describe('Changes to the training pod: scheduling, labels, env, volumes.'),
 });
 export type Runtime = z.output<typeof runtime>;
@@ -276,6 +279,11 @@ const nodeFields = z.object({
     .boolean()
     .default(false)
     .describe('Suspend the operator for this validator: it changes nothing while this is true.'),
+  queue: label('queue')
+    .optional()
+    .describe(
+      'LocalQueue of Kueue that admits the pod. The validators of a fleet are admitted together, and servers one by one. Default: none.',
+    ),
   podTemplate: podTemplate.optional().describe('Changes to the generated pod: scheduling, labels, env, volumes.'),
   runtimes: z
     .array(runtime)

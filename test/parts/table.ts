@@ -107,6 +107,11 @@ export const PARTS: Readonly<Record<string, Part>> = {
     tests: ['scenario/sleep*'],
     sources: ['src/operator/fleet', 'src/ml/serving/demand.ts', 'src/client/cluster/wake.ts'],
   },
+  queues: {
+    about: 'groups of pods with the real Kueue, which is compiled once',
+    tests: ['apiserver/kueue/*'],
+    sources: ['src/operator/queue', 'src/operator/node/queue-place.ts', 'src/operator/code/plan.ts', 'tools/kueue.sh'],
+  },
   workers: {
     about: 'lent computers: rounds, replays, verdicts, and hiring',
     tests: [

@@ -30,6 +30,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'reconcile',
     'metrics',
     'objects',
+    'queue',
     'watch',
     'reports',
     // The controllers of the core, and the rules for stopping validators that two of them apply.

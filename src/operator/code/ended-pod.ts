@@ -6,6 +6,8 @@ import { isPodTerminal } from '../objects/pod.ts';
 /** Annotation on a training pod: how many of its predecessors have ended in a row. */
 export const FAILURES = 'murmuration.dev/earlier-failures';
 
+export const earlierFailures = ({ metadata }: Pod): number => Number(metadata.annotations?.[FAILURES]) || 0;
+
 /** Even the first pod stays this long, so that its log can be read. The time doubles with each further one. */
 const BASE_BACKOFF_MS = 10_000;
 const MAX_BACKOFF_MS = 300_000;
@@ -32,7 +34,7 @@ export function endOf(pod: Pod): EndedPod | undefined {
   const createdAt = timeOf(pod.metadata.creationTimestamp) ?? 0;
   const endedAt = timeOf(last?.finishedAt) ?? createdAt;
   const hasWorked = endedAt - (timeOf(last?.startedAt) ?? endedAt) >= BACKOFF_RESET_MS;
-  const earlier = hasWorked ? 0 : Number(pod.metadata.annotations?.[FAILURES]) || 0;
+  const earlier = hasWorked ? 0 : earlierFailures(pod);
   return {
     failures: earlier + 1,
     replaceAt: endedAt + backoffMs(earlier, BASE_BACKOFF_MS, MAX_BACKOFF_MS),

@@ -4,9 +4,9 @@ import type { Pod } from '../../lib/kube/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import { isOutOfService } from '../model/learners.ts';
 import { lacksGpu } from '../node/gpu.ts';
-import { isImageMissing, whyGated } from '../node/pod-state.ts';
+import { finalizerText, isImageMissing, whyGated } from '../node/pod-state.ts';
 import { type EndedPod, endOf } from './ended-pod.ts';
-import { currentPod, isDismissed } from './plan.ts';
+import { awaitedPredecessor, currentPod, isDismissed } from './plan.ts';
 import { chooseRuntime } from './runtime.ts';
 import type { CodeWorld, Trainer } from './world.ts';
 
@@ -23,7 +23,7 @@ export function obstacleOf(world: CodeWorld, trainer: Trainer, report: ModelRepo
   const problem = report?.problem;
   if (problem?.reason === REASONS.CodeFailed)
     return { reason: REASONS.CodeFailed, message: pod ? `${problem.message}\n${logsOf(pod)}` : problem.message };
-  if (pod === undefined) return waiting(whyNoPod(trainer));
+  if (pod === undefined) return waiting(whyNoPod(world, trainer));
   if (isDismissed(trainer, pod)) return undefined;
   const end = endOf(pod);
   if (end !== undefined) return endedObstacle(pod, end);
@@ -41,8 +41,12 @@ const logsOf = (pod: Pod, container = 'code'): string => `See kubectl logs ${nam
 const quoted = (message: string | undefined): string =>
   (message ?? 'no message').trim().slice(0, 300).replace(/\.$/, '');
 
-function whyNoPod({ node }: Trainer): string {
+function whyNoPod(world: CodeWorld, trainer: Trainer): string {
+  const { node } = trainer;
   if (node.spec.paused) return 'The ValidatorNode is paused, so it gets no training pod. Set its paused to false.';
+  const last = awaitedPredecessor(world, trainer);
+  if (last !== undefined)
+    return `The next training pod waits until pod ${last.metadata.name} is gone.${finalizerText(last)}`;
   return isOutOfService(node)
     ? 'The training pod is created once the validator is ready. See kubectl get vn.'
     : 'The training pod is being created.';

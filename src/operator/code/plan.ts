@@ -1,13 +1,15 @@
 /** Which training pods are created and deleted. Pure. */
-import { LABELS } from '../../api/index.ts';
+import { LABELS, type Runtime } from '../../api/index.ts';
 import { controllerOf, type Existing, Pod } from '../../lib/kube/index.ts';
 import { isOutOfService } from '../model/learners.ts';
 import { isSuspended } from '../objects/effective-spec.ts';
 import { isPodTerminal, podHashOf } from '../objects/pod.ts';
 import { isConvicted } from '../objects/stake.ts';
 import { isStopped, mustStop } from '../objects/stopped.ts';
+import { type Applicant, isMisplaced, placesOf } from '../queue/groups.ts';
+import { inPlace, type Place, placeOf, roleOf } from '../queue/queued-pod.ts';
 import { type Action, deletion } from '../reconcile/action.ts';
-import { endOf } from './ended-pod.ts';
+import { earlierFailures, endOf } from './ended-pod.ts';
 import { buildTrainingPod, trainingPodHash } from './pod.ts';
 import { isFinished } from './run.ts';
 import { chooseRuntime } from './runtime.ts';
@@ -20,32 +22,62 @@ import type { CodeWorld, Trainer } from './world.ts';
 export function planPods(world: CodeWorld): readonly Action[] {
   const names = new Set<string | undefined>(world.trainers.map(({ node }) => node.metadata.name));
   const strays = world.pods.filter((pod) => isPresent(pod) && !names.has(validatorOf(pod)));
-  return [...strays.map((pod) => deletion(Pod, pod)), ...world.trainers.flatMap((one) => planTrainer(world, one))];
+  const places = placesOf({
+    owner: world.model.metadata,
+    applicants: world.trainers.flatMap((trainer) => applicantOf(world, trainer) ?? []),
+    pods: world.pods,
+    isComplete: true,
+  });
+  return [
+    ...strays.map((pod) => deletion(Pod, pod)),
+    ...world.trainers.flatMap((one) => planTrainer(world, one, places.get(one.node.metadata.name))),
+  ];
 }
 
-function planTrainer(world: CodeWorld, trainer: Trainer): readonly Action[] {
-  const { node } = trainer;
-  if (node.spec.paused) return [];
-  const choice = chooseRuntime(world, node);
+/** @param place where its pod belongs, if the runtime has a queue and no pod is admitted yet */
+function planTrainer(world: CodeWorld, trainer: Trainer, place: Place | undefined): readonly Action[] {
+  if (trainer.node.spec.paused) return [];
+  const runtime = runtimeToRun(world, trainer);
   const pods = podsOf(world, trainer);
-  if (
-    choice.is === 'refused' ||
-    isFinished(world.model) ||
-    isSuspended(world.model) ||
-    isStopped(node) ||
-    isConvicted(node)
-  )
-    return pods.map((pod) => deletion(Pod, pod));
+  if (runtime === undefined) return pods.map((pod) => deletion(Pod, pod));
+  const create = (failures: number): Action => ({
+    do: 'create',
+    kind: Pod,
+    object: inPlace(buildTrainingPod(world, trainer, runtime, failures), place),
+  });
   const current = currentPod(world, trainer);
   const deletions = pods.filter((pod) => pod !== current).map((pod) => deletion(Pod, pod));
-  const end = current && endOf(current);
-  const isDue =
-    current === undefined || (end !== undefined && world.now >= end.replaceAt && !isDismissed(trainer, current));
-  if (!isDue || !mayStart(world, trainer)) return deletions;
-  const object = buildTrainingPod(world, trainer, choice.runtime, end?.failures ?? 0);
   // A quota may have no room for both pods, so an outdated one goes first.
-  return deletions.length > 0 ? deletions : [{ do: 'create', kind: Pod, object }];
+  if (deletions.length > 0) return deletions;
+  if (!mayStart(world, trainer) || awaitedPredecessor(world, trainer) !== undefined) return [];
+  if (current === undefined) return [create(0)];
+  if (isMisplaced(current, place)) return [deletion(Pod, current), create(earlierFailures(current))];
+  const end = endOf(current);
+  const isDue = end !== undefined && world.now >= end.replaceAt && !isDismissed(trainer, current);
+  return isDue ? [create(end.failures)] : [];
 }
+
+/** Undefined if the trainer must have no pod. */
+function runtimeToRun(world: CodeWorld, { node }: Trainer): Runtime | undefined {
+  if (isFinished(world.model) || isSuspended(world.model) || isStopped(node) || isConvicted(node)) return undefined;
+  const choice = chooseRuntime(world, node);
+  return choice.is === 'allowed' ? choice.runtime : undefined;
+}
+
+/** A validator that is not ready yet applies too. Otherwise the first one to be ready would take a GPU, and wait with it for the others. */
+function applicantOf(world: CodeWorld, trainer: Trainer): Applicant | undefined {
+  const { node } = trainer;
+  const runtime = runtimeToRun(world, trainer);
+  if (runtime?.queue === undefined || isLeaving(trainer)) return undefined;
+  const pod = currentPod(world, trainer);
+  if (pod === undefined ? node.spec.paused : isDismissed(trainer, pod)) return undefined;
+  const role = roleOf(buildTrainingPod(world, trainer, runtime, 0), runtime.queue);
+  return { name: node.metadata.name, queue: runtime.queue, role, pod };
+}
+
+/** A deleted pod that still has its place in a group. Kueue would delete a successor as one pod too many. */
+export const awaitedPredecessor = ({ pods }: CodeWorld, { node }: Trainer): Pod | undefined =>
+  pods.find((pod) => !isPresent(pod) && validatorOf(pod) === node.metadata.name && placeOf(pod) !== undefined);
 
 /** The pod that was made for the present spec and runtime. One that has not ended goes first, then the last to have ended. */
 export function currentPod(world: CodeWorld, trainer: Trainer): Existing<Pod> | undefined {
@@ -68,8 +100,10 @@ export function untilNextPod(world: CodeWorld): number | undefined {
 export const isDismissed = ({ hasEnded }: Trainer, pod: Pod): boolean => hasEnded && pod.status?.phase === 'Succeeded';
 
 /** No GPU is taken for a validator that cannot use it. One that is leaving keeps its pod, since it still votes. */
-const mayStart = ({ isChartered }: CodeWorld, { node }: Trainer): boolean =>
-  isChartered && !isOutOfService(node) && !mustStop(node) && node.metadata.deletionTimestamp === undefined;
+const mayStart = ({ isChartered }: CodeWorld, trainer: Trainer): boolean =>
+  isChartered && !isOutOfService(trainer.node) && !isLeaving(trainer);
+
+const isLeaving = ({ node }: Trainer): boolean => mustStop(node) || node.metadata.deletionTimestamp !== undefined;
 
 const podsOf = ({ pods }: CodeWorld, { node }: Trainer): readonly Existing<Pod>[] =>
   pods.filter((pod) => isPresent(pod) && validatorOf(pod) === node.metadata.name);

@@ -11,6 +11,7 @@ import {
 import { defined, parseQuantity } from '../../lib/base/index.ts';
 import type { ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { isStopped } from '../objects/stopped.ts';
+import { vacanciesOf } from '../queue/groups.ts';
 import {
   type DesiredCondition,
   falseCondition,
@@ -159,7 +160,19 @@ function readyCondition(
   }
   const stopped = stoppedUpgradeCondition('Ready', world);
   if (stopped !== undefined) return stopped;
-  return trueCondition('Ready', REASONS.Reconciled, `${replicas} of ${replicas} validators are ready.`);
+  return trueCondition(
+    'Ready',
+    REASONS.Reconciled,
+    `${replicas} of ${replicas} validators are ready.${unusedQuotaText(world)}`,
+  );
+}
+
+/** Kueue frees the quota of a group only as a whole. */
+function unusedQuotaText({ members }: FleetWorld): string {
+  const { length } = vacanciesOf(members.flatMap(({ pod }) => pod ?? []));
+  return length === 0
+    ? ''
+    : ` Kueue still reserves quota for ${length} more. To free it, suspend the fleet and resume it.`;
 }
 
 /** A fleet without replicas is as its spec says once all its pods have stopped. */

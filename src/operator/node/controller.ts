@@ -22,12 +22,13 @@ import {
   Service,
   type Stores,
 } from '../../lib/kube/index.ts';
-import { Model, ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
+import { Model, ModelShard, StakeKeyReservation, ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { whyPaused } from '../model/improving.ts';
 import { isUserProvidedKey } from '../objects/key-secret.ts';
 import { peerIdOf, stakeKeyOf } from '../objects/pod.ts';
 import { isReservedFor } from '../objects/reservation.ts';
 import { mustStop } from '../objects/stopped.ts';
+import { isMisplaced } from '../queue/groups.ts';
 import type { Action } from '../reconcile/action.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
 import { allBut, conditionEvents } from '../reconcile/condition-events.ts';
@@ -46,6 +47,7 @@ import { type NodeDependencies, observeNode } from './observe.ts';
 import { isControlledBy } from './ownership.ts';
 import type { NodeFeature } from './part.ts';
 import { planNode, whyUpdateWaits } from './plan.ts';
+import { needsPlace } from './queue-place.ts';
 import { nodeStatus } from './status.ts';
 import type { NodeWorld } from './world.ts';
 
@@ -56,6 +58,9 @@ const RETRY_MS = 10_000;
 
 /** How often a Secret that a user provides is read again: the operator watches only its own. */
 const USER_SECRET_RESYNC_MS = 60_000;
+
+/** How often a validator that waits for its queue looks at the others of its fleet, whose changes cause no reconcile. */
+const QUEUE_POLL_MS = 2_000;
 
 /** Conditions whose changes are recorded as events. */
 const WITH_EVENTS = allBut(NODE_CONDITIONS, 'PodReady', 'Connected', 'ShardsHeld', 'Learning', 'VolumeSized');
@@ -105,6 +110,7 @@ export function nodeController(deps: NodeDependencies, features: readonly NodeFe
         : keysOf(stores.of(ValidatorNode).list(namespace.metadata.name)),
     )
     .watches(Node, (kubeNode, stores) => keysOf(lookup.podsOn(stores, kubeNode)), watched.kubeNodes)
+    .reads(ValidatorFleet, watched.fleets)
     .on(deps.reports.nodes)
     .run((context) => reconcileNode(context, { ...deps, features, writer }));
 }
@@ -208,7 +214,7 @@ const isIrreversible = (kind: AnyKind): boolean => kind === Secret || kind === P
 /** Why a running pod is replaced, for the event. The cache does not keep the specs of pods, so the pod is read again. */
 async function reasonToReplace(
   { client, key }: ReconcileContext,
-  { node, pod, setting, reservation }: NodeWorld,
+  { node, pod, setting, reservation, place }: NodeWorld,
   actions: readonly Action[],
 ): Promise<string> {
   const isReplaced = actions.some((action) => action.do === 'delete' && action.kind === Pod);
@@ -216,6 +222,7 @@ async function reasonToReplace(
   if (pod?.status?.phase === 'Failed') return `which has failed. ${pod.status.message ?? ''}`.trim();
   if (reservation !== undefined && !isReservedFor(reservation, node))
     return 'because it may no longer use its stake key.';
+  if (pod !== undefined && isMisplaced(pod, place)) return 'because the group that it waits with has changed.';
   const live = await client.find(Pod, key);
   const { peerId, stake } = node.status ?? {};
   const [ownStake, ownPeer] = live === undefined ? [] : [stakeKeyOf(live), peerIdOf(live)];
@@ -261,6 +268,7 @@ async function finish(
       ? USER_SECRET_RESYNC_MS
       : undefined,
     pollDelayMs(world),
+    needsPlace(world) ? QUEUE_POLL_MS : undefined,
     ...deps.features.map((feature) => feature.requeueAfterMs?.(status)),
   );
 }

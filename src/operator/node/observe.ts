@@ -9,7 +9,9 @@ import {
 } from '../../api/index.ts';
 import { errorMessage } from '../../lib/base/index.ts';
 import {
+  controllerOf,
   type Existing,
+  keyOf,
   type Node,
   PersistentVolumeClaim,
   Pod,
@@ -21,7 +23,7 @@ import { identityAnnouncedBy, parseIdentity } from '../../network/membership/ind
 import { announcedBy, stakePublicKey } from '../../network/trust/index.ts';
 import { disruptionGuard } from '../disruption/disruption-guard.ts';
 import { electorateOf, type Leaving, networkMemberOf } from '../disruption/electorate.ts';
-import { StakeKeyReservation, ValidatorNode } from '../kinds.ts';
+import { StakeKeyReservation, ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { names } from '../labels.ts';
 import { whyPaused } from '../model/improving.ts';
 import type { AuthorityKeeper } from '../network/authority-keeper.ts';
@@ -41,6 +43,7 @@ import type { KeySecret } from './keys.ts';
 import type { NodeMetrics } from './metrics.ts';
 import type { PodFailures } from './pod-failures.ts';
 import type { PodSettings } from './pod-settings.ts';
+import { needsPlace, placeOfNode, type Siblings } from './queue-place.ts';
 import type { ReleasedKeys } from './released-keys.ts';
 import { type UploadHandover, uploadHandovers } from './upload-handover.ts';
 import type { NodeWorld } from './world.ts';
@@ -82,6 +85,7 @@ export async function observeNode(
     publicKey === undefined
       ? undefined
       : stores.of(StakeKeyReservation).get({ namespace: '', name: reservationName(publicKey) });
+  const setting = deps.settings.of(stores, namespace, node.spec.network);
   return {
     node,
     now,
@@ -104,7 +108,9 @@ export async function observeNode(
     failed: deps.podFailures.of(node.metadata.uid, pod, now),
     kubeNode: kubeNodeName === undefined ? undefined : findKubeNode(kubeNodeName),
     authorityProblem: deps.authority.problem,
-    setting: deps.settings.of(stores, namespace, node.spec.network),
+    setting,
+    place:
+      setting && needsPlace({ node, pod }) ? placeOfNode({ node, pod }, siblingsOf(context, node), setting) : undefined,
     longestRoundMs: Math.max(
       0,
       ...lookup
@@ -141,6 +147,14 @@ export async function observeNode(
     listening: deps.reports.isListening(network),
     refused,
   };
+}
+
+function siblingsOf({ stores, key }: ReconcileContext, node: ValidatorNode): Siblings | undefined {
+  const owner = controllerOf(node);
+  const fleet = owner && stores.of(ValidatorFleet).get({ ...key, name: owner.name });
+  if (fleet === undefined || owner?.kind !== 'ValidatorFleet') return undefined;
+  const nodes = stores.of(ValidatorNode).byOwner(owner.uid);
+  return { fleet, members: nodes.map((one) => ({ node: one, pod: stores.of(Pod).get(keyOf(one)) })) };
 }
 
 function uploadsOf(

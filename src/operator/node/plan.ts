@@ -17,6 +17,8 @@ import { isPodReady, isPodTerminal, peerIdOf, podHashOf, stakeKeyOf, validatorIm
 import { isReservedFor, revokedAt } from '../objects/reservation.ts';
 import { isConvicted } from '../objects/stake.ts';
 import { mustStop } from '../objects/stopped.ts';
+import { isMisplaced } from '../queue/groups.ts';
+import { inPlace } from '../queue/queued-pod.ts';
 import type { Action, KeyKind } from '../reconcile/action.ts';
 import { deletion } from '../reconcile/action.ts';
 import { buildKeySecret } from './children/key-secret.ts';
@@ -30,6 +32,7 @@ import { gracefulDeletion } from './grace-period.ts';
 import { wantedPodHash } from './kept-pod.ts';
 import { checkKey, type KeySecret } from './keys.ts';
 import { isControlledBy, isFromPredecessor, isLabelled } from './ownership.ts';
+import { needsPlace } from './queue-place.ts';
 import { isVolumeTaken } from './taken-names.ts';
 import { sizeOf } from './volume-state.ts';
 import type { NodeWorld } from './world.ts';
@@ -133,14 +136,16 @@ function planPod(world: NodeWorld): readonly Action[] {
     if (mustStop(node) || setting === undefined || !mayRun(world) || !world.isInCharter) return [];
     if (world.volume?.metadata.deletionTimestamp !== undefined || isVolumeTaken(world)) return [];
     if (world.forceDeleted !== undefined && !isProtected(world)) return [];
-    return [{ do: 'create', kind: Pod, object: buildPod(node, setting, world.volume?.metadata.uid) }];
+    if (needsPlace(world) && world.place === undefined) return [];
+    const object = inPlace(buildPod(node, setting, world.volume?.metadata.uid), world.place);
+    return [{ do: 'create', kind: Pod, object }];
   }
   // This holds on a lost node too: the pod is not replaced until it is gone, or a user confirms that it has stopped.
   if (pod.metadata.deletionTimestamp !== undefined) return confirmedGone(node, pod);
   if (!isControlledBy(pod, node)) return isFromPredecessor(pod, node) ? [deletion(Pod, pod)] : [];
   if (mustStop(node) && drainOf(world).canTerminate) return [gracefulDeletion(world, pod)];
   if (isPodTerminal(pod)) return isBackingOff(world, pod) ? [] : [deletion(Pod, pod)];
-  if (lostItsKey(world, pod)) return [deletion(Pod, pod)];
+  if (lostItsKey(world, pod) || isMisplaced(pod, world.place)) return [deletion(Pod, pod)];
   if (setting === undefined || !mayRun(world)) return [];
   const wanted = wantedHash(world, setting);
   const isStuck = hasOldKey(world, pod) || lacksPullSecret(pod, setting.pullSecrets);

@@ -1,6 +1,8 @@
 import { REASONS } from '../../api/index.ts';
 import type { Node, Pod } from '../../lib/kube/index.ts';
 import { isNodeUnreachable, isPodReady } from '../objects/pod.ts';
+import { admissionText } from '../queue/groups.ts';
+import { awaitsAdmission } from '../queue/queued-pod.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { lacksGpu } from './gpu.ts';
 
@@ -39,11 +41,16 @@ export function podCondition(pod: Pod | undefined, kubeNode: Node | undefined): 
     );
   }
   if (pod.metadata.deletionTimestamp !== undefined)
-    return falseCondition('PodReady', REASONS.InProgress, 'The pod is stopping.');
+    return falseCondition('PodReady', REASONS.InProgress, `The pod is stopping.${finalizerText(pod)}`);
   const failed = containerCondition(pod);
   if (failed !== undefined) return failed;
   if (isPodReady(pod)) return trueCondition('PodReady', REASONS.Reconciled, `The pod is running on node ${node}.`);
   return waitingCondition(pod, node);
+}
+
+/** Names what keeps a deleted pod, since its successor waits for it. */
+export function finalizerText({ metadata: { finalizers = [] } }: Pod): string {
+  return finalizers.length === 0 ? '' : ` It stays until its finalizer ${finalizers.join(' and ')} is removed.`;
 }
 
 const containersOf = ({ status }: Pod): readonly ContainerStatus[] => [
@@ -108,11 +115,12 @@ function crashed(status: ContainerStatus, pod: string): DesiredCondition {
 }
 
 /** Names the scheduling gates that hold a pod back; undefined if it has none. */
-export function whyGated({ metadata, spec }: Pod): string | undefined {
+export function whyGated(pod: Pod): string | undefined {
+  const { metadata, spec } = pod;
   const gates = (spec?.schedulingGates ?? []).map(({ name }) => name);
   if (gates.length === 0) return undefined;
-  const until = gates.includes('kueue.x-k8s.io/admission')
-    ? 'It starts when its queue in Kueue has quota for it.'
+  const until = awaitsAdmission(pod)
+    ? admissionText(pod)
     : 'It starts when the controller that has set a gate removes it.';
   return `Pod ${metadata.name} waits behind the scheduling gate ${gates.join(' and ')}. ${until}`;
 }

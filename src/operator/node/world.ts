@@ -1,6 +1,7 @@
 import type { Existing, Node, PersistentVolumeClaim, Pod, Service } from '../../lib/kube/index.ts';
 import type { ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import type { CharteredVote } from '../network/chartered-peers.ts';
+import type { Place } from '../queue/queued-pod.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import type { Conviction } from '../reports/confirmed-convictions.ts';
 import type { DoubleVote } from '../reports/proven-evidence.ts';
@@ -30,6 +31,8 @@ export interface NodeWorld {
   readonly volume: Existing<PersistentVolumeClaim> | undefined;
   readonly service: Existing<Service> | undefined;
   readonly pod: Existing<Pod> | undefined;
+  /** With `spec.queue`: where a pod that is not admitted yet belongs. Undefined while the fleet lacks validators. */
+  readonly place?: Place | undefined;
   /** Its last pod, if that has disappeared and may still run. */
   readonly forceDeleted: ForceDeletedPod | undefined;
   /** Set if the pod has failed. */

@@ -35,10 +35,12 @@ import { confirmedBy, forceDeletedPod, TerminatedPods } from '../../../src/opera
 import { wantedPodHash } from '../../../src/operator/node/kept-pod.ts';
 import { keyHolder } from '../../../src/operator/node/key-holder.ts';
 import type { KeySecret } from '../../../src/operator/node/keys.ts';
+import { needsPlace, placeOfNode } from '../../../src/operator/node/queue-place.ts';
 import { ReleasedKeys } from '../../../src/operator/node/released-keys.ts';
 import { nodeStatus } from '../../../src/operator/node/status.ts';
 import type { NodeWorld } from '../../../src/operator/node/world.ts';
 import { isPodReady, podHashOf } from '../../../src/operator/objects/pod.ts';
+import { awaitsAdmission } from '../../../src/operator/queue/queued-pod.ts';
 import type { Action } from '../../../src/operator/reconcile/action.ts';
 import { watched } from '../../../src/operator/watch/watched.ts';
 
@@ -217,6 +219,7 @@ export class Cluster {
       this.remove(id);
       return;
     }
+    if (awaitsAdmission(pod as Pod)) return;
     const ready = fate === 'runs' ? 'True' : 'False';
     const waiting = { reason: 'CrashLoopBackOff' };
     const containerStatuses = [{ name: 'validator', restartCount: 3, state: fate === 'crashes' ? { waiting } : {} }];
@@ -250,8 +253,13 @@ export class Cluster {
         ? undefined
         : this.get<StakeKeyReservation>('StakeKeyReservation', reservationName(publicKey));
     const findKubeNode = (machine: string) => this.get<Node>('Node', machine);
+    const siblings = () => {
+      const fleet = this.get<ValidatorFleet>('ValidatorFleet', controllerOf(node)?.name ?? '');
+      return fleet && { fleet, members: this.fleetWorld(fleet.metadata.name).members };
+    };
     return {
       node,
+      place: needsPlace({ node, pod }) ? placeOfNode({ node, pod }, siblings(), SETTING) : undefined,
       now: this.now,
       namespaceTerminating: this.namespaceTerminating,
       identity: this.secret(`${name}-identity`),

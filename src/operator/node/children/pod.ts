@@ -14,6 +14,7 @@ import type { ValidatorNode } from '../../kinds.ts';
 import { convictedLabels, names, PEER_ID, STAKE_KEY, validatorLabels } from '../../labels.ts';
 import { GRACE_SECONDS } from '../../objects/pod.ts';
 import { isConvicted } from '../../objects/stake.ts';
+import { QUEUE_LABEL } from '../../queue/queued-pod.ts';
 import { canonical, digestOf } from '../../reconcile/digest.ts';
 import { containerResources, hardened } from './container.ts';
 import { type DataVolume, dataVolumes, type ModelFiles } from './data-volumes.ts';
@@ -70,8 +71,9 @@ interface PodPlan {
 
 function podPlan(source: PodSource, setting: PodSetting, base = podSpec(source, setting)): PodPlan {
   const { metadata: extra, spec: patch } = source.spec.podTemplate ?? {};
+  const { queue } = source.spec;
   return {
-    labels: { ...extra?.labels, ...source.labels },
+    labels: { ...extra?.labels, ...source.labels, ...(queue !== undefined && { [QUEUE_LABEL]: queue }) },
     annotations: { ...extra?.annotations },
     spec: strategicMerge(base, patch) as PodSpec,
   };

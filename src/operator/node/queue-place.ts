@@ -1,0 +1,60 @@
+/** The group in which a validator with `spec.queue` gets its pod. Pure. */
+import { isServer, nodeName } from '../../api/index.ts';
+import type { Pod } from '../../lib/kube/index.ts';
+import type { ValidatorFleet, ValidatorNode } from '../kinds.ts';
+import { CORDONED_BY_FLEET } from '../labels.ts';
+import { mustStop } from '../objects/stopped.ts';
+import { type Applicant, placesOf } from '../queue/groups.ts';
+import { awaitsAdmission, type Place, roleOf } from '../queue/queued-pod.ts';
+import { buildPod, type PodSetting } from './children/pod.ts';
+
+interface Member {
+  readonly node: ValidatorNode;
+  readonly pod: Pod | undefined;
+}
+
+/** The fleet of a validator, with all its validators. */
+export interface Siblings {
+  readonly fleet: ValidatorFleet;
+  readonly members: readonly Member[];
+}
+
+/** Whether the validator has yet to be admitted by its queue. */
+export const needsPlace = ({ node, pod }: Member): boolean =>
+  node.spec.queue !== undefined && !mustStop(node) && (pod === undefined || awaitsAdmission(pod));
+
+/** Servers need no quorum. Each is admitted alone, so an autoscaler can add one or give its quota back. */
+export function placeOfNode(own: Member, siblings: Siblings | undefined, setting: PodSetting): Place | undefined {
+  const together = isServer(own.node) ? undefined : siblings;
+  const members = together?.members ?? [own];
+  return placesOf({
+    owner: (together?.fleet ?? own.node).metadata,
+    applicants: members.flatMap((member) => applicantOf(member, setting) ?? []),
+    pods: members.flatMap(({ pod }) => pod ?? []),
+    isComplete: together === undefined || hasAllValidators(together),
+  }).get(own.node.metadata.name);
+}
+
+/** A fleet creates and wakes its validators one by one. */
+function hasAllValidators({ fleet: { metadata, spec }, members }: Siblings): boolean {
+  const settled = members.filter(({ node }) => !mustStop(node) || node.metadata.deletionTimestamp !== undefined);
+  const names = new Set(settled.map(({ node }) => node.metadata.name));
+  const wanted = Array.from({ length: spec.replicas }, (_, index) =>
+    nodeName(metadata.name, spec.ordinals.start + index),
+  );
+  return wanted.every((name) => names.has(name));
+}
+
+/** Equal specs in the cache are the same object, so the role is computed once for a whole fleet. */
+const roles = new WeakMap<ValidatorNode['spec'], string>();
+
+function applicantOf({ node, pod }: Member, setting: PodSetting): Applicant | undefined {
+  const { metadata, spec } = node;
+  if (spec.queue === undefined || mustStop(node) || metadata.deletionTimestamp !== undefined) return undefined;
+  // A paused validator gets no new pod, so its group would never be complete.
+  if (spec.paused && (pod === undefined || pod.metadata.deletionTimestamp !== undefined)) return undefined;
+  const role = roles.get(spec) ?? roleOf(buildPod(node, setting), spec.queue);
+  roles.set(spec, role);
+  const isSurplus = metadata.annotations?.[CORDONED_BY_FLEET] !== undefined;
+  return { name: metadata.name, queue: spec.queue, role, pod, startsAlone: isSurplus };
+}
