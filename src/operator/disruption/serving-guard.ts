@@ -5,6 +5,7 @@ import { CORDONED_BY_FLEET } from '../labels.ts';
 import { effectiveSpec } from '../objects/effective-spec.ts';
 import { isPodReady } from '../objects/pod.ts';
 import { isConvicted } from '../objects/stake.ts';
+import { startOf } from '../queue/queued-pod.ts';
 import { timeText } from '../reconcile/time-text.ts';
 import { freshModelReport } from '../reports/received-report.ts';
 import type { DisruptionWorld, NetworkMember } from './world.ts';
@@ -67,6 +68,7 @@ export const isServing = (world: ServingWorld, member: NetworkMember, model: Mod
 
 /** When its pod has started, or since when it waits for a new one. */
 const startedAt = ({ node, pod }: NetworkMember): number =>
+  (pod === undefined || pod.metadata.deletionTimestamp !== undefined ? undefined : startOf(pod)) ??
   Date.parse(
     pod?.metadata.deletionTimestamp ??
       pod?.metadata.creationTimestamp ??

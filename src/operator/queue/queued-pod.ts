@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import { isRecord } from '../../lib/base/index.ts';
-import type { Pod } from '../../lib/kube/index.ts';
+import type { Existing, Pod } from '../../lib/kube/index.ts';
 import { digestOf } from '../reconcile/digest.ts';
 
 const KUEUE = 'kueue.x-k8s.io';
@@ -41,6 +41,12 @@ export function placeOf(pod: Pod | undefined): Place | undefined {
 
 export const awaitsAdmission = (pod: Pod): boolean =>
   pod.spec?.schedulingGates?.some(({ name }) => name === ADMISSION_GATE) ?? false;
+
+/** From when the time limits for a new pod count, in unix ms. The time in a queue does not count, so it is undefined while the pod waits there. */
+export function startOf(pod: Existing<Pod>): number | undefined {
+  const time = placeOf(pod) === undefined ? pod.metadata.creationTimestamp : pod.status?.startTime;
+  return time === undefined ? undefined : new Date(time).getTime();
+}
 
 /** A pod template can make a list anything. The API server then says what is wrong. */
 const listed = <T>(list: readonly T[] | undefined): readonly T[] =>

@@ -14,6 +14,7 @@ import type { StakeKeyReservation, ValidatorFleet, ValidatorNode } from '../kind
 import { APP_NAME, INSTANCE } from '../labels.ts';
 import { extraGraceSeconds } from '../objects/pod.ts';
 import { isModelVolume } from '../objects/pod-volumes.ts';
+import { placeOf } from '../queue/queued-pod.ts';
 
 /**
  * Reduces objects to what the controllers read before they are cached, and stores equal parts only once. With ten thousand
@@ -206,6 +207,7 @@ export function trimPod(pod: Existing<Pod>): Existing<Pod> {
     },
     status: {
       ...(status?.phase === undefined ? {} : { phase: text(status.phase) }),
+      ...(status?.startTime === undefined || placeOf(pod) === undefined ? {} : { startTime: status.startTime }),
       ...(status?.podIP === undefined ? {} : { podIP: status.podIP }),
       ...(status?.message === undefined ? {} : { message: status.message }),
       ...(conditions === undefined ? {} : { conditions: shared(conditions) }),

@@ -11,6 +11,7 @@ import {
 import { defined } from '../../../lib/base/index.ts';
 import type { Model } from '../../kinds.ts';
 import { effectiveSpec } from '../../objects/effective-spec.ts';
+import { startOf } from '../../queue/queued-pod.ts';
 import { formatMeasurement, mean } from '../../reconcile/numbers.ts';
 import { freshModelReport } from '../../reports/received-report.ts';
 import type { FleetMember, FleetWorld } from '../world.ts';
@@ -109,9 +110,8 @@ type Earlier = ModelMeasurements[number];
 
 const clipped = (text: string): string => (text.length <= 700 ? text : `${text.slice(0, 699)}…`);
 
-/** ms since the pod was created. */
-const ageOf = ({ pod }: FleetMember, now: number): number =>
-  pod === undefined ? 0 : now - Date.parse(pod.metadata.creationTimestamp);
+/** ms since the pod was created, or has left its queue. */
+const ageOf = ({ pod }: FleetMember, now: number): number => (pod === undefined ? 0 : now - (startOf(pod) ?? now));
 
 function crashOf({ node }: FleetMember): Finding | undefined {
   const pod = findCondition(node, NODE_CONDITIONS.PodReady);

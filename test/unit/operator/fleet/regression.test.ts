@@ -3,6 +3,8 @@ import { ModelSpec } from '../../../../src/api/index.ts';
 import { findRegression, measurementsOf, UNREADY_MS } from '../../../../src/operator/fleet/upgrade/regression.ts';
 import type { FleetMember } from '../../../../src/operator/fleet/world.ts';
 import type { Model } from '../../../../src/operator/kinds.ts';
+import { inPlace } from '../../../../src/operator/queue/queued-pod.ts';
+import { trimPod } from '../../../../src/operator/watch/trim-objects.ts';
 import { NOW, receivedReport } from '../cluster.ts';
 
 const LONG_AGO = new Date(NOW - UNREADY_MS).toISOString();
@@ -75,4 +77,15 @@ it('judges a regression model by its R²', () => {
   };
   expect(after(0.78)).toBeUndefined();
   expect(after(0.5)).toBe('The R² of model digits is 0.5 on flock-3. Before the update it was at least 0.8.');
+});
+
+it.each([
+  ['still waits', undefined, undefined],
+  ['has just started', new Date(NOW - 10_000).toISOString(), undefined],
+  ['has started long ago', LONG_AGO, 'PodsNotReady'],
+])('does not count the time in the queue of a pod that %s', (_, startTime, reason) => {
+  const { node, pod } = member([{ type: 'Ready', status: 'False', reason: 'Pending', lastTransitionTime: LONG_AGO }]);
+  const place = { queue: 'gpus', group: 'flock', role: 'a', counts: { a: 1 } };
+  const queued = inPlace({ ...pod, spec: {}, status: { startTime } } as never, place);
+  expect(found({ validator: { node, pod: trimPod(queued as never) } })).toBe(reason);
 });
