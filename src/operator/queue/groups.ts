@@ -1,5 +1,5 @@
 /**
- * Which pods Kueue admits together. Pure. See ADR 124.
+ * Which pods Kueue admits together. Pure. See ADR 121.
  *
  * A group cannot change, so the pods that have to start at the same time form a new one. For example, a fleet of three is one group.
  * When it grows to five, the two new pods are a second group. A pod that is replaced takes the place of its predecessor, and after

@@ -1,5 +1,5 @@
 /**
- * What a pod carries so that Kueue admits it with its group. Pure. See ADR 124.
+ * What a pod carries so that Kueue admits it with its group. Pure. See ADR 121.
  * The names are those of pkg/controller/jobs/pod/constants in Kueue.
  */
 import { z } from 'zod';
