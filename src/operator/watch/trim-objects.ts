@@ -182,6 +182,8 @@ export function trimPod(pod: Existing<Pod>): Existing<Pod> {
   const [inits, mains] = [needed(status?.initContainerStatuses), needed(status?.containerStatuses)];
   const conditions = status?.conditions
     ?.filter(({ type }) => type === 'Ready' || type === 'PodScheduled')
+    // After the last gate is removed, this condition stays until the scheduler gets to the pod. It would read as a lack of nodes.
+    .filter(({ reason }) => reason !== 'SchedulingGated' || (spec?.schedulingGates ?? []).length > 0)
     .map(({ type, status: is, message }) => ({ type, status: is, ...(message === undefined ? {} : { message }) }));
   return {
     apiVersion,

@@ -184,7 +184,11 @@ describe('the training pods of a runtime with a queue', () => {
   it('start together, are replaced within their quota, and give it back', async () => {
     await setQuota(2);
     stage.kubelet.onRunning = ({ metadata }) => {
-      for (const overlay of stage.overlays.all()) overlay.report(metadata.name, { manifests: 2, splits: 2 });
+      for (const overlay of stage.overlays.all()) {
+        const untrained = { generation: 1, age: 0, loss: null, accuracy: null, divergence: 0 };
+        const models = overlay.charter?.models.map(({ uid }) => ({ uid, ...untrained })) ?? [];
+        overlay.report(metadata.name, { manifests: 2, splits: 2, models });
+      }
     };
     await stage.apply(model('own', { data: undefined, code: { runtime: 'torch' } }));
     await stage.apply(fleet('flock', 3, { runtimes: [{ name: 'torch', image: 'trainer:1', ...queued() }] }));

@@ -4,9 +4,8 @@ import { once } from 'node:events';
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { expect } from 'vitest';
+import { expect, vi } from 'vitest';
 import { parse, parseAllDocuments } from 'yaml';
 import type { KubeObject } from '../../../src/lib/kube/index.ts';
 import { freePort } from '../../free-port.ts';
@@ -14,10 +13,9 @@ import { patient } from '../../time-limits.ts';
 import type { TestApi } from '../harness.ts';
 
 const run = promisify(execFile);
-const TOOL = join(import.meta.dirname, '../../../tools/kueue.sh');
+const TOOLS = join(import.meta.dirname, '../../../tools');
 const API_VERSION = 'kueue.x-k8s.io/v1beta2';
 export const KUEUE_API = `/apis/${API_VERSION}`;
-const COLLECT_EVERY_MS = 200;
 
 /** Applies an object of Kueue. @returns the message of a refusal */
 export async function applyToKueue(
@@ -35,10 +33,11 @@ export async function applyToKueue(
 
 /** Starts Kueue with the ResourceFlavor `any`. @returns the function that stops it */
 export async function startKueue(api: TestApi): Promise<() => Promise<void>> {
-  const built = (await run(TOOL)).stdout.trim();
+  const built = (await run(join(TOOLS, 'kueue.sh'))).stdout.trim();
+  const kube = join((await run(join(TOOLS, 'compile.sh'), ['kube'])).stdout.trim(), 'kube');
   const folder = await mkdtemp(join(tmpdir(), 'murmuration-kueue-'));
   const port = await freePort();
-  await installKinds(api, join(built, 'components/crd/bases'));
+  await installKinds(api, join(built, 'components/crd/bases'), port);
   await installWebhooks(api, join(built, 'components/webhook/manifests.yaml'), port, await makeCertificate(folder));
   const namespace = await api.namespace('kueue');
   // Kueue does not start without the Secret for a certificate of its own, although it serves the one in the folder.
@@ -60,18 +59,24 @@ export async function startKueue(api: TestApi): Promise<() => Promise<void>> {
   const kueue = spawn(join(built, 'kueue'), ['--config', join(folder, 'config.json'), '--kubeconfig', api.kubeconfig], {
     stdio: process.env.LOG_LEVEL === undefined ? 'ignore' : 'inherit',
   });
-  const ending = new AbortController();
-  const ended = Promise.all([once(kueue, 'exit'), collectWorkloads(api, ending.signal)]);
+  // The garbage collector deletes a Workload with its last pod. It also removes deleted pods from the owners of a Workload, and only
+  // then does Kueue add a successor that has the same name.
+  const flags = ['--controllers=garbage-collector-controller', '--leader-elect=false', '--secure-port=0'];
+  const collector = spawn(kube, [...flags, '--kubeconfig', api.kubeconfig], {
+    argv0: 'kube-controller-manager',
+    stdio: 'ignore',
+  });
+  const ended = Promise.all([once(kueue, 'exit'), once(collector, 'exit')]);
   const stop = async (): Promise<void> => {
-    ending.abort();
+    collector.kill('SIGKILL');
     kueue.kill('SIGKILL');
     await ended;
     await rm(folder, { recursive: true });
   };
   try {
-    await expect
-      .poll(() => applyToKueue(api, 'ResourceFlavor', { name: 'any' }, {}), { timeout: patient(90_000), interval: 500 })
-      .toBeUndefined();
+    const applyFlavor = async () =>
+      expect(await applyToKueue(api, 'ResourceFlavor', { name: 'any' }, {})).toBeUndefined();
+    await vi.waitFor(applyFlavor, { timeout: patient(90_000), interval: 500 });
   } catch (error) {
     await stop();
     throw error;
@@ -79,9 +84,16 @@ export async function startKueue(api: TestApi): Promise<() => Promise<void>> {
   return stop;
 }
 
-async function installKinds(api: TestApi, folder: string): Promise<void> {
+async function installKinds(api: TestApi, folder: string, port: number): Promise<void> {
   const texts = await Promise.all((await readdir(folder)).map((name) => readFile(join(folder, name), 'utf8')));
-  await api.install(texts.map((text) => parse(text)));
+  const crds = texts.map((text) => parse(text));
+  // Kueue waits until it has put a certificate here. With only the stored version, nothing is ever converted.
+  const webhook = { clientConfig: { url: `https://127.0.0.1:${port}/convert` }, conversionReviewVersions: ['v1'] };
+  for (const { spec } of crds) {
+    spec.conversion = { strategy: 'Webhook', webhook };
+    spec.versions = spec.versions.filter(({ storage }: { readonly storage: boolean }) => storage);
+  }
+  await api.install(crds);
 }
 
 /** @returns the certificate in Base64 */
@@ -99,22 +111,5 @@ async function installWebhooks(api: TestApi, file: string, port: number, caBundl
       webhook.clientConfig = { url: `https://127.0.0.1:${port}${webhook.clientConfig.service.path}`, caBundle };
     const { code } = await api.call('POST', `/apis/${object.apiVersion}/${object.kind.toLowerCase()}s`, object);
     expect(code).toBe(201);
-  }
-}
-
-/** Deletes the Workloads whose pods are all gone, as the garbage collector of a cluster does. */
-async function collectWorkloads(api: TestApi, signal: AbortSignal): Promise<void> {
-  const list = async (path: string): Promise<readonly KubeObject[]> => (await api.call('GET', path)).body.items ?? [];
-  while (!signal.aborted) {
-    const workloads = await list(`${KUEUE_API}/workloads`);
-    const pods = new Set((await list('/api/v1/pods')).map(({ metadata }) => metadata.uid));
-    for (const { metadata } of workloads) {
-      const { namespace, name, ownerReferences, resourceVersion } = metadata;
-      if (ownerReferences?.some(({ uid }) => pods.has(uid))) continue;
-      await api.call('DELETE', `${KUEUE_API}/namespaces/${namespace}/workloads/${name}`, {
-        preconditions: { resourceVersion },
-      });
-    }
-    await setTimeout(COLLECT_EVERY_MS);
   }
 }

@@ -29,6 +29,7 @@ const CHANGES: Readonly<Record<string, unknown>> = {
   storage: { size: '2Gi', retain: 'Retain' },
   stake: { amount: 5 },
   data: { configMap: 'rows' },
+  queue: 'gpus',
   cordon: true,
   paused: true,
   podTemplate: { spec: { priorityClassName: 'high' } },

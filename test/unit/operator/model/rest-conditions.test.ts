@@ -37,7 +37,7 @@ it.each([
 ])('suspended code whose validators %s is ready only with a version to pull', (_, withVersion, without, reason) => {
   const model = modelWith({ data: undefined, code: { runtime: 'torch' }, suspend: true });
   const trained = judged(model, resting);
-  const lost = { ...model, status: { lostVersion: trained.status?.version } };
+  const lost = { ...model, status: { lostVersion: { ...trained.status!.version!, lostAt: '2026-01-01T00:00:00Z' } } };
   const models = [judged(trained, withVersion), judged(model, without), judged(lost, without)];
   expect(models.map((one) => stateOf(one, 'Ready'))).toEqual([
     `True ${reason}`,

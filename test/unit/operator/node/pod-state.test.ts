@@ -95,3 +95,8 @@ it('a pod behind a scheduling gate names the gate, also as the cache has it', ()
     message: expect.stringContaining('gate kueue.x-k8s.io/admission'),
   });
 });
+
+it('a pod whose gate has just been removed is starting, and needs no other node', () => {
+  const status = { conditions: [{ type: 'PodScheduled', status: 'False', reason: 'SchedulingGated' }] };
+  expect(podCondition(trimPod({ ...unscheduled(''), status } as Existing<Pod>), undefined).reason).toBe('Pending');
+});
