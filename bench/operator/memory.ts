@@ -43,7 +43,8 @@ export async function memory(count: number, progress: (line: string) => void): P
   const plane = await startEmbeddedPlane();
   const stage = await Stage.open([NAMESPACE], plane);
   const measure = async (name: string, validators: number): Promise<Probed & { readonly detail: string }> => {
-    const operator = stage.operator(name, [NAMESPACE]);
+    // On a busy machine it could lose a lease, and would then start all its work again.
+    const operator = stage.operator(name, [NAMESPACE], { needsLease: false });
     await settle(operator);
     const probed = await probe(stage.folder, operator.pid);
     const { length } = await operator.samples('murmuration_validator_ready_bool');

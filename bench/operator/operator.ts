@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { request } from 'undici';
-import { probeFlags } from '../memory-probe.ts';
+import { preloadFlag, probeFlags } from '../memory-probe.ts';
 import { IMAGE_ENV } from '../process.ts';
 import { type MemoryLimit, memoryLimit } from './memory-limit.ts';
 import { type Sample, samplesOf, sum } from './parse-metrics.ts';
@@ -25,6 +25,23 @@ export interface OperatorOptions {
   /** Folder for log and profiles. */
   readonly folder: string;
   readonly name: string;
+  /** Default: true. */
+  readonly needsLease?: boolean;
+}
+
+/** Runs in the operator, which also dials validators by the names of their Services. The machine's name server must not be asked for those. */
+function resolveNoNames(): void {
+  const dns = process.getBuiltinModule('node:dns');
+  const { lookup } = dns;
+  const onlyAddresses = (host: string, ...rest: readonly unknown[]): void => {
+    if (process.getBuiltinModule('node:net').isIP(host) !== 0) Reflect.apply(lookup, dns, [host, ...rest]);
+    else
+      setImmediate(
+        rest.at(-1) as (error: Error) => void,
+        Object.assign(new Error(`${host} is unknown`), { code: 'ENOTFOUND' }),
+      );
+  };
+  Object.assign(dns, { lookup: onlyAddresses });
 }
 
 /** The environment of a pod: the service account's folder and the API server's address, without a kubeconfig. */
@@ -45,6 +62,7 @@ function environment(url: string, account: string, name: string): NodeJS.Process
 /** The compiled `murmur operator` in its own process, with the settings of the chart and, if possible, its memory limit. */
 export class OperatorProcess {
   readonly #child: ChildProcess;
+  readonly #needsLease: boolean;
   readonly #logFile: string;
   readonly #ended: Promise<void>;
   readonly #limit: MemoryLimit | undefined;
@@ -52,7 +70,8 @@ export class OperatorProcess {
   /** ms on the monotonic clock. */
   readonly startedAt = performance.now();
 
-  constructor({ url, account, system, namespaces, folder, name }: OperatorOptions) {
+  constructor({ url, account, system, namespaces, folder, name, needsLease = true }: OperatorOptions) {
+    this.#needsLease = needsLease;
     this.#logFile = join(folder, `${name}.log`);
     const log = openSync(this.#logFile, 'w');
     const profile = process.env.BENCH_PROFILE;
@@ -63,11 +82,12 @@ export class OperatorProcess {
       [
         ...(profile === undefined ? [] : profile.split(' ')),
         ...probeFlags(folder),
+        preloadFlag(`(${resolveNoNames})();`),
         join(root, 'dist', 'cli', 'main.js'),
         'operator',
         `--namespace=${system}`,
         `--watch-namespaces=${namespaces.join(',')}`,
-        '--leader-elect',
+        ...(needsLease ? ['--leader-elect'] : []),
         '--metrics-address=127.0.0.1:0',
         '--health-address=127.0.0.1:0',
         '--image=murmuration:bench',
@@ -117,7 +137,7 @@ export class OperatorProcess {
       async () => {
         const samples = await this.samples(...busy, 'leader_election_master_status');
         const leads = samples.some(({ name, value }) => name === 'leader_election_master_status' && value === 1);
-        return leads && sum(samples.filter(({ name }) => busy.includes(name))) === 0;
+        return (leads || !this.#needsLease) && sum(samples.filter(({ name }) => busy.includes(name))) === 0;
       },
       everyMs,
       withinMs,

@@ -10,7 +10,7 @@ import { configFor } from '../../test/apiserver/kube/proxy.ts';
 import { operatorAccount } from '../../test/apiserver/operator/account.ts';
 import type { Running } from './kubelet.ts';
 import { NodeWatch } from './node-watch.ts';
-import { OperatorProcess } from './operator.ts';
+import { type OperatorOptions, OperatorProcess } from './operator.ts';
 import type { Done, Task } from './writer.ts';
 
 /** A task without address and credentials, which are added here. */
@@ -82,9 +82,21 @@ export class Stage {
   }
 
   /** Starts an operator for these namespaces, without waiting until it is ready. */
-  operator(name: string, namespaces: readonly string[]): OperatorProcess {
+  operator(
+    name: string,
+    namespaces: readonly string[],
+    options: Pick<OperatorOptions, 'needsLease'> = {},
+  ): OperatorProcess {
     const { system, folder } = this;
-    const operator = new OperatorProcess({ url: this.#plane.url, account: folder, system, namespaces, folder, name });
+    const operator = new OperatorProcess({
+      url: this.#plane.url,
+      account: folder,
+      system,
+      namespaces,
+      folder,
+      name,
+      ...options,
+    });
     this.#operators.add(operator);
     return operator;
   }
