@@ -79,12 +79,12 @@ const memoryText = async (operator: OperatorProcess): Promise<string> => {
 };
 
 /** Waits until the operator writes nothing more. */
-export async function settle(operator: OperatorProcess): Promise<void> {
+export async function settle(operator: OperatorProcess, scrapeEveryMs = 500): Promise<void> {
   // Its queues are also empty while its caches are being filled.
   await operator.untilReady(500, LIMIT_MS);
-  await operator.untilIdle(500, LIMIT_MS);
+  await operator.untilIdle(scrapeEveryMs, LIMIT_MS);
   await sleep(SILENCE_MS);
-  await operator.untilIdle(500, LIMIT_MS);
+  await operator.untilIdle(scrapeEveryMs, LIMIT_MS);
 }
 
 export async function createFleet(stage: Stage, name: string, replicas: number): Promise<void> {

@@ -23,6 +23,9 @@ import type { Row } from './figures.ts';
 import { createFleet, FLEET, NAMESPACE, settle } from './many-validators.ts';
 import { Stage } from './stage.ts';
 
+/** As Prometheus would. With 10,000 validators a scrape takes seconds, so frequent ones leave the operator no time for its work. */
+const SCRAPE_EVERY_MS = 15_000;
+
 const megabytes = (bytes: number): string => (bytes / 1e6).toFixed(0);
 
 /** The parts of the resident memory, which add up to the last one. */
@@ -45,7 +48,7 @@ export async function memory(count: number, progress: (line: string) => void): P
   const measure = async (name: string, validators: number): Promise<Probed & { readonly detail: string }> => {
     // On a busy machine it could lose a lease, and would then start all its work again.
     const operator = stage.operator(name, [NAMESPACE], { needsLease: false });
-    await settle(operator);
+    await settle(operator, SCRAPE_EVERY_MS);
     const probed = await probe(stage.folder, operator.pid);
     const { length } = await operator.samples('murmuration_validator_ready_bool');
     if (length < validators)
