@@ -3,7 +3,7 @@ import { LABELS, type Runtime } from '../../api/index.ts';
 import { controllerOf, type Existing, Pod } from '../../lib/kube/index.ts';
 import { isOutOfService } from '../model/learners.ts';
 import { isSuspended } from '../objects/effective-spec.ts';
-import { isPodTerminal, podHashOf } from '../objects/pod.ts';
+import { isPodTerminal, isPresent, podHashOf } from '../objects/pod.ts';
 import { isConvicted } from '../objects/stake.ts';
 import { isStopped, mustStop } from '../objects/stopped.ts';
 import { type Applicant, isMisplaced, placesOf } from '../queue/groups.ts';
@@ -15,6 +15,12 @@ import { isFinished } from './run.ts';
 import { chooseRuntime } from './runtime.ts';
 import type { CodeWorld, Trainer } from './world.ts';
 
+interface Duty {
+  readonly trainer: Trainer;
+  /** Undefined if the trainer must have no pod. */
+  readonly runtime: Runtime | undefined;
+}
+
 /**
  * Gives each trainer one pod until the run is finished. A pod that has ended is deleted only once its successor exists, which
  * carries the number of failures on.
@@ -22,22 +28,22 @@ import type { CodeWorld, Trainer } from './world.ts';
 export function planPods(world: CodeWorld): readonly Action[] {
   const names = new Set<string | undefined>(world.trainers.map(({ node }) => node.metadata.name));
   const strays = world.pods.filter((pod) => isPresent(pod) && !names.has(validatorOf(pod)));
+  const duties = world.trainers.map((trainer) => ({ trainer, runtime: runtimeToRun(world, trainer) }));
   const places = placesOf({
     owner: world.model.metadata,
-    applicants: world.trainers.flatMap((trainer) => applicantOf(world, trainer) ?? []),
+    applicants: duties.flatMap((duty) => applicantOf(world, duty) ?? []),
     pods: world.pods,
     isComplete: true,
   });
   return [
     ...strays.map((pod) => deletion(Pod, pod)),
-    ...world.trainers.flatMap((one) => planTrainer(world, one, places.get(one.node.metadata.name))),
+    ...duties.flatMap((duty) => planTrainer(world, duty, places.get(duty.trainer.node.metadata.name))),
   ];
 }
 
 /** @param place where its pod belongs, if the runtime has a queue and no pod is admitted yet */
-function planTrainer(world: CodeWorld, trainer: Trainer, place: Place | undefined): readonly Action[] {
+function planTrainer(world: CodeWorld, { trainer, runtime }: Duty, place: Place | undefined): readonly Action[] {
   if (trainer.node.spec.paused) return [];
-  const runtime = runtimeToRun(world, trainer);
   const pods = podsOf(world, trainer);
   if (runtime === undefined) return pods.map((pod) => deletion(Pod, pod));
   const create = (failures: number): Action => ({
@@ -57,7 +63,6 @@ function planTrainer(world: CodeWorld, trainer: Trainer, place: Place | undefine
   return isDue ? [create(end.failures)] : [];
 }
 
-/** Undefined if the trainer must have no pod. */
 function runtimeToRun(world: CodeWorld, { node }: Trainer): Runtime | undefined {
   if (isFinished(world.model) || isSuspended(world.model) || isStopped(node) || isConvicted(node)) return undefined;
   const choice = chooseRuntime(world, node);
@@ -65,12 +70,11 @@ function runtimeToRun(world: CodeWorld, { node }: Trainer): Runtime | undefined 
 }
 
 /** A validator that is not ready yet applies too. Otherwise the first one to be ready would take a GPU, and wait with it for the others. */
-function applicantOf(world: CodeWorld, trainer: Trainer): Applicant | undefined {
+function applicantOf(world: CodeWorld, { trainer, runtime }: Duty): Applicant | undefined {
   const { node } = trainer;
-  const runtime = runtimeToRun(world, trainer);
-  if (runtime?.queue === undefined || isLeaving(trainer)) return undefined;
+  if (node.spec.paused || runtime?.queue === undefined || isLeaving(trainer)) return undefined;
   const pod = currentPod(world, trainer);
-  if (pod === undefined ? node.spec.paused : isDismissed(trainer, pod)) return undefined;
+  if (pod !== undefined && isDismissed(trainer, pod)) return undefined;
   const role = roleOf(buildTrainingPod(world, trainer, runtime, 0), runtime.queue);
   return { name: node.metadata.name, queue: runtime.queue, role, pod };
 }
@@ -107,8 +111,6 @@ const isLeaving = ({ node }: Trainer): boolean => mustStop(node) || node.metadat
 
 const podsOf = ({ pods }: CodeWorld, { node }: Trainer): readonly Existing<Pod>[] =>
   pods.filter((pod) => isPresent(pod) && validatorOf(pod) === node.metadata.name);
-
-const isPresent = ({ metadata }: Pod): boolean => metadata.deletionTimestamp === undefined;
 
 const validatorOf = ({ metadata }: Pod): string | undefined => metadata.labels?.[LABELS.trainingFor];
 

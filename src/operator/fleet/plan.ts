@@ -10,8 +10,9 @@ import {
 import { type Existing, keyOf, mergePatchOf } from '../../lib/kube/index.ts';
 import { disruptionGuard } from '../disruption/disruption-guard.ts';
 import { servingBlocker } from '../disruption/serving-guard.ts';
-import { type ValidatorFleet, ValidatorNode } from '../kinds.ts';
+import { ValidatorNode } from '../kinds.ts';
 import { CORDONED_BY_FLEET, SCALED_TO_ZERO } from '../labels.ts';
+import { wantedOrdinals } from '../objects/ordinals.ts';
 import { mustStop } from '../objects/stopped.ts';
 import type { Action } from '../reconcile/action.ts';
 import { deletion } from '../reconcile/action.ts';
@@ -42,10 +43,6 @@ export function planFleet(world: FleetWorld): readonly Action[] {
     ...planBudget(world),
   ];
 }
-
-/** Ordinals of the validators that the fleet should have. */
-const wantedOrdinals = ({ spec }: ValidatorFleet): readonly number[] =>
-  Array.from({ length: spec.replicas }, (_, index) => spec.ordinals.start + index);
 
 /**
  * Maximum number of new validators that may wait for their first reconcile at once, so that other changes do not have to wait behind

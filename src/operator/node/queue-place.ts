@@ -3,6 +3,7 @@ import { isServer, nodeName } from '../../api/index.ts';
 import type { Pod } from '../../lib/kube/index.ts';
 import type { ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { CORDONED_BY_FLEET } from '../labels.ts';
+import { wantedOrdinals } from '../objects/ordinals.ts';
 import { mustStop } from '../objects/stopped.ts';
 import { type Applicant, placesOf } from '../queue/groups.ts';
 import { awaitsAdmission, type Place, roleOf } from '../queue/queued-pod.ts';
@@ -23,26 +24,34 @@ export interface Siblings {
 export const needsPlace = ({ node, pod }: Member): boolean =>
   node.spec.queue !== undefined && !mustStop(node) && (pod === undefined || awaitsAdmission(pod));
 
+/** All waiting validators of a fleet ask with the same objects of the cache, so their places are computed once. */
+const lastPlaces = new WeakMap<object, { members: readonly Member[]; places: ReadonlyMap<string, Place> }>();
+
+const areSame = (a: readonly Member[], b: readonly Member[]): boolean =>
+  a.length === b.length && a.every(({ node, pod }, index) => node === b[index]?.node && pod === b[index].pod);
+
 /** Servers need no quorum. Each is admitted alone, so an autoscaler can add one or give its quota back. */
 export function placeOfNode(own: Member, siblings: Siblings | undefined, setting: PodSetting): Place | undefined {
   const together = isServer(own.node) ? undefined : siblings;
   const members = together?.members ?? [own];
-  return placesOf({
-    owner: (together?.fleet ?? own.node).metadata,
+  const owner = together?.fleet ?? own.node;
+  const last = lastPlaces.get(owner);
+  if (last !== undefined && areSame(last.members, members)) return last.places.get(own.node.metadata.name);
+  const places = placesOf({
+    owner: owner.metadata,
     applicants: members.flatMap((member) => applicantOf(member, setting) ?? []),
     pods: members.flatMap(({ pod }) => pod ?? []),
     isComplete: together === undefined || hasAllValidators(together),
-  }).get(own.node.metadata.name);
+  });
+  lastPlaces.set(owner, { members, places });
+  return places.get(own.node.metadata.name);
 }
 
 /** A fleet creates and wakes its validators one by one. */
-function hasAllValidators({ fleet: { metadata, spec }, members }: Siblings): boolean {
+function hasAllValidators({ fleet, members }: Siblings): boolean {
   const settled = members.filter(({ node }) => !mustStop(node) || node.metadata.deletionTimestamp !== undefined);
   const names = new Set(settled.map(({ node }) => node.metadata.name));
-  const wanted = Array.from({ length: spec.replicas }, (_, index) =>
-    nodeName(metadata.name, spec.ordinals.start + index),
-  );
-  return wanted.every((name) => names.has(name));
+  return wantedOrdinals(fleet).every((ordinal) => names.has(nodeName(fleet.metadata.name, ordinal)));
 }
 
 /** Equal specs in the cache are the same object, so the role is computed once for a whole fleet. */
@@ -51,8 +60,8 @@ const roles = new WeakMap<ValidatorNode['spec'], string>();
 function applicantOf({ node, pod }: Member, setting: PodSetting): Applicant | undefined {
   const { metadata, spec } = node;
   if (spec.queue === undefined || mustStop(node) || metadata.deletionTimestamp !== undefined) return undefined;
-  // A paused validator gets no new pod, so its group would never be complete.
-  if (spec.paused && (pod === undefined || pod.metadata.deletionTimestamp !== undefined)) return undefined;
+  // A paused validator gets no new pod, so a new group with it would never be complete.
+  if (spec.paused) return undefined;
   const role = roles.get(spec) ?? roleOf(buildPod(node, setting), spec.queue);
   roles.set(spec, role);
   const isSurplus = metadata.annotations?.[CORDONED_BY_FLEET] !== undefined;

@@ -3,6 +3,9 @@ import { ANNOTATIONS } from '../../api/index.ts';
 import type { Node, Pod } from '../../lib/kube/index.ts';
 import { PEER_ID, STAKE_KEY } from '../labels.ts';
 
+/** Whether the pod is not being deleted. */
+export const isPresent = ({ metadata }: Pod): boolean => metadata.deletionTimestamp === undefined;
+
 /** Whether all containers of the pod are ready. */
 export const isPodReady = (pod: Pod | undefined): boolean =>
   pod?.metadata.deletionTimestamp === undefined &&

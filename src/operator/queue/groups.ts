@@ -6,7 +6,7 @@
  * a time without pods all five are one group.
  */
 import type { Pod } from '../../lib/kube/index.ts';
-import { isPodTerminal } from '../objects/pod.ts';
+import { isPodTerminal, isPresent } from '../objects/pod.ts';
 import { digestOf } from '../reconcile/digest.ts';
 import { awaitsAdmission, type Place, placeOf, sizeOf } from './queued-pod.ts';
 
@@ -34,8 +34,6 @@ export interface Application {
   readonly isComplete: boolean;
 }
 
-const isPresent = ({ metadata }: Pod): boolean => metadata.deletionTimestamp === undefined;
-
 /** Kueue gives the place of a failed pod to the next one, but not that of a pod that has succeeded. */
 const takesPlace = (pod: Pod): boolean => isPresent(pod) && pod.status?.phase !== 'Failed';
 
@@ -56,7 +54,7 @@ export function vacanciesOf(pods: readonly Pod[]): readonly Place[] {
     .flatMap((place) =>
       Object.entries(place.counts).flatMap(([role, count]) => {
         const length = count - (taken.get(`${place.group} ${role}`)?.length ?? 0);
-        return Array.from({ length }, () => ({ ...place, role }));
+        return new Array<Place>(Math.max(0, length)).fill({ ...place, role });
       }),
     );
 }

@@ -14,6 +14,9 @@ export const ADMISSION_GATE = `${KUEUE}/admission`;
 /** Annotation on a pod: its {@link Place} as JSON. So the operator needs no access to the Workloads of Kueue. */
 const PLACE = 'murmuration.dev/pod-group';
 
+/** Whoever can edit a pod can write its annotation, and planners do work for each place. */
+const MAX_GROUP_SIZE = 10_000;
+
 const Place = z.object({
   queue: z.string(),
   /** Kueue gives its Workload this name too. */
@@ -27,12 +30,21 @@ export type Place = z.output<typeof Place>;
 
 export const sizeOf = ({ counts }: Place): number => Object.values(counts).reduce((sum, count) => sum + count, 0);
 
+/** Each validator of a fleet looks at all of its pods. */
+const parsed = new WeakMap<object, Place | undefined>();
+
 /** Undefined for a pod without a group, or if somebody has damaged its annotation. */
 export function placeOf(pod: Pod | undefined): Place | undefined {
-  const text = pod?.metadata.annotations?.[PLACE];
-  if (text === undefined) return undefined;
+  const annotations = pod?.metadata.annotations;
+  if (annotations?.[PLACE] === undefined) return undefined;
+  if (!parsed.has(annotations)) parsed.set(annotations, parsePlace(annotations[PLACE]));
+  return parsed.get(annotations);
+}
+
+function parsePlace(text: string): Place | undefined {
   try {
-    return Place.safeParse(JSON.parse(text)).data;
+    const place = Place.safeParse(JSON.parse(text)).data;
+    return place !== undefined && sizeOf(place) <= MAX_GROUP_SIZE ? place : undefined;
   } catch (error) {
     if (error instanceof SyntaxError) return undefined;
     throw error;
@@ -53,8 +65,11 @@ const listed = <T>(list: readonly T[] | undefined): readonly T[] =>
   (Array.isArray(list) ? list.filter(isRecord) : []) as T[];
 
 /**
- * A hash of all that decides which quota a pod uses. Pods with the same role can take each other's places. Kueue's own hash covers
- * the affinity to other pods too, so each training pod beside its validator would have another one, and a group can have only a few.
+ * A hash of all that decides which quota a pod uses. Pods with the same role can take each other's places. For example, a new
+ * image keeps the role, and a second GPU changes it.
+ *
+ * Kueue's own hash also covers the affinity to other pods. Each training pod beside its validator would then have a role of its own,
+ * but Kueue allows only a few in a group.
  */
 export function roleOf({ metadata, spec }: Pod, queue: string): string {
   const isSetting = ([name]: readonly [string, string]): boolean => name.startsWith(`${KUEUE}/`);

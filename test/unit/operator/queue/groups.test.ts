@@ -3,7 +3,8 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { findCondition, type ValidatorFleet, type ValidatorNode } from '../../../../src/api/index.ts';
 import type { Existing, Pod } from '../../../../src/lib/kube/index.ts';
-import { awaitsAdmission, placeOf, sizeOf } from '../../../../src/operator/queue/queued-pod.ts';
+import { vacanciesOf } from '../../../../src/operator/queue/groups.ts';
+import { awaitsAdmission, inPlace, placeOf, sizeOf } from '../../../../src/operator/queue/queued-pod.ts';
 import { Cluster, fleetOf } from '../cluster.ts';
 import { created, exited, RUNTIME, started, trainer, verbs, worldOf } from '../code/objects.ts';
 import { fleetPass, nodePass, nodes, settle, up } from '../fleet/passes.ts';
@@ -78,6 +79,15 @@ describe('the validators of a fleet with a queue', () => {
     expect(filling(scene.run().pods)).toEqual(['2 of 2']);
   });
 
+  it('form a complete group without one that is paused while its pod waits', () => {
+    const scene = new Scene().change(2);
+    settle(scene);
+    const node = scene.get<ValidatorNode>('ValidatorNode', 'flock-1')!;
+    scene.put({ ...node, spec: { ...node.spec, paused: true } } as ValidatorNode);
+    settle(scene.change(3));
+    expect(filling(scene.pods)).toEqual(['1 of 2', '2 of 2']);
+  });
+
   it.each([
     ['image', { image: 'murmuration:next' }, ['2 of 2']],
     ['number of GPUs', { resources: { gpu: { count: 2 } } }, ['1 of 1', '1 of 1']],
@@ -119,11 +129,16 @@ describe('the training pods of a runtime with a queue', () => {
     expect(filling(created({ ...two, trainers }))).toEqual(['1 of 2']);
   });
 
-  it('form a smaller group when that validator is paused', () => {
+  it.each([1, 2])('form a smaller group when a validator is paused while %i pods wait', (count) => {
     const waiting = started(two, { phase: 'Pending' });
     const trainers = [trainer('a', spec), trainer('b', { ...spec, paused: true })];
-    const world = { ...two, trainers, pods: waiting.pods.slice(0, 1) };
+    const world = { ...two, trainers, pods: waiting.pods.slice(0, count) };
     expect([verbs(waiting), verbs(world), filling(created(world))]).toEqual([[], ['delete', 'create'], ['1 of 1']]);
+  });
+
+  it('ignore an annotation that claims a huge group', () => {
+    const place = { ...placeOf(admitted[0])!, counts: { any: 2 ** 31 } };
+    expect(vacanciesOf([ungated(inPlace(admitted[0]!, place) as Existing<Pod>)])).toEqual([]);
   });
 
   it('take the place of a failed pod', () => {
