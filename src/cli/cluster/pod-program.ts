@@ -2,19 +2,22 @@
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { failed } from '../../client/errors.ts';
 import { projectFolder } from '../../client/folders.ts';
 import { errorMessage } from '../../lib/base/index.ts';
-import { ifMissing } from '../../lib/disk/index.ts';
+import { ifMissing, namesIn, realDisk } from '../../lib/disk/index.ts';
 import type { Io } from '../io.ts';
 import { ownProgram } from './own-image.ts';
+import { commandLine } from './process-record.ts';
 
 const BUNDLER = 'tools/image/bundle.ts';
-/** Bundles of other sources are kept this long, since a cluster may still run them. */
+/** Bundles of other sources are kept this long after their last start, and while a cluster runs them. */
 const KEEP_MS = 7 * 24 * 3_600_000;
+/** Each process that uses a bundle leaves an empty file with this prefix and its id there. */
+const USED_BY = 'used-by-';
 
 /**
  * Returns the command of a pod, to be followed by its arguments. Makes the bundle unless it exists.
@@ -38,6 +41,7 @@ export async function podProgram(
     await removeOlder(bundles, now() - KEEP_MS);
     await bundle(project, folder);
   }
+  await writeFile(join(folder, `${USED_BY}${process.pid}`), '');
   return [process.execPath, ...process.execArgv, join(folder, 'main.js')];
 }
 
@@ -60,7 +64,15 @@ async function bundle(project: string, folder: string): Promise<void> {
 
 async function removeOlder(bundles: string, time: number): Promise<void> {
   for (const name of await readdir(bundles)) {
-    const found = await stat(join(bundles, name)).catch(ifMissing);
-    if (found !== undefined && found.mtimeMs < time) await rm(join(bundles, name), { recursive: true, force: true });
+    const folder = join(bundles, name);
+    const found = await stat(folder).catch(ifMissing);
+    if (found === undefined || found.mtimeMs >= time || (await isInUse(folder))) continue;
+    await rm(folder, { recursive: true, force: true });
   }
+}
+
+async function isInUse(folder: string): Promise<boolean> {
+  for (const name of await namesIn(realDisk, folder))
+    if (name.startsWith(USED_BY) && (await commandLine(Number(name.slice(USED_BY.length)))) !== '') return true;
+  return false;
 }

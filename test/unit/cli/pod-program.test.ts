@@ -1,5 +1,6 @@
+import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
@@ -36,9 +37,11 @@ describe('the program of embedded pods', () => {
     expect((await Promise.all([mainOf('a'), mainOf('a')])).map(existsSync)).toEqual([true, true]);
   });
 
-  it('replaces old bundles of other sources', async () => {
-    const mains = [await mainOf('a'), await mainOf('b', () => Date.now() + 8 * 86_400_000)];
-    expect(mains.map(existsSync)).toEqual([false, true]);
+  it('replaces old bundles of other sources, unless their process still runs', async () => {
+    const [ended, running] = [await mainOf('a'), await mainOf('b')];
+    await rename(join(ended, `../used-by-${process.pid}`), join(ended, `../used-by-${spawnSync('true').pid}`));
+    const latest = await mainOf('c', () => Date.now() + 8 * 86_400_000);
+    expect([ended, running, latest].map(existsSync)).toEqual([false, true, true]);
   });
 
   it('reports why the bundler has failed, and keeps nothing of its work', async () => {
