@@ -68,6 +68,8 @@ install() {
     rm -rf "$aside"
   fi
   wait
+  # A validator that needs one of the later packages waits for as long as this file exists.
+  if [[ $purpose == first ]]; then : > node_modules/.incomplete; else rm -f node_modules/.incomplete; fi
   printf '%s\n' "$want${purpose:+ $purpose}" > "$stamp"
 }
 

@@ -1,3 +1,4 @@
+import type { KeyObject } from 'node:crypto';
 import type { OnnxNode, OnnxTensor, OnnxValue } from './onnx-protobuf.ts';
 import type { StoredTensor } from './stored-tensor.ts';
 
@@ -33,6 +34,8 @@ export type Quantization = 'int8' | 'int4';
 export interface LoadOptions {
   /** Folder for weights that have to be converted. Sessions that use the same folder share their memory, also across threads. */
   readonly cache: string;
+  /** The key for the checksums of converted weights. All who use the folder need the same. */
+  readonly cacheKey?: KeyObject | undefined;
   /** Multiplies by quantized copies of the stored matrices. A graph with gradients needs `isTraining`. */
   readonly quantize?: Quantization | undefined;
   /** Quantized matrices are not packed, so that both passes and all sessions read the same memory. */

@@ -18,9 +18,10 @@ export {
   type Value,
 } from './graph.ts';
 export { encodeOnnx, ONNX_TYPES, type OnnxNode, type OnnxTensor, type OnnxValue } from './onnx-protobuf.ts';
-export { convertedBytes, removeConverted, removeUnfinished } from './onnxruntime/converted-weights.ts';
+export { convertedBytes, removeConverted } from './onnxruntime/converted-weights.ts';
 export { loadOnnxRuntime } from './onnxruntime/executor.ts';
 export { formatOf, memoryBytesOf } from './onnxruntime/matrix-format.ts';
+export { removeUnfinished } from './onnxruntime/weight-cache.ts';
 export { elementsOf, FLOAT_BYTES, type FloatType, readFloats, type StoredTensor, toFloat32 } from './stored-tensor.ts';
 export { exactExecutor, tensorFlowExecutor } from './tensorflow/executor.ts';
 export { loadWebGpu } from './webgpu/executor.ts';

@@ -1,3 +1,4 @@
+import type { KeyObject } from 'node:crypto';
 import type {
   Architecture,
   EpochsStart,
@@ -185,6 +186,8 @@ export interface BaseModel {
   readonly folder: string;
   /** Scratch folder for converted weights. */
   readonly cache: string;
+  /** The key for the checksums of converted weights. All who use the folder need the same. */
+  readonly cacheKey?: KeyObject | undefined;
   /** If they are given, exact arithmetic checks them again whenever it has loaded the weights. */
   readonly files?: readonly PinnedFile[];
   /** The files of `architecture.pretrained.adapter`. `cid` does not cover them. */

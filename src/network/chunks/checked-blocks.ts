@@ -3,7 +3,7 @@ import type { CID } from 'multiformats/cid';
 import { type Disk, inBlocks, VolumeFullError } from '../../lib/disk/index.ts';
 import type { BlockCache } from './block-cache.ts';
 import type { BlockFiles } from './block-files.ts';
-import { Checksums } from './checksum.ts';
+import { BlockChecksums } from './checksum.ts';
 import { ChecksumFile } from './checksum-file.ts';
 import { DAG_CBOR, isBlockCid } from './cid.ts';
 import { WrongBytesError } from './errors.ts';
@@ -52,7 +52,7 @@ export class CheckedBlocks {
   linkedBytes = 0;
   reservedBytes = 0;
   readonly hasher: Hasher;
-  readonly checksums: Checksums;
+  readonly checksums: BlockChecksums;
   readonly checksumFile: ChecksumFile | undefined;
   /** By the text of the CID. A CID object needs more memory, and may keep the whole message that it came in. */
   readonly entries = new Map<string, Entry>();
@@ -64,7 +64,7 @@ export class CheckedBlocks {
 
   constructor(options: CheckedBlocksOptions) {
     this.#options = options;
-    this.checksums = new Checksums(options.secret);
+    this.checksums = new BlockChecksums(options.secret);
     const current = (): readonly string[] => [...this.entries.values()].flatMap(({ checksum }) => checksum ?? []);
     this.checksumFile = options.secret && new ChecksumFile({ ...options, current });
     // With one core, a thread would hash no faster, and each block would be copied for it.

@@ -1,6 +1,5 @@
 import { type Clock, oneAtATime } from '../../lib/base/index.ts';
-import { type Disk, errorCode, isVolumeFull, replaceFile } from '../../lib/disk/index.ts';
-import { CHECKSUM_BYTES } from './checksum.ts';
+import { CHECKSUM_BYTES, type Disk, errorCode, isVolumeFull, replaceFile } from '../../lib/disk/index.ts';
 
 /** The file is written whenever this many bytes were hashed, so a process that is killed leaves about as many to hash again. */
 export const MAX_UNSAVED_BYTES = 128 * 1024 * 1024;

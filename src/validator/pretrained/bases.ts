@@ -25,6 +25,7 @@ const READY_POLL_MS = 100;
 export interface BasesOptions
   extends Pick<ValidatorContext, 'overlay' | 'charter' | 'roster' | 'neighbours' | 'world' | 'idleness' | 'log'>,
     Pick<BaseContext, 'store' | 'fetcher' | 'ask' | 'onReceived' | 'onChange'>,
+    Pick<BaseModel, 'cacheKey'>,
     Pick<PretrainedModelOptions, 'source'> {
   readonly volume: Pick<Volume, 'measure' | 'budget' | 'limitChunks' | 'makeRoom'>;
   /** The stages of a Model that run here. */
@@ -216,7 +217,7 @@ export class Bases implements BaseSource {
   }
 
   #start(key: string, pin: PretrainedPin, uses: GrantedUses): Running {
-    const { overlay, roster, folders, caches, store, volume, source, world, log } = this.#options;
+    const { overlay, roster, folders, caches, cacheKey, store, volume, source, world, log } = this.#options;
     const [root, cache] = [path.join(folders, key), path.join(caches, key)];
     const held = new HeldBase({ root, cache, pin, store, disk: world.disk });
     const models = () => this.#naming(key).map(({ model }) => model);
@@ -252,7 +253,7 @@ export class Bases implements BaseSource {
       abort.abort();
       return ended;
     };
-    return { pin, stored, uses, held, paths: { folder: held.files, cache, files: pin.files }, stop };
+    return { pin, stored, uses, held, paths: { folder: held.files, cache, cacheKey, files: pin.files }, stop };
   }
 
   async #keepOnly(keys: readonly string[]): Promise<void> {

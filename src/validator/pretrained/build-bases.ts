@@ -1,4 +1,5 @@
 import path from 'node:path';
+import { checksumKey } from '../../lib/disk/index.ts';
 import { grantsOf, hubFetcher } from '../../ml/downloads/index.ts';
 import type { HubFetch } from '../../ml/pretrained/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
@@ -68,6 +69,7 @@ export function buildBases(components: BasesComponents, opened: AsyncDisposableS
     volume,
     folders,
     caches,
+    cacheKey: checksumKey(state.identity, 'converted'),
     isComputed: ({ uid, spec }) =>
       options.vllm === undefined ||
       !isForVllm(spec, limitsOf(uid) !== undefined) ||

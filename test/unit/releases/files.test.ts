@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { backupFolderOf } from '../../../src/api/index.ts';
 import { packUpload } from '../../../src/client/upload/pack.ts';
-import { realDisk } from '../../../src/lib/disk/index.ts';
+import { CHECKSUM_BYTES, realDisk } from '../../../src/lib/disk/index.ts';
 import { loadStart } from '../../../src/ml/learning/index.ts';
 import { parseWorkerInvitation } from '../../../src/network/membership/index.ts';
 import { type BackUpOptions, backUp } from '../../../src/validator/backup/back-up.ts';
@@ -100,11 +100,13 @@ describe.each(RELEASES)('what release %s has written', (release) => {
     });
   });
 
-  // A cached file is used without a check. So a conversion may change its bytes only together with the name of its file.
-  test.each<string>(converted.forms)('weights in %s have the name and the bytes of a new conversion', async (form) => {
-    const file = await CONVERSIONS[form]!(matrixOf(release), await scratch());
-    expect(await readdir(recorded('converted', form))).toEqual([basename(file)]);
-    expect((await readFile(file)).equals(await readFile(recorded('converted', form, basename(file))))).toBe(true);
+  // After a rollback, that release reads the file up to the checksum. So a conversion may change its bytes only together with its name.
+  test.each<string>(converted.forms)('weights in %s keep their name and bytes, and get a checksum', async (form) => {
+    const cache = await copyOf('converted', form);
+    const file = await CONVERSIONS[form]!(matrixOf(release), cache);
+    expect(await readdir(cache)).toEqual([basename(file)]);
+    const weights = (await readFile(file)).subarray(0, -CHECKSUM_BYTES);
+    expect(weights.equals(await readFile(recorded('converted', form, basename(file))))).toBe(true);
   });
 
   describe('the files of a worker', () => {

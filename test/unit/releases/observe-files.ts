@@ -8,6 +8,7 @@ import { systemClock } from '../../../src/lib/base/index.ts';
 import { readIfThere, realDisk } from '../../../src/lib/disk/index.ts';
 import type { Bucket } from '../../../src/ml/downloads/index.ts';
 import { asFloat32, asHadamardInt8, asInt4, asInt8 } from '../../../src/ml/graph/onnxruntime/converted-weights.ts';
+import { WeightCache } from '../../../src/ml/graph/onnxruntime/weight-cache.ts';
 import type { StoredTensor } from '../../../src/ml/graph/stored-tensor.ts';
 import { ChunkStore } from '../../../src/network/chunks/index.ts';
 import { Retention } from '../../../src/validator/uploads/retention.ts';
@@ -54,11 +55,11 @@ export const matrixOf = (release: string): StoredTensor => ({
 
 /** Each returns the path of a converted copy, which it writes unless the cache has it. */
 export const CONVERSIONS: Readonly<Record<string, (matrix: StoredTensor, cache: string) => Promise<string>>> = {
-  float32: async (matrix, cache) => (await asFloat32(matrix, cache)).file,
-  int8: (matrix, cache) => asInt8(matrix, cache, false, 32),
-  'int8-transposed': (matrix, cache) => asInt8(matrix, cache, true, 32),
-  'int8-hadamard': (matrix, cache) => asHadamardInt8(matrix, cache, false, 64),
-  int4: (matrix, cache) => asInt4(matrix, cache, false, 32),
+  float32: async (matrix, cache) => (await asFloat32(matrix, new WeightCache({ cache }))).file,
+  int8: (matrix, cache) => asInt8(matrix, new WeightCache({ cache }), false, 32),
+  'int8-transposed': (matrix, cache) => asInt8(matrix, new WeightCache({ cache }), true, 32),
+  'int8-hadamard': (matrix, cache) => asHadamardInt8(matrix, new WeightCache({ cache }), false, 64),
+  int4: (matrix, cache) => asInt4(matrix, new WeightCache({ cache }), false, 32),
 };
 
 /** Opens a base in a worker's cache, and returns the folder of its files. */

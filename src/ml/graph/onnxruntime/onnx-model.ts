@@ -20,6 +20,7 @@ import {
 } from './matrix-format.ts';
 import { pagedAttention } from './paged-attention.ts';
 import { blockGradient, blockProduct, hadamardGradient } from './training-products.ts';
+import { WeightCache } from './weight-cache.ts';
 
 /** Files of weights are named relative to this folder. onnxruntime maps them into memory. */
 export const ROOT = '/';
@@ -76,10 +77,9 @@ export function weightBytes(
 }
 
 /** Translates a graph for onnxruntime. Its weights stay in files, and are converted where that is needed. @throws VolumeFullError */
-export async function onnxModelOf(
-  graph: Graph,
-  { cache, quantize, isGenerating, isTraining }: LoadOptions,
-): Promise<OnnxModel> {
+export async function onnxModelOf(graph: Graph, options: LoadOptions): Promise<OnnxModel> {
+  const { quantize, isGenerating, isTraining } = options;
+  const cache = new WeightCache(options);
   const externals = new Map<string, ExternalTensor>();
   const declare = (tensor: Omit<ExternalTensor, 'location'>, file: string): string => {
     externals.set(tensor.name, { ...tensor, location: relative(ROOT, realpathSync(file)) });

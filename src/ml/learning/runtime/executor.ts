@@ -8,6 +8,7 @@ import { type LoadModelOptions, matchesPin, PretrainedError } from '../../pretra
 import { BackendUnavailableError } from '../errors.ts';
 import type { BackendName, BaseModel, LearnerLog } from '../types.ts';
 import { gpuOutcome, recordGpuOutcome, webGpuModeOf } from './gpu-state.ts';
+import { packagesInstalled } from './installation.ts';
 import type { Backend } from './tensorflow/backend.ts';
 
 export interface ChosenExecutor {
@@ -32,6 +33,7 @@ export async function chooseExecutor(
   threads?: number,
 ): Promise<ChosenExecutor> {
   if (wanted !== undefined) return onTensorFlow(await loadBackend());
+  await packagesInstalled();
   const mode = webGpuModeOf(process.env);
   let backend: Backend | undefined;
   if (mode !== 'off' && gpuOutcome() !== LOST_GPU_BACKEND) {
@@ -97,6 +99,7 @@ export function loadOptionsOf(
   return {
     executor: executor.isExact === true ? checkingFiles(executor, base) : executor,
     cache: base.cache,
+    cacheKey: base.cacheKey,
     quantize,
     memoryLimit: Math.min(process.constrainedMemory() || totalmem(), totalmem()),
   };

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { seeded } from '../../../../src/lib/base/index.ts';
-import { inBlocks } from '../../../../src/lib/disk/index.ts';
+import { CHECKSUM_BYTES, inBlocks } from '../../../../src/lib/disk/index.ts';
 import {
   convertedBytes,
   type FloatType,
@@ -16,6 +16,7 @@ import {
 import { asInt4, asInt8 } from '../../../../src/ml/graph/onnxruntime/converted-weights.ts';
 import { formatOf } from '../../../../src/ml/graph/onnxruntime/matrix-format.ts';
 import { writeHadamardInt8, writeInt4, writeInt8 } from '../../../../src/ml/graph/onnxruntime/quantize-matrix.ts';
+import { WeightCache } from '../../../../src/ml/graph/onnxruntime/weight-cache.ts';
 import { scratchFolder } from './executors.ts';
 
 const cache = scratchFolder();
@@ -91,7 +92,10 @@ describe('int4', () => {
     [32, '98a4ed84f4374816'],
     [128, '08df8a430d0306d3'],
   ])('gives the same file in every release and on every processor, with blocks of %d', async (blockSize, digest) => {
-    const file = readFileSync(await asInt4(matrix(40, 384), cache, false, blockSize));
+    const file = readFileSync(await asInt4(matrix(40, 384), new WeightCache({ cache }), false, blockSize)).subarray(
+      0,
+      -CHECKSUM_BYTES,
+    );
     expect(createHash('sha256').update(file).digest('hex').slice(0, 16)).toBe(digest);
   });
 
@@ -128,7 +132,9 @@ describe('int8', () => {
     );
     const bytes = Uint8Array.from(values, (value, at) => (value * 127) / largest[at >> 6]! + 128.5);
     const scales = Buffer.from(Float32Array.from(largest, (value) => value / 127).buffer);
-    expect(readFileSync(await asInt8(tensor, cache, false, 64))).toEqual(Buffer.concat([bytes, scales]));
+    expect(
+      readFileSync(await asInt8(tensor, new WeightCache({ cache }), false, 64)).subarray(0, -CHECKSUM_BYTES),
+    ).toEqual(Buffer.concat([bytes, scales]));
   });
 
   it.each([96, 128])('of a decoder multiplies %d inputs to an odd number of outputs', async (inputs) => {
