@@ -29,8 +29,7 @@ afterAll(async () => {
 });
 beforeEach(async () => {
   stage = await setStage({}, connect(plane));
-  stage.kubelet.fate = ({ spec, status }) =>
-    spec?.schedulingGates?.length || status?.phase === 'Failed' ? 'waits' : 'runs';
+  stage.kubelet.fate = ({ status }) => (status?.phase === 'Failed' ? 'waits' : 'runs');
   expect(await applyToKueue(api, 'LocalQueue', stage.key('gpus'), { clusterQueue: stage.namespace })).toBeUndefined();
 });
 afterEach(() => stage.end());

@@ -30,8 +30,11 @@ async function versionHeldBy(uid: string, nodes: ReadonlySet<string>): Promise<v
     const bitmap = Uint8Array.of(nodes.has(metadata.name) ? 0b111111 : 0);
     overlay()?.report(metadata.name, { models: [report], held: [{ model: uid, cid: CID, chunks: CHUNKS, bitmap }] });
   };
-  const { items } = await stage.client.list(ValidatorNode, { namespace: stage.namespace });
-  await stage.until('all have reported', async () => items.every(({ metadata }) => spoken.has(metadata.name)));
+  // The report of one validator can let the operator remove another one before that has reported.
+  await stage.until('all have reported', async () => {
+    const { items } = await stage.client.list(ValidatorNode, { namespace: stage.namespace });
+    return items.every(({ metadata }) => spoken.has(metadata.name));
+  });
 }
 
 /** Creates a fleet with one fully replicated shard. */
@@ -132,7 +135,8 @@ describe('scaling to zero', () => {
     await stage.client.patch(ValidatorNode, stage.key('flock-0'), { spec: { cordon: null } });
     await stage.client.scale(ValidatorFleet, stage.key('flock'), 1);
     await held('flock-0 Assigned, flock-1 Draining');
-    await stage.until('both run', async () => (await pods()).length === 2);
+    await versionHeldBy(uid, new Set(['flock-1']));
+    expect(await pods()).toHaveLength(2);
     await versionHeldBy(uid, new Set(['flock-0', 'flock-1']));
     await untilSettled(stage, 'flock', 1);
     await held('flock-0 Verified');

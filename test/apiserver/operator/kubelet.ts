@@ -92,6 +92,7 @@ export class FakeKubelet {
       await this.#client.delete(Pod, key, { gracePeriodSeconds: 0, uid: pod.metadata.uid });
       return;
     }
+    if (pod.spec?.schedulingGates?.length) return;
     const fate = this.fate(pod);
     const names = ['signer', 'validator'];
     const image = pod.spec?.containers[0]?.image ?? '';

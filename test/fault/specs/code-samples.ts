@@ -40,6 +40,7 @@ const CODE: Readonly<Record<string, Sample>> = {
   'ValidatorNode.runtimes.0.name': { ...name, alongside: withRuntime },
   'ValidatorNode.runtimes.0.image': { ...image, alongside: withRuntime },
   'ValidatorNode.runtimes.0.command': { ...command, alongside: withRuntime },
+  'ValidatorNode.runtimes.0.queue': { ...name, alongside: withRuntime },
   'ValidatorNode.runtimes.0.allowCode': { valid: [true], alongside: withRuntime },
   'ValidatorNode.runtimes.0.resources.gpu.count': { valid: [2], alongside: withRuntime },
 };

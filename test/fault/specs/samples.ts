@@ -157,6 +157,7 @@ const OWN_FILES: Readonly<Record<string, Sample>> = {
 
 const LISTED: Readonly<Record<string, Sample>> = {
   'ValidatorNode.network': { valid: ['other'], nonsense: ['Flock', 'a.b', '9'] },
+  'ValidatorNode.queue': { valid: ['gpus'], nonsense: ['Team A', '-'] },
   'ValidatorNode.image': {
     valid: ['murmuration:next', 'registry.example/murmuration@sha256:abc'],
     nonsense: [`registry.example/${NOTHING}:1`, 'a b', '-x', 'a:::b'],

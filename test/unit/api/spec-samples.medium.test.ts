@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { API_VERSION, KINDS, type Kind, type KindName } from '../../../src/api/index.ts';
-import { fieldsOf, isLeaf } from './fields.ts';
-import { homeSpec } from './initial-specs.ts';
-import { mutated, pathText, valueAt } from './mutation.ts';
-import { SAMPLES } from './samples.ts';
-import { valuesOf } from './values.ts';
+import { fieldsOf, isLeaf } from '../../fault/specs/fields.ts';
+import { homeSpec } from '../../fault/specs/initial-specs.ts';
+import { mutated, pathText, valueAt } from '../../fault/specs/mutation.ts';
+import { SAMPLES } from '../../fault/specs/samples.ts';
+import { valuesOf } from '../../fault/specs/values.ts';
 
 const kinds = Object.keys(KINDS) as readonly KindName[];
 const leaves = kinds
