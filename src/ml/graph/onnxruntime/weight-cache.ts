@@ -10,7 +10,7 @@ import type { Write } from './quantize-matrix.ts';
 
 const PIECE_BYTES = 2 ** 20;
 /** With a key that everybody knows, a checksum finds damage, but not a forgery. */
-const PUBLIC_KEY = new Uint8Array(32);
+const WELL_KNOWN_KEY = new Uint8Array(32);
 
 /** Deletes the files that threads were writing when they were killed. No thread may use the folder meanwhile. */
 export async function removeUnfinished(cache: string): Promise<void> {
@@ -27,11 +27,12 @@ export class WeightCache {
 
   constructor({ cache, cacheKey }: Pick<LoadOptions, 'cache' | 'cacheKey'>) {
     this.folder = cache;
-    this.#checksums = new Checksums(cacheKey ?? PUBLIC_KEY);
+    this.#checksums = new Checksums(cacheKey ?? WELL_KNOWN_KEY);
   }
 
   /** Writes a file of the folder, unless it is there with the right checksum. Calls must not overlap. */
   async provide(file: string, fill: (write: Write) => Promise<void>): Promise<void> {
+    // If another thread was faster in writing the file, the next pass checks what that thread wrote.
     while (!this.#checked.has(file)) {
       heartbeat();
       if ((await this.#keepIfIntact(file)) || (await this.#write(file, fill))) this.#checked.add(file);

@@ -13,6 +13,7 @@ function endThread(error: Error): void {
 export function inferenceExecutors(
   wanted: BackendName | undefined,
   log: LearnerLog,
+  choose: typeof chooseExecutor = chooseExecutor,
 ): (isExact: boolean) => Promise<Executor> {
   let exact: Promise<Executor> | undefined;
   let ordinary: Promise<Executor> | undefined;
@@ -27,7 +28,14 @@ export function inferenceExecutors(
   };
   return (isExact) => {
     if (isExact) return loadExact();
-    ordinary ??= chooseExecutor(wanted, loadOrdinary, log, endThread).then(({ executor }) => executor);
+    ordinary ??= choose(wanted, loadOrdinary, log, endThread).then(
+      ({ executor }) => executor,
+      (error: unknown) => {
+        // The next call tries again, since missing packages may have been installed by then.
+        ordinary = undefined;
+        throw error;
+      },
+    );
     return ordinary;
   };
 }
