@@ -28,6 +28,10 @@ spec:
         - path: {type: Exact, value: /v1/chat/completions}
         - path: {type: Exact, value: /v1/completions}
         - path: {type: Exact, value: /v1/responses}
+        - path: {type: Exact, value: /v1/messages}
+        - path: {type: Exact, value: /v1/messages/count_tokens}
+        - path: {type: Exact, value: /tokenize}
+        - path: {type: Exact, value: /detokenize}
         - path: {type: Exact, value: /v1/embeddings}
         - path: {type: Exact, value: /v1/rerank}
       timeouts:

@@ -116,7 +116,7 @@ export type { ModelUsers } from './model/users.ts';
 export { hasValidationRows, isPlateau, patienceOf } from './model/validation.ts';
 export * from './model/version-names.ts';
 export { wakeCommand } from './model/wake.ts';
-export { specWarnings } from './model/warnings.ts';
+export { signedSpecWarnings, specWarnings } from './model/warnings.ts';
 export { MAX_WORKERS, type ModelWorkers, type WorkerStatus, type WorkersStatus } from './model/workers.ts';
 export * from './model-shard.ts';
 export * from './names.ts';

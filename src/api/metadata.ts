@@ -106,3 +106,5 @@ export const plainName = (kind: string, max: number): Rule => ({
     `metadata.name of a ${kind} must be at most ${max} characters: lower-case letters, digits and "-", ` +
     'beginning with a letter.',
 });
+
+export const uploadCid = (says: string) => text(/^bafyrei[a-h][a-z2-7]{50}[aeimquy4]$/, 59, says);

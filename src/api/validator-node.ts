@@ -92,7 +92,7 @@ const vllm = withRules(
       .array(z.string().min(1).max(1024))
       .max(64)
       .optional()
-      .describe('More arguments of vllm serve, such as --max-model-len=8192.'),
+      .describe('More arguments of vllm serve, such as --gpu-memory-utilization=0.8.'),
     resources: z
       .object({
         requests: amounts.default({ cpu: '1', memory: '6Gi' }).describe('Resource requests of the sidecar.'),

@@ -1,6 +1,6 @@
-/** An adapter gets a second file, and is rolled back. */
+/** An adapter gets a second file, is rolled back, and becomes the start of another. */
 import { execFile } from 'node:child_process';
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -69,4 +69,16 @@ test('a rollback leaves the Model ready and stopped', { timeout }, async () => {
   const after = await beep();
   expect(after.status?.servedVersion?.age).toBeLessThan(before.status!.servedVersion!.age);
   expect(training(after)).toEqual(training(before));
+});
+
+test('a pulled adapter is trained on from its folder, with another chat template', { timeout }, async () => {
+  const template = '{% for m in messages %}{{ m.content + eos_token }}{% endfor %}';
+  const rows = Array.from({ length: 30 }, (_, row) => ({ instruction: `owl ${row}`, output: 'eggs' }));
+  await writeFile(join(home.folder, 'own.jinja'), template);
+  await writeFile(join(home.folder, 'chats.jsonl'), jsonLines(rows));
+  await murmur('pull beep --format peft');
+  await murmur('train chats.jsonl --name hoot --adapter ./beep --chat-template own.jinja --epochs 1');
+  expect((await home.find(Model, 'hoot'))?.status?.pretrained).toMatchObject({ adapter: { rank: 8 }, tokenization: 3 });
+  await murmur('pull hoot --format peft');
+  expect(await readFile(join(home.folder, 'hoot/chat_template.jinja'), 'utf8')).toBe(template);
 });

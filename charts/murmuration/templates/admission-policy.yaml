@@ -45,6 +45,7 @@ spec:
     - name: podChanges
       expression: >-
         (has(variables.now.image) && variables.now.?image != variables.before.?image ? ['image'] : []) +
+        (variables.now.?vllm.?image.hasValue() && variables.now.?vllm.?image != variables.before.?vllm.?image ? ['vllm.image'] : []) +
         (variables.now.?grants.orValue([]).all(grant, grant in variables.before.?grants.orValue([])) ? [] : ['grants']) +
         (variables.now.?runtimes.orValue([]).all(runtime, runtime in variables.before.?runtimes.orValue([])) ? [] : ['runtimes']) +
         variables.now.?podTemplate.?spec.orValue({}).filter(field,

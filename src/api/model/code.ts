@@ -1,11 +1,11 @@
 /** Training with a team's own code, which runs in a pod beside each validator. See ADR 102. */
 import { z } from 'zod';
 import { command, imageName } from '../containers.ts';
-import { label } from '../metadata.ts';
+import { label, uploadCid } from '../metadata.ts';
 import { has, integer, type Rule, type Transition, withRules } from '../rules.ts';
 import { MAX_EARLIER_RUNS } from './code-rounds.ts';
 import { codeTensors, codeTensorsRules, imageDigest } from './code-tensors.ts';
-import { hasSource, uploadCid } from './data.ts';
+import { hasSource } from './data.ts';
 import { refuse } from './pretrained-rules.ts';
 
 /** How long one task of the code may take, unless `code.timeoutSeconds` says otherwise. */

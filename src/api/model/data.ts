@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { dataUrl } from '../grants.ts';
-import { fileDigest, filePath, objectName } from '../metadata.ts';
+import { fileDigest, filePath, objectName, uploadCid } from '../metadata.ts';
 import { decimal } from '../quantity.ts';
 import { atMostOne, fieldAt, integer, text, withRules } from '../rules.ts';
 import { UNSTORED_DEFAULT } from '../structural.ts';
@@ -31,8 +31,6 @@ export const probeOf = ({ source }: { readonly source?: object | undefined }): '
 export const hasOwnProbe = (
   data: { readonly source?: object | undefined; readonly partition: string } | undefined,
 ): boolean => data?.partition === 'own' && probeOf(data) === 'own';
-
-export const uploadCid = (says: string) => text(/^bafyrei[a-h][a-z2-7]{50}[aeimquy4]$/, 59, says);
 
 const source = withRules(
   z.object({
@@ -214,6 +212,18 @@ export const data = withRules(
         'How the columns of a table become features. basic: one for each number, date and category. extended: a date also gives hour, ' +
           'weekday and month, a column can have thousands of codes, being empty is a value with missing: fill, and labels that are never ' +
           'negative get no negative predictions. murmur train writes extended. Default: basic, or that of architecture.from.',
+      ),
+    classLabels: z
+      .enum(['numbers', 'names'])
+      .optional()
+      .describe(
+        'How a ClassLabel is read, which the library datasets stores in Parquet as numbers with a list of names. murmur train writes names. Default: numbers.',
+      ),
+    tokenization: integer(2, 3)
+      .optional()
+      .describe(
+        'For task: generation. The rules by which rows become tokens. 3 learns tool calls and thoughts, leaves out rows that are marked as bad, and ' +
+          'corrects errors of 2, which is kept for the Models of release 0.4.0. Default: status.pretrained.tokenization, that of architecture.from, or else 2.',
       ),
     missingValues: z
       .array(z.string().max(64))

@@ -14,6 +14,7 @@ const features = {
   audits: { title: 'audits', path: 'learning.audit' },
   lora: { title: 'LoRA', path: 'architecture.pretrained.lora' },
   adapter: { title: 'existing adapter', path: 'architecture.pretrained.adapter' },
+  template: { title: 'own chat template', path: 'architecture.pretrained.chatTemplate' },
   restore: { title: 'restore', path: 'architecture.from' },
   pipeline: { title: 'pipeline', path: 'pipeline' },
   quantization: { title: 'quantization', path: 'architecture.pretrained.quantize' },
@@ -74,6 +75,12 @@ export const PAIRS: readonly Pair[] = [
     is: 'refused',
     says: 'serving.receipts always cannot be used with architecture.pretrained.adapter, which no receipt names: remove one of them.',
     onRequest: 'has an existing adapter, which no receipt names. Merge it into the base, and serve the result.',
+  },
+  {
+    of: ['receipts', 'template'],
+    is: 'refused',
+    says: 'serving.receipts always cannot be used with architecture.pretrained.chatTemplate, which no receipt names: remove one of them.',
+    onRequest: 'has its own chat template, which no receipt names. Save it with the base, and serve the result.',
   },
   {
     of: ['adapter', 'restore'],
@@ -240,6 +247,11 @@ export const PAIRS: readonly Pair[] = [
     of: ['lora', 'code'],
     is: 'refused',
     says: 'architecture.pretrained.lora cannot be used with code: remove it, and add the adapters in the code.',
+  },
+  {
+    of: ['template', 'code'],
+    is: 'refused',
+    says: 'architecture.pretrained.chatTemplate cannot be used with code, which has its own tokenizer: remove it.',
   },
   {
     of: ['adapter', 'code'],

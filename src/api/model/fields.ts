@@ -109,6 +109,8 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   // features.ts refuses it in agreements and jobs.
   'architecture.pretrained.adapter': agreed('0.4.0', { views: ORIGIN, fields: ['hub', 'revision', 'ignoreBaseName'] }),
   'architecture.pretrained.adapter.claim': { since: '0.4.0', ...CLAIM },
+  'architecture.pretrained.adapter.upload': { since: '0.5.0', fields: ['cid'] },
+  'architecture.pretrained.chatTemplate': agreed('0.5.0'),
 
   data: agreed('0.1.0', { fields: ['shape', 'label', 'classes', 'scale'] }),
   'data.source': agreed('0.1.0', { views: ORIGIN, fields: ['builtin'] }),
@@ -124,6 +126,8 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'data.categories': agreed('0.2.0'),
   'data.missing': agreed('0.2.0'),
   'data.columnEncoding': agreed('0.5.0'),
+  'data.classLabels': agreed('0.5.0'),
+  'data.tokenization': agreed('0.5.0'),
   'data.words': agreed('0.5.0'),
   'data.missingValues': agreed('0.3.0'),
   'data.dialect': agreed('0.2.0', { fields: ['separator', 'decimal', 'header', 'dates', 'encoding'] }),
@@ -250,6 +254,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'serving.validatorSelector': local('0.4.0'),
   // No fleet sleeps while an older validator runs.
   'serving.scaleToZero': local('0.5.0', { olderReaders: 'ignore', fields: ['holdSeconds'] }),
+  'serving.allowedOrigins': local('0.5.0', { olderReaders: 'ignore' }),
   'serving.prefixCache': local('0.4.0', { olderReaders: 'ignore' }),
   'serving.service': local('0.4.0', { olderReaders: 'ignore', fields: ['type', 'annotations'] }),
 

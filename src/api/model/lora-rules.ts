@@ -49,6 +49,8 @@ export const loraRules: readonly Rule[] = [
     ': remove it.',
   ),
   ...refuse([`${LORA}.maxLength`], WITHOUT_GENERATION, ', since an encoder has a length of its own: remove it.'),
+  ...refuse(['data.tokenization', 'architecture.pretrained.chatTemplate'], WITHOUT_GENERATION, ': remove it.'),
+  ...refuse([`${ADAPTER}.upload`], WITHOUT_LORA, ', since only validators that train take uploads: use hub or claim.'),
   ...refuse([ACCUMULATION], WITH_PRIVACY, ', whose samplingRate replaces it: remove it.'),
   ...refuse([EPOCHS], WITH_OWN_ROWS, ', where no validator knows all rows: set learning.earlyStopping instead.'),
   ...refuse([EPOCHS], WITHOUT_GOSSIP, ': remove one of them.'),

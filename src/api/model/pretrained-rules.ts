@@ -86,7 +86,7 @@ export const pretrainedRules: readonly Rule[] = [
     at: '.data.format',
   },
   ...refuse(
-    ['data.label', 'data.labels', 'data.classes', 'learning.classWeights'],
+    ['data.label', 'data.labels', 'data.classes', 'data.classLabels', 'learning.classWeights'],
     WITH_GENERATION,
     ', which has no labels: remove it.',
   ),

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { filePath, objectName } from '../metadata.ts';
+import { filePath, objectName, uploadCid } from '../metadata.ts';
 import { exactlyOne, integer, text, withRules } from '../rules.ts';
 
 export const DEFAULT_HUB = 'https://huggingface.co';
@@ -60,6 +60,14 @@ const adapter = withRules(
       .describe(
         'A folder that peft or murmur pull has written, in a PersistentVolumeClaim that all validators can mount.',
       ),
+    upload: z
+      .object({
+        cid: uploadCid(
+          'architecture.pretrained.adapter.upload.cid must be the CID that murmur train --dry-run prints.',
+        ).describe('CID of its two files.'),
+      })
+      .optional()
+      .describe('A folder that murmur train --adapter sends to the validators.'),
     ignoreBaseName: z
       .boolean()
       .optional()
@@ -68,7 +76,10 @@ const adapter = withRules(
       ),
   }),
   [
-    exactlyOne(['hub', 'claim'], 'architecture.pretrained.adapter must set exactly one of hub and claim.'),
+    exactlyOne(
+      ['hub', 'claim', 'upload'],
+      'architecture.pretrained.adapter must set exactly one of hub, claim and upload.',
+    ),
     {
       cel: 'has(self.hub) || !has(self.revision)',
       says: 'architecture.pretrained.adapter takes revision only with hub: remove it.',
@@ -134,6 +145,14 @@ export const pretrained = withRules(
       .enum(['int8', 'int4'])
       .optional()
       .describe('Serves the linear layers with 8-bit or mostly 4-bit weights. Needs onnxruntime.'),
+    chatTemplate: z
+      .string()
+      .min(1)
+      .max(32_768)
+      .optional()
+      .describe(
+        'For task: generation. A chat template in Jinja, for training and serving. Default: that of the model.',
+      ),
     lora: lora.optional().describe('Trains LoRA adapters. Without it, only a head is trained on frozen embeddings.'),
     adapter: adapter
       .optional()
@@ -225,6 +244,12 @@ export const pretrainedStatus = z.object({
     'What one validator needs, or with a pipeline the largest stage. It is known before the weights are downloaded.',
   ),
   chat: z.boolean().exactOptional().describe('True if the files have a chat template, so that the model can chat.'),
+  tokenization: z
+    .int()
+    .exactOptional()
+    .describe(
+      'What an unset data.tokenization means. It is set with the files, if all validators know that field then.',
+    ),
   download: z
     .object({
       source: z.enum(['hub', 'claim', 'peers']).describe('Where the files come from.'),

@@ -50,6 +50,18 @@ export const serving = z.object({
       'Whether completions reuse what was computed for earlier prompts with the same start and cache_salt. Clients can tell from ' +
         'an answer that another has sent that start. Default: true.',
     ),
+  allowedOrigins: z
+    .array(
+      z
+        .string()
+        .max(300)
+        .regex(/^[a-z][-a-z0-9]*:\/\/([-.a-z0-9]+|\[[:0-9a-f]+\])(:[0-9]{1,5})?$/),
+    )
+    .max(32)
+    .optional()
+    .describe(
+      'Origins whose pages may call this Model from a browser, in lower case and without a path: https://app.example.org. Default: none.',
+    ),
   apiKeySecretRef: z
     .object({
       name: objectName('serving.apiKeySecretRef.name').describe('The Secret.'),

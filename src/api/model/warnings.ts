@@ -19,6 +19,16 @@ export function specWarnings(given: ModelSpec, origin: SpecOrigin = {}): readonl
   return [...changedDefaults(spec, written), ...unusedOptimizerFields(spec, written), ...unusedFields(spec, written)];
 }
 
+/** For the spec of an agreement or a job. No operator chooses its tokenization, since all owners need the same. */
+export const signedSpecWarnings = (spec: ModelSpec, origin: SpecOrigin): readonly string[] => [
+  ...specWarnings(spec, origin),
+  ...(spec.task === 'generation' && spec.data !== undefined && spec.data.tokenization === undefined
+    ? [
+        'data.tokenization is not set, so rows that are marked as bad would be learned, and some families get wrong tokens. Set it to 3 if all owners run 0.5.0 or later.',
+      ]
+    : []),
+];
+
 function untrainedWarnings({ learning, versions, shards }: ModelSpec): readonly string[] {
   const { shape } = ModelSpec;
   const isDefault = {

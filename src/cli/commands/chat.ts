@@ -55,13 +55,25 @@ async function converse(conversation: Conversation, lines: LinePrompt, flags: Ch
 
 async function answer(conversation: Conversation, prompt: string, { model, output }: ChatFlags, io: Io): Promise<void> {
   let isLineOpen = false;
+  let isThinking = false;
+  const onThought = (text: string): void => {
+    if (output === 'json') return;
+    io.err.write(`${isThinking ? '' : 'Thinking: '}${text.replace(UNSAFE, '')}`);
+    isThinking = true;
+  };
+  const endThought = (): void => {
+    if (isThinking) io.err.write('\n\n');
+    isThinking = false;
+  };
   const onText = (text: string): void => {
+    endThought();
     const safe = text.replace(UNSAFE, '');
     if (output === 'json' || safe === '') return;
     io.out.write(safe);
     isLineOpen = !safe.endsWith('\n');
   };
-  const { failure, ...reply } = await conversation.say(prompt, { onText, signal: io.signal }).finally(() => {
+  const { failure, ...reply } = await conversation.say(prompt, { onText, onThought, signal: io.signal }).finally(() => {
+    endThought();
     if (isLineOpen) io.out.write('\n');
   });
   if (failure !== undefined)

@@ -18,7 +18,9 @@ import {
   suggestArchitecture,
   suggestSchema,
   type TableSpec,
+  UNUSED_CLASS_NAMES,
 } from '../../ml/data/index.ts';
+import { readChatTemplate } from '../data/chat-template.ts';
 import {
   baseFolder,
   CHAT_MODEL,
@@ -42,6 +44,7 @@ export interface DataFlags extends ReadingFlags, SplitFlags, OutputFlags {
   readonly own?: string;
   readonly ownLabel?: string;
   readonly ownDialect?: readonly string[];
+  readonly chatTemplate?: string;
   readonly maxLength?: number;
   readonly schema?: boolean;
 }
@@ -59,6 +62,8 @@ export async function data(flags: DataFlags, io: Io): Promise<void> {
   if (await isForGeneration(flags, io)) return showConversations({ ...flags, task: 'generation' }, io);
   if (flags.base !== undefined)
     throw usageError('--base names a language model.', 'Set --task generation, or leave it out.');
+  if (flags.chatTemplate !== undefined)
+    throw usageError('--chat-template is for a language model.', 'Set --task generation, or leave it out.');
   if (flags.schema === true && flags.words !== undefined)
     throw usageError('A schema cannot have the words of a text.', 'Use --ignore or --text in place of --words.');
   const ownReading = ownReadingOf(flags);
@@ -97,7 +102,9 @@ async function showConversations(flags: DataFlags, io: Io): Promise<void> {
   const [spec, ownReading] = [specOf(flags), ownReadingOf(flags)];
   if (flags.schema === true) throw usageError('Data for generation need no schema.', 'Leave out --schema.');
   if ((flags.group ?? flags.time) !== undefined) throw onlyForTables(flags);
-  const decoder = { ...(await decoderTextOf(base, io)), maxLength };
+  const chatTemplate = flags.chatTemplate && (await readChatTemplate(flags.chatTemplate, io));
+  const text = await decoderTextOf(base, io);
+  const decoder = { ...(chatTemplate ? await text.withChatTemplate(chatTemplate) : text), maxLength };
   const read = (path: string, as: TableSpec) =>
     withFile({ file: path, spec: as }, io, (...opened) =>
       summarizeConversations(decoder, readConversations(...opened), basename(path)),
@@ -108,7 +115,13 @@ async function showConversations(flags: DataFlags, io: Io): Promise<void> {
   const stored = { name: basename(file), size: await sizeOf(resolve(io.folder, file)) };
   const model = {
     task,
-    architecture: { pretrained: { ...source, lora: { rank: 8, ...(maxLength && { maxLength }) } } },
+    architecture: {
+      pretrained: {
+        ...source,
+        ...(chatTemplate && { chatTemplate }),
+        lora: { rank: 8, ...(maxLength && { maxLength }) },
+      },
+    },
     // LoRA chooses the number of test rows by their cost.
     data: { ...specFor({ rows: reading.rows, classes: 0 }, spec, stored), split: undefined },
   };
@@ -156,13 +169,24 @@ function printSchema(table: Table, spec: TableSpec, { output }: DataFlags, io: I
     ...declared
   } = 'digests' in table ? suggestSchema(table.digests, true) : suggestSchema(table, false);
   const warnings = [...ofSchema, ...(table.notes ?? [])];
-  const { task, text, labels, missing, missingValues, columnEncoding } = spec;
+  const { task, text, labels, missing, missingValues, columnEncoding, classLabels } = spec;
   const label = table.schema?.label ?? spec.label;
   const split = spec.splitWay && splitFieldsOf(spec.splitWay);
   const model = {
     ...(task === 'regression' ? { task } : {}),
     ...(architecture && { architecture }),
-    data: { partition: 'own', text, label, labels, missing, missingValues, columnEncoding, split, ...declared },
+    data: {
+      partition: 'own',
+      text,
+      label,
+      labels,
+      missing,
+      missingValues,
+      columnEncoding,
+      classLabels,
+      split,
+      ...declared,
+    },
   };
   const [issue] = TrainingSpec.safeParse(model).error?.issues ?? [];
   if (issue !== undefined) {
@@ -238,12 +262,17 @@ async function readFile(wanted: Parameters<typeof withFile>[0], io: Io, hub?: st
 /** As in `murmur train`, a table that preset tabular can take gets the extended encoding. */
 async function readForNewModel(flags: DataFlags, io: Io): Promise<{ readonly spec: TableSpec; readonly table: Table }> {
   const { columnEncoding, ...basic } = withSplit(specOf(flags), flags);
-  const read = async (spec: TableSpec) => ({ spec, table: await readFile({ ...flags, spec }, io) });
+  const read = async (spec: TableSpec): ReturnType<typeof readForNewModel> => {
+    const table = await readFile({ ...flags, spec }, io);
+    if (spec.classLabels !== undefined || !table.notes?.includes(UNUSED_CLASS_NAMES)) return { spec, table };
+    table.close();
+    return read({ ...spec, classLabels: 'names' });
+  };
   if (columnEncoding === 'basic' || basic.text !== undefined) return read(basic);
   const { spec, table } = await read({ ...basic, columnEncoding: 'extended' });
   const isExtendedTable = table.schema?.columns.some(isExtended) === true;
   if (isExtendedTable && !('digests' in table) && suggestArchitecture(table).architecture) return { spec, table };
-  if (!isExtendedTable && columnEncoding === undefined) return { spec: basic, table };
+  if (!isExtendedTable && columnEncoding === undefined) return { spec: { ...spec, columnEncoding }, table };
   table.close();
   if (columnEncoding === 'extended') throw notExtended(flags);
   return read(basic);

@@ -8,6 +8,7 @@ import { plural } from '../../client/numbers.ts';
 import { given, quoted } from '../../client/repeated-flags.ts';
 import { servedEvaluation, servedInputs } from '../../client/train/ask-validators.ts';
 import { changeData, createModel, type WrittenModel } from '../../client/train/write-model.ts';
+import { readChatTemplate } from '../data/chat-template.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { yamlText } from '../render/yaml.ts';
@@ -49,6 +50,7 @@ export interface TrainFlags extends InspectFlags, LoraFlags, ClassWeightFlags, C
 interface Settings extends TrainFlags {
   readonly name: string;
   readonly endpoint: string | undefined;
+  readonly localAdapter?: { readonly folder: string | undefined; readonly packed: Prepared['packed'] };
   /** What is read and sent: `file`, or a folder with it and the test file. */
   readonly path: string;
 }
@@ -64,11 +66,18 @@ interface Run extends Prepared {
 export async function train(flags: TrainFlags, io: Io): Promise<void> {
   try {
     const name = await checkArguments(flags, io);
-    const ofAdapter =
+    const adapter =
       flags.adapter === undefined
-        ? {}
-        : await (await import('../train/adapter.ts')).adapterDefaults(flags.adapter, flags, io);
-    const settings = { ...ofAdapter, ...flags, name, endpoint: io.env.HF_ENDPOINT || undefined };
+        ? undefined
+        : await (await import('../train/adapter.ts')).openAdapter(flags.adapter, flags, io);
+    const settings = {
+      ...flags,
+      ...adapter?.flags,
+      ...(flags.chatTemplate !== undefined && { chatTemplate: await readChatTemplate(flags.chatTemplate, io) }),
+      ...(adapter?.packed && { localAdapter: { folder: flags.adapter, packed: adapter.packed } }),
+      name,
+      endpoint: io.env.HF_ENDPOINT || undefined,
+    };
     const act = flags.dryRun === true ? printModel : trainModel;
     await withTestFile(flags, io.folder, (path) => act({ ...settings, path }, io));
   } catch (error) {
@@ -99,6 +108,7 @@ async function printModel(settings: Settings, io: Io): Promise<void> {
     'murmur train',
     quoted(settings.testFile === undefined ? packed.source.file : basename(settings.file)),
     ...given('--test-file', settings.testFile && basename(settings.testFile)),
+    ...given('--adapter', settings.localAdapter?.folder),
     '--name',
     settings.name,
     ...given('-n', settings.namespace),
@@ -132,6 +142,7 @@ async function trainModel(settings: Settings, io: Io): Promise<void> {
   // Ctrl-C does not abort this connection, so that a write is finished and can be undone.
   await withConnection(cluster.flags, { ...io, signal: new AbortController().signal }, async (connection) => {
     const written = await writeModel(connection, run, io);
+    if (settings.localAdapter) await sendData(connection, written, settings.localAdapter.packed, io);
     await timed('upload', sendData(connection, written, run.packed, io));
     if (settings.workers)
       detail(

@@ -18,8 +18,13 @@ process.exit();
 
 async function run(): Promise<unknown> {
   const model = await openDecoder(await openCheckpoint(base.folder));
-  if (backend === 'vllm')
-    return send({ device: 'the sidecar', results: { adapter: await measureVllm(vllm, base, model) } });
+  if (backend === 'vllm') {
+    const [workload = 'adapter'] = workloads;
+    const measuring = measureVllm(vllm, base, model, workload === 'int8' ? workload : undefined);
+    // If only quantized weights fail, the finding must name them.
+    const result = await (workload === 'int8' ? measuring.catch(errorMessage) : measuring);
+    return send({ device: 'the sidecar', results: { [workload]: result } });
+  }
   const executor = await loadExecutor();
   await send({ device: executor.device?.name ?? 'CUDA', isGpu: executor.name !== 'webgpu-software' });
   for (const workload of workloads) {

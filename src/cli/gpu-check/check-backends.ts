@@ -30,7 +30,10 @@ const BUILT_IN: Plan = [
   { backend: 'webgpu', workloads: ['float32', 'int8', 'int4', 'LoRA'] },
   { backend: 'tensorflow-gpu', workloads: ['float32', 'LoRA'] },
 ];
-const SIDECAR: Plan = [{ backend: 'vllm', workloads: ['adapter'] }];
+const SIDECAR: Plan = [
+  { backend: 'vllm', workloads: ['adapter'] },
+  { backend: 'vllm', workloads: ['int8'] },
+];
 
 /** Compares the GPU backends of this machine with its CPU. */
 export async function checkBackends({ model, vllm }: CheckOptions, io: ClientIo): Promise<readonly Finding[]> {

@@ -9,13 +9,18 @@ import type { DecoderModel } from '../../ml/pretrained/index.ts';
 import type { Measured } from './compare.ts';
 import { adapterOf, LORA, PROMPT_TOKENS, TOKENS } from './workloads.ts';
 
-/** Takes a validator's way: starts vLLM, loads an adapter while it runs, and generates. @throws Error with the cause */
-export async function measureVllm(folder: string, base: BaseModel, model: DecoderModel): Promise<Measured> {
+/** Takes a validator's way: starts vLLM, loads an adapter while it runs unless it quantizes, and generates. @throws Error with the cause */
+export async function measureVllm(
+  folder: string,
+  base: BaseModel,
+  model: DecoderModel,
+  quantize?: 'int8',
+): Promise<Measured> {
   const files = readdirSync(base.folder).flatMap((path) => {
     const file = statSync(join(base.folder, path));
     return file.isFile() ? { path, bytes: file.size, digest: '' } : [];
   });
-  const use = { base: { ...base, files }, output: 'text', lora: LORA } as const;
+  const use = { base: { ...base, files }, output: 'text', quantize, lora: quantize ? undefined : LORA } as const;
   const sidecar = new Sidecar({ folder, pod: hostname(), disk: realDisk, clock, log: silent });
   const { signal } = new AbortController();
   while (sidecar.runningFor(use) === undefined) {
@@ -27,7 +32,7 @@ export async function measureVllm(folder: string, base: BaseModel, model: Decode
   const engine = new VllmEngine({ cache, sidecar, clock, whyRefused: () => undefined, isWanted: () => true });
   // Only this much of a description goes into the files of an adapter.
   const description = { task: 'generation', architecture: { pretrained: { lora: LORA } } } as ModelDescription;
-  const predictor = engine.predictor(use, { description, tensors: adapterOf(model) });
+  const predictor = engine.predictor(use, quantize ? undefined : { description, tensors: adapterOf(model) });
   const generate = (tokens: readonly number[], more: object): Promise<CompletionPiece> =>
     predictor.generate({ prompt: { tokens }, sampling: { temperature: 0, seed: 0, ...more } }, () => undefined, {});
   const { promptLogprobs = [] } = await generate(TOKENS, { maxTokens: 1, logprobs: 0, scoresPrompt: true });

@@ -47,11 +47,11 @@ export async function suggestSpec(flags: InspectFlags, io: Io) {
     const { schema, architecture, warnings } = suggestSchema(table, false, 0);
     io.note(`${flags.file}: ${taskText(found)}`);
     for (const note of [...found.notes, ...warnings]) io.note(`! ${printable(note)}`);
-    const { label, missing, missingValues, columnEncoding } = data;
+    const { label, missing, missingValues, columnEncoding, classLabels } = data;
     const split = splitWay && splitFieldsOf(splitWay);
     return {
       ...defined({ task, architecture }),
-      data: defined({ partition: 'own', label, missing, missingValues, columnEncoding, split, schema }),
+      data: defined({ partition: 'own', label, missing, missingValues, columnEncoding, classLabels, split, schema }),
       learning: { pace: 'adaptive', earlyStopping: earlyStoppingOf(found) },
     };
   } finally {

@@ -1,5 +1,5 @@
 /** Makes a first agreement, or a successor, from what an administrator asks for. Pure. */
-import { ModelSpec, specWarnings } from '../../api/index.ts';
+import { ModelSpec, signedSpecWarnings } from '../../api/index.ts';
 import { usageError } from '../../client/errors.ts';
 import { FULL_FACTOR, isRecord } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
@@ -130,7 +130,7 @@ export function modelOf(
   }
   const { spec, removed } = agreedSpecOf(given);
   const local = removed.filter((field) => field !== 'network');
-  const warnings = specWarnings(ModelSpec.parse(given), { written: given }).map((one) => `Model ${name}: ${one}`);
+  const warnings = signedSpecWarnings(ModelSpec.parse(given), { written: given }).map((one) => `Model ${name}: ${one}`);
   const uid = draft?.models.find((one) => one.name === name)?.uid;
   const isKept = uid !== undefined && changeProblems({ uid, name, spec }, draft).length === 0;
   return {

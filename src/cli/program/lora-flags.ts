@@ -12,7 +12,8 @@ function readRate(text: string): string {
 export const withLora = (command: Command): Command =>
   command
     .optionsGroup('Fine-tuning with LoRA:')
-    .option('--adapter <repository>', 'adapter of peft to start from; it gives the base, rank, alpha and modules')
+    .option('--adapter <name>', 'repository or folder of peft to start from; it gives base, rank and modules')
+    .option('--chat-template <file>', 'Jinja template for chats (default: that of the base)')
     .option('--rank <rank>', 'rank of the adapter (default: 8)', readCount)
     .option('--alpha <alpha>', 'the adapter is scaled by alpha / rank (default: twice the rank)', readCount)
     .option('--target-modules <names>', 'linear layers to adapt, or all-linear (default: as in peft)', readNames)

@@ -108,6 +108,7 @@ export function addData(program: Command, io: Io): void {
       ).choices(['classification', 'regression', 'generation']),
     )
     .option('--base <model>', 'language model whose tokens are shown: a name on the hub, or a folder')
+    .option('--chat-template <file>', 'Jinja template for chats (default: that of the base)')
     .option(
       '--max-length <tokens>',
       'length of a row of a language model (default: 512 for chats, 128 for texts)',

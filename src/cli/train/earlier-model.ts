@@ -44,6 +44,8 @@ export function specToContinue(model: Model, flags: Flags): TrainingSpec {
   const way = splitWayOf(spec.data.split);
   if (!fitsFlags(way, flags))
     throw nameTaken(model, `holds out ${heldOutText(way)}. Another split would hold out rows that it was trained on.`);
+  if (flags.chatTemplate !== undefined && flags.chatTemplate !== spec.architecture.pretrained?.chatTemplate)
+    throw nameTaken(model, 'has another chat template.');
   const fixed = [
     ['--task', flags.task, spec.task ?? 'classification'],
     ['--base', flags.base, spec.architecture.pretrained?.hub],

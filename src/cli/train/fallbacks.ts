@@ -59,6 +59,12 @@ const refuseWords: Rule = (field) =>
     `${upgradeFor(field)} Or train a new Model with --column-encoding basic.`,
   );
 
+const useClassNumbers: Rule = (field) => ({
+  flags: { classLabels: 'numbers' },
+  readsAgain: true,
+  note: `${whoHas(field, `no ${field.path}`)}: the classes are numbers, and not their names.`,
+});
+
 /** By the path of the field, in the order in which they are applied. */
 const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   ['data.split.group', refuseSplit],
@@ -67,6 +73,7 @@ const RULES: ReadonlyMap<string, Rule> = new Map<string, Rule>([
   ['serving.gate', (field) => ({ flags: { gate: false }, note: noGateNote(field) })],
   ['data.columnEncoding', useBasicEncoding],
   ['data.words', refuseWords],
+  ['data.classLabels', useClassNumbers],
 ]);
 
 /** For a field without a rule. */

@@ -26,6 +26,8 @@ const SHOWN_NAMES = 6;
 
 export interface InspectFlags extends ReadingFlags, HeldOutFlags {
   readonly keep?: readonly string[];
+  /** No flag sets it. It is for validators that know no `data.classLabels`. */
+  readonly classLabels?: 'numbers';
 }
 
 /** Its `data` also has the fields that flags have set. */
@@ -52,7 +54,9 @@ export async function inspectFile(
   const ignore = fields.ignore && [...new Set([...(earlier?.data.ignore ?? []), ...fields.ignore])];
   const given = defined({ ...fields, ignore, format: format === 'auto' ? undefined : format });
   const spec = {
-    ...(earlier ? tableSpecOf(earlier.data, earlier.task ?? 'classification') : { task, format, columnEncoding }),
+    ...(earlier
+      ? tableSpecOf(earlier.data, earlier.task ?? 'classification')
+      : { task, format, columnEncoding, classLabels: flags.classLabels }),
     ...given,
   };
   const options = {

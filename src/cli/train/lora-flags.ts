@@ -2,7 +2,11 @@
 import { fieldAt, withValue } from '../../api/index.ts';
 
 export interface LoraFlags {
-  readonly adapter?: string;
+  readonly adapter?: string | undefined;
+  /** The CID that takes the place of `adapter`, if that is a folder. */
+  readonly adapterUpload?: string;
+  /** On the command line it is a file, and afterwards the text of that. */
+  readonly chatTemplate?: string;
   readonly rank?: number;
   readonly alpha?: number;
   readonly targetModules?: readonly string[];
@@ -19,6 +23,8 @@ export interface LoraFlags {
 
 const FIELDS: Readonly<Record<keyof LoraFlags, string>> = {
   adapter: 'architecture.pretrained.adapter.hub',
+  adapterUpload: 'architecture.pretrained.adapter.upload.cid',
+  chatTemplate: 'architecture.pretrained.chatTemplate',
   rank: 'architecture.pretrained.lora.rank',
   alpha: 'architecture.pretrained.lora.alpha',
   targetModules: 'architecture.pretrained.lora.targetModules',
@@ -33,7 +39,8 @@ const FIELDS: Readonly<Record<keyof LoraFlags, string>> = {
   schedule: 'learning.optimizer.schedule',
 };
 
-const flagOf = (name: string): string => `--${name.replaceAll(/[A-Z]/g, '-$&').toLowerCase()}`;
+const flagOf = (name: string): string =>
+  name === 'adapterUpload' ? '--adapter' : `--${name.replaceAll(/[A-Z]/g, '-$&').toLowerCase()}`;
 
 /** The flags that are given. */
 export const loraFieldsOf = (flags: LoraFlags): readonly { flag: string; path: string; value: unknown }[] =>

@@ -12,7 +12,7 @@ const event = z.object({
   choices: z.array(
     z.object({
       text: z.string().optional(),
-      delta: z.object({ content: z.string().nullish() }).optional(),
+      delta: z.object({ content: z.string().nullish(), reasoning_content: z.string().optional() }).optional(),
       finish_reason: printableText(32).nullish(),
     }),
   ),
@@ -22,6 +22,8 @@ const coded = z.object({ error: z.object({ code: z.string() }) });
 
 export interface Completion {
   readonly text: string;
+  /** What the model has thought before it. */
+  readonly reasoning?: string | undefined;
   /** `stop`, or `length` if the text was cut off. */
   readonly finishReason?: string | undefined;
   readonly usage?: { readonly promptTokens: number; readonly completionTokens: number } | undefined;
@@ -33,6 +35,7 @@ export interface CompletionRequest {
   /** With `messages` or `prompt`. */
   readonly body: object;
   readonly onText: (text: string) => void;
+  readonly onThought?: (text: string) => void;
   readonly signal: AbortSignal;
 }
 
@@ -68,12 +71,16 @@ export async function streamCompletion(server: Server, request: CompletionReques
         usage,
       } = parsed;
       const text = choice?.delta?.content ?? choice?.text ?? '';
-      if (all.text.length + text.length > MAX_TEXT_LENGTH) throw new Error('its answer is too long');
+      const thought = choice?.delta?.reasoning_content ?? '';
+      const reasoning = (all.reasoning ?? '') + thought;
+      if (all.text.length + text.length + reasoning.length > MAX_TEXT_LENGTH) throw new Error('its answer is too long');
       all = {
         text: all.text + text,
+        ...(reasoning !== '' && { reasoning }),
         finishReason: choice?.finish_reason ?? all.finishReason,
         usage: usage ? { promptTokens: usage.prompt_tokens, completionTokens: usage.completion_tokens } : all.usage,
       };
+      if (thought !== '') request.onThought?.(thought);
       if (text !== '') onText(text);
     }
     throw new Error('the connection was closed');

@@ -125,8 +125,8 @@ function recordsFor(
   onNote: (note: string) => void,
 ): AsyncIterable<InputRecord> {
   const { model, input, options, keep, labelled } = question;
-  const { label, ignore, missing, missingValues, dialect } = model.spec.data ?? {};
-  const reading = { label, ignore, missing, dialect, sheet: options.sheet, keep, labelled, onNote };
+  const { label, ignore, missing, missingValues, dialect, classLabels } = model.spec.data ?? {};
+  const reading = { label, ignore, missing, dialect, classLabels, sheet: options.sheet, keep, labelled, onNote };
   return raw === undefined
     ? recordsOf(tableOf(question), inputs, reading)
     : rawRecords(input, { ...reading, ...raw, missingValues, columns: options.column });

@@ -1,4 +1,6 @@
 /** `murmur pull --merge`: a pulled adapter is added to the files of its base. */
+
+import { existsSync } from 'node:fs';
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { mergeAdapter, PretrainedError, readAdapter } from '../../ml/pretrained/index.ts';
@@ -24,6 +26,7 @@ export async function mergePulled(
   } catch (error) {
     throw error instanceof PretrainedError ? failed(error.message) : error;
   }
-  for (const name of task === 'generation' ? [] : HEAD_FILES) await cp(join(folder, name), join(base, name));
+  const template = ['chat_template.jinja'].filter((name) => existsSync(join(folder, name)));
+  for (const name of task === 'generation' ? template : HEAD_FILES) await cp(join(folder, name), join(base, name));
   return { name: 'merged.json', content: json({ namespace, model, adapter: version, signedBy }) };
 }

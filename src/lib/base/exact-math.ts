@@ -3,7 +3,7 @@
 
 /**
  * The version of the exact arithmetic. Raise it with every change that alters a bit of an exact step or answer; see docs/adr/0034. The
- * next one is 3, since receipts use 2 for this arithmetic with tokenization 2.
+ * next one is 4, since receipts use 2 and 3 for this arithmetic with later tokenizations.
  */
 export const ARITHMETIC = 1;
 

@@ -13,7 +13,9 @@ const HAS_CLEANUP = 2;
 const CLEANUP_MS = 5_000;
 
 /** What a Thread needs of a worker. */
-export type WorkerHandle = Pick<Worker, 'postMessage' | 'terminate'> & Pick<EventEmitter, 'on'>;
+export type WorkerHandle = Pick<Worker, 'postMessage' | 'terminate'> &
+  Partial<Pick<Worker, 'cpuUsage'>> &
+  Pick<EventEmitter, 'on'>;
 
 interface StartOptions {
   readonly name: string;

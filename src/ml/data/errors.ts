@@ -28,6 +28,16 @@ export class NoRowsError extends DataError {
   }
 }
 
+/** A column of a table has the files of images, and so is read in another way. */
+export class ImageColumnError extends DataError {
+  readonly column: string;
+
+  constructor(column: string, message: string) {
+    super('DataMalformed', message);
+    this.column = column;
+  }
+}
+
 /** The architecture or learning settings of a model cannot be used; `message` says why and what to do. */
 export class ModelError extends Error {
   override readonly name = 'ModelError';

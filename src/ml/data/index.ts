@@ -73,6 +73,7 @@ export { suggestSchema } from './suggest-schema.ts';
 export { asOwn, type DataSpec, ownSpec, type TableSpec, tableSpecOf } from './table-spec.ts';
 export { noOwnData, OWN_DATA, prepareData, readTable, type Tables } from './tables.ts';
 export { splitValuesOf } from './text/split-values.ts';
+export { UNUSED_CLASS_NAMES } from './typed/class-labels.ts';
 export { instanceRecords } from './unlabelled/instance-records.ts';
 export type { KeptCells } from './unlabelled/kept-cells.ts';
 export { type KnownLabelOptions, KnownLabels } from './unlabelled/known-labels.ts';

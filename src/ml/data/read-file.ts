@@ -2,11 +2,12 @@
 import { readIdx } from './arrays/idx.ts';
 import { readNpy, readNpz } from './arrays/npz.ts';
 import type { Dataset, ReadContext } from './dataset.ts';
-import { DataError } from './errors.ts';
+import { DataError, ImageColumnError } from './errors.ts';
 import { readArchivedTable } from './files/archived-table.ts';
 import { type ByteSource, diskSource, memorySource, watchedSource } from './files/byte-source.ts';
 import type { DataBytes, DataFile } from './files/data-file.ts';
 import { formatOf, isTable, type TableFormat, tableFormatOf } from './files/file-format.ts';
+import { withEmbeddedImages } from './images/embedded-images.ts';
 import { hasGivenFolders } from './images/given-folders.ts';
 import type { ImageSource } from './images/image-files.ts';
 import { givenPartsIn, noGivenSets } from './parts/given-parts.ts';
@@ -16,6 +17,7 @@ import type { TableSpec } from './table-spec.ts';
 import type { CellTable } from './text/cell-table.ts';
 import type { CsvOptions } from './text/csv.ts';
 import { readSeparateLabels } from './text/separate-labels.ts';
+import { namesClassesBy } from './typed/class-labels.ts';
 import { openTable } from './typed/open-table.ts';
 import { type IsIgnored, ignoring } from './typed/typed-table.ts';
 
@@ -36,12 +38,32 @@ export async function readFile<T extends Pick<Dataset, 'notes'>>(
   context: ReadContext,
   readers: FileReaders<T>,
 ): Promise<T> {
+  try {
+    return await readByFormat(file, name, spec, context, readers);
+  } catch (error) {
+    if (!(error instanceof ImageColumnError) || 'records' in file) throw error;
+    const source = 'folder' in file ? { ...file, name } : watchedSource(sourceOf(file, name), context.onProgress);
+    const parts = spec.splitWay?.kind === 'given' ? await givenPartsOf(file, name, spec, context) : undefined;
+    const options = { parts, isIgnored: ignoring(spec.ignore), namesClasses: namesClassesBy(spec) };
+    const images = await withEmbeddedImages(source, options, context);
+    if (images === undefined) throw error;
+    return readers.images(images, undefined);
+  }
+}
+
+async function readByFormat<T extends Pick<Dataset, 'notes'>>(
+  file: DataFile,
+  name: string,
+  spec: TableSpec,
+  context: ReadContext,
+  readers: FileReaders<T>,
+): Promise<T> {
   const { records, labels } = 'records' in file ? file : { records: file, labels: undefined };
   const labelFile = labels === undefined || 'folder' in labels ? undefined : labelsSource(labels, spec);
   const isUnused = readers.isIgnored ?? ignoring(spec.ignore);
   const isSplitColumn = ignoring([spec.splitWay?.column ?? []].flat());
   const isIgnored = (column: string): boolean => isUnused(column) && !isSplitColumn(column);
-  const options = { format: spec.format, dialect: spec.dialect, isIgnored };
+  const options = { format: spec.format, dialect: spec.dialect, isIgnored, namesClasses: namesClassesBy(spec) };
   const readParts = async (parts: TableParts): Promise<T> =>
     readers.table(await joinParts(parts, options), await tableSpec(spec, labelFile, context));
   if (spec.splitWay?.kind === 'given') {

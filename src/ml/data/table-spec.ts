@@ -24,6 +24,8 @@ export interface TableSpec
         | 'missingValues'
         | 'dialect'
         | 'columnEncoding'
+        | 'classLabels'
+        | 'tokenization'
       >
     > {
   /** Default: classification. */

@@ -20,6 +20,7 @@ export type {
   CompletionRequest,
   Engine,
   PretrainedPredictor,
+  PromptRequest,
   QueueState,
   RawInput,
   Repeatable,

@@ -2,7 +2,14 @@ import type { Lora, Pretrained } from '../../api/index.ts';
 import type { Tokenization } from '../../lib/base/index.ts';
 import type { BaseModel, ModelDescription, NamedTensor } from '../learning/index.ts';
 import type { EncoderBatch, Widths } from '../pipeline/index.ts';
-import type { ChatMessage, ChosenToken, GenerationStep, Sampling, ToolDefinition } from '../pretrained/index.ts';
+import type {
+  ChatMessage,
+  ChosenToken,
+  GenerationStep,
+  PromptOptions,
+  Sampling,
+  ToolDefinition,
+} from '../pretrained/index.ts';
 import type { ScopedTokens } from './scheduler/prefix-cache.ts';
 
 /** A way to compute pretrained models. Serving knows nothing else of them. */
@@ -32,6 +39,8 @@ export interface PretrainedPredictor {
     onPiece: (piece: CompletionPiece) => void,
     options: CallOptions,
   ): Promise<CompletionPiece>;
+  /** The tokens that a language model would read. */
+  tokenize(request: PromptRequest, options: CallOptions): Promise<Tokenized>;
   /** Frees the memory once the calls that were made before are answered. */
   unload(): void;
 }
@@ -58,6 +67,10 @@ export interface BaseUse {
   readonly copy?: number | undefined;
   /** Whether completions reuse what was computed for earlier ones. Models that differ in it still share the base. Default: true. */
   readonly hasPrefixCache?: boolean | undefined;
+  /** Replaces the template of the base. Models that differ in it, or in `learned`, share the base too. */
+  readonly chatTemplate?: string | undefined;
+  /** The tokenization with which the adapter was trained. Default: the current one. */
+  readonly learned?: Tokenization | undefined;
   /** The uid of a Model whose layers are in a pipeline. No weights are loaded for it. */
   readonly pipeline?: string | undefined;
   /** Whether a sidecar chooses the tokens. No weights are loaded for it either. */
@@ -81,13 +94,15 @@ export interface BaseInfo {
   readonly labels?: readonly string[] | undefined;
   /** Whether the chat template writes today's date into prompts. */
   readonly isChatDated?: boolean | undefined;
+  /** Whether a longer context would change the rotations of all positions. */
+  readonly hasLongRope?: boolean | undefined;
 }
 
 /** A text, a pair of texts, or the bytes of an image file. */
 export type RawInput = string | readonly [string, string] | Uint8Array;
 
 export interface Repeatable {
-  /** In the last result of exact work: the oldest tokenization that gives the same result. */
+  /** In the results of exact work: the oldest tokenization that gives the same result. */
   readonly tokenization?: Tokenization | undefined;
 }
 
@@ -102,11 +117,12 @@ export interface Encoded extends Repeatable {
 }
 
 export interface CompletionRequest {
-  readonly prompt:
-    | { readonly text: string }
+  readonly prompt: /** A bare text gets no special tokens around it. */
+    | { readonly text: string; readonly isBare?: boolean }
     | { readonly tokens: readonly number[] }
     | { readonly messages: readonly ChatMessage[] };
   readonly sampling: Sampling;
+  readonly template?: TemplateSettings | undefined;
   readonly tools?: Tools | undefined;
   /** The text of the answer is JSON that is valid by this JSON Schema. */
   readonly format?: { readonly schema: object } | undefined;
@@ -114,6 +130,21 @@ export interface CompletionRequest {
   readonly echo?: boolean | undefined;
   /** Only requests with the same salt share cached prefixes. */
   readonly cacheSalt?: string | undefined;
+}
+
+export type PromptRequest = Pick<CompletionRequest, 'prompt' | 'template' | 'tools' | 'format'>;
+
+/** How messages are rendered. */
+export interface TemplateSettings
+  extends Partial<Pick<PromptOptions, 'variables' | 'continues' | 'addGenerationPrompt'>> {
+  /** Whether the request is refused if the model cannot think. */
+  readonly needsThinking?: boolean;
+}
+
+export interface Tokenized {
+  readonly ids: readonly number[];
+  /** The bytes of each token. Each byte is one character. */
+  readonly pieces: readonly string[];
 }
 
 export interface Tools {
@@ -143,6 +174,7 @@ export interface QueueState {
 export type Work = Pick<CallOptions, 'tokenization'> &
   (
     | { readonly kind: 'load' }
+    | { readonly kind: 'tokenize'; readonly request: PromptRequest }
     | { readonly kind: 'encode'; readonly inputs: readonly RawInput[] }
     | { readonly kind: 'generate'; readonly request: CompletionRequest }
   );
@@ -153,6 +185,8 @@ export interface SampleRequest extends Pick<ScopedTokens, 'scope'> {
   readonly endTokens: readonly number[];
   /** In EBNF. */
   readonly grammar: string | undefined;
+  /** See Constraint. */
+  readonly hasSpecialTokens?: boolean | undefined;
 }
 
 /** More tokens of a completion. With `scoresPrompt`, those of the prompt come first. */

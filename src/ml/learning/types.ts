@@ -135,6 +135,8 @@ export interface ModelInput {
   /** Number of classes; 0 for regression. Releases up to 0.2.0 leave it out, since their specs state it. */
   readonly classes?: number | undefined;
   readonly targetScaling?: TargetScaling | undefined;
+  /** See ModelDescription. */
+  readonly tokenization?: 3 | undefined;
 }
 
 /** Additional rows to train on, such as those of users. Not scaled, as in the data file. */

@@ -19,6 +19,8 @@ export interface ModelDescription {
   readonly encoding?: Encoding;
   readonly schema?: TableSchema;
   readonly targetScaling?: TargetScaling;
+  /** With which a language model was trained, and so is served. Default: 2. */
+  readonly tokenization?: 3;
   /** The columns of `data.text`. Their cells are joined with line breaks. */
   readonly text?: readonly string[];
 }

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import type { ModelSpec } from '../../api/index.ts';
 import type { Checkpoint } from './checkpoint/index.ts';
 import { missingTokenizer } from './checkpoint/tokenizer.ts';
+import { syntaxErrorIn } from './decoder/limited-template.ts';
 import { architectureOf, DECODER_FAMILIES } from './decoder/open-decoder.ts';
 import { checkEncoder, ENCODER_FAMILIES } from './encoder/open-encoder.ts';
 import type { EncoderModel } from './encoder/types.ts';
@@ -38,7 +39,10 @@ export async function checkSettings(checkpoint: Checkpoint, spec: Spec): Promise
   );
 }
 
-async function checkDecoderFits(checkpoint: Checkpoint, { task = 'classification' }: Spec): Promise<void> {
+async function checkDecoderFits(
+  checkpoint: Checkpoint,
+  { task = 'classification', architecture }: Spec,
+): Promise<void> {
   if (task !== 'generation') {
     throw refusal(
       `A ${checkpoint.family} model generates text, and cannot be used for ${task}. ` +
@@ -46,6 +50,12 @@ async function checkDecoderFits(checkpoint: Checkpoint, { task = 'classification
     );
   }
   architectureOf(checkpoint, Math);
+  const template = architecture.pretrained?.chatTemplate;
+  const fault = template && (await syntaxErrorIn(template));
+  if (fault)
+    throw refusal(
+      `architecture.pretrained.chatTemplate is not valid Jinja (${fault}). Create the Model again with a corrected one.`,
+    );
   const { architectures, tie_word_embeddings: isTied } = checkpoint.config(headSchema);
   const saved = architectures?.[0] ?? '';
   // A model without any head can still generate if its embeddings serve as one.

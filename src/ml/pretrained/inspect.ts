@@ -48,7 +48,7 @@ async function inspectDecoder(checkpoint: Checkpoint, { architecture }: Spec): P
     layerBytes: blocks / layers,
     headBytes: matrixBytes(g.build({ all: logits(hidden) })) - blocks,
   };
-  const hasTemplate = (await chatTemplateOf(checkpoint)) !== undefined;
+  const hasTemplate = (architecture.pretrained?.chatTemplate ?? (await chatTemplateOf(checkpoint))) !== undefined;
   return { modality: 'text', dimensions: model.hiddenSize, sizes, ...(hasTemplate && { chat: true }) };
 }
 

@@ -5,6 +5,7 @@ import type { CharterModel } from '../../network/membership/index.ts';
 import { errorAnswer } from './answers.ts';
 import { checkApiKey } from './api-key.ts';
 import { bodyText } from './body-text.ts';
+import { admitOrigin } from './browsers.ts';
 import type { Drain } from './drain.ts';
 import type { Answer, Call } from './types.ts';
 import { openAiModelOf } from './verbs.ts';
@@ -17,6 +18,8 @@ const RETRY_AFTER_SECONDS = 2;
 
 export interface RoutesOptions {
   readonly model: (name: string) => CharterModel | undefined;
+  /** All models, to find the origins that any of them admits. Default: none. */
+  readonly models?: () => readonly CharterModel[];
   readonly answer: (model: CharterModel, call: Call) => Promise<Answer>;
   readonly drain: Pick<Drain, 'begin' | 'isDraining'>;
   /** Called after each answer to a request for predictions. `model` is empty if there is no such model. */
@@ -92,6 +95,11 @@ export function servePredictions(server: FastifyInstance, options: RoutesOptions
 
   server.register(async (http) => {
     prepareScope(http, drain);
+    http.addHook('onRequest', (request: Request, reply, done) => {
+      const model = find(splitName(targetOf(request).name).name);
+      admitOrigin(reply, model === undefined ? (options.models?.() ?? []) : [model]);
+      done();
+    });
     for (const path of ['/v1/models/:name', '/v1/models/:name/versions/:version']) {
       http.get(path, get('status'));
       http.get(`${path}/metadata`, get('metadata'));

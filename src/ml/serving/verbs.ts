@@ -1,16 +1,30 @@
 import type { CharterModel } from '../../network/membership/index.ts';
 
-export type OpenAiVerb = 'embeddings' | 'completions' | 'chat' | 'rerank';
+export type OpenAiVerb = 'embeddings' | 'completions' | 'chat' | 'rerank' | 'tokenize' | 'detokenize';
 
 export const OPENAI_PATHS: ReadonlyMap<OpenAiVerb, string> = new Map([
   ['embeddings', '/v1/embeddings'],
   ['completions', '/v1/completions'],
   ['chat', '/v1/chat/completions'],
   ['rerank', '/v1/rerank'],
+  ['tokenize', '/tokenize'],
+  ['detokenize', '/detokenize'],
 ]);
 
-export const VERBS = ['predict', 'metadata', 'status', 'embeddings', 'completions', 'chat', 'rerank'] as const;
+export const VERBS = [
+  'predict',
+  'metadata',
+  'status',
+  'embeddings',
+  'completions',
+  'chat',
+  'rerank',
+  'tokenize',
+  'detokenize',
+] as const;
 export type Verb = (typeof VERBS)[number];
+
+export const isAboutTokens = (verb: Verb): boolean => verb === 'tokenize' || verb === 'detokenize';
 
 /** Why a model does not take a verb, with the route that it does take; undefined if it does. */
 export function wrongRoute(model: CharterModel, verb: Verb, needsReceipt = false): string | undefined {
@@ -20,6 +34,7 @@ export function wrongRoute(model: CharterModel, verb: Verb, needsReceipt = false
   if (verb === 'rerank') return cannotRerank(model, needsReceipt);
   const { name, spec } = model;
   const { task = 'classification' } = spec;
+  if (task === 'generation' && isAboutTokens(verb)) return undefined;
   const verbs: readonly OpenAiVerb[] =
     task === 'embedding' ? ['embeddings'] : task === 'generation' ? ['chat', 'completions'] : [];
   if (verb === 'predict' ? verbs.length === 0 : verbs.includes(verb)) return undefined;

@@ -50,7 +50,7 @@ export const arithmeticOf = (tokenization: Tokenization): number => ARITHMETIC +
 
 /** The tokenization with which an answer is repeated; undefined if this release does not have its arithmetic. */
 export const tokenizationOf = ({ arithmetic }: Pick<Receipt, 'arithmetic'>): Tokenization | undefined =>
-  ([1, 2] as const).find((one) => arithmeticOf(one) === arithmetic);
+  ([1, 2, 3] as const).find((one) => arithmeticOf(one) === arithmetic);
 
 /** The digest of the body of a request or response. Texts count as UTF-8. */
 export const bodyDigest = (body: string | Uint8Array): string => createHash('sha256').update(body).digest('hex');

@@ -31,10 +31,24 @@ export function defaultVersionOf({ status }: Model, remembered?: string): Defaul
  */
 export function effectiveSpec(model: Model, defaultVersion: DefaultVersion = defaultVersionOf(model)): ModelSpec {
   const { suspend: _, ...complete } = withVersionCids(completeSpec(model.spec, originOf(model)), model.status);
-  const spec = isSuspended(model) ? { ...complete, suspend: true } : complete;
+  const spec = withTokenization(isSuspended(model) ? { ...complete, suspend: true } : complete, model);
   // Whoever sets a gate wants certified versions to answer.
   if (spec.serving?.version !== undefined || (defaultVersion === 'latest' && !spec.serving?.gate)) return spec;
   return { ...spec, serving: { ...spec.serving, version: 'best' } };
+}
+
+/** Whether the operator chooses `data.tokenization`. All owners of a signed Model need the same, and a restored adapter keeps its own. */
+export const getsTokenization = (model: Model): boolean =>
+  model.spec.task === 'generation' &&
+  model.spec.data !== undefined &&
+  model.spec.architecture.from === undefined &&
+  !isSigned(model);
+
+function withTokenization(spec: ModelSpec, model: Model): ModelSpec {
+  const tokenization = getsTokenization(model) ? model.status?.pretrained?.tokenization : undefined;
+  return tokenization === undefined || spec.data === undefined
+    ? spec
+    : { ...spec, data: { tokenization, ...spec.data } };
 }
 
 /** Validators cannot run a model that only a team's own code knows. It has no Service and no condition Serving. */

@@ -3,6 +3,7 @@ import path from 'node:path';
 import type { AdapterPin } from '../../api/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
 import { namesIn } from '../../lib/disk/index.ts';
+import type { OpenUpload } from '../../ml/data/index.ts';
 import { grantsOf, hubFetcher } from '../../ml/downloads/index.ts';
 import { filesBytes, type HubFetch, servedLora } from '../../ml/pretrained/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
@@ -27,6 +28,7 @@ export interface AdaptersComponents
     ValidatorContext,
     'options' | 'world' | 'log' | 'state' | 'overlay' | 'charter' | 'roster' | 'limitsOf' | 'events'
   > {
+  readonly uploads?: OpenUpload | undefined;
   readonly bases: BaseSource;
 }
 
@@ -56,7 +58,7 @@ export function buildAdapters(components: AdaptersComponents, opened: AsyncDispo
         const reach = reachOf(components.charter(), uid, components.limitsOf(uid));
         const fetch: HubFetch = (url, request) => hubs.fetch(url, request, reach);
         return [
-          adapterSourceOf(pretrainedOf(uid) ?? {}, options.mounts, fetch, grantsOf(options, reach)),
+          adapterSourceOf(pretrainedOf(uid) ?? {}, options.mounts, fetch, grantsOf(options, reach), components.uploads),
           ...roster.withServers.peers().map((peer) => peerSource(overlay, peer, pin)),
         ];
       },

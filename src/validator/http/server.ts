@@ -2,6 +2,9 @@ import type { FastifyInstance } from 'fastify';
 import type { Registry } from 'prom-client';
 import { z } from 'zod';
 import {
+  admitOrigin,
+  answerPreflights,
+  namesOrigin,
   noSuchModel,
   type OpenAiRoutesOptions,
   openAiModelOf,
@@ -37,6 +40,7 @@ const CertificateQuery = z.object({ version: z.string().max(128).optional() });
  */
 export function createHttp(options: HttpOptions): FastifyInstance {
   const http = createServer();
+  answerPreflights(http, () => options.serving.models?.() ?? []);
   serveState(http, options);
   serveCatalog(http, options);
   serveHistory(http, options.history);
@@ -62,6 +66,10 @@ function serveCatalog(http: FastifyInstance, { catalog, serving }: HttpOptions):
   http.get('/v1/models', async (request, reply) => {
     const query = SearchQuery.safeParse(request.query);
     if (!query.success) return refuse(reply, 400, 'q must be one text of at most 256 characters.');
+    // A page learns only the names of the models that admit it.
+    const admitting = serving.models?.().filter((model) => namesOrigin(model, request)) ?? [];
+    if (admitOrigin(reply, admitting))
+      return { object: 'list', data: admitting.map(({ name }) => openAiModelOf(name)) };
     const models = catalog.find(query.data.q);
     const pretrained = models.filter(({ name }) => serving.model(name)?.spec.architecture.pretrained !== undefined);
     return { models, object: 'list', data: pretrained.map(({ name }) => openAiModelOf(name)) };

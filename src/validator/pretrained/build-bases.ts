@@ -1,5 +1,6 @@
 import path from 'node:path';
 import { checksumKey } from '../../lib/disk/index.ts';
+import type { OpenUpload } from '../../ml/data/index.ts';
 import { grantsOf, hubFetcher } from '../../ml/downloads/index.ts';
 import type { HubFetch } from '../../ml/pretrained/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
@@ -31,7 +32,9 @@ export interface BasesComponents
       | 'metrics'
       | 'events'
     >,
-    Pick<BasesOptions, 'fetcher' | 'stagesOf'> {}
+    Pick<BasesOptions, 'fetcher' | 'stagesOf'> {
+  readonly uploads?: OpenUpload | undefined;
+}
 
 /** Gets and keeps the files of the pretrained models that the charter names. */
 export function buildBases(components: BasesComponents, opened: AsyncDisposableStack): Bases {
@@ -80,7 +83,7 @@ export function buildBases(components: BasesComponents, opened: AsyncDisposableS
       const fetch: HubFetch = (url, request) => hubs.fetch(url, request, reach);
       return limits
         ? limitedSourceOf(pretrained, options.mounts, fetch, limits, options.env)
-        : sourceOf(pretrained, options.mounts, fetch, grantsOf(options, reach));
+        : sourceOf(pretrained, options.mounts, fetch, grantsOf(options, reach), components.uploads);
     },
     onReceived: (source, bytes) => metrics.pretrainedDownloadBytes.inc({ source }, bytes),
     onChange: () => events.emit('news'),

@@ -1,6 +1,7 @@
 import path from 'node:path';
 import type { Pretrained } from '../../api/index.ts';
 import { systemClock } from '../../lib/base/index.ts';
+import type { OpenUpload } from '../../ml/data/index.ts';
 import { type Environment, type Grants, grantsOf, hubAccess } from '../../ml/downloads/index.ts';
 import {
   checkBaseName,
@@ -14,6 +15,7 @@ import {
   pinAdapter,
 } from '../../ml/pretrained/index.ts';
 import type { ModelLimits } from '../model-limits.ts';
+import { uploadedAdapter } from './uploaded-adapter.ts';
 
 /**
  * The source of a job's pretrained model, which keeps to the limits of jobs. A job cannot name a mirror, so the owner does, in `HF_ENDPOINT`.
@@ -49,6 +51,7 @@ export function sourceOf(
   mounts: string,
   fetch: HubFetch,
   grants: Grants = grantsOf({ mounts }),
+  uploads?: OpenUpload,
 ): PretrainedSource {
   const { hub: repository = '', claim, revision, adapter } = pretrained;
   const source =
@@ -59,7 +62,10 @@ export function sourceOf(
   return {
     ...source,
     async pin(options) {
-      const { pin, config } = await pinAdapter(adapterSourceOf(pretrained, mounts, fetch, grants), options.signal);
+      const { pin, config } = await pinAdapter(
+        adapterSourceOf(pretrained, mounts, fetch, grants, uploads),
+        options.signal,
+      );
       if (adapter.ignoreBaseName !== true) checkBaseName(config, pretrained.hub);
       return { ...(await source.pin(options)), adapter: pin };
     },
@@ -72,8 +78,10 @@ export function adapterSourceOf(
   mounts: string,
   fetch: HubFetch,
   grants: Grants,
+  uploads?: OpenUpload,
 ): PretrainedSource {
-  const { hub = '', claim, revision } = pretrained.adapter ?? {};
+  const { hub = '', claim, revision, upload } = pretrained.adapter ?? {};
+  if (upload !== undefined) return uploadedAdapter(upload.cid, uploads);
   if (claim !== undefined) {
     const options = { choose: chooseAdapterFiles, field: 'architecture.pretrained.adapter.claim' };
     return claimSource(path.join(mounts, 'claim', claim.claimName), claim, options);

@@ -110,6 +110,8 @@ export function buildServing(components: ServingComponents): Serving {
     overlay,
     peers,
     isForeign: (peer) => topology().ownerOf(peer) !== undefined,
+    // Both came with release 0.5.0.
+    tokenizes: (peer) => neighbours.report(peer)?.keepsHistory === true,
     signerOf: (peer) => receipts.signerOf(peer),
     reportOf,
     store: stored,
@@ -192,6 +194,7 @@ export function buildServing(components: ServingComponents): Serving {
     server,
     forwarder,
     api: {
+      models,
       model: (name) => models().find((model) => model.name === name),
       answer: (model, call) => demand.answer(model, call),
       drain,

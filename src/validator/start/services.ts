@@ -94,8 +94,9 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
   const stored = buildStoredVersions({ ...context, chunks, gone });
   const inventory = buildInventory({ ...context, chunks, stored, gone });
   const stagesOf: BasesOptions['stagesOf'] = (model) => stagesOn(charter(), model, overlay.peerId);
-  const bases = buildBases({ ...context, fetcher: chunks.fetcher, stagesOf }, opened);
-  const adapters = buildAdapters({ ...context, bases }, opened);
+  const uploads = role.trains ? await buildUploads(context, opened) : undefined;
+  const bases = buildBases({ ...context, fetcher: chunks.fetcher, stagesOf, uploads: uploads?.open }, opened);
+  const adapters = buildAdapters({ ...context, bases, uploads: uploads?.open }, opened);
   const replicas = buildReplicas({ ...context, chunks, stored, bases });
 
   // Votes and training.
@@ -104,7 +105,6 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
   const isDone = (uid: string): boolean => learning?.isDone(uid) === true;
   const hasStopped = (uid: string): boolean => learning?.hasStopped(uid) === true;
   const versions = buildVersions({ ...context, chunks, stored, tasks, voting, votingSets, hasStopped });
-  const uploads = role.trains ? await buildUploads(context, opened) : undefined;
   const embeddings = role.trains ? buildEmbeddings(context) : undefined;
   const learning =
     uploads &&

@@ -24,6 +24,7 @@ export function wantedUploads({ members, models }: Charter, self: string): reado
   return models.flatMap(({ uid, spec, configMapCid }) => {
     const named = [
       ['validators', sharedUploadOf(spec)],
+      ['validators', spec.architecture.pretrained?.adapter?.upload?.cid],
       ['operator', configMapCid],
       ['client', ownFileOf(spec.data, member.name)?.cid],
     ] as const;

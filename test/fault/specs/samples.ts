@@ -104,6 +104,8 @@ const PRETRAINED: Readonly<Record<string, Sample>> = {
   'adapter.ignoreBaseName': { valid: [true], alongside: withAdapter },
   'adapter.claim.claimName': { valid: [BROUGHT.claim], nonsense: [NOTHING, 'a b'], alongside: withAdapterFolder },
   'adapter.claim.path': { valid: ['adapters/owls'], nonsense: ['../up', '/abs'], alongside: withAdapterFolder },
+  'adapter.upload.cid': { valid: [CID], nonsense: ['owls'], alongside: withLora },
+  chatTemplate: { valid: ['{{ messages[0].content }}'], nonsense: [''], alongside: withChats },
   'lora.alpha': { valid: [32], alongside: withLora },
   'lora.targetModules': { valid: [['query', 'value']], nonsense: [[], ['']], alongside: withLora },
 };
@@ -439,6 +441,8 @@ const LISTED: Readonly<Record<string, Sample>> = {
   'Model.learning.optimizer.learningRate': decimalText,
   'Model.learning.optimizer.maxVelocity': { valid: ['0.5', '1000'], nonsense: ['0', '-1', ''] },
   'Model.learning.optimizer.momentum': { valid: ['0', '0.9'], nonsense: ['1', '0,9', ''] },
+  'Model.data.tokenization': { valid: [2, 3], nonsense: [1, 4], alongside: withChats },
+  'Model.serving.allowedOrigins': { valid: [['https://chat.example']], nonsense: [['*'], ['chat.example']] },
   'Model.learning.epochs': { valid: [1], alongside: withChats },
   'Model.learning.gradientAccumulationSteps': { valid: [4], alongside: withChats },
   'Model.learning.optimizer.warmupSteps': { valid: [10], alongside: withChats },

@@ -22,6 +22,7 @@ const USES: Readonly<Record<FeatureName, Values>> = {
   audits: { 'learning.audit': {} },
   lora: LORA,
   adapter: { ...LORA, 'architecture.pretrained.adapter.hub': 'birds/owls' },
+  template: { ...LORA, 'architecture.pretrained.chatTemplate': '{{ messages[0].content }}' },
   restore: { 'architecture.from': { url: 'https://models.test/manifest.cbor', sha256: 'a'.repeat(64) } },
   pipeline: { ...LORA, pipeline: {} },
   quantization: { ...BASE, 'architecture.pretrained.quantize': 'int8' },
@@ -67,7 +68,9 @@ describe('the matrix of features', () => {
   test('refuses the pairs that release 0.3.0 refuses, except for LoRA with privacy', () => {
     const released = cells.filter(
       (cell) =>
-        !cell.some((name) => ['pace', 'rounds', 'trainers', 'adapter', 'workers', 'resume', 'code'].includes(name)),
+        !cell.some((name) =>
+          ['pace', 'rounds', 'trainers', 'adapter', 'template', 'workers', 'resume', 'code'].includes(name),
+        ),
     );
     expect(released.filter((cell) => refusals(cell).length > 0).map(String)).toEqual([
       ...['privacy,pipeline', 'privacy,job', 'audits,pipeline'],

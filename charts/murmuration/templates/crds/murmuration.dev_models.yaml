@@ -353,6 +353,11 @@ spec:
                           enum:
                             - int8
                             - int4
+                        chatTemplate:
+                          description: "For task: generation. A chat template in Jinja, for training and serving. Default: that of the model."
+                          type: string
+                          minLength: 1
+                          maxLength: 32768
                         lora:
                           description: Trains LoRA adapters. Without it, only a head is trained on frozen embeddings.
                           type: object
@@ -425,12 +430,25 @@ spec:
                                       message: architecture.pretrained.adapter.claim.path must be the path of a file within the volume, such as "adapters/support".
                               required:
                                 - claimName
+                            upload:
+                              description: A folder that murmur train --adapter sends to the validators.
+                              type: object
+                              properties:
+                                cid:
+                                  type: string
+                                  maxLength: 59
+                                  x-kubernetes-validations:
+                                    - rule: self.matches(r'^bafyrei[a-h][a-z2-7]{50}[aeimquy4]$')
+                                      message: architecture.pretrained.adapter.upload.cid must be the CID that murmur train --dry-run prints.
+                                  description: CID of its two files.
+                              required:
+                                - cid
                             ignoreBaseName:
                               description: "true: accepts an adapter that names another base, such as a renamed copy. Shapes must still fit. Default: false."
                               type: boolean
                           x-kubernetes-validations:
-                            - rule: "(has(self.hub) ? 1 : 0) + (has(self.claim) ? 1 : 0) == 1"
-                              message: architecture.pretrained.adapter must set exactly one of hub and claim.
+                            - rule: "(has(self.hub) ? 1 : 0) + (has(self.claim) ? 1 : 0) + (has(self.upload) ? 1 : 0) == 1"
+                              message: architecture.pretrained.adapter must set exactly one of hub, claim and upload.
                             - rule: has(self.hub) || !has(self.revision)
                               message: "architecture.pretrained.adapter takes revision only with hub: remove it."
                       x-kubernetes-validations:
@@ -657,6 +675,18 @@ spec:
                       enum:
                         - basic
                         - extended
+                    classLabels:
+                      description: "How a ClassLabel is read, which the library datasets stores in Parquet as numbers with a list of names. murmur train writes names. Default: numbers."
+                      type: string
+                      enum:
+                        - numbers
+                        - names
+                    tokenization:
+                      description: "For task: generation. The rules by which rows become tokens. 3 learns tool calls and thoughts, leaves out rows that are marked as bad, and corrects errors of 2, which is kept for the Models of release 0.4.0. Default: status.pretrained.tokenization, that of architecture.from, or else 2."
+                      type: integer
+                      minimum: 2
+                      maximum: 3
+                      format: int32
                     missingValues:
                       description: 'Texts that mean a missing cell, such as "-999". Empty cells always do, and so do NA, None and the like among numbers and dates. With [], NA is a category. Default: ?, NA, N/A, NaN, null, - and errors of spreadsheets.'
                       maxItems: 32
@@ -1845,6 +1875,14 @@ spec:
                     prefixCache:
                       description: "Whether completions reuse what was computed for earlier prompts with the same start and cache_salt. Clients can tell from an answer that another has sent that start. Default: true."
                       type: boolean
+                    allowedOrigins:
+                      description: "Origins whose pages may call this Model from a browser, in lower case and without a path: https://app.example.org. Default: none."
+                      maxItems: 32
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 300
+                        pattern: ^[a-z][-a-z0-9]*:\/\/([-.a-z0-9]+|\[[:0-9a-f]+\])(:[0-9]{1,5})?$
                     apiKeySecretRef:
                       description: "An API key that requests for predictions must have. Default: none is needed."
                       type: object
@@ -2078,6 +2116,9 @@ spec:
                 - rule: "!(has(self.task) && self.task == 'generation') || !(has(self.data) && has(self.data.classes))"
                   message: "data.classes cannot be used with task: generation, which has no labels: remove it."
                   fieldPath: .data.classes
+                - rule: "!(has(self.task) && self.task == 'generation') || !(has(self.data) && has(self.data.classLabels))"
+                  message: "data.classLabels cannot be used with task: generation, which has no labels: remove it."
+                  fieldPath: .data.classLabels
                 - rule: "!(has(self.task) && self.task == 'generation') || !(has(self.learning) && has(self.learning.classWeights))"
                   message: "learning.classWeights cannot be used with task: generation, which has no labels: remove it."
                   fieldPath: .learning.classWeights
@@ -2129,6 +2170,15 @@ spec:
                 - rule: "!(!(has(self.task) && self.task == 'generation')) || !(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora) && has(self.architecture.pretrained.lora.maxLength))"
                   message: "architecture.pretrained.lora.maxLength cannot be used without task: generation, since an encoder has a length of its own: remove it."
                   fieldPath: .architecture.pretrained.lora.maxLength
+                - rule: "!(!(has(self.task) && self.task == 'generation')) || !(has(self.data) && has(self.data.tokenization))"
+                  message: "data.tokenization cannot be used without task: generation: remove it."
+                  fieldPath: .data.tokenization
+                - rule: "!(!(has(self.task) && self.task == 'generation')) || !(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.chatTemplate))"
+                  message: "architecture.pretrained.chatTemplate cannot be used without task: generation: remove it."
+                  fieldPath: .architecture.pretrained.chatTemplate
+                - rule: "!(!(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora))) || !(has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.adapter) && has(self.architecture.pretrained.adapter.upload))"
+                  message: "architecture.pretrained.adapter.upload cannot be used without architecture.pretrained.lora, since only validators that train take uploads: use hub or claim."
+                  fieldPath: .architecture.pretrained.adapter.upload
                 - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.learning) && has(self.learning.gradientAccumulationSteps))"
                   message: "learning.gradientAccumulationSteps cannot be used with learning.privacy, whose samplingRate replaces it: remove it."
                   fieldPath: .learning.gradientAccumulationSteps
@@ -2360,6 +2410,9 @@ spec:
                 - rule: "!((has(self.serving) && has(self.serving.receipts)) && self.serving.receipts == 'always' && (has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.adapter)))"
                   message: "serving.receipts always cannot be used with architecture.pretrained.adapter, which no receipt names: remove one of them."
                   fieldPath: .serving.receipts
+                - rule: "!((has(self.serving) && has(self.serving.receipts)) && self.serving.receipts == 'always' && (has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.chatTemplate)))"
+                  message: "serving.receipts always cannot be used with architecture.pretrained.chatTemplate, which no receipt names: remove one of them."
+                  fieldPath: .serving.receipts
                 - rule: "!((has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.adapter)) && (has(self.architecture) && has(self.architecture.from)))"
                   message: "architecture.pretrained.adapter cannot be used with architecture.from, since a saved version contains the adapter that it started from: remove adapter."
                   fieldPath: .architecture.pretrained.adapter
@@ -2411,6 +2464,9 @@ spec:
                 - rule: "!((has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.lora)) && (has(self.code)))"
                   message: "architecture.pretrained.lora cannot be used with code: remove it, and add the adapters in the code."
                   fieldPath: .architecture.pretrained.lora
+                - rule: "!((has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.chatTemplate)) && (has(self.code)))"
+                  message: "architecture.pretrained.chatTemplate cannot be used with code, which has its own tokenizer: remove it."
+                  fieldPath: .architecture.pretrained.chatTemplate
                 - rule: "!((has(self.architecture) && has(self.architecture.pretrained) && has(self.architecture.pretrained.adapter)) && (has(self.code)))"
                   message: "architecture.pretrained.adapter cannot be used with code: remove it, and load the adapter in the code."
                   fieldPath: .architecture.pretrained.adapter
@@ -2420,7 +2476,7 @@ spec:
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new Model in the other network.
                   fieldPath: .network
-                - rule: "(has(self.architecture) && has(self.architecture.pretrained)) && (has(oldSelf.architecture) && has(oldSelf.architecture.pretrained)) ? (has(self.architecture.from) == has(oldSelf.architecture.from) && (!has(self.architecture.from) || self.architecture.from == oldSelf.architecture.from) && has(self.architecture.pretrained.hub) == has(oldSelf.architecture.pretrained.hub) && (!has(self.architecture.pretrained.hub) || self.architecture.pretrained.hub == oldSelf.architecture.pretrained.hub) && has(self.architecture.pretrained.revision) == has(oldSelf.architecture.pretrained.revision) && (!has(self.architecture.pretrained.revision) || self.architecture.pretrained.revision == oldSelf.architecture.pretrained.revision) && has(self.architecture.pretrained.quantize) == has(oldSelf.architecture.pretrained.quantize) && (!has(self.architecture.pretrained.quantize) || self.architecture.pretrained.quantize == oldSelf.architecture.pretrained.quantize) && has(self.architecture.pretrained.claim) == has(oldSelf.architecture.pretrained.claim) && (!has(self.architecture.pretrained.claim) || self.architecture.pretrained.claim == oldSelf.architecture.pretrained.claim) && has(self.architecture.pretrained.lora) == has(oldSelf.architecture.pretrained.lora) && (!has(self.architecture.pretrained.lora) || self.architecture.pretrained.lora == oldSelf.architecture.pretrained.lora) && has(self.architecture.pretrained.adapter) == has(oldSelf.architecture.pretrained.adapter) && (!has(self.architecture.pretrained.adapter) || self.architecture.pretrained.adapter == oldSelf.architecture.pretrained.adapter)) : (has(self.architecture) == has(oldSelf.architecture) && (!has(self.architecture) || self.architecture == oldSelf.architecture))"
+                - rule: "(has(self.architecture) && has(self.architecture.pretrained)) && (has(oldSelf.architecture) && has(oldSelf.architecture.pretrained)) ? (has(self.architecture.from) == has(oldSelf.architecture.from) && (!has(self.architecture.from) || self.architecture.from == oldSelf.architecture.from) && has(self.architecture.pretrained.hub) == has(oldSelf.architecture.pretrained.hub) && (!has(self.architecture.pretrained.hub) || self.architecture.pretrained.hub == oldSelf.architecture.pretrained.hub) && has(self.architecture.pretrained.revision) == has(oldSelf.architecture.pretrained.revision) && (!has(self.architecture.pretrained.revision) || self.architecture.pretrained.revision == oldSelf.architecture.pretrained.revision) && has(self.architecture.pretrained.quantize) == has(oldSelf.architecture.pretrained.quantize) && (!has(self.architecture.pretrained.quantize) || self.architecture.pretrained.quantize == oldSelf.architecture.pretrained.quantize) && has(self.architecture.pretrained.claim) == has(oldSelf.architecture.pretrained.claim) && (!has(self.architecture.pretrained.claim) || self.architecture.pretrained.claim == oldSelf.architecture.pretrained.claim) && has(self.architecture.pretrained.lora) == has(oldSelf.architecture.pretrained.lora) && (!has(self.architecture.pretrained.lora) || self.architecture.pretrained.lora == oldSelf.architecture.pretrained.lora) && has(self.architecture.pretrained.adapter) == has(oldSelf.architecture.pretrained.adapter) && (!has(self.architecture.pretrained.adapter) || self.architecture.pretrained.adapter == oldSelf.architecture.pretrained.adapter) && has(self.architecture.pretrained.chatTemplate) == has(oldSelf.architecture.pretrained.chatTemplate) && (!has(self.architecture.pretrained.chatTemplate) || self.architecture.pretrained.chatTemplate == oldSelf.architecture.pretrained.chatTemplate)) : (has(self.architecture) == has(oldSelf.architecture) && (!has(self.architecture) || self.architecture == oldSelf.architecture))"
                   message: "architecture cannot be changed once set. Weights fit one architecture only: create a new Model for another one."
                   fieldPath: .architecture
                 - rule: "!(has(self.architecture) && has(self.architecture.pretrained)) || !(has(oldSelf.architecture) && has(oldSelf.architecture.pretrained)) || has(self.data) == has(oldSelf.data)"
@@ -2721,6 +2777,10 @@ spec:
                     chat:
                       description: True if the files have a chat template, so that the model can chat.
                       type: boolean
+                    tokenization:
+                      description: What an unset data.tokenization means. It is set with the files, if all validators know that field then.
+                      type: integer
+                      format: int64
                     download:
                       description: Progress of the download, or else of the slowest copy. Absent while no validator is getting the files.
                       type: object

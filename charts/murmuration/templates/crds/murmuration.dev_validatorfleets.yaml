@@ -294,7 +294,7 @@ spec:
                                 - rule: self.matches(r'^[A-Za-z0-9][A-Za-z0-9._:/@-]*$')
                                   message: image must be an image reference such as "registry.example/murmuration:0.1.0", without spaces.
                             args:
-                              description: More arguments of vllm serve, such as --max-model-len=8192.
+                              description: More arguments of vllm serve, such as --gpu-memory-utilization=0.8.
                               maxItems: 64
                               type: array
                               items:

@@ -1,4 +1,4 @@
-import { ModelSpec, specWarnings } from '../../../api/index.ts';
+import { ModelSpec, signedSpecWarnings } from '../../../api/index.ts';
 import { usageError } from '../../../client/errors.ts';
 import { count, duration, plural } from '../../../client/numbers.ts';
 import { identityFile, userIdentity } from '../../../client/user/identity.ts';
@@ -114,7 +114,7 @@ async function readJobSpec(file: string, pay: JobTerms['pay'], io: Io) {
   if ('problems' in vetted) throw refuse(vetted.problems);
   const left = agreedSpecOf(model.spec).removed.filter((field) => field !== 'network');
   if (left.length > 0) io.err.write(`These fields are left out, since the network sets them: ${left.join(', ')}.\n`);
-  for (const warning of specWarnings(ModelSpec.parse(model.spec), { written: model.spec }))
+  for (const warning of signedSpecWarnings(ModelSpec.parse(model.spec), { written: model.spec }))
     io.err.write(`! ${warning}\n`);
   return { name, spec: vetted.spec, bytes };
 }

@@ -1,14 +1,18 @@
 /** Reads the data of language models from a file, a folder or an archive: texts, chats, and prompts with completions. */
-import { isRecord } from '../../../lib/base/index.ts';
+import { isRecord, TOKENIZATION } from '../../../lib/base/index.ts';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
-import { forTraining, mayBeData } from '../files/archived-table.ts';
+import { forTraining, METADATA, mayBeData } from '../files/archived-table.ts';
 import { watchedSource } from '../files/byte-source.ts';
 import type { DataFile } from '../files/data-file.ts';
 import { isArchive } from '../files/file-format.ts';
+import { listed } from '../names.ts';
 import { type PartsOptions, tablePartsIn } from '../parts/table-parts.ts';
 import { sourceOf } from '../read-file.ts';
-import { answerOf, type Content, contentOf, FORMS, type Form, fieldsOf, formOf } from './forms.ts';
+import { shownName } from '../typed/typed-table.ts';
+import { fieldsOf } from './fields.ts';
+import { answerOf, type Content, contentOf, FORMS, type Form, formOf } from './forms.ts';
+import { comparisonIn, refuseComparison } from './judgements.ts';
 import { type ConversationSpec, type FileRecord, recordsOf } from './records.ts';
 
 /** One row of a file. */
@@ -16,16 +20,17 @@ export type Conversation = { readonly row: number; readonly file?: string } & Co
 
 const TABLE = /\.(jsonl?|ndjson|parquet|[ct]sv|xlsx)(\.gz)?$/i;
 const DOCUMENT = /\.(txt|md)(\.gz)?$/i;
-const METADATA = /(^|\/)(dataset[_-](infos?|dict|metadata)|state)\.json$/;
+/** The library datasets names the files of a split like this. */
+const SPLIT = /(?:^|\/)([^/]+)-\d{5}-of-\d{5}/;
 /** The tables to learn from, or else all documents. */
-const PARTS: PartsOptions = {
+const PARTS = {
   collect: (file) =>
     mayBeData(file) && !METADATA.test(file.path) && (TABLE.test(file.path) || DOCUMENT.test(file.path)),
   choose(paths) {
     const tables = paths.filter((path) => TABLE.test(path));
     return tables.length > 0 ? forTraining(tables) : paths;
   },
-};
+} satisfies PartsOptions;
 /** The rows from which the task is detected. */
 const SAMPLE_ROWS = 50;
 
@@ -40,13 +45,37 @@ export async function* readConversations(
   spec: ConversationSpec,
   context: ReadContext,
 ): AsyncGenerator<Conversation> {
-  for await (const { row, file, record, notes } of allRecords(data, name, spec, context, PARTS)) {
+  const ofSplits: string[] = [];
+  const choose = (all: readonly string[]): readonly string[] => {
+    const paths = PARTS.choose(all);
+    const splits = Map.groupBy(paths, (path) => SPLIT.exec(path)?.[1] ?? '');
+    splits.delete('');
+    if (splits.size < 2) return paths;
+    const has = `${name} has the splits ${listed([...splits.keys()].map(shownName))}`;
+    const fix = 'Name the file of one, or a folder with only its files. A URL can end in SPLIT-*.';
+    if ((spec.tokenization ?? TOKENIZATION) < 3) {
+      ofSplits[0] = `${has}, which are learned together. ${fix}`;
+      return paths;
+    }
+    const training = splits.get('train');
+    if (training === undefined) throw new DataError('DataMalformed', `${has}. ${fix}`);
+    return training;
+  };
+  for await (const { row, file, record, notes } of allRecords(data, name, spec, context, { ...PARTS, choose })) {
     const content = contentOf(record, `Row ${row} of ${file}`, spec.text);
-    yield { row, file, ...content, notes: [...notes, ...(content.notes ?? [])] };
+    yield { row, file, ...content, notes: [...notes, ...ofSplits, ...(content.notes ?? [])] };
   }
 }
 
-/** The form of the rows, if they are clearly data for generation and not a table with labels. */
+/** Whether a row has something that only tokenization 3 reads. */
+export const needsTokenization3 = (row: Conversation): boolean =>
+  row.isBad === true ||
+  ('messages' in row && (row.tools !== undefined || row.messages.some(({ reasoning, isBad }) => reasoning ?? isBad)));
+
+/**
+ * The form of the rows, if they are clearly data for generation and not a table with labels.
+ * @throws DataError for preferences and pairs, which are neither
+ */
 export async function conversationFormOf(
   data: DataFile,
   name: string,
@@ -66,6 +95,14 @@ export async function conversationFormOf(
   const form = first && formOf(first);
   const areMost = (texts: readonly unknown[], pattern: RegExp): boolean =>
     new Set(texts.filter((text) => typeof text === 'string' && pattern.test(text))).size > rows.length / 3;
+  // A table can have a column "rejected" too, with a class or a number.
+  const hasTexts = (key: string): boolean =>
+    areMost(
+      rows.map((fields) => JSON.stringify(fields.get(key))),
+      /\p{L} |\p{Lo}{4}/u,
+    );
+  if (first !== undefined && form === undefined && comparisonIn(first)?.keys.slice(1).every(hasTexts))
+    refuseComparison(first, name);
   if (form === 'messages') {
     const isList = (value: unknown): boolean => Array.isArray(value) || (typeof value === 'string' && value[0] === '[');
     return rows.some((fields) => [...fields.values()].some(isList)) ? form : undefined;

@@ -1,18 +1,26 @@
 /** The forms in which fine-tuning files write a row: those of OpenAI, TRL, ShareGPT, Gemini, Alpaca and their relatives. Pure. */
-import { deepEqual, isRecord } from '../../../lib/base/index.ts';
+import { isRecord } from '../../../lib/base/index.ts';
 import { DataError } from '../errors.ts';
-import { folded, listed } from '../names.ts';
+import { listed } from '../names.ts';
 import { shownName } from '../typed/typed-table.ts';
+import { type Fields, fieldsOf, firstOf, keyOf } from './fields.ts';
+import { isMarkedBad, JUDGEMENTS, refuseComparison } from './judgements.ts';
+import { TOOL_KEYS, type Tool, type ToolUse, toolsIn } from './tools.ts';
 
-interface Message {
+interface Message extends ToolUse {
   readonly role: string;
   readonly content: string;
   /** Whether the file says that it is not to be learned: by `weight: 0`, or as a part of `prompt`. */
   readonly isContext?: boolean;
+  readonly reasoning?: string;
+  /** Whether somebody has marked this answer as bad. */
+  readonly isBad?: boolean;
 }
 
 interface Chat {
   readonly messages: readonly Message[];
+  /** Present if it has tools or calls. */
+  readonly tools?: readonly Tool[];
   /** For tokenization 1, which keeps the roles as they are written and has no `system` beside the messages. */
   readonly asWritten?: readonly Message[];
   /** Why the row cannot be learned as it is meant, and the fix. */
@@ -23,10 +31,10 @@ interface Chat {
 export type Content = (Chat | { readonly prompt: string; readonly completion: string }) & {
   /** What was left out. */
   readonly notes?: readonly string[];
+  /** Whether somebody has marked the row as bad. */
+  readonly isBad?: boolean;
 };
 export type Form = 'messages' | 'prompts with completions' | 'instructions with answers' | 'texts';
-/** The values of a row, by `keyOf` their names. */
-type Fields = ReadonlyMap<string, unknown>;
 
 export const FORMS =
   '{"text": ...}, {"messages": [{"role": ..., "content": ...}]}, {"prompt": ..., "completion": ...} or {"instruction": ..., "output": ...}';
@@ -36,19 +44,16 @@ const SYSTEMS = ['system', 'system_prompt', 'systeminstruction', 'system_instruc
 /** All that a row has are joined in this order. */
 const REQUESTS = ['instruction', 'prompt', 'question', 'query', 'user', 'input', 'context'];
 const ANSWERS = ['output', 'response', 'answer', 'completion', 'assistant'];
-const TOOLS = ['tool_calls', 'function_call', 'tools', 'functions'];
-const TOOL_ROLES = ['function_call', 'observation'];
+const THOUGHTS = ['reasoning_content', 'reasoning', 'thinking'];
 const ROLES = new Map(
   Object.entries({ human: 'user', gpt: 'assistant', chatgpt: 'assistant', model: 'assistant', bot: 'assistant' }),
 );
 
-export const keyOf = (name: string): string => folded(name.trim());
-export const fieldsOf = (record: object): Fields =>
-  new Map(Object.entries(record).map(([name, value]) => [keyOf(name), value]));
-
 /** Whether a column can be a part of a chat or a pair. */
 export const isField = (name: string): boolean =>
-  [CHATS, SYSTEMS, REQUESTS, ANSWERS, TOOLS, ['history']].some((keys) => keys.includes(keyOf(name)));
+  [CHATS, SYSTEMS, REQUESTS, ANSWERS, TOOL_KEYS, THOUGHTS, JUDGEMENTS, ['history']].some((keys) =>
+    keys.includes(keyOf(name)),
+  );
 
 /** The first that fits counts, since data sets often have a row in several forms. */
 export function formOf(fields: Fields): Form | undefined {
@@ -60,9 +65,6 @@ export function formOf(fields: Fields): Form | undefined {
   if (has(CHATS)) return 'messages';
   return has(REQUESTS) && has(ANSWERS) ? 'instructions with answers' : undefined;
 }
-
-const firstOf = (fields: Fields, keys: readonly string[]): unknown =>
-  keys.map((key) => fields.get(key)).find((value) => (value ?? '') !== '');
 
 export const answerOf = (fields: Fields): string | undefined => textOf(firstOf(fields, ANSWERS));
 
@@ -87,18 +89,20 @@ export function contentOf(record: unknown, place: string, textKeys?: readonly st
     if (!content || chat.messages[0]?.role === 'system') return chat;
     return { ...chat, messages: [{ role: 'system', content }, ...chat.messages] };
   };
+  // Beside a plain text, a label is a class.
+  const judged = isMarkedBad(fields) && { isBad: true };
   switch (formOf(fields)) {
     case 'texts':
       return { prompt: '', completion: text('text') };
     case 'prompts with completions': {
-      const unused = [...SYSTEMS, ...REQUESTS].filter((key) => key !== 'prompt' && fields.get(key));
+      const unused = [...SYSTEMS, ...REQUESTS, ...THOUGHTS].filter((key) => key !== 'prompt' && fields.get(key));
       const notes = unused.map(
         (key) => `"${key}" is not read beside "completion". For a chat with it, rename "completion" to "response".`,
       );
-      return { prompt: text('prompt'), completion: text('completion'), notes };
+      return { prompt: text('prompt'), completion: text('completion'), notes, ...judged };
     }
     case 'messages':
-      return withSystem(chatOf(fields, place));
+      return { ...withSystem(chatOf(fields, place)), ...judged };
     case 'instructions with answers': {
       const [answer] = texts(ANSWERS);
       if (answer === undefined) return { prompt: '', completion: '' };
@@ -108,9 +112,11 @@ export function contentOf(record: unknown, place: string, textKeys?: readonly st
             ? turn.map((content, at) => ({ role: at === 0 ? 'user' : 'assistant', content }))
             : refuse(place, 'has a "history" that is not a list of pairs of texts'),
       );
-      return withSystem({ messages, unsupported: toolsIn([fields]) });
+      const last = { role: 'assistant', content: answer, ...remarksIn(fields) };
+      return { ...withSystem(withTools(messages.with(-1, last), fields)), ...judged };
     }
     case undefined:
+      refuseComparison(fields, place);
       throw new DataError(
         'DataMalformed',
         `${place} is not ${FORMS}. It has the keys ${listed(Object.keys(record).map(shownName))}. Rename them, or name those with texts in data.text.`,
@@ -128,19 +134,48 @@ function chatOf(fields: Fields, place: string): Chat {
   const turns = (isPair ? [...prompt, ...completion] : listOf(firstOf(fields, CHATS), place)).map((turn) =>
     fieldsOf(isRecord(turn) ? turn : {}),
   );
-  const unsupported = toolsIn([...turns, fields]) ?? wrongWeightIn(turns);
   const asWritten = turns.map((turn, at): Message => {
     const role = writtenRole(turn);
     const given = turn.get('content') ?? turn.get('value') ?? turn.get('parts') ?? turn.get('text');
-    const content = given === undefined ? undefined : textOf(given);
+    // A message with calls needs no text.
+    const content = given === undefined && !firstOf(turn, TOOL_KEYS) ? undefined : textOf(given);
     if (role !== undefined && content !== undefined)
-      return { role, content, isContext: (isPair && at < prompt.length) || turn.get('weight') === 0 };
-    if (unsupported !== undefined) throw new DataError('DataMalformed', `${place} cannot be used. ${unsupported}`);
+      return {
+        role,
+        content,
+        isContext: (isPair && at < prompt.length) || turn.get('weight') === 0,
+        ...remarksIn(turn),
+      };
     return role !== undefined && Array.isArray(given)
       ? refuse(place, `has a part that is not text, such as an image, in message ${at + 1}`)
       : refuse(place, `has no texts in "role" and "content" of message ${at + 1}`);
   });
-  return { messages: asWritten.map((one) => ({ ...one, role: usualRole(one.role) })), asWritten, unsupported };
+  const chat = withTools(
+    asWritten.map((one) => ({ ...one, role: usualRole(one.role) })),
+    fields,
+    turns,
+  );
+  return { ...chat, asWritten, unsupported: chat.unsupported ?? wrongWeightIn(turns) };
+}
+
+function remarksIn(answer: Fields): Pick<Message, 'reasoning' | 'isBad'> {
+  const reasoning = textOf(firstOf(answer, THOUGHTS));
+  return { ...(reasoning && { reasoning }), ...(isMarkedBad(answer) && { isBad: true }) };
+}
+
+function withTools(messages: readonly Message[], row: Fields, turns: readonly Fields[] = []): Chat {
+  const { tools, uses, problem } = toolsIn(
+    row,
+    messages.map((one, at) => ({ ...one, fields: turns[at] ?? new Map() })),
+  );
+  return {
+    messages: messages.map((one, at) => ({ ...one, ...uses?.[at] })),
+    unsupported: problem,
+    ...(tools && { tools }),
+    ...(tools?.length === 0 && {
+      notes: ['Some rows have calls, but no "tools". Add them, since requests with tools have them in the prompt.'],
+    }),
+  };
 }
 
 const writtenRole = (turn: Fields): string | undefined =>
@@ -166,15 +201,6 @@ function listOf(value: unknown, place: string): readonly unknown[] {
     throw new DataError('DataMalformed', `${place} has messages that are not valid JSON. ${fix}`, { cause });
   }
   return Array.isArray(list) ? list : refuse(place, 'has messages that are not a list');
-}
-
-/** Serving takes no tools, so a model that has learned with them would never see such a prompt. */
-function toolsIn(parts: readonly Fields[]): string | undefined {
-  const isSet = (value: unknown): boolean => Boolean(value) && value !== '[]' && !deepEqual(value, []);
-  const key =
-    TOOLS.find((name) => parts.some((part) => isSet(part.get(name)))) ??
-    TOOL_ROLES.find((role) => parts.some((part) => writtenRole(part) === role));
-  return key && `It has "${key}", but tools are not supported. Write them as text in "content", or remove the row.`;
 }
 
 function wrongWeightIn(turns: readonly Fields[]): string | undefined {

@@ -8,9 +8,12 @@ import type { DataSpec } from '../table-spec.ts';
 import { type Head, headOf, linesOf } from '../text/records.ts';
 import { openTable } from '../typed/open-table.ts';
 import { shownName } from '../typed/typed-table.ts';
-import { FORMS, formOf, isField, keyOf } from './forms.ts';
+import { keyOf } from './fields.ts';
+import { FORMS, formOf, isField } from './forms.ts';
+import { comparisonIn } from './judgements.ts';
 
-export type ConversationSpec = Pick<DataSpec, 'format' | 'text' | 'dialect'>;
+/** The default of `tokenization` is the current one. */
+export type ConversationSpec = Pick<DataSpec, 'format' | 'text' | 'dialect' | 'tokenization'>;
 
 export interface FileRecord {
   readonly row: number;
@@ -51,8 +54,11 @@ export async function* recordsOf(
 
 const hasAll = (cells: readonly string[], names: readonly string[]): boolean =>
   names.every((name) => cells.some((cell) => keyOf(cell) === keyOf(name)));
-const hasForm = (names: readonly string[]): boolean =>
-  formOf(new Map(names.map((name) => [keyOf(name), '']))) !== undefined;
+
+function hasForm(names: readonly string[]): boolean {
+  const fields = new Map(names.map((name) => [keyOf(name), '']));
+  return (formOf(fields) ?? comparisonIn(fields)) !== undefined;
+}
 
 /** Own data have no file name, so the content decides: a known header, or a short first line whose separator all lines have. */
 function isTable({ lines }: Head): boolean {

@@ -17,6 +17,10 @@ const TABLES = [
   // Spark writes JSON Lines under such names.
   /(^|\/)part-[^/]*\.json(\.gz)?$/i,
 ] as const;
+/** These are tables only where there are neither others nor images: JSON, and numbered parts without an extension, as Athena writes them. */
+const DOUBTFUL_TABLES = [/\.json(\.gz)?$/i, /(^|\/)(?=[^/]*\d{4})[^/.]+(\.gz)?$/] as const;
+/** What the library datasets and Kaggle write beside the rows. */
+export const METADATA = /(^|\/)(dataset[_-](infos?|dict|metadata)|state)\.json$/;
 /** Files that describe a table. */
 const TEXTS = /(^|\/)(readme|licen[cs]e|about|notes?|changelog|citation|index)[^/]*$/i;
 /** Such a file is named as not used also if its name keeps it from being chosen, as notes.csv or more.json. */
@@ -36,6 +40,12 @@ export const mayBeData = ({ path, isFolder, linkTo }: Entry): boolean =>
 
 /** Whether a file in an archive may be a table, according to its name. */
 export const mayBeTable = (file: Entry): boolean => mayBeData(file) && TABLES.some((name) => name.test(file.path));
+
+export const isDoubtfulTable = (file: Entry): boolean =>
+  mayBeData(file) &&
+  !METADATA.test(file.path) &&
+  !BOOKKEEPING.test(file.path) &&
+  DOUBTFUL_TABLES.some((name) => name.test(file.path));
 
 /** Whether a note must name a file if it is not read. Also one in an unknown format can have rows, as part-2.csv.bz2 does. */
 export const isWorthNaming = ({ path, isFolder }: Entry): boolean =>
@@ -128,12 +138,18 @@ export async function archivedTables(
       );
     }
   }
-  return { names, skipped };
+  if (names.length > 0) return { names, skipped };
+  const isTable = (path: string): boolean => isDoubtfulTable({ path, isFolder: false });
+  return { names: skipped.filter(isTable), skipped: skipped.filter((path) => !isTable(path)) };
 }
 
 /** The files that are most certainly tables to learn from. */
 export const trainingTables = (names: readonly string[]): readonly string[] =>
-  forTraining(TABLES.map((kind) => names.filter((name) => kind.test(name))).find((found) => found.length > 0) ?? []);
+  forTraining(
+    [...TABLES, ...DOUBTFUL_TABLES]
+      .map((kind) => names.filter((name) => kind.test(name)))
+      .find((found) => found.length > 0) ?? [],
+  );
 
 /** Of several files, those with `train` in their name or folder, if there are any. */
 export function forTraining(best: readonly string[]): readonly string[] {

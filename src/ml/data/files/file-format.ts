@@ -7,7 +7,7 @@ import { isImage, isPngOrJpeg } from '../images/image-index.ts';
 import { isJson } from '../json/json-values.ts';
 import { isText, strayCharacter } from '../text/control-characters.ts';
 import { archiveEntries } from './archive.ts';
-import { mayBeTable } from './archived-table.ts';
+import { isDoubtfulTable, mayBeTable } from './archived-table.ts';
 import { ByteReader, type ByteSource, isGzip, unpacked } from './byte-source.ts';
 import { type ForeignFormat, foreignFormat, foreignZip } from './foreign-format.ts';
 import { isTar } from './tar.ts';
@@ -114,7 +114,8 @@ const unsupported = (name: string, { name: format, fix }: ForeignFormat): DataEr
   new DataError('DataFormatUnknown', `${name} is ${format}, which cannot be read. ${fix}`);
 
 async function holdsTable(source: ByteSource, context: ReadContext): Promise<boolean> {
-  for await (const entry of archiveEntries(source, context)) if (mayBeTable(entry)) return true;
+  for await (const entry of archiveEntries(source, context))
+    if (mayBeTable(entry) || isDoubtfulTable(entry)) return true;
   return false;
 }
 
@@ -155,6 +156,7 @@ async function formatOfArchive(
 ): Promise<FoundFormat> {
   let hasTable = false;
   let hasWebp = false;
+  let mayHaveTable = false;
   let inner: string | undefined;
   for await (const entry of archiveEntries(source, context)) {
     if (container === 'zip' && entry.path === 'xl/workbook.xml') return 'xlsx';
@@ -164,6 +166,7 @@ async function formatOfArchive(
     if (container === 'zip' && entry.path.endsWith('.npy') && isContent(entry.path)) return 'npz';
     if (isPngOrJpeg(entry.path) && !/^(docProps|xl\/media)\//.test(entry.path)) return 'images';
     hasTable ||= mayBeTable(entry);
+    mayHaveTable ||= isDoubtfulTable(entry);
     hasWebp ||= isImage(entry.path) && !isPngOrJpeg(entry.path);
   }
   if (hasTable) return 'archivedTable';
@@ -174,6 +177,7 @@ async function formatOfArchive(
       `${source.name} contains the archive ${inner}. Unpack it, and use that archive.`,
     );
   }
+  if (mayHaveTable) return 'archivedTable';
   throw new DataError(
     'DataFormatUnknown',
     `${source.name} is ${NAMES[container]} without tables, arrays or images. ${ADVICE}.`,

@@ -8,12 +8,16 @@ import { type ByteSource, diskSource, readAll } from '../files/byte-source.ts';
 import type { DataFolder } from '../files/data-file.ts';
 import { unpackedLimit } from '../files/limits.ts';
 import type { ArchivedFile } from '../files/zip.ts';
+import type { CellTable } from '../text/cell-table.ts';
 
 const MAX_DEPTH = 8;
 const PART_BYTES = 1024 * 1024;
 
 /** An archive of images, or a folder on disk. */
-export type ImageSource = ByteSource | (DataFolder & { readonly name: string });
+export type ImageSource = (ByteSource | (DataFolder & { readonly name: string })) & {
+  /** Present if the images are cells of its table. See embedded-images.ts. */
+  readonly embedded?: { readonly labels: CellTable; files(): AsyncIterable<ArchivedFile> };
+};
 
 /**
  * The files and folders in an archive or folder. Targets of links are also returned under the path of the link. A link to somewhere
@@ -26,6 +30,7 @@ export async function* filesIn(
   isWanted: (path: string) => boolean,
   context: ReadContext,
 ): AsyncGenerator<ArchivedFile> {
+  if (source.embedded !== undefined) return yield* source.embedded.files();
   if ('folder' in source) {
     const root = realpathSync(source.folder);
     yield* filesBelow({ root, name: source.name, visits: new Map() }, root, '', []);

@@ -80,10 +80,12 @@ async function layoutOfLabels(
   const hasClasses = !hasLooseImages && (classes.size > 1 || isKnownClass);
   const isRegression = wanted.task === 'regression';
   const isAsked = labels !== undefined || isRegression || (wanted.label ?? 'last') !== 'last';
-  if ((isAsked || !hasClasses) && (labels !== undefined || listing.tables.length > 0)) {
+  if ((isAsked || !hasClasses) && ((labels ?? source.embedded) !== undefined || listing.tables.length > 0)) {
     const table = await labelsIn(source, labels, listing, wanted, context);
     if (table !== undefined) return { table, hasSplits };
   }
+  if (labels === undefined && source.embedded !== undefined)
+    throw new DataError('DataMalformed', `${name} has images, but no labels. Add a column with them.`);
   if (labels !== undefined) {
     throw new DataError(
       'DataMalformed',
@@ -161,6 +163,7 @@ async function labelsIn(
     return readLabelTable(table, location, index, wanted);
   };
   if (labels !== undefined) return read(labels, '');
+  if (source.embedded !== undefined) return readLabelTable(source.embedded.labels, '', index, wanted);
   const ranked = tables.toSorted().toSorted((a, b) => rankOf(a) - rankOf(b));
   for (const location of ranked.slice(0, MAX_TRIED_TABLES)) {
     for await (const entry of filesIn(source, () => false, context)) {

@@ -1,5 +1,10 @@
 /** Finds out what can be learned from a file, without keeping its rows. */
-import { conversationFormOf, readConversations } from '../conversations/conversations.ts';
+import {
+  type Conversation,
+  conversationFormOf,
+  needsTokenization3,
+  readConversations,
+} from '../conversations/conversations.ts';
 import type { ReadContext } from '../dataset.ts';
 import type { ByteSource } from '../files/byte-source.ts';
 import type { DataFile } from '../files/data-file.ts';
@@ -15,6 +20,7 @@ import { classNames } from '../names.ts';
 import { readFile, sourceOf } from '../read-file.ts';
 import type { TableSpec } from '../table-spec.ts';
 import { allBut } from '../text/text-columns.ts';
+import { UNUSED_CLASS_NAMES } from '../typed/class-labels.ts';
 import { inspectTable } from './inspect-table.ts';
 import type { Inspection, InspectOptions } from './inspection.ts';
 
@@ -33,20 +39,13 @@ export async function inspectData(
   const { spec } = options;
   const { task, label, text } = spec;
   const isOpen = (task ?? label ?? text ?? spec.labels ?? spec.classes) === undefined;
-  if (task === 'generation' || (isOpen && (await conversationFormOf(file, name, spec, context)) !== undefined)) {
-    let rows = 0;
-    const notes = new Set<string>();
-    for await (const conversation of readConversations(file, name, spec, context)) {
-      rows++;
-      for (const note of conversation.notes ?? []) if (notes.size < MAX_ROW_NOTES) notes.add(note);
-    }
-    return { kind: 'conversations', task: 'generation', data: {}, rows, classes: [], notes: [...notes] };
-  }
+  if (task === 'generation' || (isOpen && (await conversationFormOf(file, name, spec, context)) !== undefined))
+    return inspectConversations(readConversations(file, name, spec, context), spec);
   if ((await formatToRead(file, name, options, context)) !== spec.format) {
     const found = await inspectData(file, name, { ...options, spec: { ...spec, format: 'images' } }, context);
     return { ...found, data: { ...found.data, format: 'images' } };
   }
-  return readFile<Inspection>(file, name, spec, context, {
+  const found = await readFile<Inspection>(file, name, spec, context, {
     isIgnored: text && allBut([...text, label ?? 'last']),
     table: (table, wanted) => inspectTable(table, wanted, options, context),
     images: (images, labels) => inspectImages(images, labels, spec, context),
@@ -57,6 +56,26 @@ export async function inspectData(
       return { kind: 'arrays', ...labelled(classes, schema?.classes), rows, shape, notes };
     },
   });
+  if (options.isSettled === true || spec.classLabels !== undefined || !found.notes.includes(UNUSED_CLASS_NAMES))
+    return found;
+  const named = await inspectData(file, name, { ...options, spec: { ...spec, classLabels: 'names' } }, context);
+  return { ...named, data: { ...named.data, classLabels: 'names' } };
+}
+
+async function inspectConversations(conversations: AsyncIterable<Conversation>, spec: TableSpec): Promise<Inspection> {
+  let [rows, bad] = [0, 0];
+  let data: Inspection['data'] = {};
+  const notes = new Set<string>();
+  for await (const conversation of conversations) {
+    if (conversation.isBad === true) bad++;
+    else rows++;
+    if (needsTokenization3(conversation)) data = { tokenization: 3 };
+    for (const note of conversation.notes ?? []) if (notes.size < MAX_ROW_NOTES) notes.add(note);
+  }
+  if (bad > 0) notes.add(`Rows that were left out, because they are marked as bad: ${bad}.`);
+  if (data.tokenization !== undefined && spec.tokenization !== 3)
+    notes.add('The Model gets data.tokenization: 3, which reads tool calls, thoughts and the marks of bad answers.');
+  return { kind: 'conversations', task: 'generation', data, rows, classes: [], notes: [...notes] };
 }
 
 /** The format of the spec, or `images` for a new Model of WebP images whose tables would be read otherwise. @throws DataError */
@@ -106,7 +125,7 @@ async function inspectImages(
     ...labelled(classes, names),
     rows: sizes.length,
     shape: [usual.height, usual.width],
-    notes: left,
+    notes: [...left, ...(source.embedded?.labels.notes ?? [])],
   };
 }
 

@@ -7,7 +7,16 @@ export interface Inspection {
   /** Fields of `spec.data` that were guessed. */
   readonly data: Pick<
     TableSpec,
-    'label' | 'text' | 'ignore' | 'categories' | 'words' | 'missing' | 'dialect' | 'columnEncoding'
+    | 'label'
+    | 'text'
+    | 'ignore'
+    | 'categories'
+    | 'words'
+    | 'missing'
+    | 'dialect'
+    | 'columnEncoding'
+    | 'classLabels'
+    | 'tokenization'
   > & {
     readonly format?: 'images';
   };

@@ -18,6 +18,8 @@ export interface Leaf {
   readonly listed: number | undefined;
   /** For lists: how many are nested. Default: 1. */
   readonly depth?: number;
+  /** Whether its values are bytes, and not texts. */
+  readonly isBinary?: boolean;
 }
 
 const mebibyte = 1024 * 1024;
@@ -119,7 +121,14 @@ export class ColumnReader {
     this.#reserve(Math.max(size, stored), count, isIndexed, isDictionary);
     const bytes = this.#source.read(this.#offset, stored);
     this.#offset += stored;
-    if (isDictionary) this.#dictionary = decodeValues(this.#unpack(bytes, size), 'PLAIN', count, this.#leaf.element);
+    if (isDictionary)
+      this.#dictionary = decodeValues(
+        this.#unpack(bytes, size),
+        'PLAIN',
+        count,
+        this.#leaf.element,
+        this.#leaf.isBinary,
+      );
     else this.#decode(this.#sections(header, bytes), encoding, count);
   }
 
@@ -188,7 +197,7 @@ export class ColumnReader {
     this.#definitions = levels;
     this.#repetitions = listed === undefined ? NONE : decodeRuns(repetitions, 32 - Math.clz32(depth), count);
     this.#indexes = isIndexed ? decodeRuns(values.subarray(1), values[0] ?? 0, present) : undefined;
-    this.#values = isIndexed ? [] : decodeValues(values, encoding, present, element);
+    this.#values = isIndexed ? [] : decodeValues(values, encoding, present, element, this.#leaf.isBinary);
     this.#left -= count;
     [this.#count, this.#at, this.#valueAt] = [count, 0, 0];
   }

@@ -5,9 +5,10 @@ import { parquetMetadata, parquetSchema } from 'hyparquet/src/metadata.js';
 import { z } from 'zod';
 import { errorMessage } from '../../../lib/base/index.ts';
 import type { ReadContext } from '../dataset.ts';
-import { DataError } from '../errors.ts';
+import { DataError, ImageColumnError } from '../errors.ts';
 import { type ByteSource, storedSize, unpackedTooLarge } from '../files/byte-source.ts';
 import { unpackedLimit } from '../files/limits.ts';
+import { type NamesClasses, UNUSED_CLASS_NAMES } from '../typed/class-labels.ts';
 import {
   checkWidth,
   type IsIgnored,
@@ -21,6 +22,7 @@ import {
 } from '../typed/typed-table.ts';
 import { readerOf, skipStruct, withTimeLimit } from './bounds.ts';
 import { CODECS, ColumnReader, type Leaf, type Usage } from './column-reader.ts';
+import { classLabelsOf, isFileColumn } from './features.ts';
 import { timeUnitsOf } from './time-units.ts';
 import { isSupported } from './values.ts';
 
@@ -33,6 +35,8 @@ interface Column {
   readonly leaf: Leaf | undefined;
   /** For lists: the number of items in each. */
   readonly length?: number;
+  /** The names that are read in place of its numbers. */
+  readonly classes?: readonly string[] | undefined;
 }
 
 /** The length of the metadata, and PAR1. */
@@ -43,23 +47,33 @@ const MAX_METADATA_HEAP_BYTES = 64 * 1024 * 1024;
 const UNNAMED_INDEX = /^__index_level_\d+__$/;
 
 /** A list column becomes one column for each item. Rows are counted from 1. @throws DataError */
-export function openParquet(source: ByteSource, isIgnored: IsIgnored, context: ReadContext): TypedTable {
+export function openParquet(
+  source: ByteSource,
+  isIgnored: IsIgnored,
+  context: ReadContext,
+  namesClasses?: NamesClasses,
+): TypedTable {
   const { name: file } = source;
   try {
     const metadata = metadataOf(source);
     const pass = (): Pass => passOver(source, metadata, context);
     const all = columnsOf(metadata, isIgnored, file);
     const measuring = pass();
+    const classLabels = classLabelsOf(metadata);
     let width = 0;
     const columns = all
       .filter(({ name }) => !UNNAMED_INDEX.test(name))
-      .map((column) => {
+      .map((column): Column => {
         const isList = column.leaf?.listed !== undefined;
         const length = isList ? listLength(column, measuring, context) : 1;
         width += length;
         checkWidth(width, file, context);
-        return isList ? { ...column, length } : column;
+        if (isList) return { ...column, length };
+        const classes = classLabels.get(column.name);
+        return classes && namesClasses?.(column.name, classes) ? { ...column, classes } : column;
       });
+    const hasUnusedNames =
+      namesClasses && columns.some(({ name, leaf, classes }) => leaf && !classes && classLabels.has(name));
     const { maxUnpacked } = measuring.usage;
     if (measuring.rows * width > maxUnpacked) throw unpackedTooLarge(file, maxUnpacked);
     const timeUnits = [
@@ -70,7 +84,10 @@ export function openParquet(source: ByteSource, isIgnored: IsIgnored, context: R
     ];
     return {
       names: columns.flatMap(({ name, length }) => (length === undefined ? name : itemNames(name, length))),
-      notes: columns.length < all.length ? ['The index that pandas saved without a name is left out.'] : [],
+      notes: [
+        ...(columns.length < all.length ? ['The index that pandas saved without a name is left out.'] : []),
+        ...(hasUnusedNames ? [UNUSED_CLASS_NAMES] : []),
+      ],
       timeUnits: new Map(timeUnits.filter(([name]) => !isIgnored(name))),
       rows: () => [rowsOf(columns, pass())],
     };
@@ -107,10 +124,11 @@ export function columnTrees(metadata: FileMetaData, file: string): readonly Sche
   return parquetSchema(metadata).children;
 }
 
+export const leavesIn = ({ children }: SchemaTree): number =>
+  children.length === 0 ? 1 : children.reduce((sum, child) => sum + leavesIn(child), 0);
+
 /** The columns in the order of CSV: pandas saves the index last in Parquet, but first in CSV. */
 function columnsOf(metadata: FileMetaData, isIgnored: IsIgnored, file: string): readonly Column[] {
-  const leavesIn = ({ children }: SchemaTree): number =>
-    children.length === 0 ? 1 : children.reduce((sum, child) => sum + leavesIn(child), 0);
   let next = 0;
   const columns = columnTrees(metadata, file).map((tree): Column => {
     const { name } = tree.element;
@@ -136,6 +154,11 @@ export const isListType = (element: SchemaElement): boolean =>
 
 function leafOf(tree: SchemaTree, file: string): Leaf {
   const { name } = tree.element;
+  if (isFileColumn(tree))
+    throw new ImageColumnError(
+      name,
+      `Column "${shownName(name)}" of ${file} has files, which cannot be features. Add its name to data.ignore.`,
+    );
   if (tree.children.length > 0 && !isListType(tree.element)) throw nestedColumn(name, file);
   let defined = 0;
   let listed: number | undefined;
@@ -216,9 +239,10 @@ function* rowsOf(columns: readonly Column[], pass: Pass): Generator<TypedRow> {
       for (const end = row + Number(group.num_rows); row < end; ) {
         row++;
         const values: Value[] = [];
-        columns.forEach(({ name, length }, i) => {
+        columns.forEach(({ name, length, classes }, i) => {
           if (length === undefined) {
-            values.push(readers[i]?.value() ?? null);
+            const value = readers[i]?.value() ?? null;
+            values.push(classes === undefined ? value : classOf(value, classes));
             return;
           }
           const items = readers[i]?.list(length + MAX_COUNTED_ITEMS) ?? [];
@@ -232,6 +256,10 @@ function* rowsOf(columns: readonly Column[], pass: Pass): Generator<TypedRow> {
     throw damaged(error, file);
   }
 }
+
+/** -1 stands for a row without a label. */
+const classOf = (value: Value, names: readonly string[]): Value =>
+  value === null || Number(value) === -1 ? null : (names[Number(value)] ?? value);
 
 /** A list that is too long is counted up to this many further items, for the message. */
 const MAX_COUNTED_ITEMS = 100_000;

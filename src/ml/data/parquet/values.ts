@@ -47,12 +47,13 @@ export function decodeRuns(bytes: Uint8Array, width: number, count: number): Uin
   return values;
 }
 
-/** Decodes `count` values that are not null. */
+/** Decodes `count` values that are not null. @param isBinary keeps bytes, which are otherwise read as text */
 export function decodeValues(
   bytes: Uint8Array,
   encoding: Encoding,
   count: number,
   column: SchemaElement,
+  isBinary = false,
 ): ArrayLike<Value> {
   if (count === 0) return [];
   // Truth values. The runs come after their length.
@@ -72,7 +73,7 @@ export function decodeValues(
   if (element.converted_type === 'DECIMAL' && Array.isArray(stored)) {
     if (stored.some((value: Uint8Array) => value.length > MAX_DECIMAL_BYTES)) throw new Error('a decimal is too long');
   }
-  return convert(stored, decoder) as ArrayLike<Value>;
+  return (isBinary ? stored : convert(stored, decoder)) as ArrayLike<Value>;
 }
 
 /** Each text can repeat the whole text before it, so that the size grows quadratically. */

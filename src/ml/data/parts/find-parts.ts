@@ -7,6 +7,8 @@ const PARTITION = /^([^=]+)=(.*)$/s;
 /** The value of a partition with missing cells. */
 const NULL_PARTITION = '__HIVE_DEFAULT_PARTITION__';
 const SHARD = /-\d{1,9}-of-(\d{1,9})\b/;
+/** Athena begins a name with the id of the query that has written the part. */
+const ATHENA_QUERY = /^\d{8}_\d{6}_\d{5}_[a-z0-9]{5}_/;
 /** Such files are versions or copies of each other. */
 const COPY = /(^|[^a-z])v(ersion)?[-_ ]?\d|\(\d{1,9}\)/i;
 
@@ -26,7 +28,9 @@ export const partitionsOf = (path: string): readonly (readonly [string, string])
 const patternOf = (path: string): string =>
   [
     ...foldersOf(path).map((folder) => folder.replace(PARTITION, '$1=')),
-    nameOf(path).replaceAll(/[-0-9a-f]{16,}|\d+/g, '#'),
+    nameOf(path)
+      .replace(ATHENA_QUERY, '')
+      .replaceAll(/[-0-9a-f]{16,}|\d+/g, '#'),
   ].join('/');
 
 /**
@@ -36,7 +40,11 @@ const patternOf = (path: string): string =>
  */
 export function partsAmong(parts: readonly string[], name: string): readonly string[] {
   const [first = ''] = parts;
-  if (new Set(parts.map(patternOf)).size > 1 || (parts.length > 1 && COPY.test(nameOf(first)))) return [];
+  if (
+    new Set(parts.map(patternOf)).size > 1 ||
+    (parts.length > 1 && COPY.test(nameOf(first).replace(ATHENA_QUERY, '')))
+  )
+    return [];
   const expected = Number(SHARD.exec(nameOf(first))?.[1] ?? 0);
   if (parts.length === 1 || parts.length >= expected) return parts;
   throw new DataError(

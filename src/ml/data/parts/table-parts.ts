@@ -2,7 +2,14 @@
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { archiveEntries } from '../files/archive.ts';
-import { BOOKKEEPING, isWorthNaming, MAX_TABLES, mayBeTable, trainingTables } from '../files/archived-table.ts';
+import {
+  BOOKKEEPING,
+  isDoubtfulTable,
+  isWorthNaming,
+  MAX_TABLES,
+  mayBeTable,
+  trainingTables,
+} from '../files/archived-table.ts';
 import type { ByteSource } from '../files/byte-source.ts';
 import { unpackedLimit } from '../files/limits.ts';
 import { tooLarge } from '../files/store-bytes.ts';
@@ -11,7 +18,7 @@ import { unpackedFile } from '../files/unpacked-file.ts';
 import { type ArchivedFile, isContent } from '../files/zip.ts';
 import type { GivenSet } from '../given-split.ts';
 import { filesIn, type ImageSource } from '../images/image-files.ts';
-import { isPngOrJpeg } from '../images/image-index.ts';
+import { isImage, isPngOrJpeg } from '../images/image-index.ts';
 import { listed, listedInFull } from '../names.ts';
 import { shownName } from '../typed/typed-table.ts';
 import { partsAmong } from './find-parts.ts';
@@ -112,7 +119,8 @@ async function tablesIn(
   source: ImageSource,
   { mayBeImages, collect = mayBeTable }: PartsOptions,
   context: ReadContext,
-) {
+): Promise<{ sizes: Map<string, number>; skipped: string[]; refusal: string | undefined } | undefined> {
+  let [hasImages, hasDoubtful] = [false, false];
   const sizes = new Map<string, number>();
   const skipped = 'folder' in source ? [...(source.skipped ?? [])] : [];
   let refusal: string | undefined;
@@ -120,6 +128,8 @@ async function tablesIn(
     const { linkTo, ...file } = entry;
     const { path } = file;
     if (mayBeImages && isContent(path) && isPngOrJpeg(path)) return undefined;
+    hasImages ||= isImage(path);
+    hasDoubtful ||= isDoubtfulTable(file);
     if (TRANSACTION_LOG.test(path)) refusal = HAS_TRANSACTION_LOG;
     if (!collect(file) || BOOKKEEPING.test(path)) {
       if (isWorthNaming(file) && skipped.length < MAX_TABLES) skipped.push(path);
@@ -130,5 +140,6 @@ async function tablesIn(
     if (sizes.size < MAX_TABLES) sizes.set(path, file.size);
     else refusal = `has more than ${MAX_TABLES} tables. Write fewer parts.`;
   }
+  if (sizes.size === 0 && hasDoubtful && !hasImages) return tablesIn(source, { collect: isDoubtfulTable }, context);
   return { sizes, skipped, refusal };
 }

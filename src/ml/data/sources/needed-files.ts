@@ -1,5 +1,13 @@
 import { DataError } from '../errors.ts';
-import { BOOKKEEPING, forTraining, isWorthNaming, MAX_TABLES, mayBeData, mayBeTable } from '../files/archived-table.ts';
+import {
+  BOOKKEEPING,
+  forTraining,
+  isDoubtfulTable,
+  isWorthNaming,
+  MAX_TABLES,
+  mayBeData,
+  mayBeTable,
+} from '../files/archived-table.ts';
 import { isContent } from '../files/zip.ts';
 import { isImage, isPngOrJpeg } from '../images/image-index.ts';
 import { HAS_TRANSACTION_LOG, TRANSACTION_LOG } from '../parts/table-parts.ts';
@@ -42,8 +50,9 @@ export function neededFiles(
     );
   const files = all.filter((file) => isPlainPath(file.path) && matches(file));
   files.sort((a, b) => (a.path < b.path ? -1 : 1));
-  const tables = files.filter(mayHaveRows);
-  if (tables.length === 0 && files.some(({ path }) => isImage(path))) return { files, skipped: [] };
+  const named = files.filter(mayHaveRows);
+  const tables = named.length > 0 ? named : files.filter(({ path }) => isDoubtfulTable({ path, isFolder: false }));
+  if (named.length === 0 && files.some(({ path }) => isImage(path))) return { files, skipped: [] };
   if (files.filter(({ path }) => isPngOrJpeg(path)).length > MAX_ILLUSTRATIONS) return { files, skipped: [] };
   const [other] = tables.length === 0 ? files.filter(({ path }) => mayBeData({ path, isFolder: false })) : [];
   if (other !== undefined && !BOOKKEEPING.test(other.path)) {

@@ -9,13 +9,15 @@ import { DataError } from '../errors.ts';
 import type { ByteSource } from '../files/byte-source.ts';
 import type { DataBytes } from '../files/data-file.ts';
 import { formatOf } from '../files/file-format.ts';
+import { withEmbeddedImages } from '../images/embedded-images.ts';
 import { folderOf, imageLayout, SPLITS } from '../images/image-layout.ts';
 import { sourceOf } from '../read-file.ts';
 import type { CsvOptions } from '../text/csv.ts';
 import { readSeparateLabels } from '../text/separate-labels.ts';
+import { namesClassesBy } from '../typed/class-labels.ts';
 import { shownName } from '../typed/typed-table.ts';
 import type { LabelCell, UnlabelledOptions, UnlabelledRecord } from './model-inputs.ts';
-import { USER_CONTEXT } from './unlabelled-records.ts';
+import { testTables, USER_CONTEXT } from './unlabelled-records.ts';
 
 export interface NamedBytes {
   readonly name: string;
@@ -103,7 +105,9 @@ async function imageLabels(
 ): Promise<LabelsBeside> {
   const source = 'folder' in bytes ? { folder: bytes.folder, name } : sourceOf(bytes, name);
   const wanted = { ...options, label: options.column ?? options.label, missing: 'drop' } as const;
-  const { table } = await imageLayout(source, labels, wanted, USER_CONTEXT);
+  const reading = { choose: testTables, namesClasses: namesClassesBy(options) };
+  const embedded = labels === undefined ? await withEmbeddedImages(source, reading, USER_CONTEXT) : undefined;
+  const { table } = await imageLayout(embedded ?? source, labels, wanted, USER_CONTEXT);
   for (const note of table?.labels.notes ?? []) options.onNote(note);
   const textOf = (path: string): string => {
     if (table === undefined) {

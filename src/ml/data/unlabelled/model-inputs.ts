@@ -14,6 +14,8 @@ export interface ModelInputs {
 
 /** How to read a file to predict: by the inputs of the model, and with the fields of its spec that describe files. */
 export interface UnlabelledOptions extends ModelInputs, Pick<CsvOptions, 'label' | 'ignore' | 'missing' | 'dialect'> {
+  /** `data.classLabels` of the Model. */
+  readonly classLabels?: 'numbers' | 'names' | undefined;
   /** The sheet of a workbook. */
   readonly sheet?: string | undefined;
   /** Columns of a table whose cells accompany the records. */

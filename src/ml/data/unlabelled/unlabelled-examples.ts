@@ -23,7 +23,7 @@ import { readUnlabelled, USER_CONTEXT } from './unlabelled-records.ts';
 export interface UnlabelledExampleOptions
   extends Pick<
       UnlabelledOptions,
-      'dialect' | 'missing' | 'sheet' | 'keep' | 'labelled' | 'label' | 'ignore' | 'onNote'
+      'dialect' | 'missing' | 'sheet' | 'keep' | 'labelled' | 'label' | 'ignore' | 'onNote' | 'classLabels'
     >,
     Pick<CsvOptions, 'missingValues'> {
   /** The columns with text, as in the description of the model. Absent: the file must have images. */

@@ -16,6 +16,7 @@ import { DEFAULT_DATA_LIMITS } from '../files/limits.ts';
 import { unpackedFile } from '../files/unpacked-file.ts';
 import { copyPixels } from '../images/copy-pixels.ts';
 import { startsLikeImage } from '../images/decode.ts';
+import { withEmbeddedImages } from '../images/embedded-images.ts';
 import { ImageDecoder } from '../images/image-decoder.ts';
 import type { ImageSource } from '../images/image-files.ts';
 import { isImageShape } from '../images/image-table.ts';
@@ -27,6 +28,7 @@ import { type TableParts, tablePartsIn } from '../parts/table-parts.ts';
 import { sourceOf } from '../read-file.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import { type DialectSpec, separatorName } from '../text/csv.ts';
+import { namesClassesBy } from '../typed/class-labels.ts';
 import { openTable } from '../typed/open-table.ts';
 import { type IsIgnored, shownName } from '../typed/typed-table.ts';
 import { arrayRecords } from './array-records.ts';
@@ -37,7 +39,8 @@ import { eachImage, type Images, imagesIn } from './unlabelled-images.ts';
 /** A user's machine has more memory than a validator, enough to decode photos of 50 megapixels at their full size. */
 export const USER_CONTEXT: ReadContext = { limits: { ...DEFAULT_DATA_LIMITS, pixels: 52_000_000 }, scratch: tmpdir() };
 
-type FileOptions = Pick<UnlabelledOptions, 'dialect' | 'sheet' | 'keep' | 'onNote'>;
+type FileOptions = Pick<UnlabelledOptions, 'dialect' | 'sheet' | 'keep' | 'onNote' | 'classLabels'> &
+  Partial<Pick<UnlabelledOptions, 'schema'>>;
 
 /** What is made of each kind of file. */
 interface Readers<T> {
@@ -80,8 +83,12 @@ export async function* readUnlabelled<T>(
   const allImages = (source: ImageSource) => readers.images(imagesIn(source, options, context), source);
   const table = (source: ByteSource, format: TableFormat) => recordsIn(source, format, options, context, readers);
   const hasWebp = async (source: ImageSource) => readers.takesImages && hasWebpBesideTables(source, 1, context);
+  const embedded = async (source: ImageSource) =>
+    readers.takesImages ? withEmbeddedImages(source, { choose: testTables }, context) : undefined;
   if ('folder' in file) {
     const folder = { folder: file.folder, name };
+    const inTable = await embedded(folder);
+    if (inTable !== undefined) return yield* allImages(inTable);
     if (await hasWebp(folder)) return yield* allImages(folder);
     const parts = await tablePartsIn(folder, { mayBeImages: true, choose: testTables }, context);
     return yield* parts === undefined ? allImages(folder) : recordsInParts(parts, options, readers);
@@ -92,6 +99,8 @@ export async function* readUnlabelled<T>(
     return yield* readers.images([image], source);
   }
   const format = await formatOf(source, 'auto', context);
+  const inTable = format === 'parquet' || format === 'archivedTable' ? await embedded(source) : undefined;
+  if (inTable !== undefined) return yield* allImages(inTable);
   switch (format) {
     case 'images':
       return yield* allImages(source);
@@ -134,7 +143,12 @@ async function* recordsIn<T>(
     openTable(
       source,
       format,
-      { dialect: { ...dialect, separator }, isIgnored, keepsDigits: options.keep !== undefined },
+      {
+        dialect: { ...dialect, separator },
+        isIgnored,
+        keepsDigits: options.keep !== undefined,
+        namesClasses: namesClassesBy(options),
+      },
       context,
     );
   yield* table(await detected(open, options), open);
@@ -152,6 +166,7 @@ async function* recordsInParts<T>(
       dialect: { ...dialect, separator },
       isIgnored,
       keepsDigits: options.keep !== undefined,
+      namesClasses: namesClassesBy(options),
     });
   yield* table(await detected(open, options), open);
 }
@@ -168,7 +183,7 @@ async function detected(
 }
 
 /** Those with `test` in their name, or else all. */
-function testTables(tables: readonly string[]): readonly string[] {
+export function testTables(tables: readonly string[]): readonly string[] {
   const tests = tables.filter((path) => /(^|\/)(x[-_ ]?)?test[^/]*$/i.test(path));
   return tests.length > 0 ? tests : tables;
 }

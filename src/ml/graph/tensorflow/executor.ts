@@ -12,6 +12,8 @@ import { SharedWeights, type WeightForm } from './shared-weights.ts';
 import { WasmKernels } from './wasm-kernels.ts';
 import { wasmOperatorsOf } from './wasm-operators.ts';
 
+const WITHOUT_VULKAN = 'Its GPU offers no Vulkan, as with MIG. Use a whole GPU or vLLM, or remove quantize.';
+
 /** When the 4 GiB of wasm are full, it overwrites tensors without an error. The rest is left for single operators and fragmentation. */
 const MAX_WASM_BYTES = 3 * 2 ** 30;
 
@@ -86,7 +88,7 @@ function executorOf(tf: typeof Core, { backend, kernels, maxWasmBytes, isExact }
           'quantize',
           isExact
             ? `quantize: ${quantize} needs onnxruntime, which has no exact arithmetic. Remove quantize, or do without audits and receipts.`
-            : `quantize: ${quantize} needs onnxruntime, but this validator computes with TensorFlow.js (${backend}). Use the default image, or remove quantize.`,
+            : `quantize: ${quantize} needs onnxruntime, but this validator computes with TensorFlow.js (${backend}). ${backend === 'tensorflow-gpu' ? WITHOUT_VULKAN : 'Use the default image, or remove quantize.'}`,
         );
       }
       const shared = isUnshared === true ? new SharedWeights(tf, kernels) : common;

@@ -57,7 +57,14 @@ export class VllmEngine implements Engine {
       ...inWorker,
       load: async () => {
         const info = await inWorker.load();
-        return { ...info, contextLength: Math.min(info.contextLength, (await started()).contextLength) };
+        const { contextLength } = await started();
+        if (info.hasLongRope === true && contextLength > info.contextLength) {
+          throw unavailable(
+            `With a context above ${info.contextLength} tokens, vLLM computes this model with other rotations than it is trained and judged with. ` +
+              'Remove --max-model-len from vllm.args.',
+          );
+        }
+        return { ...info, contextLength: Math.min(info.contextLength, contextLength) };
       },
       // A refusal is no problem of the whole Model, whose previous adapter goes on answering.
       loadAdapter: async () => {

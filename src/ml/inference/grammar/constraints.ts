@@ -1,12 +1,13 @@
 import { systemClock } from '../../../lib/base/index.ts';
 import { BadInputError } from '../../data/index.ts';
-import type { Constraint, DecoderModel } from '../../pretrained/index.ts';
+import { type Constraint, type DecoderModel, type DecoderText, THOUGHT, triggersOf } from '../../pretrained/index.ts';
+import { type Prompting, thoughtAhead } from '../tokens.ts';
 import type { CompletionRequest } from '../types.ts';
 import type { AnswerSpec } from './ebnf/answer.ts';
 import { GrammarPool } from './grammar-pool.ts';
 import { startGrammarWorker } from './grammar-thread.ts';
 import type { Vocabulary } from './protocol.ts';
-import { vocabularyOf } from './vocabulary.ts';
+import { markersOf, vocabularyOf } from './vocabulary.ts';
 
 /** Of all schemas of a request, as JSON. */
 const MAX_CHARACTERS = 2 ** 17;
@@ -18,7 +19,8 @@ const NO_PARAMETERS = { type: 'object', properties: {} };
 /** Enforces the formats and tools of requests. */
 export class Constraints {
   readonly #pool: GrammarPool;
-  readonly #vocabularies = new WeakMap<DecoderModel, Promise<Vocabulary>>();
+  /** By model, and by the markers of a chat template. */
+  readonly #vocabularies = new WeakMap<DecoderModel, Map<string, Promise<Vocabulary>>>();
 
   /** @param memoryLimit of the validator, in bytes */
   constructor(memoryLimit: number, clock = systemClock) {
@@ -29,30 +31,40 @@ export class Constraints {
   /** Runs `work` with the constraint of a request, if it has one. @throws BadInputError, OverloadedError, or the signal's reason */
   async using<T>(
     model: DecoderModel,
-    { request, signal }: { readonly request: CompletionRequest; readonly signal: AbortSignal },
+    job: Prompting & { readonly signal: AbortSignal },
     work: (constraint?: Constraint) => Promise<T>,
   ): Promise<T> {
+    const { request, signal, text = model } = job;
     const json = request.format && { title: 'The schema of the answer', schema: request.format.schema, isStrict: true };
-    const calls = callsOf(request, model);
+    const calls = callsOf(request, text);
     if (json === undefined && calls === undefined) return work();
-    const spec = JSON.stringify({ json, calls } satisfies AnswerSpec);
+    const state = thoughtAhead(job, text);
+    const thought = state === 'closed' ? undefined : { ...THOUGHT, isOpen: state === 'open' };
+    const spec = JSON.stringify({ json, calls, thought } satisfies AnswerSpec);
     if (spec.length > MAX_CHARACTERS)
       throw new BadInputError(`The schemas of the request have more than ${MAX_CHARACTERS} characters. Shorten them.`);
-    const vocabulary = this.#vocabularies.get(model) ?? vocabularyOf(model);
-    this.#vocabularies.set(model, vocabulary);
-    return this.#pool.using({ vocabulary: await vocabulary, spec }, signal, async (thread) => {
+    const markers = markersOf(text);
+    const hasSpecialTokens = markers.length > 0 && (calls ?? thought) !== undefined;
+    return this.#pool.using({ vocabulary: await this.#vocabularyOf(model, markers), spec }, signal, async (thread) => {
       using matcher = thread.match();
-      const shape = { toolFormat: calls?.format, isJson: json !== undefined };
-      return await work({ ...matcher, shape, grammar: () => thread.write(spec) });
+      const shape = { toolFormat: calls?.format, isJson: json !== undefined, isContinued: request.template?.continues };
+      return await work({ ...matcher, shape, hasSpecialTokens, grammar: () => thread.write(spec) });
     });
   }
 
   close(): Promise<void> {
     return this.#pool.close();
   }
+
+  #vocabularyOf(model: DecoderModel, markers: readonly number[]): Promise<Vocabulary> {
+    const known = this.#vocabularies.get(model) ?? new Map<string, Promise<Vocabulary>>();
+    const vocabulary = known.get(markers.join()) ?? vocabularyOf(model, markers);
+    this.#vocabularies.set(model, known.set(markers.join(), vocabulary));
+    return vocabulary;
+  }
 }
 
-function callsOf({ tools, format }: CompletionRequest, model: DecoderModel): AnswerSpec['calls'] {
+function callsOf({ tools, format }: CompletionRequest, model: DecoderText): AnswerSpec['calls'] {
   if (tools === undefined || tools.choice === 'none') return undefined;
   const { definitions, choice, isParallel } = tools;
   const isNamed = typeof choice === 'object';
@@ -61,8 +73,10 @@ function callsOf({ tools, format }: CompletionRequest, model: DecoderModel): Ans
     if (choice === 'auto') return undefined;
     throw new BadInputError('tool_choice asks for a tool that is not in tools. Add the tool, or change tool_choice.');
   }
+  const toolFormat = model.toolFormat(format !== undefined);
   return {
-    format: model.toolFormat(format !== undefined),
+    format: toolFormat,
+    triggers: triggersOf(toolFormat),
     tools: chosen.map(({ name, parameters = NO_PARAMETERS, strict = false }) => ({
       name,
       title: `The schema of the tool ${name}`,

@@ -2,10 +2,13 @@ import type { Clock } from '../../../lib/base/index.ts';
 import { startWorker, Thread, type WorkerHandle } from '../../../lib/threads/index.ts';
 import { BadInputError } from '../../data/index.ts';
 import type { Constraint } from '../../pretrained/index.ts';
+import { OverloadedError } from '../errors.ts';
 import type { Command, Vocabulary } from './protocol.ts';
 
 /** For compiling a grammar, and for one mask. */
 export const GRAMMAR_MS = 20_000;
+/** A thread that misses the deadline with less than this share of a processor was held up by others, and not by its schema. */
+const MIN_CPU_SHARE = 0.8;
 
 export const startGrammarWorker = (workerData: Vocabulary): WorkerHandle =>
   startWorker(new URL('./worker.ts', import.meta.url), { name: 'grammar', heapMb: 128, workerData });
@@ -16,14 +19,23 @@ const tooCostly = (what: string, options?: ErrorOptions): Error =>
     options,
   );
 
-/** A worker that serves one grammar at a time. So if it fails, only requests with that grammar do. Calls throw BadInputError. */
+const tooBusy = (): Error =>
+  new OverloadedError(
+    'This validator is too busy to enforce the schema in time. Try again later, or use a simpler one.',
+  );
+
+/** A worker that serves one grammar at a time. So if it fails, only requests with that grammar do. Calls throw BadInputError or OverloadedError. */
 export class GrammarThread extends Thread<Command> {
+  readonly #worker: WorkerHandle;
+  readonly #clock: Pick<Clock, 'after'>;
+  /** Whether the last slow call has had too little of a processor. */
+  #isStarved = false;
   #nextMatcher = 0;
 
   constructor(worker: WorkerHandle, clock: Pick<Clock, 'after'>) {
     super(worker, {
       clock,
-      stoppedError: tooCostly,
+      stoppedError: (what, options) => (this.#isStarved ? tooBusy() : tooCostly(what, options)),
       errors: {
         classes: { TypeError },
         translate: ({ name, message }) => {
@@ -34,14 +46,37 @@ export class GrammarThread extends Thread<Command> {
         },
       },
     });
+    this.#worker = worker;
+    this.#clock = clock;
+  }
+
+  /** Measures the processor time of the middle half of the deadline. Quick calls end before that. */
+  #timed<Result>(command: Command): Promise<Result> {
+    const periodMs = GRAMMAR_MS / 2;
+    // A worker that has ended refuses to say, and its calls have failed by then.
+    const usedMs = async (): Promise<number> => {
+      const usage = await this.#worker.cpuUsage?.().catch(() => undefined);
+      return usage === undefined ? 0 : (usage.user + usage.system) / 1000;
+    };
+    let cancel = this.#clock.after(periodMs / 2, () => {
+      const before = usedMs();
+      this.#isStarved = true;
+      cancel = this.#clock.after(periodMs, async () => {
+        if ((await usedMs()) - (await before) >= MIN_CPU_SHARE * periodMs) this.#isStarved = false;
+      });
+    });
+    return this.call<Result>(command, { silenceMs: GRAMMAR_MS }).finally(() => {
+      cancel();
+      this.#isStarved = false;
+    });
   }
 
   compile(spec: string): Promise<void> {
-    return this.call({ kind: 'compile', spec }, { silenceMs: GRAMMAR_MS });
+    return this.#timed({ kind: 'compile', spec });
   }
 
   write(spec: string): Promise<string> {
-    return this.call({ kind: 'write', spec }, { silenceMs: GRAMMAR_MS });
+    return this.#timed({ kind: 'write', spec });
   }
 
   /** Starts following one completion through the grammar. */
@@ -49,7 +84,7 @@ export class GrammarThread extends Thread<Command> {
     const matcher = this.#nextMatcher++;
     let next: Promise<Int32Array>;
     const advance = (token?: number): void => {
-      next = this.call({ kind: 'mask', matcher, token }, { silenceMs: GRAMMAR_MS });
+      next = this.#timed({ kind: 'mask', matcher, token });
       // `mask` reports the error, unless the completion is cancelled before.
       next.catch(() => undefined);
     };

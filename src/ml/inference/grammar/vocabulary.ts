@@ -1,19 +1,23 @@
 import { setImmediate } from 'node:timers/promises';
-import type { DecoderModel } from '../../pretrained/index.ts';
+import { type DecoderModel, type DecoderText, THOUGHT, triggersOf } from '../../pretrained/index.ts';
 import type { Vocabulary } from './protocol.ts';
 
 /** Running completions get a turn after this many tokens. */
 const SLICE = 2 ** 14;
 
-/** Special tokens are left out, except those with which the model writes tool calls. */
-export async function vocabularyOf({
-  tokenizer,
-  vocabulary,
-  endTokens,
-  toolFormat,
-}: DecoderModel): Promise<Vocabulary> {
-  const { trigger, end } = toolFormat(false);
-  const special = tokenizer.addedTokens.filter((one) => one.special && !(trigger + end).includes(one.content));
+/** The special tokens with which a model writes tool calls and thoughts. */
+export function markersOf({ tokenizer, toolFormat, thinks }: DecoderText): readonly number[] {
+  const format = toolFormat(false);
+  const texts = [...triggersOf(format).flat(), format.end, ...(thinks ? Object.values(THOUGHT) : [])].join('\0');
+  return tokenizer.addedTokens.filter(({ special, content }) => special && texts.includes(content)).map(({ id }) => id);
+}
+
+/** Special tokens are left out, except the markers. */
+export async function vocabularyOf(
+  { tokenizer, vocabulary, endTokens }: DecoderModel,
+  markers: readonly number[],
+): Promise<Vocabulary> {
+  const special = tokenizer.addedTokens.filter((one) => one.special && !markers.includes(one.id));
   const hidden = new Set([...endTokens, ...special.map(({ id }) => id)]);
   const ends = new Int32Array(vocabulary);
   let bytes = '';

@@ -103,6 +103,7 @@ export class PretrainedCache {
         this.#admitted('completions', 1, () =>
           run({ kind: 'generate', request, tokenization }, signal, (piece) => onPiece(piece as CompletionPiece)),
         ),
+      tokenize: (request, { signal }) => this.#admitted('inputs', 1, () => run({ kind: 'tokenize', request }, signal)),
       unload,
     };
   }

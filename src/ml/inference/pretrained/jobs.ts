@@ -2,13 +2,14 @@ import { type Elementary, mathOf } from '../../../lib/base/index.ts';
 import { toWire } from '../../../lib/threads/index.ts';
 import { headOf } from '../../learning/compute.ts';
 import type { NamedTensor } from '../../learning/index.ts';
-import { type EncoderModel, isAdapterTensor } from '../../pretrained/index.ts';
+import { type DecoderModel, type DecoderText, type EncoderModel, isAdapterTensor } from '../../pretrained/index.ts';
 import { Constraints } from '../grammar/constraints.ts';
 import { type LocalRunnerOptions, localRunner } from '../runners/local-runner.ts';
 import { pipelineRunner } from '../runners/pipeline-runner.ts';
+import { oldestTokenization } from '../runners/repeatable.ts';
 import type { OpenBase, Runner, RunningBase } from '../runners/runner.ts';
 import { sidecarRunner } from '../runners/sidecar-runner.ts';
-import { oldestTokenization } from '../runners/tokens.ts';
+import { tokenized } from '../tokens.ts';
 import type { BaseInfo, BaseUse, Encoded, Pass, PassResult, Through, Work } from '../types.ts';
 import type { Command, Notice, Result } from './protocol.ts';
 
@@ -19,6 +20,8 @@ interface Held {
   readonly runner: Runner;
   readonly adapter: readonly NamedTensor[] | undefined;
   readonly head: ReturnType<typeof headOf> | undefined;
+  /** Its own chat template, parsed for the base while that is loaded. */
+  readonly texts: WeakMap<DecoderModel, Promise<DecoderText>>;
 }
 
 /** Runs the commands of the worker for pretrained models: gives each job to a runner, and applies heads to what that returns. */
@@ -55,7 +58,7 @@ export class PretrainedJobs {
           ? headOf(trained.description, trained.tensors)
           : undefined;
       const runner = this.#runners[use.isInSidecar ? 'sidecar' : use.pipeline === undefined ? 'local' : 'pipeline'];
-      this.#held.set(command.weights, { weights: command.weights, use, runner, adapter, head });
+      this.#held.set(command.weights, { weights: command.weights, use, runner, adapter, head, texts: new WeakMap() });
     } else if (command.kind === 'drop') {
       this.#held.delete(command.weights);
       this.#unloadUnused();
@@ -87,14 +90,16 @@ export class PretrainedJobs {
 
   async #answer({ job, weights, work }: Extract<Command, { kind: 'start' }>, signal: AbortSignal): Promise<void> {
     const send = this.#send;
-    const onPiece = (result: Result) => send({ kind: 'result', job, result, isLast: false });
     try {
       const held = this.#held.get(weights);
       if (held === undefined) throw new Error(`No weights with the id ${weights} are held.`);
       const compute = async (base: RunningBase): Promise<Result> => {
         if (work.kind === 'load') return infoOf(base);
-        const result = await resultOf(work, held, base, this.#constraints, signal, onPiece);
-        return held.use.isExact === true ? { ...result, tokenization: await oldestTokenization(work, base) } : result;
+        const { isExact, learned } = held.use;
+        const repeatable = isExact === true && { tokenization: await oldestTokenization(work, base, learned) };
+        const onPiece = (piece: Result) =>
+          send({ kind: 'result', job, result: { ...piece, ...repeatable }, isLast: false });
+        return { ...(await resultOf(work, held, base, this.#constraints, signal, onPiece)), ...repeatable };
       };
       const result = await held.runner.using(held.use, compute, this.#through(job, signal));
       send({ kind: 'result', job, result, isLast: true });
@@ -128,15 +133,18 @@ export class PretrainedJobs {
 
 async function resultOf(
   work: Work,
-  { weights, use, adapter, head }: Held,
+  held: Held,
   base: RunningBase,
   constraints: Constraints,
   signal: AbortSignal,
   onPiece: (piece: Result) => void,
 ): Promise<Result> {
-  if (work.kind === 'generate' && base.kind === 'decoder') {
+  const { weights, use, adapter, head } = held;
+  if ('request' in work && base.kind === 'decoder') {
+    const prompting = { learned: use.learned, text: await ownTextOf(held, base.model) };
+    if (work.kind === 'tokenize') return tokenized(work.request, base.model, prompting);
     const scope = use.hasPrefixCache === false ? undefined : { weights, salt: work.request.cacheSalt };
-    const job = { ...work, adapter, scope, signal, onPiece };
+    const job = { ...work, ...prompting, adapter, scope, signal, onPiece };
     return constraints.using(base.model, job, (constraint) => base.generate({ ...job, constraint }));
   }
   if (work.kind !== 'encode' || base.kind !== 'encoder') throw new TypeError(`The ${base.kind} cannot ${work.kind}.`);
@@ -150,9 +158,19 @@ async function resultOf(
   return { ...encoded, values, width: values.length / work.inputs.length };
 }
 
+function ownTextOf({ use: { chatTemplate }, texts }: Held, model: DecoderModel): Promise<DecoderText> | undefined {
+  if (chatTemplate !== undefined && !texts.has(model)) texts.set(model, model.withChatTemplate(chatTemplate));
+  return texts.get(model);
+}
+
 function infoOf({ kind, model }: OpenBase): BaseInfo {
   if (kind === 'decoder')
-    return { modality: 'text', contextLength: model.contextLength, ...(model.isChatDated && { isChatDated: true }) };
+    return {
+      modality: 'text',
+      contextLength: model.contextLength,
+      ...(model.isChatDated && { isChatDated: true }),
+      ...(model.network.architecture.hasLongRope && { hasLongRope: true }),
+    };
   const { modality, dimensions, maxTokens, classifier } = model;
   return { modality, dimensions, contextLength: maxTokens, labels: classifier?.labels };
 }

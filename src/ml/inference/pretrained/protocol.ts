@@ -8,6 +8,7 @@ import type {
   Pass,
   PassResult,
   QueueState,
+  Tokenized,
   TrainedWeights,
   Work,
 } from '../types.ts';
@@ -29,7 +30,7 @@ export type Command =
   | { readonly kind: 'trim' }
   | { readonly kind: 'close' };
 
-export type Result = BaseInfo | Encoded | CompletionPiece;
+export type Result = BaseInfo | Encoded | CompletionPiece | Tokenized;
 
 /** Messages of the worker. */
 export type Notice =

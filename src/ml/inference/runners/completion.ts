@@ -1,7 +1,7 @@
 import { type DecoderModel, Decoding } from '../../pretrained/index.ts';
+import { promptOf } from '../tokens.ts';
 import type { CompletionPiece, CompletionRequest } from '../types.ts';
 import type { GenerationJob } from './runner.ts';
-import { promptOf } from './tokens.ts';
 
 /** A completion that is fed logits. It does not know where or when they are computed. */
 export interface Completion {
@@ -18,8 +18,8 @@ export interface Completion {
 /** @param fitting tokens for which there is memory @throws BadInputError */
 export function completionOf(model: DecoderModel, job: GenerationJob, fitting?: number): Completion {
   const { request, constraint } = job;
-  const { prompt, maxTokens } = promptOf(job, model, fitting);
-  const decoding = new Decoding(model, prompt, { ...request.sampling, maxTokens }, constraint?.shape);
+  const { prompt, maxTokens, thinks } = promptOf(job, model, fitting);
+  const decoding = new Decoding({ ...model, thinks }, prompt, { ...request.sampling, maxTokens }, constraint?.shape);
   const { tokens } = decoding;
   return {
     prompt,

@@ -1,7 +1,7 @@
 import { EncoderScheduler } from '../scheduler/encoder-scheduler.ts';
+import { type EncoderInput, encoderInputOf } from '../tokens.ts';
 import type { LoadedEncoder } from './loaded-bases.ts';
 import type { EncoderJob, EncoderOutput } from './runner.ts';
-import { type EncoderInput, encoderInputOf } from './tokens.ts';
 
 interface Entry extends EncoderJob {
   readonly encoder: LoadedEncoder;

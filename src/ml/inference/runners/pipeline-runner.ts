@@ -1,9 +1,9 @@
 import { MAX_BATCH_TOKENS, MAX_PIECE_TOKENS } from '../../pipeline/index.ts';
 import { batchesOf, type DecoderModel, type EncoderModel } from '../../pretrained/index.ts';
+import { type EncoderInput, encoderInputOf } from '../tokens.ts';
 import type { CompletionPiece, Pass, RawInput, Through } from '../types.ts';
 import { completionOf } from './completion.ts';
 import { type EncoderOutput, type GenerationJob, type Runner, weightlessRunner } from './runner.ts';
-import { type EncoderInput, encoderInputOf } from './tokens.ts';
 
 /** Inputs that are prepared at once, and batches of them that are in the pipeline at once. */
 const WINDOW_INPUTS = 128;

@@ -8,7 +8,8 @@ import {
   openEncoder,
 } from '../../pretrained/index.ts';
 import type { Scope } from '../scheduler/prefix-cache.ts';
-import type { BaseUse, CallOptions, CompletionPiece, CompletionRequest, Encoded, RawInput, Through } from '../types.ts';
+import type { Prompting } from '../tokens.ts';
+import type { BaseUse, CallOptions, CompletionPiece, Encoded, RawInput, Through } from '../types.ts';
 
 /** The part of an engine that runs in the worker for pretrained models. */
 export interface Runner {
@@ -43,8 +44,7 @@ export interface EncoderJob extends Job {
 
 export type EncoderOutput = Encoded & { readonly values: Float32Array };
 
-export interface GenerationJob extends Job {
-  readonly request: CompletionRequest;
+export interface GenerationJob extends Job, Prompting {
   /** Present if the request has tools or a format. */
   readonly constraint?: Constraint | undefined;
   /** Without one, it shares no prefix. */

@@ -1,8 +1,8 @@
 import { type DecoderModel, Decoding } from '../../pretrained/index.ts';
+import { promptOf } from '../tokens.ts';
 import type { CompletionPiece, Through } from '../types.ts';
 import { promptTextOf } from './completion.ts';
 import { type GenerationJob, type Runner, weightlessRunner } from './runner.ts';
-import { promptOf } from './tokens.ts';
 
 /** Turns requests into tokens, and the tokens that a sidecar chooses into text and tool calls. */
 export const sidecarRunner = (): Runner =>
@@ -14,12 +14,20 @@ export const sidecarRunner = (): Runner =>
 async function generateThrough(model: DecoderModel, job: GenerationJob, through: Through): Promise<CompletionPiece> {
   const { request, constraint, scope } = job;
   const contextLength = Math.min(model.contextLength, await through({ kind: 'room' }));
-  const { prompt, maxTokens } = promptOf(job, { ...model, contextLength });
+  const { prompt, maxTokens, thinks } = promptOf(job, { ...model, contextLength });
   const sampling = { ...request.sampling, maxTokens };
-  const decoding = new Decoding(model, prompt, sampling, constraint?.shape);
+  const decoding = new Decoding({ ...model, thinks }, prompt, sampling, constraint?.shape);
   const counts = () => ({ promptTokens: prompt.length, completionTokens: decoding.tokens.length });
   const grammar = await constraint?.grammar();
-  await through({ kind: 'sample', prompt, sampling, endTokens: model.endTokens, grammar, scope });
+  await through({
+    kind: 'sample',
+    prompt,
+    sampling,
+    endTokens: model.endTokens,
+    grammar,
+    hasSpecialTokens: constraint?.hasSpecialTokens,
+    scope,
+  });
   job.onPiece({ text: '', ...counts() });
   let position = sampling.scoresPrompt === true ? 0 : prompt.length;
   for (;;) {

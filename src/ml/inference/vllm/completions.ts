@@ -24,7 +24,8 @@ const event = z.object({
   usage: z.object({ prompt_tokens_details: z.object({ cached_tokens: z.int().min(0) }).nullish() }).nullish(),
 });
 
-export function completionBody({ prompt, sampling, endTokens, grammar }: SampleRequest, model: string, salt: string) {
+export function completionBody(request: SampleRequest, model: string, salt: string) {
+  const { prompt, sampling, endTokens, grammar, hasSpecialTokens } = request;
   const hasLogprobs = sampling.logprobs !== undefined;
   return {
     model,
@@ -41,15 +42,20 @@ export function completionBody({ prompt, sampling, endTokens, grammar }: SampleR
     repetition_penalty: sampling.repetitionPenalty,
     logit_bias: sampling.logitBias,
     seed: sampling.seed,
-    stop_token_ids: endTokens,
+    ...(sampling.ignoresEnd === true ? { ignore_eos: true } : { stop_token_ids: endTokens }),
     cache_salt: salt,
     logprobs: sampling.logprobs,
     echo: hasLogprobs && sampling.scoresPrompt === true,
     // With return_token_ids, vLLM leaves out the log probabilities of the prompt.
     [hasLogprobs ? 'return_tokens_as_token_ids' : 'return_token_ids']: true,
-    ...(grammar !== undefined && { structured_outputs: { grammar } }),
+    ...(grammar !== undefined && { structured_outputs: hasSpecialTokens ? asTag(grammar) : { grammar } }),
   };
 }
+
+/** vLLM hides all special tokens from a plain grammar, but not from one within a structural tag. */
+const asTag = (grammar: string): object => ({
+  structural_tag: JSON.stringify({ type: 'structural_tag', format: { type: 'grammar', grammar } }),
+});
 
 /** The last tokens wait for the usage, which follows them. @throws ZodError */
 export async function* sampledIn(batches: AsyncIterable<readonly unknown[]>): AsyncGenerator<Sampled, undefined> {

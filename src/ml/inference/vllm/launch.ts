@@ -8,9 +8,10 @@ const RANKS = [16, 32, 64, 128, 256, 512];
 /** Adapters in one batch. */
 const MAX_LORAS = 4;
 /** The formats of these widths to which vLLM converts linear layers while it loads them. */
-const QUANTIZATIONS: Readonly<Record<NonNullable<BaseUse['quantize']>, string>> = {
-  int8: 'fp8_per_channel',
-  int4: 'nvfp4_weight_only',
+const QUANTIZATIONS: Readonly<Record<NonNullable<BaseUse['quantize']>, readonly string[]>> = {
+  // Only the weights: activations in 8 bits need compute capability 8.9, which A100, A10G and T4 lack.
+  int8: ['--quantization=fp8_per_channel', '--quantization-config={"linear":{"activation":null}}'],
+  int4: ['--quantization=nvfp4_weight_only'],
 };
 
 /** What the supervisor is to run. Any change restarts vLLM. */
@@ -48,7 +49,7 @@ export function launchOf(id: string, use: BaseUse, neededRank: number): Launch {
     '--structured-outputs-config={"backend":"xgrammar"}',
     '--enable-prompt-tokens-details',
     '--disable-uvicorn-access-log',
-    ...(use.quantize === undefined ? [] : [`--quantization=${QUANTIZATIONS[use.quantize]}`]),
+    ...(use.quantize === undefined ? [] : QUANTIZATIONS[use.quantize]),
     ...(rank === 0 ? [] : ['--enable-lora', `--max-lora-rank=${rank}`, `--max-loras=${MAX_LORAS}`]),
   ];
   return { id, weights: weightsOf(use), rank, args };

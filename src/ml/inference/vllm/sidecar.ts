@@ -165,9 +165,7 @@ export class Sidecar {
       this.#running = undefined;
       this.#heardAt = now;
     } else if (exitCause !== undefined) {
-      this.#report(
-        `vLLM has ended (${exitCause}), and is started again. If this repeats, correct vllm.args or vllm.resources. ${this.seeLog}`,
-      );
+      this.#report(`vLLM has ended (${exitCause}), and is started again. ${fixFor(exitCause)} ${this.seeLog}`);
     } else if (silentMs > START_MS) {
       this.#report(`vLLM has not started within ${START_MS / 60_000} minutes (${why}). ${this.seeLog}`);
     }
@@ -178,6 +176,11 @@ export class Sidecar {
     this.#problem = problem;
   }
 }
+
+const fixFor = (exitCause: string): string =>
+  /driver|PTX|Error 80[34]/i.test(exitCause)
+    ? 'Its default image needs the NVIDIA driver 580. For older ones, see docs/operations/vllm.md.'
+    : 'If this repeats, correct vllm.args or vllm.resources.';
 
 const covers = (launch: Launch | undefined, use: BaseUse, rank: number): boolean =>
   launch?.weights === weightsOf(use) && launch.rank >= rank;

@@ -23,7 +23,7 @@ export function peftFiles(
   tensors: readonly NamedTensor[],
   { repository, commit }: PeftBase,
 ): Readonly<Record<string, Uint8Array>> {
-  const lora = description.architecture.pretrained?.lora;
+  const { lora, chatTemplate } = description.architecture.pretrained ?? {};
   const adapter = tensors.filter(isAdapterTensor);
   if (lora === undefined || adapter.length === 0)
     throw new ModelError('The format peft is for LoRA adapters, and this model has no architecture.pretrained.lora.');
@@ -46,6 +46,7 @@ export function peftFiles(
   return {
     'adapter_config.json': json(config),
     'adapter_model.safetensors': encodeSafetensors(named),
+    ...(chatTemplate !== undefined && { 'chat_template.jinja': Buffer.from(chatTemplate) }),
     ...(isGeneration ? {} : headFiles(description, tensors, { repository, commit })),
   };
 }

@@ -31,12 +31,13 @@ const descriptionSchema: z.ZodType<ModelDescription> = z.object({
     .object({ offset: z.number(), factor: z.number(), nonNegative: z.literal(true).exactOptional() })
     .exactOptional(),
   text: z.array(z.string().max(253)).min(1).max(16).exactOptional(),
+  tokenization: z.literal(3).exactOptional(),
 });
 
 /** Describes the model that a learner trains. The result is plain JSON, and equal on all validators with the same spec and data. */
 export function describeModel(
   spec: Pick<ModelSpec, 'task' | 'architecture'> & { readonly data?: Pick<ModelData, 'classes' | 'text'> | undefined },
-  { architecture, layers, classes, columns, shape, scaling, encoding, schema, targetScaling }: ModelInput,
+  { architecture, layers, classes, columns, shape, scaling, encoding, schema, targetScaling, tokenization }: ModelInput,
 ): ModelDescription {
   // A restored head is described like any other.
   const { from, ...head } = viewOf(spec, 'training').architecture ?? {};
@@ -52,6 +53,7 @@ export function describeModel(
     schema,
     targetScaling,
     text: spec.data?.text,
+    tokenization,
   };
   return JSON.parse(JSON.stringify(description)) as ModelDescription;
 }

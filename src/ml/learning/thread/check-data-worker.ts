@@ -14,6 +14,7 @@ import {
 import { checkTokens } from '../model/check-tokens.ts';
 import type { CheckDataOptions } from './check-data.ts';
 import { heldOutRows } from './held-out-rows.ts';
+import { decoderTokenization } from './inherited-tokens.ts';
 import { pulledOf, restoring } from './restore.ts';
 
 /** The learner still has its tables in memory, so these go to the scratch folder early. */
@@ -26,7 +27,8 @@ async function read(files: CheckDataOptions, context: ReadContext): Promise<void
   const { spec } = options.model;
   if (spec.task === 'generation') {
     const { data, ownData = data, ownReading } = options;
-    for await (const _ of readConversations(ownData, OWN_DATA, asOwn(spec.data, ownReading), context));
+    const reading = { ...asOwn(spec.data, ownReading), tokenization: decoderTokenization(options) };
+    for await (const _ of readConversations(ownData, OWN_DATA, reading, context));
     return;
   }
   const sets = await (spec.architecture.pretrained === undefined ? prepareData : readRawExamples)(options, context);

@@ -115,7 +115,7 @@ export function checkBase({ model, base }: EngineOptions, pulled: PulledModel): 
   }
   const kind = wanted.lora === undefined ? 'a head' : 'a LoRA adapter';
   if (given === undefined || base?.cid !== pulled.base || given.quantize !== wanted.quantize) {
-    const { adapter, lora, ...files } = wanted;
+    const { adapter, lora, chatTemplate, ...files } = wanted;
     const revision = `, and with the revision in ${lora === undefined ? 'head' : 'adapter'}_config.json, or in latest.json of its backup`;
     throw new ModelError(
       `architecture.from is ${kind}, and needs the very pretrained model that it was trained on. Create a new Model with ` +
@@ -125,6 +125,12 @@ export function checkBase({ model, base }: EngineOptions, pulled: PulledModel): 
   if (wanted.lora === undefined) {
     if (given.lora === undefined) return;
     throw new ModelError('architecture.from is a head. Create a new Model without architecture.pretrained.lora.');
+  }
+  if (given.chatTemplate !== wanted.chatTemplate) {
+    const fix = wanted.chatTemplate === undefined ? 'without' : 'with its chat_template.jinja in';
+    throw new ModelError(
+      `architecture.from was trained with another chat template. Create a new Model ${fix} architecture.pretrained.chatTemplate.`,
+    );
   }
   const [ours, theirs] = [given.lora && meaningOf(given.lora), meaningOf(wanted.lora)];
   const other = Object.keys(theirs).find((name) => !deepEqual(ours?.[name], theirs[name]));

@@ -7,6 +7,9 @@ import type { AddedToken, Library } from './tokens/library.ts';
 import { tokenBytes } from './tokens/token-bytes.ts';
 import { readWordPieces } from './word-pieces.ts';
 
+/** For these families, transformers follows tokenizer.json although tokenizer_config.json names the class of Llama. */
+const IGNORING_CLASS: ReadonlySet<string> = new Set(['phi3', 'mistral']);
+
 interface EncodeOptions {
   readonly addSpecialTokens: boolean;
   /** Whether the text follows other tokens directly, so that no space is put before it. */
@@ -16,7 +19,7 @@ interface EncodeOptions {
 }
 
 /** Converts between text and token ids, as the library tokenizers does. */
-export interface Tokenizer extends Pick<Encoding, 'encodeSections' | 'pair'> {
+export interface Tokenizer extends Pick<Encoding, 'pair'> {
   /** The content of tokenizer_config.json. */
   readonly config: Readonly<Record<string, unknown>>;
   readonly addedTokens: readonly AddedToken[];
@@ -24,6 +27,9 @@ export interface Tokenizer extends Pick<Encoding, 'encodeSections' | 'pair'> {
   readonly unknownId: number | undefined;
   /** Does not truncate. */
   encode(text: string, options: EncodeOptions): readonly number[];
+  encodeSections(
+    ...given: [...Parameters<Encoding['encodeSections']>, tokenization?: Tokenization | undefined]
+  ): readonly number[];
   /** Leaves out special tokens. */
   decode(ids: readonly number[]): string;
   /** The UTF-8 of a token within a text, which may be a part of a character. Empty for an unknown id. */
@@ -45,7 +51,13 @@ export async function loadTokenizer(checkpoint: Checkpoint): Promise<Tokenizer> 
   const config = (await checkpoint.json('tokenizer_config.json', z.looseObject({}))) ?? {};
   const library = (await import('@huggingface/tokenizers')) as unknown as Library;
   const tokenizer = blamingFile(() => new library.Tokenizer(definition, config));
-  const encoding = blamingFile(() => encodingOf({ definition: { ...definition }, config }, tokenizer, library));
+  const encodingBy = (settings: typeof config): Encoding =>
+    blamingFile(() => encodingOf({ definition: { ...definition }, config: settings }, tokenizer, library));
+  const byClass = encodingBy(config);
+  const encoding = IGNORING_CLASS.has(checkpoint.family)
+    ? encodingBy({ ...config, tokenizer_class: undefined })
+    : byClass;
+  const encodingIn = (tokenization: Tokenization | undefined): Encoding => (tokenization === 2 ? byClass : encoding);
   const decoding = { skip_special_tokens: true, clean_up_tokenization_spaces: false };
   return {
     config,
@@ -55,9 +67,10 @@ export async function loadTokenizer(checkpoint: Checkpoint): Promise<Tokenizer> 
       blamingFile(() =>
         tokenization === 1
           ? tokenizer.encode(text, { add_special_tokens: addSpecialTokens }).ids
-          : encoding.encode(text, isContinuation ? 'continuation' : 'first', addSpecialTokens),
+          : encodingIn(tokenization).encode(text, isContinuation ? 'continuation' : 'first', addSpecialTokens),
       ),
-    encodeSections: (...given) => blamingFile(() => encoding.encodeSections(...given)),
+    encodeSections: (sections, place, reserved, tokenization) =>
+      blamingFile(() => encodingIn(tokenization).encodeSections(sections, place, reserved)),
     pair: (...given) => blamingFile(() => encoding.pair(...given)),
     decode: (ids) => (ids.length === 0 ? '' : tokenizer.decode([...ids], decoding)),
     bytesOf: tokenBytes('decoder' in definition ? definition.decoder : null, tokenizer, library),

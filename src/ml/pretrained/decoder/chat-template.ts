@@ -46,11 +46,10 @@ export async function chatTemplateOf(checkpoint: Checkpoint): Promise<string | u
  * @param isExact hides the date, so that the text is the same on every day
  */
 export async function loadChatTemplate(
-  checkpoint: Checkpoint,
+  source: string | undefined,
   specialTokens: Readonly<Record<string, string>>,
   isExact = false,
 ): Promise<(conversation: Conversation, addGenerationPrompt: boolean) => string> {
-  const source = await chatTemplateOf(checkpoint);
   const render = source === undefined ? undefined : await limitedTemplate(source, undefined, !isExact);
   const hint = isExact && source?.includes('strftime_now') ? ' With exact arithmetic it cannot read the date.' : '';
   return (conversation, addGenerationPrompt) => {

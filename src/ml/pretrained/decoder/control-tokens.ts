@@ -74,8 +74,8 @@ function withTexts<T>(value: T, change: (text: string) => string): T {
   return isRecord(value) ? (Object.fromEntries(withTexts(Object.entries(value), change)) as T) : value;
 }
 
-/** A character that the conversation does not have. @throws BadInputError */
-export function markFor(conversation: Conversation): string {
+/** A character that a conversation does not have. @throws BadInputError */
+export function markFor(conversation: object): string {
   const text = JSON.stringify(conversation);
   const mark = MARKS.find((one) => !text.includes(one));
   if (mark !== undefined) return mark;

@@ -3,15 +3,18 @@ import { BadInputError } from '../../data/index.ts';
 import { Logprobs } from './logprobs.ts';
 import { Sampler } from './sampler.ts';
 import { ByteStream, StopTexts, TextStream } from './text-stream.ts';
+import { isThoughtTag, ThoughtParser, thoughtStateOf } from './thoughts.ts';
 import { ToolCallParser } from './tools/call-parser.ts';
 import type { AnswerShape, ChosenToken, DecoderModel, GenerationStep, Sampling, TokenLogprob } from './types.ts';
 
 export type DecodingModel = Pick<DecoderModel, 'contextLength' | 'vocabulary' | 'endTokens'> & {
   readonly isExact?: boolean;
+  /** Whether a thought is taken apart from the text. */
+  readonly thinks?: boolean;
   readonly tokenizer: Pick<DecoderModel['tokenizer'], 'decode' | 'bytesOf'>;
 };
 
-/** Turns the logits of one completion into its tokens, text, tool calls and log probabilities. */
+/** Turns the logits of one completion into its tokens, thought, text, tool calls and log probabilities. */
 export class Decoding {
   /** Those that were generated so far. */
   readonly tokens: number[] = [];
@@ -21,6 +24,8 @@ export class Decoding {
   readonly #sampler: Sampler;
   readonly #stream: TextStream | ByteStream;
   readonly #stops: StopTexts;
+  readonly #tokenizer: DecodingModel['tokenizer'];
+  readonly #thoughts: ThoughtParser | undefined;
   readonly #calls: ToolCallParser | undefined;
   readonly #logprobs: Logprobs | undefined;
   /** Until the first step returns them. */
@@ -37,9 +42,12 @@ export class Decoding {
     checkTokens(model, 'The prompt', prompt);
     checkTokens(model, 'logit_bias', Object.keys(sampling.logitBias ?? {}).map(Number));
     this.#prompt = prompt;
-    this.#endTokens = model.endTokens;
+    this.#endTokens = sampling.ignoresEnd === true ? [] : model.endTokens;
+    this.#tokenizer = tokenizer;
+    this.#thoughts = model.thinks === true ? new ThoughtParser(thoughtStateOf(prompt, tokenizer)) : undefined;
     this.#sampler = new Sampler(sampling, seeded(sampling.seed), model.isExact, prompt);
-    this.#stream = shape === undefined ? new TextStream(tokenizer, prompt) : new ByteStream(tokenizer);
+    this.#stream =
+      shape === undefined ? new TextStream(tokenizer, prompt) : new ByteStream(tokenizer, shape.isContinued);
     // JSON that has finished must be valid.
     this.#stops = new StopTexts(shape?.isJson === true ? [] : (sampling.stop ?? []));
     this.#calls = shape?.toolFormat && new ToolCallParser(shape.toolFormat, shape.isJson);
@@ -71,11 +79,30 @@ export class Decoding {
 
   #write(token: number, isEnd: boolean): GenerationStep {
     const isLast = isEnd || this.tokens.length >= this.#maxTokens;
-    const written = (isEnd ? '' : this.#stream.push(token)) + (isLast ? this.#stream.rest() : '');
+    const written = (isEnd ? '' : this.#textOf(token)) + (isLast ? this.#stream.rest() : '');
+    if (this.#thoughts === undefined) return this.#answer(written, isEnd, isLast);
+    const wasThinking = this.#thoughts.isThinking;
+    const { reasoning, text } = this.#thoughts.push(written, isLast);
+    return {
+      ...(reasoning !== '' && { reasoning }),
+      ...((wasThinking || this.#thoughts.isThinking) && { isThought: true }),
+      ...this.#answer(text, isEnd, isLast),
+    };
+  }
+
+  #textOf(token: number): string {
+    const text = this.#stream.push(token);
+    if (text !== '' || this.#thoughts === undefined) return text;
+    // Some vocabularies call the tags special, and decoding leaves such tokens out.
+    const spelled = Buffer.from(this.#tokenizer.bytesOf(token)).toString();
+    return isThoughtTag(spelled) ? spelled : '';
+  }
+
+  #answer(written: string, isEnd: boolean, isLast: boolean): GenerationStep {
     const { text: content = written, toolCalls = [] } = this.#calls?.push(written, isLast) ?? {};
     const hasCalls = this.#calls?.hasCalls === true;
-    const { text, isStopped } = this.#stops.push(content, isLast || hasCalls);
-    if (isStopped) return { text, finishReason: 'stop' };
+    const { text, stopText } = this.#stops.push(content, isLast || hasCalls);
+    if (stopText !== undefined) return { text, stopText, finishReason: 'stop' };
     const step = { text, ...(toolCalls.length > 0 && { toolCalls }) };
     if (isEnd) return { ...step, finishReason: hasCalls ? 'tool_calls' : 'stop' };
     return isLast ? { ...step, finishReason: 'length' } : step;

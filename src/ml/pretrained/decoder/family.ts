@@ -11,6 +11,8 @@ export interface Pass {
 /** A family with the settings of one checkpoint. Hidden states are [batch * tokens, hiddenSize]. */
 export interface Architecture extends Pick<LayersOptions, 'spellings' | 'defaultTargets'> {
   readonly contextLength: number;
+  /** Whether a longer context would change the rotations of all positions. */
+  readonly hasLongRope?: boolean;
   readonly vocabulary: number;
   readonly hiddenSize: number;
   readonly layers: number;

@@ -1,4 +1,5 @@
 import { createContext, Script } from 'node:vm';
+import { errorMessage } from '../../../lib/base/index.ts';
 import { type JinjaValue, limitedText, STEP, TemplateBudget } from './template-budget.ts';
 
 /** The largest templates have about 20,000 characters. */
@@ -67,7 +68,29 @@ export async function limitedTemplate(
   // node:vm is no sandbox here. It only interrupts synchronous code.
   const context = createContext({ render });
   const script = new Script('render(variables)');
-  return (variables) => script.runInContext(Object.assign(context, { variables }), { timeout: timeoutMs });
+  return (variables) => {
+    const before = process.threadCpuUsage();
+    // On a busy machine, the time can pass while this thread hardly runs. That is no fault of the template or the request.
+    for (let timeout = timeoutMs; ; timeout *= 2) {
+      try {
+        return script.runInContext(Object.assign(context, { variables }), { timeout });
+      } catch (error) {
+        const { user, system } = process.threadCpuUsage(before);
+        const isTimeout = (error as NodeJS.ErrnoException | null)?.code === 'ERR_SCRIPT_EXECUTION_TIMEOUT';
+        if (!isTimeout || (user + system) / 1000 >= timeoutMs / 2) throw error;
+      }
+    }
+  };
+}
+
+/** Why a template cannot be parsed; undefined if it can. */
+export async function syntaxErrorIn(source: string): Promise<string | undefined> {
+  const { Template } = (await import('@huggingface/jinja')) as unknown as Library;
+  try {
+    return void new Template(source);
+  } catch (error) {
+    return errorMessage(error).slice(0, 200);
+  }
 }
 
 function globalsOf({ Template }: Library, budget: TemplateBudget, hasDate: boolean): object {

@@ -3,7 +3,7 @@ import type { Elementary } from '../../../lib/base/index.ts';
 import type { Value } from '../../graph/index.ts';
 import { quotient, requireSetting, size } from '../checkpoint/config-checks.ts';
 import type { Layers } from '../checkpoint/layers.ts';
-import { type RopeParameters, ropeOf } from '../checkpoint/rope.ts';
+import { type RopeParameters, ropeOf, ropeTypeOf } from '../checkpoint/rope.ts';
 import type { Sliding } from './attention.ts';
 import type { Architecture, Pass } from './family.ts';
 import { rotaryHeads } from './rotary-heads.ts';
@@ -107,6 +107,7 @@ export function llamaWith(config: z.output<typeof llamaSchema>, variation: Varia
 
   return {
     contextLength: full.contextLength,
+    hasLongRope: ropeTypeOf(variation.rope) === 'longrope',
     vocabulary: config.vocab_size,
     hiddenSize,
     layers: config.num_hidden_layers,

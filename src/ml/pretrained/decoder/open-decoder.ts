@@ -47,18 +47,24 @@ export async function openDecoderText(checkpoint: Checkpoint, isExact = false): 
   const { contextLength, vocabulary } = architectureOf(checkpoint, mathOf(isExact));
   const tokenizer = await loadTokenizer(checkpoint);
   const specialTokens = await specialTokensOf(checkpoint, tokenizer);
-  const render = await loadChatTemplate(checkpoint, specialTokens, isExact);
-  const source = await chatTemplateOf(checkpoint);
   const endTokens = await endTokensOf(checkpoint, tokenizer, specialTokens.eos_token, vocabulary);
   const endTexts = tokenizer.addedTokens.filter(({ id }) => endTokens.includes(id)).map(({ content }) => content);
-  return {
+  const namedTokens = [...Object.values(specialTokens), ...endTexts];
+  const withChatTemplate = async (source: string | undefined): Promise<DecoderText> => ({
     contextLength,
     tokenizer,
     endTokens,
     hasChatTemplate: source !== undefined,
     isChatDated: source?.includes('strftime_now') === true,
-    ...chatOf({ tokenizer, render, source: source ?? '', namedTokens: [...Object.values(specialTokens), ...endTexts] }),
-  };
+    ...chatOf({
+      tokenizer,
+      render: await loadChatTemplate(source, specialTokens, isExact),
+      source: source ?? '',
+      namedTokens,
+    }),
+    withChatTemplate,
+  });
+  return withChatTemplate(await chatTemplateOf(checkpoint));
 }
 
 /** Reads only config.json. @throws PretrainedError */

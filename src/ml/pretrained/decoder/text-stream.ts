@@ -48,9 +48,10 @@ export class TextStream {
 export class ByteStream {
   readonly #tokenizer: Pick<Tokenizer, 'bytesOf'>;
   readonly #decoder = new TextDecoder('utf-8', { ignoreBOM: true });
-  #isAtStart = true;
+  #isAtStart: boolean;
 
-  constructor(tokenizer: Pick<Tokenizer, 'bytesOf'>) {
+  constructor(tokenizer: Pick<Tokenizer, 'bytesOf'>, isContinued = false) {
+    this.#isAtStart = !isContinued;
     this.#tokenizer = tokenizer;
   }
 
@@ -75,13 +76,15 @@ export class StopTexts {
     this.#stops = stops.filter((stop) => stop !== '');
   }
 
-  push(more: string, isLast: boolean): { readonly text: string; readonly isStopped: boolean } {
+  push(more: string, isLast: boolean): { readonly text: string; readonly stopText?: string } {
     const text = this.#held + more;
-    const found = this.#stops.map((stop) => text.indexOf(stop)).filter((at) => at >= 0);
-    if (found.length > 0) return { text: text.slice(0, Math.min(...found)), isStopped: true };
+    const [stopText] = this.#stops
+      .filter((stop) => text.includes(stop))
+      .sort((a, b) => text.indexOf(a) - text.indexOf(b));
+    if (stopText !== undefined) return { text: text.slice(0, text.indexOf(stopText)), stopText };
     let safe = isLast ? text.length : 0;
     while (safe < text.length && !this.#stops.some((stop) => stop.startsWith(text.slice(safe)))) safe++;
     this.#held = text.slice(safe);
-    return { text: text.slice(0, safe), isStopped: false };
+    return { text: text.slice(0, safe) };
   }
 }

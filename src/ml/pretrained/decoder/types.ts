@@ -9,6 +9,8 @@ import type { ToolFormat } from './tools/formats.ts';
 export interface ChatMessage {
   readonly role: string;
   readonly content: string;
+  /** What the assistant has thought before it answered. */
+  readonly reasoning?: string | undefined;
   readonly toolCalls?: readonly ToolCall[] | undefined;
   /** The call whose result this is. */
   readonly toolCallId?: string | undefined;
@@ -37,8 +39,20 @@ export interface PromptOptions {
   readonly tools?: readonly ToolDefinition[] | undefined;
   /** Whether the text of the answer will be JSON. */
   readonly isJson?: boolean | undefined;
-  /** Whether a grammar leaves the model no room to think aloud. */
+  /** Whether the model is to answer without thinking aloud. */
   readonly skipsThinking?: boolean | undefined;
+  /** Further variables of the template, such as `enable_thinking`. */
+  readonly variables?: Readonly<Record<string, unknown>> | undefined;
+  /** Whether the model goes on with the last message, which is the assistant's. */
+  readonly continues?: boolean | undefined;
+}
+
+export interface AnswerTokens {
+  readonly tokens: readonly number[];
+  /** Of the answer, after its prompt. */
+  readonly start: number;
+  /** What is not learned as it is written. */
+  readonly notes?: readonly string[];
 }
 
 /** The values that a decoder adds to a graph for whole sequences, without a key-value cache. */
@@ -68,6 +82,10 @@ export interface DecoderModel {
   readonly hasChatTemplate: boolean;
   /** Whether the chat template reads the clock. */
   readonly isChatDated: boolean;
+  /** Whether its answers in a chat may begin with a thought. */
+  readonly thinks: boolean;
+  /** The same tokenizer with another template. */
+  withChatTemplate(source: string): Promise<DecoderText>;
   /**
    * The tokens of a conversation, by the chat template. Only the template writes control tokens: in a message they are text.
    * @throws BadInputError if the model has no template, or the template refuses the messages or exceeds its limits
@@ -79,7 +97,8 @@ export interface DecoderModel {
   answer(
     messages: readonly ChatMessage[],
     content: string,
-  ): { readonly tokens: readonly number[]; readonly start: number };
+    options?: Pick<ChatMessage, 'reasoning' | 'toolCalls'> & Pick<PromptOptions, 'tools' | 'tokenization'>,
+  ): AnswerTokens;
   /** @throws PretrainedError if the tensors do not match config.json */
   forward(g: GraphBuilder, lora?: Lora): DecoderValues;
   /** The inputs of that graph, without the adapter. Sequences are padded on the right to the longest one. */
@@ -89,7 +108,16 @@ export interface DecoderModel {
 /** What turns texts into the tokens of a language model. It needs no weights. */
 export type DecoderText = Pick<
   DecoderModel,
-  'contextLength' | 'tokenizer' | 'endTokens' | 'hasChatTemplate' | 'isChatDated' | 'chat' | 'toolFormat' | 'answer'
+  | 'contextLength'
+  | 'tokenizer'
+  | 'endTokens'
+  | 'hasChatTemplate'
+  | 'isChatDated'
+  | 'chat'
+  | 'toolFormat'
+  | 'answer'
+  | 'thinks'
+  | 'withChatTemplate'
 >;
 
 /** The parameters of OpenAI's API that choose tokens. */
@@ -112,6 +140,8 @@ export interface Sampling {
   readonly logprobs?: number | undefined;
   /** With `logprobs`: also for the tokens of the prompt. */
   readonly scoresPrompt?: boolean | undefined;
+  /** Goes on after an end token, until `maxTokens`. */
+  readonly ignoresEnd?: boolean | undefined;
   readonly seed: number;
   /** Texts that end the completion, and are not part of it. */
   readonly stop?: readonly string[] | undefined;
@@ -121,6 +151,8 @@ export interface AnswerShape {
   /** Present if the answer may call tools. */
   readonly toolFormat: ToolFormat | undefined;
   readonly isJson: boolean;
+  /** Whether it continues a text, so that a space at its start counts. */
+  readonly isContinued?: boolean | undefined;
 }
 
 /** The state of a grammar in one completion. */
@@ -130,6 +162,8 @@ export interface Constraint {
   mask(): Promise<Int32Array>;
   /** Takes the chosen token, and starts computing the next mask. */
   advance(token: number): void;
+  /** Whether the grammar spells tokens that the tokenizer calls special. */
+  readonly hasSpecialTokens?: boolean;
   /** Its EBNF, for an engine that masks tokens itself. */
   grammar(): Promise<string>;
 }
@@ -166,6 +200,12 @@ export interface ToolCallDelta {
 export interface GenerationStep {
   /** New text. It is empty while the prompt is read, or while a character or a stop text may be incomplete. */
   readonly text: string;
+  /** New text of a thought. */
+  readonly reasoning?: string | undefined;
+  /** Present if the new token belongs to a thought or its tags. */
+  readonly isThought?: true;
+  /** In the last step: the stop text that has ended the completion. */
+  readonly stopText?: string | undefined;
   readonly toolCalls?: readonly ToolCallDelta[] | undefined;
   /** Of the new tokens, without an end token. */
   readonly logprobs?: readonly TokenLogprob[] | undefined;

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Lora } from '../../../api/index.ts';
-import { TOKENIZATION, type Tokenization } from '../../../lib/base/index.ts';
+import { ENCODER_TOKENIZATION, type Tokenization } from '../../../lib/base/index.ts';
 import type { Checkpoint } from '../checkpoint/index.ts';
 import { Layers } from '../checkpoint/layers.ts';
 import { PretrainedError } from '../errors.ts';
@@ -93,7 +93,7 @@ export async function openEncoder(checkpoint: Checkpoint): Promise<EncoderModel>
       };
     },
   });
-  return withTokenization(TOKENIZATION);
+  return withTokenization(ENCODER_TOKENIZATION);
 }
 
 /** Checkpoints that were converted from TensorFlow have these names. */

@@ -16,9 +16,10 @@ import { hashFile } from './digest.ts';
 export function claimSource(
   mount: string,
   claim: { readonly claimName: string; readonly path?: string | undefined },
-  { choose = chooseFiles, field = 'architecture.pretrained.claim' } = {},
+  { choose = chooseFiles, field = 'architecture.pretrained.claim', shownAs = '' } = {},
 ): PretrainedSource {
-  const name = `${claim.path === undefined ? 'the root' : `the folder ${claim.path}`} of the claim ${claim.claimName}`;
+  const name =
+    shownAs || `${claim.path === undefined ? 'the root' : `the folder ${claim.path}`} of the claim ${claim.claimName}`;
   const unreadable = (path: string, why: string): Error =>
     new PretrainedError(
       'PretrainedNotFound',
@@ -30,7 +31,8 @@ export function claimSource(
   };
   const locate = async (path: string): Promise<string> => {
     const [root, file] = await Promise.all([realpath(mount), realpath(join(mount, claim.path ?? '', path))]);
-    if (!file.startsWith(root + sep)) throw unreadable(path, 'it is a link that leads out of the claim');
+    if (!file.startsWith(root.endsWith(sep) ? root : root + sep))
+      throw unreadable(path, 'it is a link that leads out of the claim');
     if (!(await stat(file)).isFile()) throw unreadable(path, 'it is not a regular file');
     return file;
   };

@@ -21,7 +21,7 @@ const MAX_WEIGHTS_BYTES = 2 ** 30;
 const MAX_TARGETS = 16;
 
 /** Makes a hub or a claim the source of an adapter. @throws PretrainedError */
-export async function chooseAdapterFiles({ name, size }: Listing): Promise<readonly string[]> {
+export async function chooseAdapterFiles({ name, size }: Pick<Listing, 'name' | 'size'>): Promise<readonly string[]> {
   const [config, weights] = [await size(ADAPTER_CONFIG), await size(ADAPTER_WEIGHTS)];
   if (config === undefined || weights === undefined) {
     throw new PretrainedError(

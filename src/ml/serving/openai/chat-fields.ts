@@ -19,9 +19,11 @@ const isWithin = (depth: number, value: unknown): boolean =>
 /** Clients write `null` for fields that they have not set. */
 const optional = <T>(schema: z.ZodType<T>) => schema.nullish().transform((value) => value ?? undefined);
 
-export const jsonSchema = z
-  .custom<Readonly<Record<string, unknown>>>(isRecord, 'Expected a JSON schema')
-  .refine((schema) => isWithin(MAX_DEPTH, schema), `It is nested more than ${MAX_DEPTH} levels deep. Flatten it`);
+export const jsonObject = (otherwise: string) =>
+  z
+    .custom<Readonly<Record<string, unknown>>>(isRecord, otherwise)
+    .refine((schema) => isWithin(MAX_DEPTH, schema), `It is nested more than ${MAX_DEPTH} levels deep. Flatten it`);
+export const jsonSchema = jsonObject('Expected a JSON schema');
 
 export const functionType = z.literal('function', 'Only tools of the type function are supported');
 export const toolName = z.string().regex(/^[\w-]{1,64}$/, 'Use 1 to 64 letters, digits, underscores and hyphens');
@@ -49,12 +51,13 @@ export const toolChoice = toolChoiceOf(
 export const responseFormat = z
   .discriminatedUnion('type', [
     z.object({ type: z.literal('text') }),
-    z.object({ type: z.literal('json_object') }),
+    // llama.cpp takes a schema here.
+    z.object({ type: z.literal('json_object'), schema: optional(jsonSchema) }),
     z.object({ type: z.literal('json_schema'), json_schema: z.object({ schema: jsonSchema }) }),
   ])
   .transform((format) => {
     if (format.type === 'text') return undefined;
-    return format.type === 'json_schema' ? format.json_schema : { schema: { type: 'object' } };
+    return format.type === 'json_schema' ? format.json_schema : { schema: format.schema ?? { type: 'object' } };
   });
 
 /** A text, or a list of parts that have one of these types. */
@@ -78,6 +81,8 @@ const toolCall = z
   .transform((call) => ({ id: call.id, ...call.function }));
 
 const content = contentOf('text');
+/** Some providers put objects under these names, which no template reads. */
+const thought = z.string().optional().catch(undefined);
 const absent = (why: string) => z.custom((value) => value === null || deepEqual(value, []), why).optional();
 const plain = z.object({
   content,
@@ -92,6 +97,8 @@ const message = z
     plain.extend({
       role: z.literal('assistant'),
       content: optional(content),
+      reasoning_content: thought,
+      reasoning: thought,
       tool_calls: optional(arrayOf(toolCall, 0, MAX_TOOLS)),
     }),
   ])
@@ -99,6 +106,7 @@ const message = z
     defined({
       role: given.role === 'developer' ? 'system' : given.role,
       content: given.content ?? '',
+      reasoning: (given.role === 'assistant' && (given.reasoning_content || given.reasoning)) || undefined,
       toolCalls: given.role === 'assistant' && given.tool_calls?.length !== 0 ? given.tool_calls : undefined,
       toolCallId: given.role === 'tool' ? given.tool_call_id : undefined,
     }),

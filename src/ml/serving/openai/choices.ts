@@ -18,6 +18,7 @@ const entryOf = (index: number, fields: object, logprobs: object | null = null, 
   ...fields,
   logprobs,
   finish_reason: last?.finishReason ?? null,
+  ...(last?.stopText !== undefined && { stop_reason: last.stopText }),
 });
 
 export function chatChoice(index: number, includesLogprobs: boolean): ChoiceWriter {
@@ -29,13 +30,21 @@ export function chatChoice(index: number, includesLogprobs: boolean): ChoiceWrit
       const text = pieces.map((piece) => piece.text).join('');
       const calls = wholeCalls(pieces.flatMap((piece) => piece.toolCalls ?? []));
       const fields = calls.length > 0 ? { content: text || null, tool_calls: calls } : { content: text };
+      const reasoning = pieces.map((piece) => piece.reasoning ?? '').join('');
+      const thought = reasoning !== '' && { reasoning_content: reasoning };
       const logprobs = logprobsOf(pieces.flatMap((piece) => piece.logprobs ?? []));
-      return entryOf(index, { message: { role: 'assistant', ...fields, refusal: null } }, logprobs, pieces.at(-1));
+      return entryOf(
+        index,
+        { message: { role: 'assistant', ...fields, ...thought, refusal: null } },
+        logprobs,
+        pieces.at(-1),
+      );
     },
     *chunks(piece) {
       const { text, toolCalls = [], logprobs = [] } = piece;
       if (!hasBegun) yield entryOf(index, { delta: { role: 'assistant', content: '' } });
       hasBegun = true;
+      if (piece.reasoning !== undefined) yield entryOf(index, { delta: { reasoning_content: piece.reasoning } });
       if (text !== '' || logprobs.length > 0) yield entryOf(index, { delta: { content: text } }, logprobsOf(logprobs));
       for (const call of toolCalls)
         yield entryOf(index, { delta: { tool_calls: [{ index: call.index, ...callOf(call) }] } });

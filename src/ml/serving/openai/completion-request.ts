@@ -1,8 +1,9 @@
 import { z } from 'zod';
 import { isRecord } from '../../../lib/base/index.ts';
-import type { CompletionRequest } from '../../inference/index.ts';
+import type { CompletionRequest, PromptRequest } from '../../inference/index.ts';
 import { messages, responseFormat, toolChoice, tools } from './chat-fields.ts';
 import { arrayOf, common, listOf, ParameterError, parsed } from './requests.ts';
+import { templateFields, templateSettingsOf } from './template-fields.ts';
 
 /** The bodies of `POST /v1/completions` and `/v1/chat/completions`. */
 
@@ -34,7 +35,9 @@ export const generation = z.object({
   stop: listOf(z.string().min(1).max(256), 0, 16).optional(),
   cache_salt: z.string().min(1).max(1024).optional(),
   stream: z.boolean().default(false),
-  stream_options: z.object({ include_usage: z.boolean().nullish() }).optional(),
+  stream_options: z
+    .object({ include_usage: z.boolean().nullish(), continuous_usage_stats: z.boolean().nullish() })
+    .optional(),
 });
 
 const choices = generation.extend({
@@ -42,9 +45,10 @@ const choices = generation.extend({
   max_tokens: z.int().min(1).optional(),
   max_completion_tokens: z.int().min(1).optional(),
   response_format: responseFormat.optional(),
+  ignore_eos: z.boolean().optional(),
 });
 
-const isTokens = (value: unknown): value is number[] =>
+export const isTokens = (value: unknown): value is number[] =>
   Array.isArray(value) && value.length <= MAX_PROMPT_TOKENS && value.every((id) => Number.isInteger(id) && id >= 0);
 const prompt = z
   .custom<string | number[]>((value) => typeof value === 'string' || isTokens(value), 'Send a text, or token ids')
@@ -61,11 +65,17 @@ const completion = choices.extend({
   logprobs: z.preprocess((value) => (value === false ? undefined : value), alternatives.optional()).optional(),
 });
 
-const chat = choices.extend({
+/** All that decides the prompt of a chat. */
+export const chatPrompt = templateFields.extend({
   messages,
+  response_format: responseFormat.optional(),
   tools: tools.default([]),
   tool_choice: toolChoice,
   parallel_tool_calls: z.boolean().default(true),
+});
+
+const chat = choices.extend({
+  ...chatPrompt.shape,
   logprobs: z.boolean().default(false),
   top_logprobs: alternatives.default(0),
 });
@@ -77,11 +87,13 @@ export interface CompletionCall {
   readonly n: number;
   readonly isStreamed: boolean;
   readonly includesUsage: boolean;
+  /** Whether each chunk has the usage so far. */
+  readonly repeatsUsage: boolean;
   readonly includesLogprobs: boolean;
 }
 
 /** What depends on the route. */
-interface Asked extends Pick<CompletionRequest, 'tools' | 'echo'> {
+interface Asked extends Pick<CompletionRequest, 'tools' | 'template' | 'echo'> {
   readonly given: z.output<typeof choices>;
   readonly prompts: readonly CompletionRequest['prompt'][];
   readonly sampling: Pick<CompletionRequest['sampling'], 'maxTokens' | 'logprobs' | 'scoresPrompt'>;
@@ -93,6 +105,8 @@ export function completionCallIn(body: string, verb: 'completions' | 'chat', see
   const { n } = given;
   if (n * prompts.length > MAX_CHOICES)
     throw new ParameterError('n', `A request can have ${MAX_CHOICES} choices. Lower "n", or send fewer prompts.`);
+  if (given.ignore_eos === true && (given.response_format ?? fields.tools) !== undefined)
+    throw new ParameterError('ignore_eos', 'JSON and tool calls have an end. Remove "ignore_eos".');
   const requestOf = (prompt: CompletionRequest['prompt'], choice: number): CompletionRequest => ({
     ...fields,
     prompt,
@@ -113,6 +127,7 @@ export function completionCallIn(body: string, verb: 'completions' | 'chat', see
       // A seed beyond 2^53 would absorb the addition.
       seed: (((given.seed ?? seed) >>> 0) + choice) >>> 0,
       stop: given.stop,
+      ignoresEnd: given.ignore_eos,
     },
   });
   return {
@@ -120,6 +135,7 @@ export function completionCallIn(body: string, verb: 'completions' | 'chat', see
     n,
     isStreamed: given.stream,
     includesUsage: given.stream_options?.include_usage === true,
+    repeatsUsage: given.stream_options?.continuous_usage_stats === true,
     includesLogprobs: sampling.logprobs !== undefined,
   };
 }
@@ -133,18 +149,34 @@ function completionIn(body: string): Asked {
 
 function chatIn(body: string): Asked {
   const given = parsed(body, chat);
-  const { tools: definitions, tool_choice: choice, parallel_tool_calls: isParallel } = given;
   if (given.top_logprobs > 0 && !given.logprobs)
     throw new ParameterError('top_logprobs', '"top_logprobs" needs "logprobs". Set it to true.');
+  const { prompt, ...fields } = chatPromptOf(given);
+  return {
+    given,
+    prompts: [prompt],
+    ...fields,
+    sampling: { logprobs: given.logprobs ? given.top_logprobs : undefined },
+  };
+}
+
+/** @throws ParameterError */
+export function chatPromptOf(given: z.output<typeof chatPrompt>): PromptRequest {
+  const { tools: definitions, tool_choice: choice, parallel_tool_calls: isParallel } = given;
+  if (given.continue_final_message === true && given.response_format !== undefined)
+    throw new ParameterError(
+      'response_format',
+      'A format applies to a whole answer. Remove it, or the message that is continued.',
+    );
   const isMissing =
     typeof choice === 'object'
       ? !definitions.some(({ name }) => name === choice.name)
       : choice === 'required' && definitions.length === 0;
   if (isMissing) throw new ParameterError('tool_choice', '"tool_choice" asks for a missing tool. Add it to "tools".');
   return {
-    given,
-    prompts: [{ messages: given.messages }],
+    prompt: { messages: given.messages },
+    template: templateSettingsOf(given),
+    format: given.response_format,
     tools: definitions.length > 0 ? { definitions, choice, isParallel } : undefined,
-    sampling: { logprobs: given.logprobs ? given.top_logprobs : undefined },
   };
 }

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { TOKENIZATION } from '../../../lib/base/index.ts';
 import { bodyDigest } from '../../../network/audit/index.ts';
 import { BadInputError } from '../../data/index.ts';
 import type { CompletionPiece } from '../../inference/index.ts';
@@ -31,18 +32,25 @@ export async function completionAnswer(answering: Answering, verb: 'completions'
   const writers = requests.map((_, index) => (isChat ? chatChoice : textChoice)(index, includesLogprobs));
   const generations = await Generations.start(answering, asked);
   const answer = { status: 200, served: labelOf(version) };
+  const usageSoFar = (): object | null => (asked.repeatsUsage && !isSigned ? generations.usage : null);
+  // Release 0.4.0 refuses these parameters, and a stream names its tokenization before it has read a second prompt.
+  const hasNewParameters = requests.some(({ template, sampling }) => (template ?? sampling.ignoresEnd) !== undefined);
+  const isUnknown = isStreamed && requests.length > asked.n;
+  const repeatable = () =>
+    isSigned && {
+      tokenization: hasNewParameters || isUnknown ? (call.tokenization ?? TOKENIZATION) : generations.tokenization,
+    };
 
   async function* events(): AsyncIterable<object> {
     for await (const [index, piece] of generations.pieces())
       for (const choice of writers[index]?.chunks(piece) ?? [])
-        yield { ...head, choices: [choice], ...(includesUsage && { usage: null }) };
+        yield { ...head, choices: [choice], ...(includesUsage && { usage: usageSoFar() }) };
     if (includesUsage) yield { ...head, choices: [], usage: generations.usage };
   }
-  if (isStreamed) return { ...answer, body: '', events: events() };
+  if (isStreamed) return { ...answer, body: '', events: events(), ...repeatable() };
 
   const pieces = requests.map((): CompletionPiece[] => []);
   for await (const [index, piece] of generations.pieces()) pieces[index]?.push(piece);
   const choices = writers.map((writer, index) => writer.whole(pieces[index] ?? []));
-  const [tokenization] = pieces.flatMap((all) => all.at(-1)?.tokenization ?? []).sort((a, b) => b - a);
-  return { ...answer, body: JSON.stringify({ ...head, choices, usage: generations.usage }), tokenization };
+  return { ...answer, body: JSON.stringify({ ...head, choices, usage: generations.usage }), ...repeatable() };
 }

@@ -21,11 +21,13 @@ export interface EventFormat {
   failure(failure: { readonly error: object }, index: number): string;
   /** Follows the last event, unless the stream fails. */
   readonly end: string;
+  /** The body of an error, also outside of a stream. */
+  readonly errorOf: typeof errorOf;
 }
 
 const dataOf = (event: object): string => `data: ${JSON.stringify(event)}\n\n`;
 
-export const COMPLETION_EVENTS: EventFormat = { event: dataOf, failure: dataOf, end: 'data: [DONE]\n\n' };
+export const COMPLETION_EVENTS: EventFormat = { event: dataOf, failure: dataOf, end: 'data: [DONE]\n\n', errorOf };
 
 interface StreamOptions {
   readonly format: EventFormat;
@@ -39,7 +41,7 @@ export async function sendEvents(reply: FastifyReply, pending: Promise<Answer>, 
   const { format, closed, clock } = options;
   const raw = begin(reply);
   let index = 0;
-  const failed = (answer: Answer): string => format.failure(errorOf(answer), index);
+  const failed = (answer: Answer): string => format.failure(format.errorOf(answer), index);
   const stopKeepAlive = keepAlive(raw, clock, () => index);
   try {
     const answer = await pending;

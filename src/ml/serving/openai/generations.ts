@@ -1,4 +1,4 @@
-import { deadline } from '../../../lib/base/index.ts';
+import { deadline, type Tokenization } from '../../../lib/base/index.ts';
 import { type CompletionPiece, type CompletionRequest, InferenceUnavailableError } from '../../inference/index.ts';
 import type { Answering } from '../pretrained/types.ts';
 import type { CompletionCall } from './completion-request.ts';
@@ -20,9 +20,10 @@ export class Generations {
   /** For each choice of those that start together: resolves with its first piece, and rejects when any choice fails. */
   readonly #begun: readonly PromiseWithResolvers<void>[];
   readonly #unread: ChoicePiece[] = [];
-  readonly #tokens = { prompt: 0, completion: 0 };
+  readonly #tokens = { prompt: 0, completion: 0, reasoning: 0 };
   readonly #cancel: (reason: unknown) => void;
   #cachedTokens: number | undefined;
+  #tokenization: Tokenization | undefined;
   #logprobs = 0;
   #unfinished: number;
   #failure: { readonly error: unknown } | undefined;
@@ -59,14 +60,20 @@ export class Generations {
 
   /** The field `usage`. A prompt counts once, however many choices it has. */
   get usage(): object {
-    const { prompt, completion } = this.#tokens;
+    const { prompt, completion, reasoning } = this.#tokens;
     const cached = this.#answering.call.needsReceipt === true ? undefined : this.#cachedTokens;
     return {
       prompt_tokens: prompt,
       completion_tokens: completion,
       total_tokens: prompt + completion,
       ...(cached !== undefined && { prompt_tokens_details: { cached_tokens: cached } }),
+      ...(reasoning > 0 && { completion_tokens_details: { reasoning_tokens: reasoning } }),
     };
+  }
+
+  /** Of exact work: the oldest that gives the same for all choices that have begun. */
+  get tokenization(): Tokenization | undefined {
+    return this.#tokenization;
   }
 
   /** For one reader. @throws the first error of a generation */
@@ -98,8 +105,11 @@ export class Generations {
       this.#count(countsPrompt ? prompt : 0, completion);
       // The first piece has the length of the prompt, before the worker scores it.
       if (logprobs !== undefined) this.#logprobs += (1 + logprobs) * (completion + (scoresPrompt ? prompt : 0));
+      if (piece.isThought === true) this.#tokens.reasoning += completion;
+      if ((piece.tokenization ?? 0) > (this.#tokenization ?? 0)) this.#tokenization = piece.tokenization;
       before = piece;
-      this.#add(index, piece);
+      // A signed answer has only the fields that earlier releases write.
+      this.#add(index, call.needsReceipt === true ? { ...piece, stopText: undefined } : piece);
     };
     const last = await predictor.generate(request, onPiece, { signal, tokenization: call.tokenization });
     if (countsPrompt && last.cachedTokens !== undefined)

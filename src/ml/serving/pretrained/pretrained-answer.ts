@@ -7,6 +7,7 @@ import { completionAnswer } from '../openai/completions.ts';
 import { embeddingsAnswer } from '../openai/embeddings.ts';
 import { MAX_INPUTS, modelNameIn, ParameterError } from '../openai/requests.ts';
 import { rerankAnswer } from '../openai/rerank.ts';
+import { detokenizeAnswer, tokenizeAnswer } from '../openai/tokenize.ts';
 import { batchIn } from '../request-body.ts';
 import type { Answer, Call, PretrainedServable } from '../types.ts';
 import { waitAtMost } from '../wait-at-most.ts';
@@ -43,6 +44,8 @@ export async function pretrainedAnswer(
     const id = namesVersion ? modelNameIn(call.body) : name;
     const answering = { ...opened, name, id, call, usage, random, clock, startedAt };
     if (call.verb === 'embeddings') return await embeddingsAnswer(answering);
+    if (call.verb === 'tokenize') return await tokenizeAnswer(answering);
+    if (call.verb === 'detokenize') return await detokenizeAnswer(answering);
     if (call.verb === 'rerank') return await rerankAnswer(answering);
     if (call.verb === 'completions' || call.verb === 'chat') return await completionAnswer(answering, call.verb);
     return call.verb === 'predict' ? await predictAnswer(answering) : metadataAnswer(answering, spec.task);

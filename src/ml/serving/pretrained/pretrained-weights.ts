@@ -21,10 +21,24 @@ const BASE_IDLE_MS = 5 * 60_000;
 /** How the spec of a model uses its base. */
 export function useOf({ uid, spec, pin }: CharterModel, base: BaseModel): BaseUse {
   const { task, data, architecture, pipeline, serving } = spec;
-  const { quantize, lora: trained } = architecture.pretrained ?? {};
+  const { quantize, chatTemplate, lora: trained } = architecture.pretrained ?? {};
   const lora = pin?.adapter === undefined ? trained : servedLora(pin.adapter, trained);
   const output = task === 'generation' ? 'text' : task === 'embedding' || data !== undefined ? 'embeddings' : 'logits';
-  return { base, output, quantize, lora, hasPrefixCache: serving?.prefixCache, ...(pipeline && { pipeline: uid }) };
+  return {
+    base,
+    output,
+    quantize,
+    lora,
+    chatTemplate,
+    hasPrefixCache: serving?.prefixCache,
+    ...(pipeline && { pipeline: uid }),
+  };
+}
+
+/** A version has the adapter, the chat template and the tokens that it was trained with. */
+export function trainedUse({ architecture, tokenization }: TrainedWeights['description']): Partial<BaseUse> {
+  const { lora, chatTemplate } = architecture.pretrained ?? {};
+  return { lora, chatTemplate, learned: tokenization ?? 2 };
 }
 
 /** A restored Model stands for weights that were trained already, so the bare base never answers in its place. */
@@ -223,8 +237,7 @@ export class PretrainedWeights implements ModelWeights {
 
   #opened(version: VersionName, trained: TrainedWeights): Opened {
     const { description } = trained;
-    // A version has the adapter of the spec that it was trained with.
-    const use = { ...this.#use, lora: description.architecture.pretrained?.lora };
+    const use = { ...this.#use, ...trainedUse(description) };
     return { version, description, predictor: this.#engine.predictor(use, trained) };
   }
 

@@ -1,4 +1,4 @@
-import { type Clock, TOKENIZATION } from '../../../lib/base/index.ts';
+import type { Clock } from '../../../lib/base/index.ts';
 import {
   arithmeticOf,
   bodyDigest,
@@ -45,7 +45,7 @@ export async function repeatableAnswer(
   const signed = { ...call, needsReceipt: true };
   const { tokenization = 1, ...answer } = await pretrainedAnswer(servable, model, signed, options);
   // Release 0.3.0 cannot check a stream, whichever tokenization it names.
-  const named = answer.events === undefined ? tokenization : (call.tokenization ?? TOKENIZATION);
+  const named = answer.events === undefined || tokenization > 1 ? tokenization : (call.tokenization ?? 2);
   return { ...answer, arithmetic: arithmeticOf(named) };
 }
 

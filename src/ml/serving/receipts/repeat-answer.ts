@@ -5,6 +5,7 @@ import { type Manifest, updatesOf } from '../../../network/chunks/index.ts';
 import { BadInputError } from '../../data/index.ts';
 import { type BaseUse, ModelCache, PretrainedCache, type TrainedWeights } from '../../inference/index.ts';
 import { type BaseModel, descriptionOf } from '../../learning/index.ts';
+import { trainedUse } from '../pretrained/pretrained-weights.ts';
 import type { SingleServable } from '../types.ts';
 import { repeatableAnswer } from './answer-twice.ts';
 import { exactLayers } from './exact-layers.ts';
@@ -88,10 +89,10 @@ export class Repeater implements AsyncDisposable {
       return { servable: { version, description, predict }, unload };
     }
     if (base === undefined) throw new TypeError('the base is missing');
-    const { lora, quantize } = architecture.pretrained;
+    const { quantize } = architecture.pretrained;
     return this.#opened(
       version,
-      { base, output: isText ? 'text' : 'embeddings', lora, quantize },
+      { base, output: isText ? 'text' : 'embeddings', quantize, ...trainedUse(description) },
       { description, tensors },
     );
   }

@@ -7,6 +7,7 @@ import { ask, askStreamed } from '../../../network/protocol/index.ts';
 import { checkedStream } from '../receipts/stream-receipt.ts';
 import { isPretrained } from '../served-models.ts';
 import type { Answer, Call } from '../types.ts';
+import { isAboutTokens } from '../verbs.ts';
 import { bindingOf, type Policy } from './binding.ts';
 import { conversationOf, isCompletion } from './conversation.ts';
 import { decodeEvents, followedBy, uncollected } from './events.ts';
@@ -33,6 +34,8 @@ export interface ForwarderOptions {
   readonly overlay: Pick<Overlay, 'peerId' | 'request' | 'requestStreamed'>;
   /** Whether a peer is a seat of another owner. Default: none is. */
   readonly isForeign?: (peer: string) => boolean;
+  /** Whether a peer knows the verbs for tokens. Earlier releases would take them for malformed. Default: all do. */
+  readonly tokenizes?: (peer: string) => boolean;
   /** The connected validators. */
   readonly peers: () => readonly string[];
   /** What a peer has last reported about a model; undefined if no report of it has arrived yet. */
@@ -61,7 +64,10 @@ export class Forwarder {
    * @param waiting ends the wait for an answer. A stream that has begun ends only with the signal of the call
    */
   forward(model: CharterModel, call: Call, waiting?: AbortSignal): Promise<Answer | undefined> {
-    return this.#askInTurn(this.#ranked(this.#neighbours(model), model, call), model, call, waiting);
+    const able = this.#neighbours(model).filter(
+      ({ peer }) => !isAboutTokens(call.verb) || this.#options.tokenizes?.(peer) !== false,
+    );
+    return this.#askInTurn(this.#ranked(able, model, call), model, call, waiting);
   }
 
   /** The same, with only those neighbours that serve the same version as this validator, at a lower cost. */

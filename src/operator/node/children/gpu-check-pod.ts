@@ -1,6 +1,7 @@
 import type { ValidatorNodeSpec } from '../../../api/index.ts';
 import type { Pod } from '../../../lib/kube/index.ts';
 import { containerResources, hardened } from './container.ts';
+import { strategicMerge } from './strategic-merge.ts';
 import { userIds } from './user-ids.ts';
 import { withVllm } from './vllm.ts';
 
@@ -49,5 +50,9 @@ export function gpuCheckPod(spec: Spec, image: string, clusterUserIds: boolean):
     volumes: [{ name: 'tmp', emptyDir: {} }],
   };
   // The arguments of the spec are for the user's model.
-  return withVllm(pod, { imagePullPolicy, vllm: vllm && { ...vllm, args: [] } });
+  const withSidecar = withVllm(pod, { imagePullPolicy, vllm: vllm && { ...vllm, args: [] } });
+  const env = vllm && template.initContainers?.find(({ name }) => name === 'vllm')?.env;
+  return env === undefined
+    ? withSidecar
+    : (strategicMerge(withSidecar, { initContainers: [{ name: 'vllm', env }] }) as PodSpec);
 }

@@ -22,7 +22,7 @@ import { withPullSecrets } from './pull-secrets.ts';
 import { changeSigner, withSignerContext } from './signer-context.ts';
 import { strategicMerge } from './strategic-merge.ts';
 import { userIds, withoutUserIds } from './user-ids.ts';
-import { withVllm } from './vllm.ts';
+import { withoutCloudIdentity, withVllm } from './vllm.ts';
 
 /** Enough for a quick start. Afterwards the signer needs far less. */
 const SIGNER_CPU = '500m';
@@ -113,7 +113,7 @@ export function buildPod(node: ValidatorNode, setting: PodSetting, volume?: stri
       ...(namespace === undefined ? {} : { namespace }),
       labels: { ...plan.labels, ...(isConvicted(node) && convictedLabels) },
       annotations: {
-        ...plan.annotations,
+        ...(node.spec.vllm === undefined ? plan.annotations : withoutCloudIdentity(plan.annotations)),
         // Not part of the hash, so that pods of earlier releases are not replaced for it.
         ...(publicKey === undefined ? {} : { [STAKE_KEY]: publicKey }),
         ...(peerId === undefined ? {} : { [PEER_ID]: peerId }),

@@ -23,6 +23,17 @@ const ENV = {
 const MODELS = { name: 'vllm-models', mountPath: `${MOUNTS.vllm}/models` };
 const RUN = { name: 'vllm-run', mountPath: `${MOUNTS.vllm}/run` };
 
+const SKIP_CONTAINERS = 'eks.amazonaws.com/skip-containers';
+
+/** EKS gives the token of the pod's role to each container that this annotation does not name. */
+export function withoutCloudIdentity(annotations: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
+  return { ...annotations, [SKIP_CONTAINERS]: [annotations[SKIP_CONTAINERS], 'vllm'].filter(Boolean).join(',') };
+}
+
+/** The user's `--quantization` replaces the validator's. So the details that the validator gives for its own must go too. */
+const quantizationReset = (args: readonly string[]): readonly string[] =>
+  args.some((arg) => /^(--quantization|-q)(=|$)/.test(arg)) ? ['--quantization-config={}'] : [];
+
 /** Adds vLLM as a native sidecar, which stops after the validator has finished its answers. It sees no keys and no data. */
 export function withVllm(pod: PodSpec, spec: Pick<ValidatorNodeSpec, 'vllm' | 'imagePullPolicy'>): PodSpec {
   if (spec.vllm === undefined) return pod;
@@ -36,7 +47,7 @@ export function withVllm(pod: PodSpec, spec: Pick<ValidatorNodeSpec, 'vllm' | 'i
     imagePullPolicy: spec.imagePullPolicy,
     restartPolicy: 'Always',
     command: ['python3', '-c', VLLM_SUPERVISOR],
-    args: [MOUNTS.vllm, ...(count > 1 ? [`--tensor-parallel-size=${count}`] : []), ...args],
+    args: [MOUNTS.vllm, ...(count > 1 ? [`--tensor-parallel-size=${count}`] : []), ...quantizationReset(args), ...args],
     env: Object.entries(env).map(([name, value]) => ({ name, value })),
     securityContext: hardened,
     resources: containerResources(resources),

@@ -11,6 +11,7 @@ const sentence = (row: number) => `my parcel number ${row} has not arrived yet`;
 const FILES = {
   'chats.csv': csv({ instruction: sentence, output: sentence }),
   'texts.csv': csv({ body: sentence, label: (row) => row % 2 }),
+  'own.jinja': '{% for m in messages %}{{ m.content }}{% endfor %}',
   'table.csv': csv(CHURN),
 };
 
@@ -36,6 +37,7 @@ it.each([
     'chats.csv --adapter test/tuned',
     { hub: 'test/gpt2', adapter: { hub: 'test/tuned' }, lora: { rank: 2, alpha: 3, targetModules: ['c_attn'] } },
   ],
+  ['chats.csv --chat-template own.jinja', { chatTemplate: FILES['own.jinja'] }],
   ['chats.csv --quantize int4 --quantized-base', { quantize: 'int4', lora: { quantizedBase: true } }],
   ['texts.csv --epochs 2', { lora: { rank: 8 } }],
 ])('makes a Model of %s', async (words, pretrained) => {
@@ -51,7 +53,7 @@ it.each([
   ['chats.csv --adapter test/tuned --base test/other', 'was trained on test/gpt2'],
   ['chats.csv --adapter test/tuned --rank 1', 'Raise --rank'],
   ['chats.csv --adapter test/none', 'Check --adapter'],
-  ['chats.csv --adapter ./pulled', 'adapter.claim'],
+  ['chats.csv --adapter ./pulled', 'adapter_config.json'],
 ])('refuses %s', async (words, message) => {
   expect(await dryRun(words)).toMatchObject({ out: '', err: expect.stringContaining(message) });
 });

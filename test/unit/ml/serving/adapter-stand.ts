@@ -21,6 +21,7 @@ export class AdapterStand extends Stand {
         const predictor: PretrainedPredictor = {
           load: async () => ({ modality: 'text', contextLength: 8 }),
           encode: () => Promise.reject(new Error('it is a decoder')),
+          tokenize: () => Promise.reject(new Error('it has no tokenizer')),
           generate: async (_request, onPiece) => {
             onPiece({ text, promptTokens: 1, completionTokens: 1 });
             if (pauseMs > 0) await sleep(clock, pauseMs, NEVER);

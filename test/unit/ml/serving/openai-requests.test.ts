@@ -101,7 +101,7 @@ describe('a request for a completion', () => {
     ['top_logprobs', 2],
     ['logit_bias', { word: 1 }],
     ['logit_bias', { 1: 101 }],
-    ['reasoning_effort', 'high'],
+    ['reasoning_effort', 'much'],
     ['messages', [{ role: 'tool', content: 'a' }]],
     ['response_format', { type: 'json_schema', json_schema: {} }],
     ['temprature', 1],

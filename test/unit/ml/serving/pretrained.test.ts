@@ -30,6 +30,7 @@ function setUp(more: Partial<PretrainedPredictor> = {}) {
     const predictor: PretrainedPredictor = {
       load: async () => ({ modality: 'text', contextLength: 8 }),
       encode: () => Promise.reject(new Error('it is a decoder')),
+      tokenize: () => Promise.reject(new Error('it has no tokenizer')),
       generate: async () => ({ text: ' upon', promptTokens: 1, completionTokens: 1, finishReason: 'stop' }),
       unload: () => void held.delete(predictor),
       ...more,

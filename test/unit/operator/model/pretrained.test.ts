@@ -79,6 +79,17 @@ describe('the pin of a pretrained model', () => {
     expect(judge(model({ pretrained: PIN }), all(said)).pretrained).toEqual(PIN);
   });
 
+  it.each([
+    ['a new Model', undefined, true, 3],
+    ['an existing Model', { pretrained: PIN }, true, undefined],
+    ['a Model on older validators', undefined, undefined, undefined],
+  ])('fixes the tokenization of %s', (_, status, keepsHistory, tokenization) => {
+    const architecture = { pretrained: { hub: 'birds/songs', lora: { rank: 2 } } };
+    const chats = model(status, { task: 'generation', architecture, data: { source: HEAD.data.source } });
+    const learners = validators(all(lists(PIN)), { manifests: 2, keepsHistory });
+    expect(judge(chats, [], { learners }).pretrained).toEqual({ ...PIN, tokenization });
+  });
+
   it('is made again if the folder in a claim has changed before anybody stored it', () => {
     const changed = fails('PretrainedDigestMismatch');
     const dropped = judge(model({ pretrained: PIN }, CLAIM), all(changed));

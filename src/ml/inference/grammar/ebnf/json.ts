@@ -1,3 +1,4 @@
+import { hash } from 'node:crypto';
 import { deepEqual, isRecord } from '../../../../lib/base/index.ts';
 import { anyString } from './characters.ts';
 import { FORMATS, ZOD_EMAIL } from './formats.ts';
@@ -18,6 +19,8 @@ export class JsonRules {
   readonly #patterns: Patterns;
   readonly #comma: string;
   readonly #colon: string;
+  /** By `keyOf` a schema: its rule. While that is being written, it has a name only if the schema has turned out to contain itself. */
+  readonly #known = new Map<string, string | undefined>();
 
   constructor(rules: Rules, given: GivenSchema) {
     this.#rules = rules;
@@ -34,9 +37,38 @@ export class JsonRules {
   }
 
   #value(part: Subschema, only?: JsonType): string {
+    const key = keyOf(part, only);
+    if (this.#known.has(key)) return this.#known.get(key) ?? this.#recursion(part, key);
+    this.#known.set(key, undefined);
     const alternatives = this.#alternatives(part, only);
-    if (alternatives.length > 0) return this.#rules.choice(alternatives);
-    throw this.#reader.error(part, `allows no ${only ?? 'value'}`, 'Check its type and its bounds.');
+    if (alternatives.length === 0)
+      throw this.#reader.error(part, `allows no ${only ?? 'value'}`, 'Check its type and its bounds.');
+    const declared = this.#known.get(key);
+    const rule = declared === undefined ? this.#rules.choice(alternatives) : this.#rules.define(declared, alternatives);
+    this.#known.set(key, rule);
+    return rule;
+  }
+
+  #recursion(part: Subschema, key: string): string {
+    if (this.#isEndless(part, []))
+      throw this.#reader.error(part, 'contains itself without an end', 'Allow null or an empty list there.');
+    const rule = this.#rules.declare();
+    this.#known.set(key, rule);
+    return rule;
+  }
+
+  /** Whether each value would need another one inside of it. @param around the keys of the schemas that require this one */
+  #isEndless(part: Subschema, around: readonly string[]): boolean {
+    const key = keyOf(part);
+    if (around.includes(key)) return true;
+    const isEndless = (inner: Subschema): boolean => this.#isEndless(inner, [...around, key]);
+    const { type: types = ALL_TYPES, required = [], minItems = 0, items, prefixItems = [] } = part.schema;
+    const [firstItem] = [...prefixItems, items].flat();
+    const needsMore = (type: JsonType): boolean =>
+      type === 'object'
+        ? required.some((name) => isEndless(this.#property(part, name)))
+        : type === 'array' && minItems > 0 && isEndless(this.#reader.child(part, 'items', firstItem));
+    return this.#branches(part)?.every(isEndless) ?? types.every(needsMore);
   }
 
   #alternatives(part: Subschema, only?: JsonType): readonly string[] {
@@ -169,6 +201,8 @@ export class JsonRules {
     return `(${item} (${this.#comma} ${item})*)?`;
   }
 }
+
+const keyOf = ({ schema }: Subschema, only?: JsonType): string => hash('sha256', JSON.stringify([schema, only]));
 
 const constant = (value: unknown): string => literal(JSON.stringify(value));
 

@@ -25,9 +25,15 @@ export class Rules {
   readonly #firstBytes = new Map<string, readonly number[]>();
   #size = 0;
   #emptyRules = 0;
+  #declared = 0;
 
   constructor(alphabet: Alphabet) {
     this.alphabet = alphabet;
+  }
+
+  /** A new name, for a rule that is used before it is defined. */
+  declare(): string {
+    return `d${this.#declared++}`;
   }
 
   /** For rules that refer to each other. */

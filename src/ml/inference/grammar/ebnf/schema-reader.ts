@@ -68,8 +68,8 @@ export interface GivenSchema {
 export interface Place {
   /** A JSON Pointer. */
   readonly path: string;
-  /** The schemas around it, also through references. */
-  readonly parents: readonly unknown[];
+  /** The number of schemas around it, also through references. */
+  readonly depth: number;
 }
 
 /** A schema without `$ref` and `allOf`. */
@@ -87,12 +87,12 @@ export class SchemaReader {
   }
 
   root(): Subschema {
-    return this.#read(this.#given.schema, { path: '#', parents: [] });
+    return this.#read(this.#given.schema, { path: '#', depth: 0 });
   }
 
   /** @param raw undefined allows everything */
-  child({ path, parents }: Place, step: string, raw: unknown = true): Subschema {
-    return this.#read(raw, { path: `${path}/${step}`, parents });
+  child({ path, depth }: Place, step: string, raw: unknown = true): Subschema {
+    return this.#read(raw, { path: `${path}/${step}`, depth });
   }
 
   /** The schema for values that are valid by both. */
@@ -118,11 +118,10 @@ export class SchemaReader {
 
   #read(raw: unknown, outer: Place): Subschema {
     if (typeof raw === 'boolean') return { ...outer, schema: raw ? {} : { type: [] } };
-    if (outer.parents.includes(raw)) throw this.error(outer, 'is recursive', 'Write out as many levels as you need.');
-    if (outer.parents.length >= MAX_DEPTH) throw this.error(outer, `exceeds ${MAX_DEPTH} levels`, 'Flatten it.');
+    if (outer.depth >= MAX_DEPTH) throw this.error(outer, `exceeds ${MAX_DEPTH} levels`, 'Flatten it.');
     if (++this.#subschemas > MAX_SUBSCHEMAS)
       throw this.error(outer, `exceeds ${MAX_SUBSCHEMAS} subschemas`, 'Shorten it.');
-    const place = { ...outer, parents: [...outer.parents, raw] };
+    const place = { ...outer, depth: outer.depth + 1 };
     const { $ref, allOf = [], ...schema } = this.#checked(raw, place);
     const parts = allOf.map((one, at) => this.child(place, `allOf/${at}`, one));
     if ($ref !== undefined) parts.push(this.#read(this.#target($ref, place), { ...place, path: $ref }));

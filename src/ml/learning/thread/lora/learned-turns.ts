@@ -1,11 +1,15 @@
 /** Which tokens of a chat count in the loss. */
 
-import { commonLength } from '../../../../lib/base/index.ts';
+import { commonLength, type Tokenization } from '../../../../lib/base/index.ts';
 import type { Conversation } from '../../../data/index.ts';
 import type { DecoderModel } from '../../../pretrained/index.ts';
 
-type Messages = Extract<Conversation, { readonly messages: unknown }>['messages'];
+type Chat = Extract<Conversation, { readonly messages: unknown }>;
+type Messages = Chat['messages'];
 type Chatting = Pick<DecoderModel, 'chat' | 'answer' | 'endTokens'>;
+
+const NO_END_NOTE =
+  'The chat template writes no end token after an answer, so the model does not learn to stop. Give it a template with {{ eos_token }}.';
 
 /** Tokens, and the spans of them that count. The end of a span is not part of it. */
 export interface Masked {
@@ -18,18 +22,27 @@ export interface Masked {
  * earlier turns in another way than the last one.
  * @param limit it stops at the first answer that starts after this many tokens
  */
-export function learnedTurns(model: Chatting, messages: Messages, limit: number): readonly Masked[] {
+export function learnedTurns(
+  model: Chatting,
+  { messages, tools }: Chat,
+  limit: number,
+  tokenization: Tokenization,
+): { readonly sequences: readonly Masked[]; readonly notes: readonly string[] } {
+  const notes: string[] = [];
   const sequences: Masked[] = [];
-  for (const [turn, { role, content, isContext }] of messages.entries()) {
-    if (role !== 'assistant' || isContext === true) continue;
-    const { tokens, start } = model.answer(messages.slice(0, turn), content);
+  for (const [turn, { role, content, reasoning, toolCalls, isContext, isBad }] of messages.entries()) {
+    if (role !== 'assistant' || isContext === true || (isBad && tokenization >= 3)) continue;
+    const answer = model.answer(messages.slice(0, turn), content, { reasoning, toolCalls, tools, tokenization });
+    const { tokens, start } = answer;
+    notes.push(...(answer.notes ?? []));
+    if (!tokens.slice(start).some((id) => model.endTokens.includes(id))) notes.push(NO_END_NOTE);
     const previous = sequences.at(-1);
     const earlier = previous && spansWithin(tokens, previous, model.endTokens);
     if (earlier !== undefined) sequences.pop();
     sequences.push({ tokens, spans: [...(earlier ?? []), [start, tokens.length]] });
     if (start >= limit) break;
   }
-  return sequences;
+  return { sequences, notes };
 }
 
 /** The spans of a sequence, if `tokens` begin with it. What follows the end token of its last answer may differ. */

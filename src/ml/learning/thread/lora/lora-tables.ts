@@ -19,7 +19,7 @@ import {
 } from '../../../data/index.ts';
 import type { DecoderModel, EncoderModel } from '../../../pretrained/index.ts';
 import { checkModality } from '../check-modality.ts';
-import { inheritedTokensNotes, tokenizationFor } from '../inherited-tokens.ts';
+import { decoderTokenization, inheritedTokensNotes } from '../inherited-tokens.ts';
 import type { EngineOptions } from '../prepared.ts';
 import { maxTokensOf } from './sequences.ts';
 import { writeTokens } from './token-rows.ts';
@@ -50,9 +50,10 @@ export async function decoderTables(
   const read = (file: DataFile | undefined, name: string, isOwn: boolean): Promise<InputTable> => {
     if (file === undefined) throw noOwnData();
     const spec = isOwn ? asOwn(data, options.ownReading) : data;
-    return sequenceTable(model, readConversations(file, name, spec, context), name, {
+    const tokenization = decoderTokenization(options);
+    return sequenceTable(model, readConversations(file, name, { ...spec, tokenization }, context), name, {
       ...context,
-      tokenization: tokenizationFor(options.split),
+      tokenization,
     });
   };
   const shared = await read(options.data, options.dataName ?? fileNameOf(data.source), hasOwnProbe(data));

@@ -28,7 +28,7 @@ import type { Task } from '../../task/task.ts';
 import type { ModelInput } from '../../types.ts';
 import { fitTask } from '../fit-task.ts';
 import { heldOutRows } from '../held-out-rows.ts';
-import { tokenizationFor } from '../inherited-tokens.ts';
+import { decoderTokenization, tokenizationFor } from '../inherited-tokens.ts';
 import { closeTables, type EngineOptions, type Prepared, type PretrainedContext, withProgress } from '../prepared.ts';
 import { checkDeclaredSchema, pulledOf } from '../restore.ts';
 import { encoderHeadOf, labelledInputOf } from './encoder-rows.ts';
@@ -93,6 +93,8 @@ async function prepareDecoder(
   context: LoraContext,
 ): Promise<PreparedLora> {
   const model = await openDecoder(checkpoint, { isExact: context.load.executor.isExact });
+  const template = options.model.spec.architecture.pretrained?.chatTemplate;
+  const text = template === undefined ? model : await model.withChatTemplate(template);
   const { pipelinePort: port } = options;
   const onWaiting = signOfLife(options);
   return assemble<TokenSequence>(options, context, {
@@ -100,7 +102,11 @@ async function prepareDecoder(
       session: (network, longest) =>
         pipelineSession(network, model.hiddenSize, (pass) => trainThrough(port, pass, onWaiting), longest),
     }),
-    tables: await (context.decoderTables ?? decoderTables)({ ...model, maxLength: lora.maxLength }, options, context),
+    tables: await (context.decoderTables ?? decoderTables)(
+      { ...model, ...text, maxLength: lora.maxLength },
+      options,
+      context,
+    ),
     dimensions: model.hiddenSize,
     hasTokens: true,
     network: () => decoderNetwork(model, lora),
@@ -186,6 +192,7 @@ async function assemble<Example>(
       notes: [noteOf(settings, plan, spec.learning.privacy !== undefined), ...notes],
       ...(schema && { schema }),
       ...(ownNotes && { ownNotes }),
+      ...(decoderTokenization(options) === 3 && { tokenization: 3 }),
       ...(task.output.scaling && { targetScaling: task.output.scaling }),
     };
     return {

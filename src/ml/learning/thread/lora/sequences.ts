@@ -23,6 +23,7 @@ export const pieceTokensOf = (model: Tokenizing): number =>
 export interface Tokenized {
   readonly sequences: readonly TokenSequence[];
   readonly isTruncated: boolean;
+  readonly notes?: readonly string[];
 }
 
 /**
@@ -35,11 +36,15 @@ export function tokenize(
   tokenization: Tokenization = TOKENIZATION,
 ): Tokenized {
   const limit = maxTokensOf(model);
+  if (conversation.isBad === true && tokenization >= 3) return { sequences: [], isTruncated: false };
   if ('messages' in conversation) {
     const { messages, asWritten = messages, unsupported } = conversation;
     if (tokenization === 1) return truncated(allAssistantTurns(model, asWritten, limit), limit);
     if (unsupported !== undefined) throw new BadInputError(unsupported);
-    return truncated(learnedTurns(model, messages, limit), limit);
+    if (tokenization === 2 && conversation.tools !== undefined)
+      throw new BadInputError('It has tools, which this Model does not read. Set data.tokenization to 3.');
+    const { sequences, notes } = learnedTurns(model, conversation, limit, tokenization);
+    return { ...truncated(sequences, limit), notes };
   }
   const { prompt, completion } = conversation;
   if (completion.trim() === '') return { sequences: [], isTruncated: false };
@@ -54,7 +59,11 @@ export function tokenize(
     const tokens =
       tokenization === 1 || commonLength(all, served) === served.length
         ? all
-        : ended(served.concat(tokenizer.encode(completion, { addSpecialTokens: false, isContinuation: true })));
+        : ended(
+            served.concat(
+              tokenizer.encode(completion, { addSpecialTokens: false, isContinuation: true, tokenization }),
+            ),
+          );
     return truncated([{ tokens, spans: [[commonLength(tokens, served), tokens.length]] }], limit);
   }
   // Pieces have equal lengths, and overlap by one token so that each is predicted once.

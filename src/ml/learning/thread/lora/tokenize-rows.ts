@@ -2,8 +2,11 @@ import type { Lora } from '../../../../api/index.ts';
 import { TOKENIZATION, type Tokenization } from '../../../../lib/base/index.ts';
 import { BadInputError, type Conversation, DataError } from '../../../data/index.ts';
 import type { DecoderText, TokenSequence } from '../../../pretrained/index.ts';
-import { differ, INHERITED_TOKENS_NOTE } from '../inherited-tokens.ts';
+import { differ, INHERITED_TOKENS_NOTE, OLD_TOKENS_NOTE } from '../inherited-tokens.ts';
 import { maxTokensOf, pieceTokensOf, tokenize } from './sequences.ts';
+
+/** Comparing two tokenizations doubles the time of a row. */
+const MAX_COMPARED_ROWS = 10_000;
 
 export interface TokenizedRows {
   readonly rows: number;
@@ -25,28 +28,37 @@ export async function tokenizeRows(
 ): Promise<TokenizedRows> {
   const limit = maxTokensOf(model);
   let [rows, tokens, longest, tooLong, split, truncated, empty, plain] = [0, 0, 0, 0, 0, 0, 0, 0];
+  let bad = 0;
   let isOutdated = false;
   const ofReader = new Set<string>();
   for await (const conversation of conversations) {
-    const { sequences, isTruncated } = await inRow(conversation.row, conversation.file ?? file, () =>
-      tokenize(model, conversation, tokenization),
-    );
-    if (tokenization !== TOKENIZATION)
+    const {
+      sequences,
+      isTruncated,
+      notes = [],
+    } = await inRow(conversation.row, conversation.file ?? file, () => tokenize(model, conversation, tokenization));
+    if (tokenization !== TOKENIZATION && rows < MAX_COMPARED_ROWS && conversation.isBad !== true)
       isOutdated ||= await differ(async () => [sequences, tokenize(model, conversation).sequences]);
     if (model.hasChatTemplate && 'prompt' in conversation && conversation.prompt !== '') plain++;
-    if (sequences.length === 0) empty++;
+    if (conversation.isBad === true) bad++;
+    else if (sequences.length === 0) empty++;
     else if (sequences.length > 1 && 'prompt' in conversation) split++;
     else if (isTruncated) truncated++;
     if (isTruncated) tooLong++;
     rows++;
-    for (const note of conversation.notes ?? []) ofReader.add(note);
+    for (const note of [...(conversation.notes ?? []), ...notes]) ofReader.add(note);
     for (const sequence of sequences) {
       tokens += sequence.tokens.length;
       longest = Math.max(longest, sequence.tokens.length);
     }
     take(sequences, conversation);
   }
-  if (empty === rows) {
+  if (tokens === 0 && bad > 0)
+    throw new DataError(
+      'DataMalformed',
+      `${file} has nothing to learn but rows that are marked as bad. Add good ones.`,
+    );
+  if (tokens === 0) {
     throw new DataError(
       'DataMalformed',
       `${file} has nothing to learn. It needs texts, or completions or messages with the role "assistant" within the first ${limit} tokens.`,
@@ -55,7 +67,13 @@ export async function tokenizeRows(
   const note = (rows: number, what: string): string[] => (rows === 0 ? [] : [`Rows ${what}: ${rows}.`]);
   const notes = [
     ...ofReader,
-    ...(isOutdated ? [INHERITED_TOKENS_NOTE] : []),
+    ...(isOutdated ? [tokenization === 1 ? INHERITED_TOKENS_NOTE : OLD_TOKENS_NOTE] : []),
+    ...note(
+      bad,
+      tokenization >= 3
+        ? 'that were left out, because they are marked as bad'
+        : 'that are marked as bad, but are learned until you set data.tokenization to 3',
+    ),
     ...note(
       plain,
       'with a text in "prompt", which are learned for /v1/completions and not for chat (for chat, write "messages")',

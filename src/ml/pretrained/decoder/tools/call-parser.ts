@@ -1,5 +1,5 @@
 import type { ToolCallDelta } from '../types.ts';
-import type { ToolFormat } from './formats.ts';
+import { type ToolFormat, triggersOf } from './formats.ts';
 
 interface Parsed {
   readonly text: string;
@@ -9,6 +9,7 @@ interface Parsed {
 /** Splits a streamed answer into its text and its calls. It checks nothing, since a grammar has enforced the format. */
 export class ToolCallParser {
   readonly #format: ToolFormat;
+  readonly #triggers: ReturnType<typeof triggersOf>;
   readonly #isOnlyAtStart: boolean;
   #state: 'beforeCalls' | 'withoutCalls' | 'name' | 'arguments' = 'beforeCalls';
   /** What may be the start of the trigger, or the name so far. */
@@ -21,6 +22,7 @@ export class ToolCallParser {
   /** @param isJson whether the text is JSON, whose strings may contain the trigger */
   constructor(format: ToolFormat, isJson: boolean) {
     this.#format = format;
+    this.#triggers = triggersOf(format);
     this.#isOnlyAtStart = isJson || format.isBare;
   }
 
@@ -42,11 +44,13 @@ export class ToolCallParser {
   }
 
   #readText(character: string): string {
-    const { trigger, beforeName } = this.#format;
+    const { trigger, isBare } = this.#format;
     const text = this.#held + character;
-    if (trigger.startsWith(text)) {
+    const read = isBare && this.#held !== '' ? text.replaceAll(/[ \n\t]/g, '') : text;
+    const [begun, beforeName = ''] = this.#triggers.find(([one]) => one.startsWith(read)) ?? [];
+    if (begun !== undefined) {
       this.#held = text;
-      if (text === trigger) this.#expect('name', beforeName.length);
+      if (read === begun) this.#expect('name', beforeName.length);
       return '';
     }
     if (this.#isOnlyAtStart) this.#expect('withoutCalls', 0);

@@ -4,7 +4,7 @@ import { defined, isRecord } from '../../../../lib/base/index.ts';
 import { BadInputError } from '../../../data/index.ts';
 import type { Conversation } from '../chat-template.ts';
 import type { ChatMessage, ToolCall, ToolDefinition } from '../types.ts';
-import { HERMES, startOfCall, TOOL_FORMATS, type ToolFormat } from './formats.ts';
+import { callsText, HERMES, startOfCall, TOOL_FORMATS, type ToolFormat } from './formats.ts';
 
 /** What a chat template can write. */
 export interface ToolSupport {
@@ -28,9 +28,10 @@ export function toolSupportOf(render: (conversation: Conversation) => string): T
 /** As transformers passes them to a template. @throws BadInputError */
 export function withNativeTools(messages: readonly ChatMessage[], tools: readonly ToolDefinition[]): Conversation {
   return {
-    messages: messages.map(({ role, content, toolCalls = [], toolCallId }) => ({
+    messages: messages.map(({ role, content, reasoning, toolCalls = [], toolCallId }) => ({
       role,
       content,
+      ...(reasoning && { reasoning_content: reasoning }),
       ...(toolCalls.length > 0 && { tool_calls: toolCalls.map(nativeCall) }),
       ...(toolCallId !== undefined && { tool_call_id: shortId(toolCallId) }),
     })),
@@ -50,7 +51,8 @@ const nativeCall = (call: ToolCall): object => ({
 /** Mistral's templates accept only ids of nine letters and digits. */
 const shortId = (id: string): string => createHash('sha256').update(id).digest('hex').slice(0, 9);
 
-function argumentsOf(call: ToolCall): object {
+/** @throws BadInputError */
+export function argumentsOf(call: ToolCall): object {
   try {
     const parsed: unknown = JSON.parse(call.arguments || '{}');
     if (isRecord(parsed)) return parsed;
@@ -72,19 +74,17 @@ export function withToolsAsText(
   const instructions = { role: hasSystem ? 'system' : 'user', content: instructionsFor(tools) };
   if (tools.length > 0) all.splice(all[0]?.role === 'system' ? 1 : 0, 0, instructions);
   const messages: ChatMessage[] = [];
-  for (const { role, content } of all) {
+  for (const { role, content, reasoning } of all) {
     const before = messages.at(-1)?.role === role ? messages.pop() : undefined;
-    messages.push({ role, content: before === undefined ? content : `${before.content}\n\n${content}` });
+    messages.push({ role, reasoning, content: before === undefined ? content : `${before.content}\n\n${content}` });
   }
-  return { messages };
+  return withNativeTools(messages, []);
 }
 
-function asText({ role, content, toolCalls = [] }: ChatMessage): ChatMessage {
+function asText({ role, content, reasoning, toolCalls = [] }: ChatMessage): ChatMessage {
   if (role === 'tool') return { role: 'user', content: `<tool_response>\n${content}\n</tool_response>` };
-  return { role, content: content + toolCalls.map((call) => callText(call.name, call.arguments)).join('\n') };
+  return { role, reasoning, content: content + callsText(HERMES, toolCalls) };
 }
-
-const callText = (name: string, json: string): string => startOfCall(HERMES, name) + json + HERMES.end;
 
 const instructionsFor = (tools: readonly ToolDefinition[]): string =>
   [
@@ -92,5 +92,5 @@ const instructionsFor = (tools: readonly ToolDefinition[]): string =>
     ...tools.map((tool) => JSON.stringify(signatureOf(tool))),
     '',
     'If one of them helps, call it in this form, and wait for its result. Otherwise, answer as usual.',
-    callText('the_function', '{"a_parameter": "its value"}'),
+    callsText(HERMES, [{ name: 'the_function', arguments: '{"a_parameter": "its value"}' }]),
   ].join('\n');

@@ -12,20 +12,27 @@ import {
 } from '../chat-fields.ts';
 import { alternatives, generation } from '../completion-request.ts';
 import { arrayOf, parsed } from '../requests.ts';
+import { effort, templateFields } from '../template-fields.ts';
+import { referredItem } from './references.ts';
 
 const LOGPROBS = 'message.output_text.logprobs';
 
 const content = contentOf('input_text', 'output_text');
+const thought = contentOf('reasoning_text', 'summary_text').nullish();
 const item = z.preprocess(
-  (value) => (isRecord(value) ? { ...value, type: value.type ?? 'message' } : value),
+  (value) => {
+    if (!isRecord(value)) return value;
+    return value.type === 'item_reference' ? referredItem(value.id) : { ...value, type: value.type ?? 'message' };
+  },
   z.discriminatedUnion(
     'type',
     [
       z.object({ type: z.literal('message'), role: z.enum(['system', 'developer', 'user', 'assistant']), content }),
       z.object({ type: z.literal('function_call'), call_id: z.string(), name: toolName, arguments: z.string() }),
       z.object({ type: z.literal('function_call_output'), call_id: z.string(), output: content }),
+      z.object({ type: z.literal('reasoning'), content: thought, summary: thought }),
     ],
-    'Send whole items of the types message, function_call and function_call_output',
+    'Send whole items of the types message, reasoning, function_call and function_call_output',
   ),
 );
 
@@ -47,6 +54,8 @@ const request = generation.extend({
     // The instructions are a message too.
     arrayOf(item, 1, MAX_MESSAGES - 1),
   ),
+  reasoning: z.object({ effort: effort.nullish() }).optional(),
+  chat_template_kwargs: templateFields.shape.chat_template_kwargs,
   instructions: z.string().optional(),
   max_output_tokens: z.int().min(1).optional(),
   tools: arrayOf(z.object({ type: functionType, ...toolDefinition.shape }), 0, MAX_TOOLS).default([]),
@@ -74,14 +83,13 @@ export interface ResponseRequest {
 
 /** Reads the body of `POST /v1/responses`. @throws BadInputError */
 export function responseRequestIn(body: string): ResponseRequest {
-  const { input, instructions, max_output_tokens, tools, tool_choice, text, include, metadata, ...shared } = parsed(
-    body,
-    request,
-  );
+  const { input, instructions, max_output_tokens, tools, tool_choice, text, include, metadata, reasoning, ...shared } =
+    parsed(body, request);
   const format = text?.format ?? { type: 'text' };
   const chat = {
     ...shared,
     messages: [...(instructions ? [{ role: 'system', content: instructions }] : []), ...messagesOf(input)],
+    reasoning_effort: reasoning?.effort,
     max_completion_tokens: max_output_tokens,
     tools: tools.map(({ type, ...definition }) => ({ type, function: definition })),
     tool_choice: typeof tool_choice === 'string' ? tool_choice : { type: 'function', function: tool_choice },
@@ -112,15 +120,22 @@ export function responseRequestIn(body: string): ResponseRequest {
 interface Message {
   readonly role: string;
   readonly content?: string;
+  readonly reasoning_content?: string;
   readonly tool_call_id?: string;
   readonly tool_calls?: object[];
 }
 
-/** In a chat, calls belong to the assistant's message before them. */
+/** In a chat, calls belong to the assistant's message before them, and a thought to the one after it. */
 function messagesOf(items: readonly z.output<typeof item>[]): readonly Message[] {
   const messages: Message[] = [];
   for (const one of items) {
-    if (one.type === 'message') messages.push({ role: one.role, content: one.content, tool_calls: [] });
+    const last = messages.at(-1);
+    const isAfterThought = last?.reasoning_content !== undefined && last.content === undefined;
+    if (one.type === 'reasoning')
+      messages.push({ role: 'assistant', reasoning_content: one.content || one.summary || '', tool_calls: [] });
+    else if (one.type === 'message' && one.role === 'assistant' && isAfterThought)
+      messages.splice(-1, 1, { ...last, content: one.content });
+    else if (one.type === 'message') messages.push({ role: one.role, content: one.content, tool_calls: [] });
     else if (one.type === 'function_call_output')
       messages.push({ role: 'tool', content: one.output, tool_call_id: one.call_id });
     else {

@@ -94,7 +94,7 @@ describe('a fine-tuning file', () => {
   ])('is read as texts (%#)', async (file, texts) => expect(await read(file)).toEqual(texts));
 
   it.each([
-    ['{"prompt":"a","chosen":"b","rejected":"c"}', /Row 1 .* has the keys .*chosen/],
+    ['{"prompt":"a","chosen":"b","rejected":"c"}', /Row 1 .* has preferences .*samples.code.preferences/],
     ['{"messages":[{"role":"user","content":[{"type":"image_url"}]}]}', /not text, such as an image, in message 1/],
     [`id,messages\n1,"[{'role': 'user'}]"\n`, /Row 2 .* syntax of Python/],
     [zip({ 'a.jsonl': '{"text":"a"}', 'b.jsonl': '{"text":{}}' }), /Row 1 of b.jsonl in rows has no text/],

@@ -83,6 +83,7 @@ describe('a schema', () => {
     [{ type: 'string', format: 'date' }, ['"2024-02-29"'], ['"2100-02-29"', '"2024-04-31"']],
     [{ type: 'string', pattern: '^[а-я]+\\_' }, ['"да_ 1"'], ['"da_"']],
     [{ enum: ['aca', 'aac', 'aaa'] }, ['"aca"', '"aac"', '"aaa"'], ['"acc"']],
+    [{ type: 'array', items: { $ref: '#' } }, ['[]', '[[[]], []]'], ['[[1]]']],
     [{ enum: [121, 112, 111] }, ['121', '112', '111'], ['122']],
     [{ type: 'string', pattern: '@', minLength: 3 }, ['"me@home"'], ['"home"', '"@"']],
     [
@@ -97,7 +98,7 @@ describe('a schema', () => {
 
   it.each([
     [{ description: 'a'.repeat(2 ** 17) }, 'more than 131072 characters'],
-    [{ items: { $ref: '#' } }, 'is recursive'],
+    [{ type: 'array', minItems: 1, items: { $ref: '#' } }, 'contains itself'],
   ])('is refused as bad input: %#', async (schema, message) => {
     const error = { name: 'BadInputError', message: expect.stringContaining(message) };
     await expect(answer({ format: { schema } }, babbling)).rejects.toMatchObject(error);
@@ -120,7 +121,7 @@ describe('a schema', () => {
     };
     const { text } = await answer({ format: { schema: { type: 'string' } } }, logits, constraints);
     await clock.pass(GRAMMAR_MS);
-    expect([text, await other]).toEqual(['"goes on"', expect.stringContaining('did not answer within')]);
+    expect([text, await other]).toEqual(['"goes on"', expect.stringContaining('too busy')]);
   });
 });
 

@@ -8,7 +8,7 @@ import { ManualClock, settled } from '../../../network/chunks/manual-clock.ts';
 const vocabulary = { bytes: '', ends: new Int32Array(), endTokens: [] };
 
 /** Its workers compile at once, but never finish a spec that starts with "slow". */
-function poolOf(maxThreads: number) {
+function poolOf(maxThreads: number, cpuShare = 1) {
   const clock = new ManualClock();
   const seen = { workers: 0, compiled: [] as string[] };
   class Worker extends EventEmitter {
@@ -16,6 +16,7 @@ function poolOf(maxThreads: number) {
       seen.compiled.push(spec);
       if (!spec.startsWith('slow')) queueMicrotask(() => this.emit('message', { id }));
     }
+    cpuUsage = async () => ({ user: clock.monotonic() * 1000 * cpuShare, system: 0 });
     terminate = async (): Promise<number> => seen.workers--;
   }
   const startWorker = (): Worker => {
@@ -74,6 +75,13 @@ it('two grammars are compiled at a time, each until its deadline', async () => {
   await clock.pass(1);
   expect(requests.map(({ state }) => state)).toEqual(['BadInputError', 'BadInputError', 'running']);
   expect(seen.workers).toBe(1);
+});
+
+it('a schema is not blamed if the machine is busy', async () => {
+  const { clock, start } = poolOf(4, 0.1);
+  const request = start('slow');
+  await clock.pass(GRAMMAR_MS);
+  expect(request.state).toBe('OverloadedError');
 });
 
 it('a compilation ends when its last request has left', async () => {

@@ -6,7 +6,10 @@ const wrapped = (times: number, wrap: (inner: object) => object): object =>
   times === 0 ? { type: 'null' } : wrap(wrapped(times - 1, wrap));
 
 it.each<[string, object]>([
-  ['is recursive at #/$defs/a', { $ref: '#/$defs/a', $defs: { a: { properties: { b: { $ref: '#/$defs/a' } } } } }],
+  [
+    'contains itself without an end',
+    { $ref: '#/$defs/a', $defs: { a: { type: 'object', required: ['b'], properties: { b: { $ref: '#/$defs/a' } } } } },
+  ],
   ['"$ref" to no part of itself', { $ref: 'other.json#/a' }],
   ['"$ref" to no part of itself', { $ref: '#/constructor' }],
   ['exceeds 32 levels', wrapped(40, (items) => ({ type: 'array', items }))],

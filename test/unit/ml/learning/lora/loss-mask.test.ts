@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import { DEFAULT_DATA_LIMITS, readConversations } from '../../../../../src/ml/data/index.ts';
-import { tokensOf } from '../../../../../src/ml/inference/runners/tokens.ts';
+import { tokensOf } from '../../../../../src/ml/inference/tokens.ts';
 import { tokenize } from '../../../../../src/ml/learning/thread/lora/sequences.ts';
 import type { DecoderModel, TokenSequence } from '../../../../../src/ml/pretrained/index.ts';
 import { completionCallIn } from '../../../../../src/ml/serving/openai/completion-request.ts';
@@ -74,10 +74,7 @@ it('the preamble of a template is not learned if the assistant begins', async ()
 });
 
 it.each([
-  ['tool_calls', rowIn('tool-calls-empty')],
-  ['tool_calls', rowIn('tool-calls-null')],
   ['tools', { messages: turns('a', 'b'), tools: [{ type: 'function' }] }],
-  ['function_call', { messages: [{ role: 'assistant', content: '', function_call: { name: 'f' } }] }],
   ['weight', { messages: [{ role: 'assistant', content: 'a', weight: 0.5 }] }],
 ])('a row whose %s would have no effect is refused by name', (key, row) =>
   expect(sequencesOf(row)).rejects.toThrow(`"${key}"`),
@@ -86,4 +83,26 @@ it.each([
 it('the empty fields of an export ask for nothing', async () => {
   const messages = turns('a', 'b').map((turn) => ({ ...turn, tool_calls: [], function_call: null, weight: null }));
   expect((await sequencesOf({ messages, tools: null })).map(learned)).toEqual(['b\n']);
+});
+
+it('a system message stays in the prompt, even if the template drops it from a finished chat', async () => {
+  const model = await chatModel(readFileSync(new URL('loss-mask/late-system.jinja', import.meta.url), 'utf8'));
+  const messages = [{ role: 'system', content: 'Be a pirate.' }, ...turns('Hi', 'Ahoy')];
+  expect((await sequencesOf({ messages }, model)).map(promptOf)).toEqual([served(messages.slice(0, -1), model)]);
+});
+
+it('a thought is learned by a model that thinks', async () => {
+  const model = await chatModel('{# <think> #}{% for m in messages %}{{ m.content + eos_token }}{% endfor %}');
+  const messages = [...turns('a'), { role: 'assistant', content: 'b', reasoning_content: 'Hm.' }];
+  expect((await sequencesOf({ messages }, model)).map(learned)).toEqual(['<think>\nHm.\n</think>\n\nb']);
+});
+
+it('a tool call is learned in the form that serving parses', async () => {
+  const call = { id: 'a', type: 'function', function: { name: 'open', arguments: '{"door":1}' } };
+  const [one] = await sequencesOf({ messages: [...turns('a'), { role: 'assistant', tool_calls: [call] }] });
+  expect(learned(one!).trim()).toBe('<tool_call>\n{"name": "open", "arguments": {"door": 1}}\n</tool_call>');
+});
+
+it.each(['tool-calls-empty', 'tool-calls-null'])('the call in %s is learned', async (name) => {
+  expect((await sequencesOf(rowIn(name))).map(learned).join()).toContain('<tool_call>');
 });

@@ -1,0 +1,148 @@
+/** Translates the body of Anthropic's `POST /v1/messages` to that of a chat. */
+import { z } from 'zod';
+import {
+  contentOf,
+  jsonObject,
+  jsonSchema,
+  MAX_MESSAGES,
+  MAX_TOOLS,
+  toolDefinition,
+  toolName,
+} from '../openai/chat-fields.ts';
+import { generation } from '../openai/completion-request.ts';
+import { arrayOf, common, parsed } from '../openai/requests.ts';
+import { effort, templateFields } from '../openai/template-fields.ts';
+
+const MAX_BLOCKS = 256;
+
+const texts = contentOf('text');
+const text = z.object({ type: z.literal('text'), text: z.string() });
+const thinking = z.object({ type: z.literal('thinking'), thinking: z.string() });
+const toolUse = z.object({
+  type: z.literal('tool_use'),
+  id: z.string(),
+  name: toolName,
+  input: jsonObject('Expected an object'),
+});
+const toolResult = z.object({
+  type: z.literal('tool_result'),
+  tool_use_id: z.string(),
+  content: texts.nullish(),
+  is_error: z.boolean().nullish(),
+});
+
+const blocksOf = <T>(block: z.ZodType<T>) =>
+  z.preprocess(
+    (value) => (typeof value === 'string' ? [{ type: 'text', text: value }] : value),
+    arrayOf(block, 0, MAX_BLOCKS),
+  );
+
+const message = z.discriminatedUnion('role', [
+  z.object({
+    role: z.enum(['user', 'system']),
+    content: blocksOf(z.discriminatedUnion('type', [text, toolResult], 'Only text and tool_result are supported')),
+  }),
+  z.object({
+    role: z.literal('assistant'),
+    content: blocksOf(
+      z.discriminatedUnion('type', [text, thinking, toolUse], 'Only text, thinking and tool_use are supported'),
+    ),
+  }),
+]);
+
+const tool = z.object({
+  type: z.literal('custom', 'Only tools that the client runs are supported').nullish(),
+  ...toolDefinition.omit({ parameters: true }).shape,
+  input_schema: jsonSchema,
+});
+const serial = { disable_parallel_tool_use: z.boolean().optional() };
+const toolChoice = z.discriminatedUnion('type', [
+  z.object({ type: z.enum(['auto', 'any', 'none']), ...serial }),
+  z.object({ type: z.literal('tool'), name: toolName, ...serial }),
+]);
+
+const prompt = z.object({
+  ...common,
+  system: texts.optional(),
+  messages: arrayOf(message, 1, MAX_MESSAGES - 1),
+  tools: arrayOf(tool, 0, MAX_TOOLS).default([]),
+  tool_choice: toolChoice.default({ type: 'auto' }),
+  thinking: z.object({ type: z.enum(['enabled', 'adaptive', 'disabled']) }).optional(),
+  output_config: z
+    .strictObject({
+      effort: effort.nullish(),
+      format: z.object({ type: z.literal('json_schema'), schema: jsonSchema }).nullish(),
+    })
+    .optional(),
+  chat_template_kwargs: templateFields.shape.chat_template_kwargs,
+  max_tokens: z.int().min(1).optional(),
+  // Prefixes are cached without being asked.
+  cache_control: z.unknown().optional(),
+});
+
+const sampling = generation.pick({
+  temperature: true,
+  top_p: true,
+  top_k: true,
+  seed: true,
+  cache_salt: true,
+  stream: true,
+});
+const request = prompt.extend({ ...sampling.shape, stop_sequences: generation.shape.stop });
+
+/** @throws BadInputError */
+export function chatBodyOf(body: string): string {
+  const given = parsed(body, request);
+  return JSON.stringify({
+    ...promptFieldsOf(given),
+    ...sampling.parse(given),
+    max_tokens: given.max_tokens,
+    stop: given.stop_sequences,
+    stream_options: { include_usage: true, continuous_usage_stats: true },
+  });
+}
+
+/** From `/v1/messages/count_tokens` to `/tokenize`. @throws BadInputError */
+export const tokenizeBodyOf = (body: string): string => JSON.stringify(promptFieldsOf(parsed(body, prompt)));
+
+function promptFieldsOf(given: z.output<typeof prompt>): object {
+  const { model, system, messages, tools, tool_choice: choice, output_config: output, chat_template_kwargs } = given;
+  const level = output?.effort ?? undefined;
+  return {
+    model,
+    messages: [...(system ? [{ role: 'system', content: system }] : []), ...messages.flatMap(chatMessagesOf)],
+    tools: tools.map(({ type: _, input_schema: parameters, ...rest }) => ({
+      type: 'function',
+      function: { ...rest, parameters },
+    })),
+    tool_choice:
+      choice.type === 'tool' ? { type: 'function', function: choice } : choice.type.replace('any', 'required'),
+    parallel_tool_calls: choice.disable_parallel_tool_use !== true,
+    response_format: output?.format && { type: 'json_schema', json_schema: output.format },
+    reasoning_effort: { enabled: level ?? 'medium', adaptive: level, disabled: 'none' }[
+      given.thinking?.type ?? 'adaptive'
+    ],
+    chat_template_kwargs,
+    ...(messages.at(-1)?.role === 'assistant' && { continue_final_message: true }),
+  };
+}
+
+/** In a chat, each result of a tool is a message of its own. */
+function chatMessagesOf({ role, content: blocks }: z.output<typeof message>): readonly object[] {
+  const content = blocks.flatMap((block) => (block.type === 'text' ? block.text : [])).join('\n');
+  if (role === 'assistant') {
+    const thoughts = blocks.flatMap((block) => (block.type === 'thinking' ? block.thinking : []));
+    const calls = blocks
+      .filter((block) => block.type === 'tool_use')
+      .map(({ id, name, input }) => ({ id, function: { name, arguments: JSON.stringify(input) } }));
+    return [{ role, content, reasoning_content: thoughts.join('\n'), tool_calls: calls }];
+  }
+  const results = blocks
+    .filter((block) => block.type === 'tool_result')
+    .map((result) => ({
+      role: 'tool',
+      tool_call_id: result.tool_use_id,
+      content: `${result.is_error ? 'Error: ' : ''}${result.content ?? ''}`,
+    }));
+  return results.length > 0 && content === '' ? results : [...results, { role, content }];
+}
