@@ -116,7 +116,11 @@ export const PRETRAINED_CASES: readonly Case[] = [
   model('with epochs for a head', { data: TEXTS, learning: { epochs: 2 } }, 'without architecture.pretrained.lora'),
   pretrained('with a length for an encoder', { lora: { rank: 8, maxLength: 64 } }, 'without task: generation'),
   pretrained('with an adapter to train on', { lora: { rank: 8 }, adapter: HUB }),
-  pretrained('with an adapter from nowhere', { lora: { rank: 8 }, adapter: {} }, 'exactly one of hub and claim'),
+  pretrained(
+    'with an adapter from nowhere',
+    { lora: { rank: 8 }, adapter: {} },
+    'exactly one of hub, claim and upload',
+  ),
   pretrained('with an adapter below a head', { adapter: HUB }, 'brings no head'),
   stored(
     { task: 'embedding', architecture: { pretrained: { ...HUB, adapter: HUB } }, pipeline: {} },
