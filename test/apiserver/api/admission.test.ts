@@ -114,6 +114,7 @@ describe.runIf(helm.found)('the admission policy', () => {
 
   it.each<[string, object]>([
     ['image', { image: 'b:1' }],
+    ['vllm.image', { vllm: { image: 'b:1' } }],
     ['grants', { grants: [GRANT] }],
     ['grants', { grants: [{ url: 's3://lake', podIdentity: true }] }],
     ['runtimes', { runtimes: [{ name: 'torch', image: 'acme/torch:2' }] }],

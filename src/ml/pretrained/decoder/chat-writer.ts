@@ -7,6 +7,7 @@ import { ControlTokens } from './control-tokens.ts';
 import { knowsThoughts } from './thoughts.ts';
 import { type ToolSupport, toolSupportOf, withNativeTools, withToolsAsText } from './tools/conversation.ts';
 import { HERMES, type ToolFormat } from './tools/formats.ts';
+import { withUsualSpaces } from './tools/generated-call.ts';
 import type { ChatMessage, PromptOptions } from './types.ts';
 
 export interface ChatOptions {
@@ -107,6 +108,7 @@ export class ChatWriter {
 
 const usualMessage = (message: ChatMessage, hasTools: boolean, tokenization: Tokenization): ChatMessage => ({
   ...(hasTools && message),
+  ...(hasTools && tokenization >= 3 && { toolCalls: message.toolCalls?.map(withUsualSpaces) }),
   role: message.role === 'developer' ? 'system' : message.role,
   content: message.content,
   reasoning: tokenization < 3 ? undefined : message.reasoning,

@@ -38,7 +38,17 @@ describe('a limited template', () => {
 
   it('is interrupted when its time is up', async () => {
     const render = await limitedTemplate('{{ wait() }}', 20);
-    const wait = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 60_000);
+    const end = performance.now() + 60_000;
+    const wait = (): void => {
+      while (performance.now() < end);
+    };
     expect(() => render({ wait })).toThrow(/timed out/);
+  });
+
+  it('is not blamed for time in which its thread does not run', async () => {
+    const render = await limitedTemplate('{% set result = wait() %}done', 500);
+    const pauses = [60_000];
+    const wait = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pauses.pop() ?? 0);
+    expect(render({ wait })).toBe('done');
   });
 });

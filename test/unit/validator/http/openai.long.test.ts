@@ -90,6 +90,38 @@ describe("a validator, with OpenAI's client", () => {
     });
   });
 
+  it('tokenizes as transformers does, and back', async () => {
+    const post = (path: string, body: object) =>
+      client.post<{ tokens: number[] }>(`${url}/${path}`, { body: { model: 'llama', ...body } });
+    expect(await post('tokenize', { messages })).toMatchObject({ tokens: prompt });
+    expect(await post('v1/messages/count_tokens', { messages: [{ role: 'user', content: 'Hi' }] })).toEqual({
+      input_tokens: (await post('tokenize', { messages: [{ role: 'user', content: 'Hi' }] })).tokens.length,
+    });
+    const continued = { continue_final_message: true, add_generation_prompt: false };
+    const { tokens } = await post('tokenize', {
+      messages: [...messages!, { role: 'assistant', content: 'one, two' }],
+      ...continued,
+    });
+    expect(await post('detokenize', { tokens })).toMatchObject({
+      prompt: expect.stringMatching(/assistant\none, two$/),
+    });
+  });
+
+  it.each(['tokenize', 'detokenize', 'v1/messages', 'v1/messages/count_tokens'])('asks for the key at /%s', (path) =>
+    expect(
+      client.withOptions({ apiKey: 'wrong' }).post(`${url}/${path}`, { body: { model: 'llama' } }),
+    ).rejects.toMatchObject({ status: 401 }),
+  );
+
+  it('enforces a schema beside json_object', async () => {
+    const format = { type: 'json_object', schema: { const: {} } } as const;
+    const { choices } = await client.chat.completions.create({ ...chat, response_format: format });
+    expect(choices[0]!.message.content).toBe('{}');
+  });
+
+  it('does not pretend to think', () =>
+    expect(client.chat.completions.create({ ...chat, reasoning_effort: 'high' })).rejects.toThrow('does not think'));
+
   it('streams the same text, then the usage and [DONE]', async () => {
     const streamed = { ...chat, stream: true, stream_options: { include_usage: true } } as const;
     const final = await client.chat.completions.stream(streamed).finalChatCompletion();

@@ -26,6 +26,8 @@ const bytewise: DecoderModel = {
   contextLength: 400,
   vocabulary: TOKENS.length,
   endTokens: [0],
+  thinks: true,
+  chat: () => [1],
   toolFormat: () => toolFormat,
   tokenizer: { ...tiny.tokenizer, addedTokens: [], bytesOf: (id) => TOKENS[id]! },
 };
@@ -151,6 +153,21 @@ describe('tools', () => {
     });
     const plain = `${almost}é${format.isBare ? format.trigger : almost}`;
     expect(await answer(withTools('auto'), wanting(plain))).toEqual({ text: plain, calls: [], reason: 'stop' });
+  });
+
+  it('apply after a thought, as a schema does', async () => {
+    const thinking = {
+      prompt: { messages: [{ role: 'user', content: 'a' }] },
+      template: { variables: { enable_thinking: true } },
+    };
+    const thought = '<think>\nPerhaps <tool_call> helps.\n</think>\n\n';
+    for (const choice of ['auto', 'required'] as const) {
+      const called = await answer({ ...thinking, ...withTools(choice) }, wanting(thought + callsIn(HERMES)));
+      expect(called).toEqual({ text: '', calls: [`find${query}`, 'now{}'], reason: 'tool_calls' });
+    }
+    const json = { ...thinking, format: { schema: parameters } };
+    expect((await answer(json, wanting(thought + query))).text).toBe(query);
+    expect((await answer(json, wanting(`${thought}No.`))).text).toMatch(/^\{/);
   });
 
   it('are called if that is required', async () => {

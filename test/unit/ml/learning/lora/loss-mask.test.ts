@@ -103,6 +103,26 @@ it('a tool call is learned in the form that serving parses', async () => {
   expect(learned(one!).trim()).toBe('<tool_call>\n{"name": "open", "arguments": {"door": 1}}\n</tool_call>');
 });
 
+describe('the arguments of an earlier call', () => {
+  const chatWith = (written: string) => [
+    ...turns('a'),
+    { role: 'assistant', tool_calls: [{ id: 'a', type: 'function', function: { name: 'open', arguments: written } }] },
+    { role: 'tool', tool_call_id: 'a', content: 'b' },
+  ];
+
+  it.each([0, 2])('are served as they were learned, if a client indents them by %d', async (indent) => {
+    const messages = chatWith(
+      JSON.stringify({ doors: [1, 2], key: '12345678901234567891', note: 'a,"b:  c' }, null, indent),
+    );
+    const prompt = served(messages);
+    const sequences = await sequencesOf({ messages: [...messages, { role: 'assistant', content: 'c' }] });
+    expect([...sequences.at(-1)!.tokens.subarray(0, prompt.length)]).toEqual(prompt);
+  });
+
+  it('are not learned with rounded numbers', () =>
+    expect(sequencesOf({ messages: chatWith('{"key": 12345678901234567891}') })).rejects.toThrow('Write it as a text'));
+});
+
 it.each(['tool-calls-empty', 'tool-calls-null'])('the call in %s is learned', async (name) => {
   expect((await sequencesOf(rowIn(name))).map(learned).join()).toContain('<tool_call>');
 });
