@@ -50,7 +50,10 @@ export class GrammarThread extends Thread<Command> {
     this.#clock = clock;
   }
 
-  /** Measures the processor time of the middle half of the deadline. Quick calls end before that. */
+  /**
+   * Makes a call with the deadline, and finds out whom to blame if it is missed. With 20 seconds, the worker's processor time is read
+   * after 5 and after 15. If it has computed for 8 of these 10 seconds, the schema is too costly. Otherwise the machine is too busy.
+   */
   #timed<Result>(command: Command): Promise<Result> {
     const periodMs = GRAMMAR_MS / 2;
     // A worker that has ended refuses to say, and its calls have failed by then.

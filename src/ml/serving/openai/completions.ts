@@ -33,7 +33,8 @@ export async function completionAnswer(answering: Answering, verb: 'completions'
   const generations = await Generations.start(answering, asked);
   const answer = { status: 200, served: labelOf(version) };
   const usageSoFar = (): object | null => (asked.repeatsUsage && !isSigned ? generations.usage : null);
-  // Release 0.4.0 refuses these parameters, and a stream names its tokenization before it has read a second prompt.
+  // A receipt names the oldest tokenization that gives the same answer. In two cases it names the one that was used instead: if the
+  // request has parameters that release 0.4.0 refuses, and if a stream has several prompts, since only the first is tokenized by now.
   const hasNewParameters = requests.some(({ template, sampling }) => (template ?? sampling.ignoresEnd) !== undefined);
   const isUnknown = isStreamed && requests.length > asked.n;
   const repeatable = () =>
