@@ -84,6 +84,10 @@ function answered(
   const state = writer.thinks ? thoughtStateAfter(prompt.text) : 'closed';
   const thought = state === 'closed' ? '' : reasoning;
   const format = writer.toolFormat();
+  if (format.between === undefined && (answer.toolCalls?.length ?? 0) > 1)
+    throw new BadInputError(
+      'An answer has several tool calls, but this model makes one call at a time. Give each call a message of its own.',
+    );
   const calls = callsText(
     format,
     (answer.toolCalls ?? []).map((call) => ({ ...call, arguments: marked(call.arguments) })),
@@ -117,7 +121,7 @@ function frameOf(
   const at = text.lastIndexOf(PLACEHOLDER);
   if (at < 0)
     throw new BadInputError(
-      'The chat template does not write the answers of the assistant. Set architecture.pretrained.chatTemplate to one that does.',
+      'The chat template does not write the answers of the assistant. Create a new Model whose architecture.pretrained.chatTemplate does.',
     );
   const head = text.slice(0, at);
   return { opening: head.slice(head.trimEnd().length), closing: text.slice(at + PLACEHOLDER.length) };

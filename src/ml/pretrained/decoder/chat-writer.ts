@@ -85,7 +85,7 @@ export class ChatWriter {
     return {
       ...writing.variables,
       ...(skipsThinking && { enable_thinking: false }),
-      ...(isNative ? withNativeTools(messages, tools) : withToolsAsText(messages, tools, this.#support)),
+      ...(isNative ? withNativeTools(messages, tools, tokenization) : withToolsAsText(messages, tools, this.#support)),
     };
   }
 

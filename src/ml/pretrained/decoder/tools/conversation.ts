@@ -1,6 +1,6 @@
 /** Puts tools, calls and results into a conversation: as the variables of a template that knows them, or else as text. */
 import { createHash } from 'node:crypto';
-import { defined, isRecord } from '../../../../lib/base/index.ts';
+import { defined, isRecord, TOKENIZATION, type Tokenization } from '../../../../lib/base/index.ts';
 import { BadInputError } from '../../../data/index.ts';
 import type { Conversation } from '../chat-template.ts';
 import type { ChatMessage, ToolCall, ToolDefinition } from '../types.ts';
@@ -26,14 +26,18 @@ export function toolSupportOf(render: (conversation: Conversation) => string): T
 }
 
 /** As transformers passes them to a template. @throws BadInputError */
-export function withNativeTools(messages: readonly ChatMessage[], tools: readonly ToolDefinition[]): Conversation {
+export function withNativeTools(
+  messages: readonly ChatMessage[],
+  tools: readonly ToolDefinition[],
+  tokenization: Tokenization = TOKENIZATION,
+): Conversation {
   return {
     messages: messages.map(({ role, content, reasoning, toolCalls = [], toolCallId }) => ({
       role,
       content,
       ...(reasoning && { reasoning_content: reasoning }),
-      ...(toolCalls.length > 0 && { tool_calls: toolCalls.map(nativeCall) }),
-      ...(toolCallId !== undefined && { tool_call_id: shortId(toolCallId) }),
+      ...(toolCalls.length > 0 && { tool_calls: toolCalls.map((call) => nativeCall(call, tokenization)) }),
+      ...(toolCallId !== undefined && { tool_call_id: shortId(toolCallId, tokenization) }),
     })),
     ...(tools.length > 0 && { tools: tools.map((tool) => ({ type: 'function', function: signatureOf(tool) })) }),
   };
@@ -42,14 +46,15 @@ export function withNativeTools(messages: readonly ChatMessage[], tools: readonl
 const signatureOf = ({ name, description, parameters = { type: 'object', properties: {} } }: ToolDefinition): object =>
   defined({ name, description, parameters });
 
-const nativeCall = (call: ToolCall): object => ({
-  id: shortId(call.id),
+const nativeCall = (call: ToolCall, tokenization: Tokenization): object => ({
+  id: shortId(call.id, tokenization),
   type: 'function',
   function: { name: call.name, arguments: argumentsOf(call) },
 });
 
 /** Mistral's templates accept only ids of nine letters and digits. */
-const shortId = (id: string): string => createHash('sha256').update(id).digest('hex').slice(0, 9);
+const shortId = (id: string, tokenization: Tokenization): string =>
+  tokenization >= 3 && /^[a-z\d]{9}$/i.test(id) ? id : createHash('sha256').update(id).digest('hex').slice(0, 9);
 
 /** @throws BadInputError */
 export function argumentsOf(call: ToolCall): object {
