@@ -93,7 +93,8 @@ describe.runIf(VLLM_PYTHON)('the server of vLLM', () => {
 
   test('passes the check of doctor --gpu', async () => {
     const findings = await checkBackends({ vllm: startSidecar(realVllm()) }, fakeIo({ env: process.env }));
-    expect(findings, JSON.stringify(findings)).toMatchObject([{ level: 'ok', measured: { backend: 'vllm' } }]);
+    // The second finding is that of 8-bit weights, whose kernels need a GPU.
+    expect(findings, JSON.stringify(findings)).toMatchObject([{ level: 'ok', measured: { backend: 'vllm' } }, {}]);
   });
 });
 

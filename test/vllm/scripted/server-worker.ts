@@ -19,6 +19,10 @@ if (fault() === 'start') {
   );
   process.exit(1);
 }
+if (fault() === 'driver') {
+  console.error('RuntimeError: The NVIDIA driver on your system is too old (found version 12020).');
+  process.exit(1);
+}
 
 function complete(
   { model, prompt, max_tokens }: { model: string; prompt: number[]; max_tokens: number },
@@ -49,5 +53,7 @@ createServer(async (request, response) => {
     if (!existsSync(`${body.lora_path}/adapter_config.json`)) return refuse(404);
     names.add(body.lora_name);
   }
-  return response.end(JSON.stringify({ data: [...names].map((id) => ({ id, max_model_len: 100 })) }));
+  return response.end(
+    JSON.stringify({ data: [...names].map((id) => ({ id, max_model_len: fault() === 'long context' ? 8192 : 100 })) }),
+  );
 }).listen(flag('uds'));

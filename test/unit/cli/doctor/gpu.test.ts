@@ -62,6 +62,14 @@ describe('the Jobs', () => {
     ]);
   });
 
+  it('give vLLM the variables that the fleet gives it', () => {
+    const env = [{ name: 'VLLM_ENABLE_CUDA_COMPATIBILITY', value: '1' }];
+    const podTemplate = { spec: { initContainers: [{ name: 'vllm', env }] } };
+    expect(planned({ vllm: { resources: { gpu: {} } }, podTemplate }).at(-1)).toMatchObject({
+      initContainers: [{ env: expect.arrayContaining(env) }],
+    });
+  });
+
   it('are refused for an unknown fleet', () => {
     expect(() => planned({}, { gpu: 'herd' })).toThrow('There is no fleet herd.');
   });

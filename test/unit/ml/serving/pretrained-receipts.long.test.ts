@@ -100,6 +100,37 @@ it('a stream ends with a receipt, whose bytes no release may change, and which c
   expect(bodyDigest(output)).toBe('8d7b023cc3eae3008cbd332d20971e969a55606d06d5b89a3941861b129f20ed');
 });
 
+it('an answer that earlier releases would compute differently names an arithmetic that they do not judge', async () => {
+  const folder = join(scratch, 'thinking');
+  await cp(tinyFolder('llama'), folder, { recursive: true });
+  await writeFile(join(folder, 'chat_template.jinja'), '{{ messages[0].content }}<think>');
+  const thinking = standOf('llama', { task: 'generation' }, folder);
+  const body = '{"model": "llama", "messages": [{"role": "user", "content": "Hi"}], "seed": 7, "max_tokens": 4}';
+  const answer = await signed(thinking, { verb: 'chat', body });
+  expect(JSON.parse(answer.body).choices[0].message.reasoning_content).toMatch(/\S/);
+  expect(answer.receipt?.receipt.arithmetic).toBe(3);
+  const evidence = { v: 1, reason: 'ForgedAnswer', receipt: answer.receipt!, input: Buffer.from(body) } as const;
+  expect(await forgeryCheck(thinking.stand.server)(evidence, NEVER)).toBe('refuted');
+  const plain = await signed(standOf('llama', { task: 'generation' }), { verb: 'chat', body });
+  expect(plain.receipt?.receipt.arithmetic).toBe(1);
+});
+
+it('ignore_eos gives an answer its full length', async () => {
+  const llama = standOf('llama', { task: 'generation' });
+  const tokensWith = async (more: object) => {
+    const body = JSON.stringify({
+      model: 'llama',
+      prompt: 'Hi',
+      seed: 7,
+      max_tokens: 4,
+      logit_bias: { 2: 100 },
+      ...more,
+    });
+    return JSON.parse((await llama.stand.ask({ verb: 'completions', body })).body).usage.completion_tokens;
+  };
+  expect([await tokensWith({}), await tokensWith({ ignore_eos: true })]).toEqual([1, 4]);
+});
+
 it('a chat template with the date gives no receipts', async () => {
   const folder = join(scratch, 'dated');
   await cp(tinyFolder('llama'), folder, { recursive: true });

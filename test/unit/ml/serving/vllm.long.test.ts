@@ -10,6 +10,8 @@ import type { BaseState } from '../../../../src/validator/pretrained/types.ts';
 import { buildVllm } from '../../../../src/validator/serving/build-vllm.ts';
 import { patient } from '../../../time-limits.ts';
 import { startSidecar } from '../../../vllm/sidecar.ts';
+import { scratchFolder } from '../graph/executors.ts';
+import { editedCheckpoint } from '../pretrained/edited-checkpoint.ts';
 import { tinyFolder } from '../pretrained/recorded-encoders.ts';
 import { tinyModel } from './pretrained-stand.ts';
 
@@ -18,9 +20,17 @@ afterAll(() => cache.close());
 
 const LLAMA = tinyModel('llama', { task: 'generation' });
 const QWEN = tinyModel('qwen2', { task: 'generation' }, {}, 2);
+const PHI = tinyModel('phi3', { task: 'generation' }, {}, 3);
+const WITH_LONG_ROPE = editedCheckpoint(scratchFolder(), 'phi3', {
+  'config.json': {
+    rope_parameters: null,
+    partial_rotary_factor: 0.75,
+    rope_scaling: { type: 'longrope', short_factor: [1, 1, 1], long_factor: [2, 9, 30] },
+  },
+});
 
 function baseOf({ name }: CharterModel) {
-  const folder = tinyFolder(name);
+  const folder = name === PHI.name ? WITH_LONG_ROPE : tinyFolder(name);
   const files = readdirSync(folder).map((path) => ({ path, bytes: statSync(join(folder, path)).size, digest: '' }));
   return { cid: name, folder, cache: '', files };
 }
@@ -35,7 +45,10 @@ async function validator(folder = startSidecar(), models = [LLAMA]) {
     disk: world.disk,
     clock: { ...systemClock, monotonic: () => performance.now() + world.skippedMs },
     log: silent,
-    bases: { state: ({ uid }) => ({ kind: 'ready', base: baseOf(uid === QWEN.uid ? QWEN : LLAMA) }) as BaseState },
+    bases: {
+      state: ({ uid }) =>
+        ({ kind: 'ready', base: baseOf([QWEN, PHI].find((one) => one.uid === uid) ?? LLAMA) }) as BaseState,
+    },
     models: () => world.models,
     isServedHere: () => true,
     isJob: (uid) => uid === 'job',
@@ -143,6 +156,39 @@ it('reports the root cause of a failed start', async () => {
   const { fault, until, problem } = await validator();
   fault('start');
   await until(() => expect(problem()).toContain('(exit code 1, OutOfMemoryError: CUDA out of memory.)'));
+});
+
+it('names the driver that the image needs', async () => {
+  const { fault, until, problem } = await validator();
+  fault('driver');
+  await until(() => expect(problem()).toContain('needs the NVIDIA driver 580'));
+});
+
+it('quantizes only the weights, which older GPUs can do too', async () => {
+  const model = tinyModel('llama', { task: 'generation' }, { quantize: 'int8' });
+  const { until, seen } = await validator(startSidecar(), [model]);
+  await until(() => expect(seen('start')[0].args).toContain('--quantization-config={"linear":{"activation":null}}'));
+});
+
+it('refuses a context in which vLLM rotates differently than training does', async () => {
+  const { vllm, fault, until } = await validator(startSidecar(), [PHI]);
+  fault('long context');
+  let failure: unknown;
+  const predictor = vllm.engineOf(PHI, cache)!.predictor(useOf(PHI, baseOf(PHI)));
+  predictor.load().catch((error: unknown) => {
+    failure = error;
+  });
+  await until(() => expect(String(failure)).toContain('Remove --max-model-len'));
+});
+
+it('goes on after an end token with ignore_eos', async () => {
+  const { engine, use, answers, seen } = await validator();
+  await answers();
+  expect(await ask(engine.predictor(use), { ignoresEnd: true, maxTokens: 4 })).toMatchObject({
+    finishReason: 'length',
+  });
+  expect(seen('/v1/completions').at(-1)).toMatchObject({ ignore_eos: true });
+  expect(seen('/v1/completions').at(-1)).not.toHaveProperty('stop_token_ids');
 });
 
 it('restarts a vLLM that stays unhealthy', async () => {

@@ -31,3 +31,21 @@ it('lets training and serving share a claim', () => {
 it('refuses the default image without a GPU', () => {
   expect(() => ValidatorNodeSpec.parse({ vllm: {} })).toThrow('set vllm.resources.gpu');
 });
+
+it('keeps the role of an EKS pod from the sidecar, and from the containers that the user names', () => {
+  const key = 'eks.amazonaws.com/skip-containers';
+  const node = nodeOf('solo', {
+    vllm: { image: 'own' },
+    podTemplate: { metadata: { annotations: { [key]: 'proxy' } } },
+  });
+  const { metadata } = buildPod(new Cluster().put(node) as unknown as ValidatorNode, SETTING);
+  expect(metadata.annotations?.[key]).toBe('proxy,vllm');
+});
+
+it.each([['--quantization=awq'], ['-q', 'awq']])(
+  "takes back the validator's settings of quantization for %s",
+  (...args) => {
+    const sidecar = podOf({ vllm: { image: 'own', args } }).initContainers?.find(({ name }) => name === 'vllm');
+    expect(sidecar?.args).toEqual(['/srv/vllm', '--quantization-config={}', ...args]);
+  },
+);

@@ -32,3 +32,10 @@ it('answers that are marked as bad are left out, with a note', async () => {
   const { notes } = await inspect(Buffer.from(rows.join('\n')));
   expect(notes.join()).toContain('marked as bad: 2');
 });
+
+it('train.json beside test.json is the table', async () => {
+  const rows = (length: number) =>
+    Buffer.from(JSON.stringify(Array.from({ length }, (_, at) => ({ size: at % 7, label: at % 2 ? 'owl' : 'wren' }))));
+  const found = await inspect(zip({ 'train.json': rows(60), 'test.json': rows(20) }));
+  expect(found).toMatchObject({ rows: 60, classes: ['owl', 'wren'] });
+});
