@@ -11,6 +11,7 @@ import { patient } from '../time-limits.ts';
 import { jsonLines, modelFolder } from '../unit/ml/learning/lora/engines.ts';
 import { MockHub } from '../unit/ml/pretrained/mock-hub.ts';
 import { condition, eventually, Home } from './cluster.ts';
+import { adviceOf, lossSteps } from './losses.ts';
 
 const PROGRAM = join(import.meta.dirname, '..', '..', 'src', 'cli', 'main.ts');
 const timeout = patient(300_000);
@@ -81,4 +82,16 @@ test('a pulled adapter is trained on from its folder, with another chat template
   expect((await home.find(Model, 'hoot'))?.status?.pretrained).toMatchObject({ adapter: { rank: 8 }, tokenization: 3 });
   await murmur('pull hoot --format peft');
   expect(await readFile(join(home.folder, 'hoot/chat_template.jinja'), 'utf8')).toBe(template);
+});
+
+test('after the loss of its volume, the advice sends that folder again', { timeout }, async () => {
+  const { shell, hasReason, atRest, loseVolumes } = lossSteps(
+    () => home,
+    () => ({ HF_ENDPOINT: hub.url }),
+  );
+  await loseVolumes(['tern-0']);
+  const advice = adviceOf(await hasReason('hoot', 'Ready', 'VersionLost'), 'Ready');
+  expect(advice).toMatch(/--adapter FOLDER$/);
+  await shell(advice.replace('FOLDER', './beep'));
+  await atRest('hoot');
 });

@@ -129,12 +129,16 @@ const hasReadData = ({ report }: RecentReport): boolean => report.loss !== null 
 /** Undefined unless data that were sent to the validators are missing. They pass an upload on, but not their own files. */
 function sendingText(found: Findings): string | undefined {
   const { model } = found;
-  const { data, code } = model.spec;
+  const { architecture, data, code } = model.spec;
   const reports = recentReports(found);
   if (code?.upload !== undefined && !reports.some(({ report }) => report.upload?.state === 'whole'))
     return `To train again, send the code: ${trainCommand(model, found.versions.lostVersion)}`;
-  if (data?.source.upload !== undefined && !reports.some(hasReadData))
-    return `To train again, send the data: ${trainCommand(model, found.versions.lostVersion)}`;
+  if (data?.source.upload !== undefined && !reports.some(hasReadData)) {
+    const command = trainCommand(model, found.versions.lostVersion);
+    return architecture.pretrained?.adapter?.upload === undefined
+      ? `To train again, send the data: ${command}`
+      : `To train again, send the data and the adapter that the Model began with: ${command} --adapter FOLDER`;
+  }
   if (data?.ownFiles === undefined) return undefined;
   const needsFile = ({ node, report }: RecentReport): boolean =>
     ownFileOf(data, node) !== undefined || report.problem?.reason === REASONS.DataUnreachable;
