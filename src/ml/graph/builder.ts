@@ -76,7 +76,7 @@ export class GraphBuilder {
   }
 
   /** @param shape an axis that is given as a name may have any size, but the same in all inputs */
-  input(name: string, type: 'float32' | 'int32', shape: readonly (number | string)[]): Value {
+  input(name: string, type: 'float32' | 'float16' | 'int32', shape: readonly (number | string)[]): Value {
     this.#inputs.push({ name, type, shape });
     return { name, rank: shape.length };
   }
@@ -190,7 +190,7 @@ export class GraphBuilder {
   /**
    * Causal attention of several sequences, whose earlier keys and values lie in pages. It is no operator of ONNX: see Executor.canPage.
    * - `query`, `key` and `value`, [rows, heads, 1, size]: those of the new tokens. The result is [rows, queries * size].
-   * - `pool`, [any, size]. Head `h` of a token is in row `slot + (firstHead + h) * stride`. The heads of values follow those of keys.
+   * - `pool`, [any, size], in float32 or float16. Head `h` of a token is in row `slot + (firstHead + h) * stride`. The heads of values follow those of keys.
    * - `slots`, [1, 1, any]: for each sequence, those of the earlier tokens that its first new token sees.
    * - `spans`, [sequences, 6]: the range of its rows, the range of its slots, the number of its rows, and that of both together.
    *

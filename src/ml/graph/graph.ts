@@ -22,10 +22,15 @@ export interface Graph {
   readonly backwardProducts?: ReadonlySet<string>;
 }
 
-/** Row-major values. Inputs are float32 or int32, and outputs float32. */
+/** Row-major values. Inputs are float32 or int32, and outputs float32. Only the pool of paged attention may be float16. */
 export interface Tensor<Data = Float32Array> {
   readonly shape: readonly number[];
   readonly data: Data;
+}
+
+/** Returns the memory of an output without waiting for the garbage collector. All views of it become empty. */
+export function freeNow({ buffer }: Float32Array): void {
+  if (buffer instanceof ArrayBuffer && !buffer.detached) buffer.transfer(0);
 }
 
 /** With `int4`, the matrices that suffer most from rounding keep 8 bits. */
@@ -56,7 +61,9 @@ export interface LoadOptions {
 /** A loaded graph. */
 export interface Session {
   /** Computes all outputs, and blocks the thread meanwhile. Feeds that the graph does not use are ignored. */
-  run(feeds: Readonly<Record<string, Tensor<Float32Array | Int32Array>>>): Readonly<Record<string, Tensor>>;
+  run(
+    feeds: Readonly<Record<string, Tensor<Float32Array | Float16Array | Int32Array>>>,
+  ): Readonly<Record<string, Tensor>>;
   dispose(): void;
 }
 

@@ -9,6 +9,7 @@ export {
   type DeviceTensor,
   type Executor,
   ExecutorLimitError,
+  freeNow,
   type Graph,
   isOnDevice,
   type LoadOptions,

@@ -8,7 +8,14 @@ describe('the Python package', () => {
   });
 
   it('and its samples are formatted, and pass ruff', async () => {
-    const folders = ['.', '../samples/code', '../test/code', '../bench/flower', '../bench/quality'];
+    const folders = [
+      '.',
+      '../samples/code',
+      '../test/code',
+      '../bench/flower',
+      '../bench/quality',
+      '../test/unit/ml/pretrained/families',
+    ];
     await runModule(python, ['ruff', 'format', '--diff', '--config', 'pyproject.toml', ...folders]);
     await runModule(python, ['ruff', 'check', '--config', 'pyproject.toml', ...folders]);
   });

@@ -2,10 +2,10 @@ import { createRequire } from 'node:module';
 import { uninterrupted } from '../../../lib/threads/index.ts';
 
 export interface NativeTensor {
-  readonly type: 'float32' | 'int32' | 'uint8';
+  readonly type: 'float32' | 'float16' | 'int32' | 'uint8';
   readonly dims: readonly number[];
   /** Only in main memory. */
-  readonly data: Float32Array | Int32Array | Uint8Array;
+  readonly data: Float32Array | Uint16Array | Int32Array | Uint8Array;
   readonly location: 'cpu' | 'gpu-buffer';
   dispose?(): void;
 }
@@ -36,7 +36,13 @@ export function loadAddon(): Addon {
 }
 
 /** A tensor in main memory. */
-export function hostTensor(dims: readonly number[], data: NativeTensor['data']): NativeTensor {
+export function hostTensor(
+  dims: readonly number[],
+  data: Float32Array | Float16Array | Int32Array | Uint8Array,
+): NativeTensor {
+  // The addon takes a Float16Array for empty, and needs its bits.
+  if (data instanceof Float16Array)
+    return { type: 'float16', dims, data: new Uint16Array(data.buffer, data.byteOffset, data.length), location: 'cpu' };
   const integers = data instanceof Int32Array ? 'int32' : 'uint8';
   return { type: data instanceof Float32Array ? 'float32' : integers, dims, data, location: 'cpu' };
 }

@@ -1,5 +1,5 @@
 import { numberOf } from '../attributes.ts';
-import type { OnnxNode, OnnxTensor } from '../onnx-protobuf.ts';
+import { ONNX_TYPES, type OnnxNode, type OnnxTensor } from '../onnx-protobuf.ts';
 import { Fragment, MICROSOFT } from './fragment.ts';
 
 type Settings = Readonly<Record<'queries' | 'keys' | 'size' | 'window' | 'firstHead' | 'stride', number>>;
@@ -65,7 +65,9 @@ function earlier(
 ): [keys: string, values: string] {
   const gather = (first: number): string => {
     const offsets = new Int32Array(keys).map((_, head) => (first + head) * stride);
-    return f.op('Gather', [pool, f.op('Add', [slots, f.constant(`heads:${offsets}`, [1, keys, 1], offsets)])]);
+    const rows = f.op('Gather', [pool, f.op('Add', [slots, f.constant(`heads:${offsets}`, [1, keys, 1], offsets)])]);
+    // onnxruntime removes this for a pool in float32.
+    return f.op('Cast', [rows], { attributes: { to: ONNX_TYPES.float32 } });
   };
   return [gather(firstHead), gather(firstHead + keys)];
 }

@@ -30,7 +30,7 @@ export interface Context {
   /** @param live has the tensor until it is freed */
   wrap(native: NativeTensor, live?: Set<DeviceTensor>): DeviceTensor;
   /** A feed as the addon takes it, without a copy. */
-  unwrap(tensor: Tensor<Float32Array | Int32Array>): NativeTensor;
+  unwrap(tensor: Tensor<Float32Array | Float16Array | Int32Array>): NativeTensor;
 }
 
 /** @param name that of the device, for messages @throws the addon's error if the device cannot compute */
@@ -129,7 +129,7 @@ export async function openContext(addon: Addon, name: string, onLost: (error: Er
         const copy = upload(tensor);
         allocated.add(copy);
         // A session holds its last input and output until it runs again.
-        upload(hostTensor([1], tensor.data.slice(0, 1))).dispose?.();
+        upload({ ...tensor, dims: [1], data: tensor.data.slice(0, 1) }).dispose?.();
         return copy;
       });
     },

@@ -1,3 +1,5 @@
+import { deepEqual } from '../../../lib/base/index.ts';
+import { freeNow } from '../../graph/index.ts';
 import type { Decoder, SequenceCache } from '../../pretrained/index.ts';
 import { OverloadedError } from '../errors.ts';
 import { draftOf } from '../scheduler/draft.ts';
@@ -43,6 +45,7 @@ export class GenerationQueue {
   readonly #scheduler: GenerationScheduler<Entry, SequenceCache>;
   #limits: CacheBytes = { most: 0, now: 0 };
   #hasWork = false;
+  #reported: QueueState | undefined;
 
   constructor(options: GenerationQueueOptions) {
     this.#options = options;
@@ -103,7 +106,7 @@ export class GenerationQueue {
       const pieces = scheduler.schedule(this.#limits.now);
       affected = pieces.map(({ request }) => request);
       this.#hasWork = pieces.length > 0;
-      this.#options.onState({
+      this.#report({
         waiting: scheduler.waiting,
         cacheUsage: Math.min(1, scheduler.neededBytes / this.#limits.now),
       });
@@ -111,6 +114,12 @@ export class GenerationQueue {
     } catch (error) {
       for (const entry of affected) this.#end(entry, 'failed').reject(error);
     }
+  }
+
+  /** Each report wakes the main thread, which takes a core from the step. */
+  #report(state: QueueState): void {
+    if (!deepEqual(state, this.#reported)) this.#options.onState(state);
+    this.#reported = state;
   }
 
   #compute(pieces: readonly Piece<Entry, SequenceCache>[]): void {
@@ -122,8 +131,11 @@ export class GenerationQueue {
       return { request, draft, cache, tokens: [...tokens, ...draft], logits, adapter: request.job.adapter };
     });
     const outputs = pieces[0]?.request.decoder.step(inputs) ?? [];
-    for (const [index, { request, cache, draft }] of inputs.entries())
-      void this.#accept(request, cache, outputs[index] ?? new Float32Array(), draft);
+    const accepted = inputs.map(({ request, cache, draft }, index) =>
+      this.#accept(request, cache, outputs[index] ?? new Float32Array(), draft),
+    );
+    // Logits that wait for the garbage collector make it go through the whole heap every few dozen steps.
+    void Promise.all(accepted).then(() => outputs.forEach(freeNow));
   }
 
   /** Only a request that is alone has time to spare. One with a grammar would wait for it while its cache has unchecked tokens. */

@@ -4,7 +4,7 @@ import { FLOAT_BYTES } from '../../graph/index.ts';
 import { type LoadModelOptions, loadSession } from '../checkpoint/index.ts';
 import type { Network } from './network.ts';
 import { loadDeviceStepper } from './steps/device-stepper.ts';
-import { PagePool } from './steps/page-pool.ts';
+import { type CacheType, PagePool } from './steps/page-pool.ts';
 import { pagedStepper } from './steps/paged-stepper.ts';
 import { serialStepper } from './steps/serial-stepper.ts';
 import type { Stepper } from './steps/types.ts';
@@ -26,7 +26,7 @@ export async function loadDecoder(
   });
   return {
     ...stepper,
-    cacheBytesPerToken: 2 * layers * heads.keys * heads.size * FLOAT_BYTES.float32,
+    cacheBytesPerToken: 2 * layers * heads.keys * heads.size * FLOAT_BYTES[poolTypeOf(network, options) ?? 'float32'],
   };
 }
 
@@ -38,9 +38,15 @@ export async function loadStepper(
   const { executor, lora, layers } = options;
   if (executor.device !== undefined) return loadDeviceStepper(network, executor.device, options);
   const { heads } = network.architecture;
-  const isPaged = executor.canPage?.(heads.size) === true;
-  const graph = isPaged ? network.pagedGraph(lora, layers) : network.cachedGraph(lora, layers);
+  const type = poolTypeOf(network, options);
+  const graph = type === undefined ? network.cachedGraph(lora, layers) : network.pagedGraph(lora, layers, type);
   const session = await loadSession(graph, { ...options, isGenerating: true });
-  if (!isPaged) return serialStepper(network, session, () => network.emptyCache(layers));
-  return pagedStepper(network, session, new PagePool(heads, layers.to - layers.from, totalmem()));
+  if (type === undefined) return serialStepper(network, session, () => network.emptyCache(layers));
+  return pagedStepper(network, session, new PagePool(heads, layers.to - layers.from, totalmem(), type));
+}
+
+/** Undefined if caches are not in pages. Beside products that round their inputs to 8 bits, the rounding of a cache to 16 bits does not count. */
+function poolTypeOf({ architecture }: Network, { executor, quantize }: LoadModelOptions): CacheType | undefined {
+  if (executor.canPage?.(architecture.heads.size) !== true) return undefined;
+  return quantize === undefined ? 'float32' : 'float16';
 }

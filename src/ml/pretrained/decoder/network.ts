@@ -8,6 +8,7 @@ import { malformed } from '../errors.ts';
 import { Attention, causalMask, SLIDING } from './attention.ts';
 import type { Architecture, Feeds, Pass } from './family.ts';
 import { type FedCache, KeyValueCache } from './key-value-cache.ts';
+import type { CacheType } from './steps/page-pool.ts';
 import { pagedAttention } from './steps/paged-attention.ts';
 
 /** Builds the graphs of a decoder from the parts of its architecture, and makes their inputs. */
@@ -53,10 +54,10 @@ export class Network {
   }
 
   /** Like `cachedGraph`, but continues several sequences, whose caches are in one pool. */
-  pagedGraph(lora: Lora | undefined, range: LayerRange): Graph {
+  pagedGraph(lora: Lora | undefined, range: LayerRange, type: CacheType): Graph {
     const g = new GraphBuilder();
     return this.#continuation(
-      { layers: this.#layers(g, lora), attention: pagedAttention(g, this.architecture) },
+      { layers: this.#layers(g, lora), attention: pagedAttention(g, this.architecture, type) },
       range,
     );
   }

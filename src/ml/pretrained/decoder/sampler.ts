@@ -2,6 +2,9 @@ import { mathOf } from '../../../lib/base/index.ts';
 import { BadInputError } from '../../data/index.ts';
 import type { Sampling } from './types.ts';
 
+/** Logits are read once, for the maximum of each block of this size. Most blocks can then be skipped. */
+const BLOCK = 64;
+
 /** Chooses the tokens of one completion. Biases and penalties come first, then temperature, top-k, top-p and min-p, as in transformers. */
 export class Sampler {
   readonly #sampling: Sampling;
@@ -28,8 +31,10 @@ export class Sampler {
     const { temperature } = this.#sampling;
     this.#adjust(logits);
     if (mask !== undefined) applyMask(logits, mask);
-    const best = likeliest(logits);
-    const token = temperature === 0 ? best : (this.#draw(logits, logits[best] ?? 0) ?? best);
+    const maxima = blockMaxima(logits);
+    const block = BLOCK * likeliest(maxima);
+    const best = block + likeliest(logits.subarray(block, block + BLOCK));
+    const token = temperature === 0 ? best : (this.#draw(logits, logits[best] ?? 0, maxima) ?? best);
     this.#counts.set(token, (this.#counts.get(token) ?? 0) + 1);
     this.#seen?.add(token);
     return token;
@@ -46,12 +51,12 @@ export class Sampler {
       logits[token] = (logits[token] ?? 0) - count * frequencyPenalty - presencePenalty;
   }
 
-  #draw(weights: Float32Array, largest: number): number | undefined {
+  #draw(weights: Float32Array, largest: number, maxima: Float32Array): number | undefined {
     const { temperature, topK = 0, topP = 1, minP = 0 } = this.#sampling;
     const { exp } = mathOf(this.#isExact);
     // Fewer candidates change the order of tokens with equal weights, and signed answers depend on it.
     const canSkip = !this.#isExact;
-    let tokens = atLeast(weights, canSkip && topK > 0 ? reachedBy(weights, topK) : Number.NEGATIVE_INFINITY);
+    let tokens = canSkip && topK > 0 ? candidatesOf(weights, maxima, topK) : allTokens(weights.length);
     for (let at = 0; at < tokens.length; at++) {
       const token = tokens[at] ?? 0;
       weights[token] = exp(((weights[token] ?? 0) - largest) / temperature);
@@ -96,12 +101,36 @@ function likeliest(logits: Float32Array): number {
   return best;
 }
 
-/** A logit that at least `count` tokens reach, and usually few more: the least of the maxima of as many groups. */
-function reachedBy(logits: Float32Array, count: number): number {
-  const maxima = logits.slice(0, count);
-  for (let token = count, group = 0; token < logits.length; token++, group = group + 1 < count ? group + 1 : 0)
-    if ((logits[token] ?? 0) > (maxima[group] ?? 0)) maxima[group] = logits[token] ?? 0;
-  return maxima.reduce((a, b) => Math.min(a, b));
+function blockMaxima(logits: Float32Array): Float32Array {
+  const { length } = logits;
+  const maxima = new Float32Array(Math.ceil(length / BLOCK));
+  for (let start = 0; start < length; start += BLOCK) {
+    const end = Math.min(start + BLOCK, length);
+    let largest = logits[start] as number;
+    for (let token = start + 1; token < end; token++) {
+      const logit = logits[token] as number;
+      if (logit > largest) largest = logit;
+    }
+    maxima[start / BLOCK] = largest;
+  }
+  return maxima;
+}
+
+/** The `count` likeliest tokens, and usually a few more: all that reach the least of the `count` highest maxima. */
+function candidatesOf(logits: Float32Array, maxima: Float32Array, count: number): Int32Array {
+  const least = maxima.toSorted().at(-count) ?? Number.NEGATIVE_INFINITY;
+  const tokens: number[] = [];
+  for (const block of atLeast(maxima, least)) {
+    const end = Math.min((block + 1) * BLOCK, logits.length);
+    for (let token = block * BLOCK; token < end; token++) if ((logits[token] as number) >= least) tokens.push(token);
+  }
+  return Int32Array.from(tokens);
+}
+
+function allTokens(vocabulary: number): Int32Array {
+  const tokens = new Int32Array(vocabulary);
+  for (let token = 0; token < vocabulary; token++) tokens[token] = token;
+  return tokens;
 }
 
 /** The tokens whose value is not below `least`. They are counted first, since allocating for all takes longer. */

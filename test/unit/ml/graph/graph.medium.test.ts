@@ -283,4 +283,10 @@ describe('TensorFlow.js on wasm', () => {
     });
     await expect(loading).rejects.toThrow('quantize: int8 needs onnxruntime');
   });
+
+  it('does not advise the default image to a GPU that has no Vulkan', async () => {
+    const executor = tensorFlowExecutor((await wasm()).core, 'tensorflow-gpu');
+    const loading = executor.load(product(store(draw(64, 64))), { cache, quantize: 'int8' });
+    await expect(loading).rejects.toThrow('as with MIG. Use a whole GPU or vLLM');
+  });
 });

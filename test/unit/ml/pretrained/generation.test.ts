@@ -126,7 +126,7 @@ describe('sampling', () => {
   });
 });
 
-it.each([{ topK: 7 }, { topK: 900 }, { topP: 0.9 }, { topK: 40, topP: 0.8 }])(
+it.each([{ topK: 1 }, { topK: 3 }, { topK: 7 }, { topK: 900 }, { topP: 0.9 }, { topK: 40, topP: 0.8 }])(
   'draws the same tokens with %o if it skips unlikely ones',
   (settings) => {
     const [fast, exact] = [false, true].map((isExact) => {

@@ -97,3 +97,18 @@ it.each(['int8', 'int4'] as const)(
     expect(stepper.step([piece(1, 0)])[0]).toHaveLength(0);
   },
 );
+
+it('keeps the cache of a quantized model in half the memory, and continues from it as from the tokens', async () => {
+  const { load } = await open('llama', paged);
+  const [plain, quantized] = [await load(), await load({ quantize: 'int8' })];
+  expect(quantized.cacheBytes(64)).toBe(plain.cacheBytes(64) / 2);
+  const tokens = tokensOf(1, 70);
+  const logitsOf = (stepper: typeof plain, ...pieces: number[][]) => {
+    const cache = stepper.newCache();
+    return pieces.map((piece) => stepper.step([{ cache, tokens: piece, logits: 1 }])[0]!).at(-1)!;
+  };
+  const exact = logitsOf(plain, tokens);
+  const errorOf = (logits: Float32Array) => Math.hypot(...logits.map((logit, at) => logit - exact[at]!));
+  const continued = logitsOf(quantized, tokens.slice(0, 40), tokens.slice(40, -1), tokens.slice(-1));
+  expect(errorOf(continued)).toBeLessThan(1.5 * errorOf(logitsOf(quantized, tokens)));
+});

@@ -3,6 +3,12 @@ import type { Heads } from '../attention.ts';
 
 export const PAGE_TOKENS = 32;
 
+const ARRAYS = { float32: Float32Array, float16: Float16Array } as const;
+
+/** How keys and values are stored. */
+export type CacheType = keyof typeof ARRAYS;
+type Floats = Float32Array | Float16Array;
+
 export const pagesFor = (tokens: number): number => Math.ceil(tokens / PAGE_TOKENS);
 
 /** Only the pool changes these fields. */
@@ -18,20 +24,22 @@ export class PagePool {
   readonly blocks: number;
   readonly pageBytes: number;
   readonly #size: number;
+  readonly #type: CacheType;
   readonly #buffer: ArrayBuffer;
   readonly #pages: Page[] = [];
 
   /** @param maxBytes only addresses are reserved for them */
-  constructor({ keys, size }: Heads, layers: number, maxBytes: number) {
+  constructor({ keys, size }: Heads, layers: number, maxBytes: number, type: CacheType = 'float32') {
     this.blocks = 2 * layers * keys;
-    this.pageBytes = this.blocks * PAGE_TOKENS * size * FLOAT_BYTES.float32;
+    this.pageBytes = this.blocks * PAGE_TOKENS * size * FLOAT_BYTES[type];
+    this.#type = type;
     this.#size = size;
     this.#buffer = new ArrayBuffer(0, { maxByteLength: maxBytes });
   }
 
   /** A row for each head of each token. It is valid until a page is taken or released. */
-  get tensor(): Tensor {
-    const data = new Float32Array(this.#buffer, 0, this.#buffer.byteLength / FLOAT_BYTES.float32);
+  get tensor(): Tensor<Floats> {
+    const data = this.#view(0, this.#pages.length);
     return { shape: [this.#pages.length * this.blocks * PAGE_TOKENS, this.#size], data };
   }
 
@@ -78,7 +86,12 @@ export class PagePool {
       data.set(token.subarray(block * size, (block + 1) * size), (block * PAGE_TOKENS + slot) * size);
   }
 
-  #dataOf({ index }: Page): Float32Array {
-    return new Float32Array(this.#buffer, index * this.pageBytes, this.pageBytes / FLOAT_BYTES.float32);
+  #dataOf({ index }: Page): Floats {
+    return this.#view(index, 1);
+  }
+
+  #view(firstPage: number, pages: number): Floats {
+    const length = (pages * this.pageBytes) / FLOAT_BYTES[this.#type];
+    return new ARRAYS[this.#type](this.#buffer, firstPage * this.pageBytes, length);
   }
 }

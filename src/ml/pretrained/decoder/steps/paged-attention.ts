@@ -1,7 +1,7 @@
 import type { GraphBuilder, Value } from '../../../graph/index.ts';
 import { HIDDEN, SLIDING } from '../attention.ts';
 import type { Architecture, Feeds } from '../family.ts';
-import { PAGE_TOKENS } from './page-pool.ts';
+import { type CacheType, PAGE_TOKENS } from './page-pool.ts';
 import type { PagedCache } from './paged-cache.ts';
 
 /** The numbers that describe a sequence to GraphBuilder.pagedAttention. */
@@ -20,9 +20,9 @@ interface Piece {
 type Seeing = Piece & { readonly seen: number };
 
 /** Causal self-attention for the rows of several sequences. Its inputs are `pool`, `cos`, `sin` and those of `pageFeeds`. */
-export function pagedAttention(g: GraphBuilder, { heads, frequencies, sliding }: Architecture) {
+export function pagedAttention(g: GraphBuilder, { heads, frequencies, sliding }: Architecture, type: CacheType) {
   const { queries, keys, size } = heads;
-  const pool = g.input('pool', 'float32', ['pool', size]);
+  const pool = g.input('pool', type, ['pool', size]);
   const inputs = (suffix: string) => ({
     slots: g.input(`slots${suffix}`, 'int32', [`lists${suffix}`, 1, `slots${suffix}`]),
     padding: g.input(`padding${suffix}`, 'float32', [`padded${suffix}`, 1, 1, `scores${suffix}`]),

@@ -1,4 +1,4 @@
-import type { Session, Tensor } from '../../../graph/index.ts';
+import { freeNow, type Session, type Tensor } from '../../../graph/index.ts';
 import { adapterFeeds } from '../../checkpoint/index.ts';
 import type { Feeds } from '../family.ts';
 import type { Network } from '../network.ts';
@@ -33,8 +33,8 @@ export function pagedStepper(network: Network, session: Session, pool: PagePool)
           for (let at = 0; at < tokens.length; at++) cache.append(added(1));
           results[index] = result(outputs.hidden === undefined ? logits : tokens.length);
         }
-        // This frees them now. After a long prompt, as much garbage as the cache itself would wait for the collector.
-        if (outputs.added?.data.buffer instanceof ArrayBuffer) outputs.added.data.buffer.transfer(0);
+        // After a long prompt, as much garbage as the cache itself would wait for the collector.
+        if (outputs.added !== undefined) freeNow(outputs.added.data);
       }
       return results;
     },

@@ -25,7 +25,9 @@ SIZES = {
     "max_position_embeddings": 4096,
 }
 GPT2_SIZES = {"vocab_size": 512, "n_embd": 32, "n_layer": 1, "n_head": 4, "n_positions": 4096}
-WORDS = r"(?i:'s|'t|'re|'ve|'m|'ll|'d)|[^\r\n\p{L}\p{N}]?\p{L}+|\p{N}| ?[^\s\p{L}\p{N}]+[\r\n]*|\s*[\r\n]+|\s+(?!\S)|\s+"
+WORDS = (
+    r"(?i:'s|'t|'re|'ve|'m|'ll|'d)|[^\r\n\p{L}\p{N}]?\p{L}+|\p{N}| ?[^\s\p{L}\p{N}]+[\r\n]*|\s*[\r\n]+|\s+(?!\S)|\s+"
+)
 
 PORT = {"type": "object", "properties": {"port": {"type": "string"}}}
 TOOL = {"type": "function", "function": {"name": "tide", "description": "Gives the next flood.", "parameters": PORT}}
