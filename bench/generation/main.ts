@@ -18,12 +18,13 @@ Measures completions of a validator beside llama.cpp's server, over 127.0.0.1. S
 
 /** llama.cpp runs with each of these settings, and the fastest counts for each workload. */
 const SETTINGS = ['--flash-attn on', '--flash-attn off'];
-/** For llama.cpp's time divided by ours. */
+/** For llama.cpp's figure divided by ours. */
 const GOALS: Readonly<Record<string, Goal>> = {
   'one client': { least: 1.1 },
   'eight clients': { least: 1.2 },
   'prompt of 1000': { least: 1.1 },
   'next turn': { least: 1 },
+  'peak memory': { least: 1 },
 };
 
 const text = { type: 'string' } as const;

@@ -17,12 +17,23 @@ export interface Server extends AsyncDisposable {
   readonly process: { readonly pid?: number | undefined };
 }
 
+/** Pods run a bundle. With the sources, each thread would also hold the compiler that strips their types. */
+function bundledValidator(): string {
+  const inProject = (path: string): string => join(import.meta.dirname, '../..', path);
+  const paths = ['tools/image/bundle.ts', '.work/bench-bundle', 'bench/learning/processes/validator.ts'];
+  execFileSync(process.execPath, paths.map(inProject), { stdio: 'inherit' });
+  return inProject('.work/bench-bundle/main.js');
+}
+
 /** A validator with 8-bit weights, and otherwise the defaults. @param folder an empty folder for its volume */
 export async function startValidator(base: string, folder: string, signal: AbortSignal): Promise<Server> {
   const model = modelOf({ task: 'generation', architecture: { pretrained: { ...MOUNTED, quantize: 'int8' } } });
   await using starting = new AsyncDisposableStack();
   const fleet = starting.use(
-    await startFleet({ folder: () => folder }, { validators: 1, hasAllCores: true, model, claims: { base }, signal }),
+    await startFleet(
+      { folder: () => folder },
+      { validators: 1, hasAllCores: true, script: () => [bundledValidator()], model, claims: { base }, signal },
+    ),
   );
   await reportedByAll(fleet, signal, ({ serves }) => serves);
   await complete(validatorOf(fleet), signal);

@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:f
 import { tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { type LoadOptions, loadOnnxRuntime } from '../../src/ml/graph/index.ts';
-import { loadDecoder, openCheckpoint, openDecoder } from '../../src/ml/pretrained/index.ts';
+import { type Decoder, loadDecoder, openCheckpoint, openDecoder } from '../../src/ml/pretrained/index.ts';
 import { download } from '../../test/models/download.ts';
 import { grid, round } from '../figures.ts';
 import { commandLine, wholeNumber } from '../parts.ts';
@@ -18,6 +18,7 @@ Measures the perplexity of a language model in float32, int8 and int4. See docs/
   --threads N     default 1`;
 
 const WINDOW = 512;
+const PIECE = 32;
 const FORMS = new Map<string, LoadOptions['quantize']>([
   ['float32', undefined],
   ['int8', 'int8'],
@@ -58,19 +59,28 @@ function lossOf(logits: Float32Array, token: number): number {
 
 const mean = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b) / numbers.length;
 
-/** Each window has a mean loss, over all tokens but its first. */
+/** Over all tokens but the first. They are computed in pieces, so that the rounding of the key-value cache counts too. */
+function meanLossOf(decoder: Decoder, window: readonly number[]): number {
+  const cache = decoder.newCache();
+  const losses: number[] = [];
+  while (cache.length < window.length - 1) {
+    const targets = window.slice(cache.length + 1, cache.length + 1 + PIECE);
+    const piece = { cache, tokens: window.slice(cache.length, cache.length + targets.length), logits: targets.length };
+    const [logits = new Float32Array()] = decoder.step([piece]);
+    const row = (at: number): Float32Array => logits.subarray(at * model.vocabulary, (at + 1) * model.vocabulary);
+    losses.push(...targets.map((token, at) => lossOf(row(at), token)));
+  }
+  cache.free();
+  return mean(losses);
+}
+
+/** Each window has a mean loss. */
 async function measure(form: string): Promise<{ losses: number[]; seconds: number; bytes: number }> {
   const cache = mkdtempSync(join(scratch, form));
   const before = process.cpuUsage();
   const decoder = await loadDecoder(model, { executor, cache, memoryLimit: totalmem(), quantize: FORMS.get(form) });
   const { user, system } = process.cpuUsage(before);
-  const losses = windows.map((window) => {
-    const piece = { cache: decoder.newCache(), tokens: window.slice(0, -1), logits: WINDOW - 1 };
-    const [logits = new Float32Array()] = decoder.step([piece]);
-    piece.cache.free();
-    const row = (at: number): Float32Array => logits.subarray(at * model.vocabulary, (at + 1) * model.vocabulary);
-    return mean(Array.from(window.slice(1), (token, at) => lossOf(row(at), token)));
-  });
+  const losses = windows.map((window) => meanLossOf(decoder, window));
   decoder.dispose();
   const bytes = readdirSync(cache).reduce((sum, name) => sum + statSync(join(cache, name)).size, 0);
   rmSync(cache, { recursive: true });

@@ -1,5 +1,5 @@
 /**
- * bundle.ts FOLDER: bundles the program and most of its packages, so that `node FOLDER/main.js` starts sooner and takes less memory.
+ * bundle.ts FOLDER [ENTRY]: bundles the program and most of its packages, so that `node FOLDER/main.js` starts sooner and takes less memory.
  * The folder must be inside of the project, where the bundle finds data files and the other packages. See docs/adr/0122-bundle.md.
  */
 import { dirname, join, relative, resolve, sep } from 'node:path';
@@ -32,12 +32,12 @@ const addresses = (folder: string): Plugin => ({
   },
 });
 
-const [folder] = process.argv.slice(2);
-if (folder === undefined) throw new Error('usage: node tools/image/bundle.ts FOLDER');
+const [folder, main = join(SOURCES, 'cli/main.ts')] = process.argv.slice(2);
+if (folder === undefined) throw new Error('usage: node tools/image/bundle.ts FOLDER [ENTRY]');
 
 await build({
   cwd: dirname(SOURCES),
-  input: join(SOURCES, 'cli/main.ts'),
+  input: { main },
   platform: 'node',
   external: [WITH_OWN_FILES, ON_DEMAND],
   plugins: [addresses(resolve(folder))],
