@@ -84,12 +84,12 @@ test('a pulled adapter is trained on from its folder, with another chat template
   expect(await readFile(join(home.folder, 'hoot/chat_template.jinja'), 'utf8')).toBe(template);
 });
 
-test('after the loss of its volume, the advice sends that folder again', { timeout }, async () => {
+test('after the loss of its volumes, the advice sends that folder again', { timeout }, async () => {
   const { shell, hasReason, atRest, loseVolumes } = lossSteps(
     () => home,
     () => ({ HF_ENDPOINT: hub.url }),
   );
-  await loseVolumes(['tern-0']);
+  await loseVolumes(['trainers-0', 'trainers-1']);
   const advice = adviceOf(await hasReason('hoot', 'Ready', 'VersionLost'), 'Ready');
   expect(advice).toMatch(/--adapter FOLDER$/);
   await shell(advice.replace('FOLDER', './beep'));
