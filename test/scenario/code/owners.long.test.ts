@@ -85,4 +85,4 @@ test('two owners train with their own copies of a script, and pull the same weig
   await eventually('the successor', 90, async () => /\b20\b/.test((await south.run('status')).stdout));
   expect((await south.next()).stderr).toContain('round 20/20');
   expect([...north.left, ...south.left]).toEqual([]);
-}, 900_000);
+});

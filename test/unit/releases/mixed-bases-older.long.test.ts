@@ -30,5 +30,4 @@ test.runIf(hasHistory()).each(FORMS)(
     await flock.stop('old-1');
     expect(await usesNewHolders()).toBe(true);
   },
-  600_000,
 );

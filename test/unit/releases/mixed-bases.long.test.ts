@@ -9,5 +9,4 @@ test.runIf(hasHistory()).each(FORMS)(
     await using flock = await Flock.make();
     await serveBeside(flock, PREVIOUS, pipeline);
   },
-  600_000,
 );

@@ -61,5 +61,4 @@ test.runIf(hasHistory())(
     expect(await ask('flock-0')).toEqual({ status: 200, version });
     expect((await ask('flock-1')).status).toBe(404);
   },
-  600_000,
 );

@@ -45,5 +45,4 @@ test.runIf(hasHistory())(
     await untilInRounds(4);
     await learnBeyond(mixedAge + 400);
   },
-  600_000,
 );

@@ -56,4 +56,4 @@ test('a validator stops training a Model that it cannot read, and keeps its vers
   const { chunks } = await flock.status(bird.name);
   expect(chunks.held).toBe(chunks.assigned);
   expect(await certificates()).toEqual(expect.arrayContaining(before));
-}, 300_000);
+});

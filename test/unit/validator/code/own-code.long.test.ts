@@ -128,7 +128,7 @@ test('pods train in step, survive a replacement, and leave a best version that o
   await expect
     .poll(async () => (await fetch(route)).json(), { timeout: patient(20_000) })
     .toMatchObject({ served: { cid: last.best.cid } });
-}, 180_000);
+});
 
 test('failures of the code are shown, and end when it works', async () => {
   await using fleet = await fleetOf(1);
@@ -151,4 +151,4 @@ test('failures of the code are shown, and end when it works', async () => {
   failure = undefined;
   await fleet.until('the end', ({ hasEnded, problem }) => hasEnded === true && problem === undefined);
   expect(rounds).toEqual([1, 2]);
-}, 120_000);
+});

@@ -96,7 +96,7 @@ test('owners with fleets of any size wait for each other, count once, and certif
   const { age } = ended[0].certified;
   await until('two more rounds', owners, (state) => state.hasEnded && state.age === 9 && state.certified.age > age);
   expect(rounds.map((own) => own.slice(7))).toEqual(rounds.map(() => [8, 9]));
-}, 300_000);
+});
 
 test('three of four owners go on without the fourth, also if the code of one finishes early', async () => {
   await using consortium = new Consortium(modelOf(6, 1, { runtime: 'local', timeoutSeconds: 20 }));
@@ -115,4 +115,4 @@ test('three of four owners go on without the fourth, also if the code of one fin
     expect(state).toMatchObject({ age: 6, certified: { age: 10 } });
     expect(state.best.metrics.loss).toBeCloseTo(2 * (2 / 3) ** 12 + (2 / 3) ** 8, 4);
   }
-}, 300_000);
+});

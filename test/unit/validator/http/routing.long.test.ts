@@ -59,7 +59,7 @@ test('the next turn of a conversation finds its prefix through another validator
     hits = (usage?.prompt_tokens_details?.cached_tokens ?? 0) > first.usage!.prompt_tokens / 2 ? hits + 1 : 0;
     return hits === 8 || undefined;
   });
-}, 600_000);
+});
 
 test('a validator signs a forwarded stream, and finishes one when it is stopped', async () => {
   await using flock = await Flock.make();
@@ -76,19 +76,15 @@ test('a validator signs a forwarded stream, and finishes one when it is stopped'
   });
   await flock.stop('flock-0');
   expect((await Array.fromAsync(stream)).at(-1)?.usage?.completion_tokens).toBe(16 * 240);
-}, 600_000);
+});
 
-test.runIf(hasHistory()).each(['answers', 'forwards'])(
-  'a validator of 0.3.0 %s a stream',
-  async (role) => {
-    const old = { release: await validatorOf('0.3.0', await folder()) };
-    await using flock = await Flock.make();
-    const [serving, forwarding] = await startTwo(
-      flock,
-      role === 'answers' ? [old, { hasRoom: false }] : [{}, { ...old, hasRoom: false }],
-    );
-    const { choices } = await serving.completions.create({ ...greedy, prompt: 'the owl' });
-    expect(await textOf(await streamOf(forwarding))).toBe(choices[0]!.text);
-  },
-  600_000,
-);
+test.runIf(hasHistory()).each(['answers', 'forwards'])('a validator of 0.3.0 %s a stream', async (role) => {
+  const old = { release: await validatorOf('0.3.0', await folder()) };
+  await using flock = await Flock.make();
+  const [serving, forwarding] = await startTwo(
+    flock,
+    role === 'answers' ? [old, { hasRoom: false }] : [{}, { ...old, hasRoom: false }],
+  );
+  const { choices } = await serving.completions.create({ ...greedy, prompt: 'the owl' });
+  expect(await textOf(await streamOf(forwarding))).toBe(choices[0]!.text);
+});
