@@ -101,21 +101,21 @@ async function settled(
 ): Promise<{ readonly snapshot: Snapshot; readonly problem?: readonly string[] }> {
   const isOver = limit(STEP_MS);
   let last: Snapshot = new Map();
-  let since = performance.now();
+  // Check twice in a row, to ignore intermediate states. On a busy machine, they last longer.
+  const stillMs = expected === undefined ? STILL_MS : LOOK_MS;
+  let isStill = limit(stillMs);
   for (;;) {
     const missing = scene.failure ?? (await step.missing(scene));
     const isLate = isOver() || scene.failure !== undefined;
     if (missing === undefined || isLate) {
       const snapshot = await snapshotOf(scene.client, scene.namespace, scene.system);
       const different = differences(expected ?? last, snapshot);
-      if (missing !== undefined || different.length > 0) since = performance.now();
-      const still = performance.now() - since;
-      // Check twice in a row, to ignore intermediate states.
-      if (still >= (expected === undefined ? STILL_MS : LOOK_MS)) return { snapshot };
+      if (missing !== undefined || different.length > 0) isStill = limit(stillMs);
+      if (isStill()) return { snapshot };
       if (isLate) return { snapshot, problem: missing === undefined ? different : [missing, ...different] };
       last = snapshot;
     } else {
-      since = performance.now();
+      isStill = limit(stillMs);
     }
     await sleep(LOOK_MS);
   }
