@@ -40,7 +40,7 @@ export function hostTensor(
   dims: readonly number[],
   data: Float32Array | Float16Array | Int32Array | Uint8Array,
 ): NativeTensor {
-  // The addon takes a Float16Array for empty, and needs its bits.
+  // The addon reads a Float16Array as if it had no bytes. So it gets the same memory as a Uint16Array.
   if (data instanceof Float16Array)
     return { type: 'float16', dims, data: new Uint16Array(data.buffer, data.byteOffset, data.length), location: 'cpu' };
   const integers = data instanceof Int32Array ? 'int32' : 'uint8';

@@ -116,7 +116,10 @@ function blockMaxima(logits: Float32Array): Float32Array {
   return maxima;
 }
 
-/** The `count` likeliest tokens, and usually a few more: all that reach the least of the `count` highest maxima. */
+/**
+ * The `count` likeliest tokens, and usually a few more. For example, with a count of 2 and blocks whose maxima are 9, 3 and 7, at least
+ * two tokens reach 7. So only logits from 7 upwards are candidates, and the second block need not be read.
+ */
 function candidatesOf(logits: Float32Array, maxima: Float32Array, count: number): Int32Array {
   const least = maxima.toSorted().at(-count) ?? Number.NEGATIVE_INFINITY;
   const tokens: number[] = [];
