@@ -47,3 +47,14 @@ it('copies only the page that a fork writes to', () => {
   expect(cache.pool.tensor.data.byteLength).toBe(4 * cache.pool.pageBytes);
   expect(cache.bytes + fork.bytes).toBe(4 * cache.pool.pageBytes);
 });
+
+it('refuses a value that 16 bits would turn into infinity, which 32 bits keep', () => {
+  const narrow = new PagedCache(new PagePool({ queries: 1, keys: 1, size: 1 }, 1, 2 ** 20, 'float16'));
+  narrow.append(Float32Array.of(65_504, 0));
+  expect(() => narrow.append(Float32Array.of(0, -70_000))).toThrow('without quantization');
+  expect(keysOf(narrow)).toEqual([65_504]);
+
+  const wide = new PagedCache(newPool());
+  wide.append(Float32Array.of(-70_000, 0));
+  expect(keysOf(wide)).toEqual([-70_000]);
+});

@@ -3,6 +3,7 @@ import type { Heads } from '../attention.ts';
 
 export const PAGE_TOKENS = 32;
 
+const MAX_FLOAT16 = 65_504;
 const ARRAYS = { float32: Float32Array, float16: Float16Array } as const;
 
 /** How keys and values are stored. */
@@ -79,8 +80,9 @@ export class PagePool {
     this.#buffer.resize(this.#pages.length * this.pageBytes);
   }
 
-  /** @param token its keys and values, [blocks, size] */
+  /** @param token its keys and values, [blocks, size] @throws RangeError if one is too large for the type of the pool */
   write(page: Page, slot: number, token: Float32Array): void {
+    if (this.#type === 'float16') checkFloat16(token);
     const [data, size] = [this.#dataOf(page), this.#size];
     for (let block = 0; block < this.blocks; block++)
       data.set(token.subarray(block * size, (block + 1) * size), (block * PAGE_TOKENS + slot) * size);
@@ -94,4 +96,12 @@ export class PagePool {
     const length = (pages * this.pageBytes) / FLOAT_BYTES[this.#type];
     return new ARRAYS[this.#type](this.#buffer, firstPage * this.pageBytes, length);
   }
+}
+
+function checkFloat16(values: Float32Array): void {
+  for (let at = 0; at < values.length; at++)
+    if (Math.abs(values[at] ?? 0) > MAX_FLOAT16)
+      throw new RangeError(
+        `A key or value of this model is above ${MAX_FLOAT16}, and does not fit the 16-bit cache of a quantized model. Serve it without quantization.`,
+      );
 }
