@@ -9,6 +9,7 @@ export * from './duration.ts';
 export * from './errors.ts';
 export * from './exact-math.ts';
 export * from './factor.ts';
+export * from './free.ts';
 export * from './hosts.ts';
 export * from './json.ts';
 export * from './log.ts';

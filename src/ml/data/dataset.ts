@@ -1,11 +1,11 @@
 import type { SplitWay, TaskName } from '../../api/index.ts';
-import { defined } from '../../lib/base/index.ts';
+import { defined, free } from '../../lib/base/index.ts';
 import { elementsOf } from '../../lib/codec/index.ts';
 import { DataError } from './errors.ts';
 import type { DataLimits } from './files/limits.ts';
 import type { OnDataProgress } from './files/progress.ts';
 import { ScratchFile } from './files/scratch-file.ts';
-import { free, withTemporary } from './row-arrays.ts';
+import { withTemporary } from './row-arrays.ts';
 import type { TableSchema, TimeUnits } from './schema.ts';
 
 /** A table of labelled rows of numbers, in memory or on the scratch volume. */

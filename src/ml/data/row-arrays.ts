@@ -2,11 +2,7 @@
  * For arrays with an element for each of millions of rows. `filter`, `sort` with a function, and `from` with an iterable copy a typed
  * array to the JavaScript heap, which is too small for that.
  */
-
-/** Frees an array at once, and leaves it empty. The garbage collector lets hundreds of megabytes of them wait. */
-export function free(array: ArrayBufferView): void {
-  (array.buffer as ArrayBuffer).transfer(0);
-}
+import { free } from '../../lib/base/index.ts';
 
 /** Calls `use`, and then frees the array. */
 export function withTemporary<Values extends ArrayBufferView, T>(array: Values, use: (array: Values) => T): T {

@@ -1,7 +1,7 @@
-import { seeded, shuffle } from '../../lib/base/index.ts';
+import { free, seeded, shuffle } from '../../lib/base/index.ts';
 import type { Dataset, Labels } from './dataset.ts';
 import { DataError, ModelError } from './errors.ts';
-import { free, rowsWhere, sortedRows, withTemporary } from './row-arrays.ts';
+import { rowsWhere, sortedRows, withTemporary } from './row-arrays.ts';
 
 /** Partition `index` of `of` equal partitions of the training rows. */
 export interface PartitionSlot {

@@ -28,11 +28,6 @@ export interface Tensor<Data = Float32Array> {
   readonly data: Data;
 }
 
-/** Returns the memory of an output without waiting for the garbage collector. All views of it become empty. */
-export function freeNow({ buffer }: Float32Array): void {
-  if (buffer instanceof ArrayBuffer && !buffer.detached) buffer.transfer(0);
-}
-
 /** With `int4`, the matrices that suffer most from rounding keep 8 bits. */
 export type Quantization = 'int8' | 'int4';
 

@@ -9,7 +9,6 @@ export {
   type DeviceTensor,
   type Executor,
   ExecutorLimitError,
-  freeNow,
   type Graph,
   isOnDevice,
   type LoadOptions,

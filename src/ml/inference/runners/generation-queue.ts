@@ -1,5 +1,4 @@
-import { deepEqual } from '../../../lib/base/index.ts';
-import { freeNow } from '../../graph/index.ts';
+import { deepEqual, free } from '../../../lib/base/index.ts';
 import type { Decoder, SequenceCache } from '../../pretrained/index.ts';
 import { OverloadedError } from '../errors.ts';
 import { draftOf } from '../scheduler/draft.ts';
@@ -135,7 +134,7 @@ export class GenerationQueue {
       this.#accept(request, cache, outputs[index] ?? new Float32Array(), draft),
     );
     // Logits that wait for the garbage collector make it go through the whole heap every few dozen steps.
-    void Promise.all(accepted).then(() => outputs.forEach(freeNow));
+    void Promise.all(accepted).then(() => outputs.forEach(free));
   }
 
   /** Only a request that is alone has time to spare. One with a grammar would wait for it while its cache has unchecked tokens. */

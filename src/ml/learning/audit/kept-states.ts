@@ -1,4 +1,4 @@
-import { free } from './start-state.ts';
+import { free } from '../../../lib/base/index.ts';
 
 const second = 1000;
 /** How long auditors have to ask for a state, from the time at which its claim is taken to be signed. */

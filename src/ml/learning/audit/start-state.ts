@@ -17,11 +17,6 @@ export interface Start {
 export const bytesOf = ({ buffer, byteOffset, byteLength }: ArrayBufferView): Uint8Array =>
   new Uint8Array(buffer, byteOffset, byteLength);
 
-/** Frees the whole buffer of an array at once. A few megabytes of dead arrays make V8 mark its whole heap, which takes longer than an update. */
-export function free({ buffer }: ArrayBufferView): void {
-  if (buffer instanceof ArrayBuffer) buffer.transfer(0);
-}
-
 /** The first 256 bits of BLAKE2b-512, in hex. It is twice as fast as SHA-256 on processors without SHA instructions. */
 export function fastDigest(parts: Iterable<ArrayBufferView>): string {
   const hash = createHash('blake2b512');

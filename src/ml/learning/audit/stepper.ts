@@ -1,7 +1,7 @@
-import { seeded } from '../../../lib/base/index.ts';
+import { free, seeded } from '../../../lib/base/index.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
 import type { AuditedRows, Draw } from './audited-rows.ts';
-import { fastDigest, free, type Start } from './start-state.ts';
+import { fastDigest, type Start } from './start-state.ts';
 
 /** Two steps also use what the optimizer keeps. */
 const SELF_TEST_STEPS = 2;

@@ -1,4 +1,5 @@
-import { FLOAT_BYTES, freeNow, type Tensor } from '../../graph/index.ts';
+import { free } from '../../../lib/base/index.ts';
+import { FLOAT_BYTES, type Tensor } from '../../graph/index.ts';
 import { cacheNames, type Heads } from './attention.ts';
 import type { SequenceCache } from './steps/types.ts';
 
@@ -90,7 +91,7 @@ export class KeyValueCache implements FedCache {
         for (let at = 0; at < count; at++) data[start + at] = added[row * count + at] ?? 0;
       }
       // This frees them now. After a long prompt, as much garbage as the cache itself would wait for the collector.
-      if (tokens > 1) freeNow(added);
+      if (tokens > 1) free(added);
     }
     this.#length += tokens;
   }

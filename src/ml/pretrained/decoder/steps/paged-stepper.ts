@@ -1,4 +1,5 @@
-import { freeNow, type Session, type Tensor } from '../../../graph/index.ts';
+import { free } from '../../../../lib/base/index.ts';
+import type { Session, Tensor } from '../../../graph/index.ts';
 import { adapterFeeds } from '../../checkpoint/index.ts';
 import type { Feeds } from '../family.ts';
 import type { Network } from '../network.ts';
@@ -34,7 +35,7 @@ export function pagedStepper(network: Network, session: Session, pool: PagePool)
           results[index] = result(outputs.hidden === undefined ? logits : tokens.length);
         }
         // After a long prompt, as much garbage as the cache itself would wait for the collector.
-        if (outputs.added !== undefined) freeNow(outputs.added.data);
+        if (outputs.added !== undefined) free(outputs.added.data);
       }
       return results;
     },
