@@ -8,3 +8,4 @@ export * from './draw.ts';
 export * from './findings.ts';
 export * from './identity-signature.ts';
 export * from './receipt.ts';
+export * from './suspicion.ts';

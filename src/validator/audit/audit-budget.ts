@@ -46,6 +46,11 @@ export class AuditBudget {
     return accepted;
   }
 
+  /** Whether less than half of the budget is used, so that more draws than usual keep no claim from being accepted. */
+  hasTimeToSpare(now: number): boolean {
+    return this.#repeatedUntil - now <= this.#burstMs / 2;
+  }
+
   /** An update was repeated in this time. */
   spent(milliseconds: number, { auditors, now }: Pace): void {
     const pause = (milliseconds * auditors) / MAX_TIME_SHARE;

@@ -1,8 +1,8 @@
 import type { Logger } from 'pino';
 import type { Random } from '../../lib/base/index.ts';
 import { LearnerStoppedError } from '../../ml/learning/index.ts';
-import { type AuditOutcome, drawClaims, type Findings, findingsOf } from '../../network/audit/index.ts';
-import { type Charter, isForeign, type Member, wireName } from '../../network/membership/index.ts';
+import { type AuditOutcome, drawClaims, type Findings, findingsOf, Suspicion } from '../../network/audit/index.ts';
+import { type Charter, isForeign, jobOf, type Member, wireName } from '../../network/membership/index.ts';
 import type { Report } from '../../network/overlay/index.ts';
 import { type Admission, admit } from './admit.ts';
 import { type AuditBook, keyOf, type Subject } from './audit-book.ts';
@@ -41,6 +41,8 @@ interface Watched {
   readonly budget: AuditBudget;
   /** Why its last commitment did not count, so that this is logged once. */
   refusal?: string | undefined;
+  /** The failed steps that each other auditor has last reported. */
+  readonly failedAt: Map<string, number>;
 }
 
 /**
@@ -52,6 +54,8 @@ interface Watched {
 export class Auditor {
   readonly #options: AuditorOptions;
   readonly #watched = new Map<string, Watched>();
+  /** By peer id. Only the work for jobs counts, since nothing else is paid. */
+  readonly #suspicions = new Map<string, Suspicion>();
   readonly #stop = new AbortController();
 
   constructor(options: AuditorOptions) {
@@ -59,8 +63,9 @@ export class Auditor {
   }
 
   /** Resolves when the draws from this report have an outcome. Never rejects. */
-  async onReport(from: string, report: Pick<Report, 'charterSeq' | 'models'>): Promise<void> {
+  async onReport(from: string, report: Pick<Report, 'charterSeq' | 'models' | 'audits'>): Promise<void> {
     const { roles, isConvicted, log } = this.#options;
+    this.#hearFailures(from, report.audits ?? []);
     if (report.models.every(({ commitment }) => commitment === undefined)) return;
     const [charter, sender] = [this.#options.charter(), roles.partner(from)];
     if (charter === undefined || sender === undefined || isConvicted(sender)) return;
@@ -79,10 +84,30 @@ export class Auditor {
   /** Forgets the budgets of validators and models that have left. */
   prune(isInCharter: (subject: Subject) => boolean): void {
     for (const [key, { subject }] of this.#watched) if (!isInCharter(subject)) this.#watched.delete(key);
+    const members = new Set(this.#options.charter()?.members.map(({ peerId }) => peerId));
+    for (const peer of this.#suspicions.keys()) if (!members.has(peer)) this.#suspicions.delete(peer);
   }
 
   stop(): void {
     this.#stop.abort();
+  }
+
+  #hearFailures(from: string, tallies: NonNullable<Report['audits']>): void {
+    const { roles, isConvicted, charter } = this.#options;
+    const isValidator = (one: Member): boolean => one.peerId === from && one.role === 'validator' && !isConvicted(one);
+    for (const { peerId, model, failed } of tallies) {
+      const before = this.#watched.get(keyOf({ peerId, model }))?.failedAt.get(from) ?? 0;
+      if (failed === before || jobOf(charter() ?? {}, model) === undefined) continue;
+      if (roles.partner(peerId) === undefined || !charter()?.members.some(isValidator)) continue;
+      this.#watch({ peerId, model }).failedAt.set(from, failed);
+      if (failed > before) this.#suspicionOf(peerId).raise();
+    }
+  }
+
+  #suspicionOf(peer: string): Suspicion {
+    const suspicion = this.#suspicions.get(peer) ?? new Suspicion();
+    this.#suspicions.set(peer, suspicion);
+    return suspicion;
   }
 
   async #audit(bytes: Uint8Array, sender: Member, task: AuditedTask, charter: Charter): Promise<void> {
@@ -108,7 +133,11 @@ export class Auditor {
     const { open } = budget;
     const known = book.findings(subject);
     const isFirst = known.audited === 0 && open.draws === 0;
-    const { indices, stride } = drawClaims({ count, seen: known.updates + open.claims, auditors, isFirst, random });
+    const suspicion = jobOf(charter, uid) && this.#suspicionOf(sender.peerId);
+    // A liar could otherwise use up the budget of an honest validator, whose claims would then not be counted.
+    const isSuspect = suspicion?.isRaised === true && budget.hasTimeToSpare(monotonic());
+    const seen = known.updates + open.claims;
+    const { indices, stride } = drawClaims({ count, seen, auditors, isFirst, isSuspect, random });
     open.draws += indices.length;
     open.claims += count;
     try {
@@ -116,7 +145,7 @@ export class Auditor {
       const outcomes = await Promise.all(samples.map((sample) => this.#examine(sample, sender, budget, auditors)));
       const findings = findingsOf({ count, steps: task.steps, stride, outcomes });
       book.add(subject, findings);
-      on.findings?.(subject, findings);
+      on.findings?.(subject, suspicion?.charge(findings, isSuspect) ?? findings);
       if (outcomes.some((outcome) => outcome !== 'passed')) on.failure();
     } finally {
       open.draws -= indices.length;
@@ -136,7 +165,7 @@ export class Auditor {
   }
 
   #watch(subject: Subject): Watched {
-    const watched = this.#watched.get(keyOf(subject)) ?? { subject, budget: new AuditBudget() };
+    const watched = this.#watched.get(keyOf(subject)) ?? { subject, budget: new AuditBudget(), failedAt: new Map() };
     this.#watched.set(keyOf(subject), watched);
     return watched;
   }

@@ -13,10 +13,10 @@ import { type Overlay, RequestError } from '../../network/overlay/index.ts';
 import { ask } from '../../network/protocol/index.ts';
 import type { World } from '../world.ts';
 import type { AuditedTask } from './audited-task.ts';
-import { AUDIT_PROTOCOL, maxOpenedBytes } from './protocol.ts';
+import { AUDIT_PROTOCOL, maxOpenedBytes, type Opened } from './protocol.ts';
 
-/** Pause before the second attempt to reach a validator. */
-const RETRY_MS = 500;
+/** The pauses before further attempts. On a busy machine, an answer can wait for minutes behind steps and evaluations. */
+const RETRY_MS: readonly number[] = [500, 2000, 8000];
 
 export interface ExamineOptions extends Pick<World, 'sleep' | 'monotonic'> {
   readonly request: Overlay['request'];
@@ -98,14 +98,15 @@ async function fetchOpening(
   const { validator, model, root } = signed.commitment;
   const { maxStateBytes } = task.learner;
   const options = { maxReplyBytes: maxOpenedBytes(maxStateBytes), signal };
-  const attempt = () => ask({ request }, validator, AUDIT_PROTOCOL, { model, root, counter }, options);
-  try {
-    const opened = await attempt().catch(async (error: unknown) => {
-      if (!(error instanceof RequestError && error.kind === 'unreachable')) throw error;
-      await sleep(RETRY_MS, signal);
-      return attempt();
+  const attempt = ([pauseMs, ...later]: readonly number[]): Promise<Opened> =>
+    ask({ request }, validator, AUDIT_PROTOCOL, { model, root, counter }, options).catch(async (error: unknown) => {
+      const isSilent = error instanceof RequestError && (error.kind === 'unreachable' || error.kind === 'timeout');
+      if (!isSilent || pauseMs === undefined) throw error;
+      await sleep(pauseMs, signal);
+      return attempt(later);
     });
-    return { signed, ...opened };
+  try {
+    return { signed, ...(await attempt(RETRY_MS)) };
   } catch (error) {
     signal.throwIfAborted();
     if (error instanceof RequestError) return { outcome: 'unanswered', why: error.message };

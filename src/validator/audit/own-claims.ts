@@ -23,8 +23,8 @@ const MIN_REPORTS = 2;
 const MAX_WINDOW_MS = 30 * second;
 /** Reports can follow each other quickly. They then carry the same commitment. */
 const MIN_INTERVAL_MS = 1 * second;
-/** How long claims of a commitment can be asked for. */
-const KEPT_MS = OPENING_TIMEOUT_MS;
+/** How long claims of a commitment can be asked for, after it was made or last asked about. An auditor asks again after a timeout. */
+const KEPT_MS = OPENING_TIMEOUT_MS + MAX_WINDOW_MS;
 
 export interface OwnClaimsOptions {
   readonly task: AuditedTask;
@@ -42,7 +42,7 @@ export class OwnClaims {
   /** With consecutive counters. */
   #window: { readonly claim: Claim; readonly at: number; reports: number }[] = [];
   /** Oldest first. */
-  #signed: { readonly committed: Committed; readonly bytes: Uint8Array; readonly at: number }[] = [];
+  #signed: { readonly committed: Committed; readonly bytes: Uint8Array; at: number }[] = [];
   /** By counter. All auditors draw from the first claims at once, and would time out if a slow update were repeated for each. */
   readonly #opening = new Map<number, Promise<Uint8Array | undefined>>();
   #isTaking = false;
@@ -111,6 +111,7 @@ export class OwnClaims {
     if (found === undefined) return undefined;
     const { signed, claim, proof } = found;
     const { validator, run, terms } = signed.commitment;
+    for (const kept of this.#signed) if (kept.committed.signed === signed) kept.at = this.#options.monotonic();
     try {
       const opening =
         this.#opening.get(claim.counter) ?? this.#options.task.learner.openClaim(claim, { validator, run, terms });

@@ -65,6 +65,7 @@ export class Audits {
   /** Whether the last of `#untaken` is the last update, and has no frame. */
   #awaitsFrame = false;
   #usualMilliseconds: number;
+  #reports = 0;
   #hasWarned = false;
   #isDamaged = false;
 
@@ -72,7 +73,12 @@ export class Audits {
     this.#options = options;
     this.terms = options.terms;
     this.stateBytes = options.repeater.stateBytes;
-    this.#kept = new KeptStates({ budget: options.budget, now: options.now, stateBytes: this.stateBytes });
+    this.#kept = new KeptStates({
+      reports: () => this.#reports,
+      budget: options.budget,
+      now: options.now,
+      stateBytes: this.stateBytes,
+    });
     this.#usualMilliseconds = options.updateMilliseconds;
   }
 
@@ -121,6 +127,7 @@ export class Audits {
   takeClaims(): Claim[] {
     const claims = this.#untaken;
     this.#untaken = [];
+    this.#reports += 1;
     for (const { counter } of claims) this.#kept.markTaken(counter);
     return claims;
   }

@@ -5,6 +5,10 @@ const second = 1000;
 export const KEEP_MS = 10 * second;
 /** While there is room, states are kept for as long as an auditor waits: its draw may be queued behind slow steps. */
 const LINGER_MS = 120 * second;
+/**
+ * A busy machine can need more than either time for a single step or report. So a state also outlasts this many later reports.
+ */
+const MIN_LATER_REPORTS = 3;
 /** What a state costs besides its bytes. */
 const OVERHEAD_BYTES = 1024;
 
@@ -14,13 +18,15 @@ export interface KeptStatesOptions {
   readonly budget: () => number;
   /** Milliseconds, never going back. */
   readonly now: () => number;
+  /** How often claims have been taken for a report. Without it, only the time counts. */
+  readonly reports?: () => number;
 }
 
 /** The start states of own claims. None is dropped before auditors have had their time: without room, an update is not claimed. */
 export class KeptStates {
   readonly #options: KeptStatesOptions;
   /** By counter, the oldest first. */
-  readonly #kept = new Map<number, { readonly state: Uint8Array; takenAt: number }>();
+  readonly #kept = new Map<number, { readonly state: Uint8Array; takenAt: number; report: number }>();
   /** Memory for the next states. Claims are taken in groups, so states are dropped in groups. */
   readonly #spare: Uint8Array[] = [];
 
@@ -30,11 +36,12 @@ export class KeptStates {
 
   /** Memory for another state, if possible that of a dropped one; undefined if there is no room. */
   allocate(): Uint8Array | undefined {
-    const { stateBytes, budget, now } = this.#options;
+    const { stateBytes, budget, now, reports } = this.#options;
     const room = Math.max(1, Math.floor(budget() / (stateBytes + OVERHEAD_BYTES)));
     const time = now();
-    for (const [counter, { state, takenAt }] of this.#kept) {
+    for (const [counter, { state, takenAt, report }] of this.#kept) {
       if (time - takenAt < (this.#kept.size >= room ? KEEP_MS : LINGER_MS)) break;
+      if (reports !== undefined && reports() - report < Math.min(MIN_LATER_REPORTS, room - 1)) break;
       this.#kept.delete(counter);
       this.#spare.push(state);
     }
@@ -47,13 +54,15 @@ export class KeptStates {
   }
 
   keep(counter: number, state: Uint8Array): void {
-    this.#kept.set(counter, { state, takenAt: Number.POSITIVE_INFINITY });
+    this.#kept.set(counter, { state, takenAt: Number.POSITIVE_INFINITY, report: 0 });
   }
 
   /** Starts the time of a state. */
   markTaken(counter: number): void {
     const kept = this.#kept.get(counter);
-    if (kept !== undefined) kept.takenAt = this.#options.now();
+    if (kept === undefined) return;
+    kept.takenAt = this.#options.now();
+    kept.report = this.#options.reports?.() ?? 0;
   }
 
   get(counter: number): Uint8Array | undefined {

@@ -36,7 +36,7 @@ const WRONG = { verdict: 'wrong', what: 'other weights' } as const;
 const subject = { peerId: SENDER.peerId, model: MODEL.uid };
 
 /** A validator and its only auditor, with a simulated clock and no network. */
-function pair(overrides: Partial<ExamineOptions> = {}) {
+function pair(overrides: Partial<ExamineOptions> = {}, charter = CHARTER) {
   const clock = { now: 0 };
   const monotonic = () => clock.now;
   const [sender, own] = [new ScriptedLearner(), new ScriptedLearner()];
@@ -71,7 +71,7 @@ function pair(overrides: Partial<ExamineOptions> = {}) {
   const book = new AuditBook(monotonic);
   const note = (_: string, outcome: string) => void outcomes.push(outcome);
   const auditor = new Auditor({
-    charter: () => CHARTER,
+    charter: () => charter,
     roles: { partner: () => SENDER, auditorsOf: () => 1 },
     isConvicted: () => false,
     task: () => taskWith(own),
@@ -100,6 +100,8 @@ function pair(overrides: Partial<ExamineOptions> = {}) {
     sender,
     own,
     claimant,
+    auditor,
+    examining,
     served,
     accused,
     outcomes,
@@ -304,4 +306,34 @@ describe('a validator that is audited', () => {
     expect([await commit(0), await commit(0), await commit(0)]).not.toContain(undefined);
     expect(await commit(0)).toBeUndefined();
   });
+});
+
+it('an answer that a busy machine gives only after two timeouts costs no credit', async () => {
+  const { commit, hear, found, examining, clock } = pair();
+  const { request } = examining;
+  let timeouts = 0;
+  const slowly: ExamineOptions['request'] = async (to, protocol, ...rest) => {
+    const answer = await request(to, protocol, ...rest);
+    if (timeouts++ >= 2) return answer;
+    clock.now += AUDIT_PROTOCOL.timeoutMs;
+    await commit(1);
+    throw new RequestError('timeout', { peer: to, protocol }, 'no answer');
+  };
+  Object.assign(examining, { request: slowly });
+  await hear(await commit(1));
+  expect(found()).toMatchObject({ audited: STEPS, failed: 0 });
+});
+
+it.each([
+  ['a job', { ...CHARTER, chain: { work: [{ model: MODEL.uid }] } as never }, 8],
+  ['another Model', CHARTER, 1],
+])('a false word of another auditor about %s costs no credit', async (_, charter, percent) => {
+  const { commit, hear, found, auditor } = pair({}, charter);
+  for (let report = 0; report < 20; report++) await hear(await commit(20));
+  const before = found().audited;
+  const audits = [{ ...subject, claimed: 10, audited: 10, failed: 10 }];
+  await auditor.onReport(peer(1), { charterSeq: CHARTER.seq, models: [], audits });
+  for (let report = 0; report < 50; report++) await hear(await commit(20));
+  expect(found()).toMatchObject({ claimed: 1400 * STEPS, failed: 0 });
+  expect(Math.round((found().audited - before) / STEPS / 10)).toBe(percent);
 });

@@ -88,3 +88,17 @@ describe('a validator that stops', () => {
   it('does not wait beyond the time that a pod has', async () => expect(await waited(60_000)).toBe(MAX_DRAIN_MS));
   it('does not wait without audits', async () => expect(await waited(2000, false)).toBe(0));
 });
+
+it('a start state is kept for longer still while a busy machine sends no reports', () => {
+  let [now, reports] = [0, 0];
+  const kept = new KeptStates({ stateBytes: 8, budget: () => 2 ** 20, now: () => now, reports: () => reports });
+  kept.keep(0, kept.allocate()!);
+  kept.markTaken(0);
+  now = 5 * OPENING_TIMEOUT_MS;
+  const isKeptAfter = (count: number): boolean => {
+    reports = count;
+    kept.allocate();
+    return kept.get(0) !== undefined;
+  };
+  expect([2, 3].map(isKeptAfter)).toEqual([true, false]);
+});
