@@ -84,7 +84,7 @@ each sign
 each join
 
 step '3/8 North deploys the contracts. All agree on them, and on which jobs they take'
-pays north chain deploy --token "$(field token chain.json)" --period "${period}s" --out market.json
+pays north chain deploy --period "${period}s" --out market.json
 as north network propose --chain market.json --min-price 100 --yes
 each approve south east west
 each connect

@@ -44,8 +44,6 @@ export function hireStranger() {
       .map((word) => replaced[word] ?? word);
     if (words[0] === 'up') return (await home.done(...words)).out;
     const { stdout } = await run(process.execPath, [resolve('src/cli/main.ts'), ...words], { cwd: home.folder, env });
-    const name = { start: 'TOKEN', wallet: 'OWNER', connect: 'GAS' }[words[1] ?? ''];
-    if (name !== undefined) replaced[name] ??= /0x[0-9a-f]{40}/.exec(stdout)![0];
     env.MURMURATION_RPC ??= /MURMURATION_RPC=(\S+)/.exec(stdout)?.[1];
     return stdout;
   }

@@ -125,10 +125,6 @@ test('one owner votes by its deposits, and is paid for training and storage', { 
       .map((word) => replaced[word] ?? (word.startsWith('manifests/') ? resolve(word) : word));
     if (words[0] === 'up') return void (await home.done(...words));
     const { stdout } = await run(process.execPath, [resolve('src/cli/main.ts'), ...words], { cwd: home.folder, env });
-    const name = { 'chain start': 'TOKEN', 'chain wallet': 'OWNER', 'chain connect': 'GAS' }[
-      words.slice(0, 2).join(' ')
-    ];
-    if (name !== undefined) replaced[name] ??= /0x[0-9a-f]{40}/.exec(stdout)![0];
     env.MURMURATION_RPC ??= /MURMURATION_RPC=(\S+)/.exec(stdout)?.[1];
   }
 
@@ -144,7 +140,8 @@ test('one owner votes by its deposits, and is paid for training and storage', { 
   const { storage, assigned } = (await chain.job(1, { at: 'latest' }))!;
   expect(storage).toMatchObject({ holdings: [{ state: 'Open', openChallenges: 0 }], challenges: [] });
   expect(assigned).toBeGreaterThan(0n);
+  const owner: Address = `0x${json(join(home.folder, 'owner.json')).address.slice(-40)}`;
   const paid = parseEther('650') + assigned;
-  await eventually('the pay', 90, async () => (await chain.balances(replaced.OWNER as Address)).token >= paid);
+  await eventually('the pay', 90, async () => (await chain.balances(owner)).token >= paid);
   await follow(down!);
 });

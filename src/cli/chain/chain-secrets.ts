@@ -28,7 +28,7 @@ async function create({ client, namespace }: Connection, name: string, data: Rec
 }
 
 /** The address of the account in a Secret that the operator can open. @throws CommandError */
-async function gasAddress(connection: Connection, name: string): Promise<Address> {
+export async function gasAddress(connection: Connection, name: string): Promise<Address> {
   const message = `Secret ${name} has a keystore, but no ${CHAIN_SECRET_KEYS.password}.`;
   return (await walletInSecret(connection, name, () => Promise.reject(failed(message, 'Add it.')))).address;
 }

@@ -29,12 +29,17 @@ export interface Withdrawal {
 
 const sum = (amounts: readonly bigint[]): bigint => amounts.reduce((all, amount) => all + amount, 0n);
 
-/** Gives notice for the keys in `leaving`, and takes everything that is free. @param refused gas accounts that cannot be paid */
+/**
+ * Gives notice for the keys in `leaving`, and takes everything that is free.
+ * @param refused gas accounts that cannot be paid
+ * @param replaced earlier gas accounts of the owner's deposits
+ */
 export function withdrawalOf(
   view: ChainView,
   owner: Address,
   leaving: readonly Address[],
   refused: readonly Address[] = [],
+  replaced: readonly Address[] = [],
 ): Withdrawal {
   const { time } = view.block;
   const own = view.keys.flatMap(({ key, deposit }) => (deposit?.owner === owner ? { ...deposit, key } : []));
@@ -50,8 +55,9 @@ export function withdrawalOf(
   // Those of active keys are left to their operator.
   const left = own.filter(({ state }) => state !== 'Active');
   const bonds = left.flatMap((one) => freeBonds(view, one));
+  const accounts = [owner, ...replaced, ...left.map(({ operator }) => operator)];
   const credits = [
-    ...view.owed.filter(({ account }) => account === owner || left.some(({ operator }) => operator === account)),
+    ...view.owed.filter(({ account }) => accounts.includes(account)),
     ...bonds.flatMap((one) => one.credits),
   ];
   const owed = credits.filter(({ account }) => account === owner);

@@ -2,7 +2,14 @@
 import { type Command, Option } from 'commander';
 import { readDuration, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
-import { RPC_HELP, readAddress, readPercent, withBondFlags, withPolicyFlags, withWalletFlags } from './chain-flags.ts';
+import {
+  RPC_HELP,
+  readAddressOrFile,
+  readPercent,
+  withBondFlags,
+  withPolicyFlags,
+  withWalletFlags,
+} from './chain-flags.ts';
 import { withSeatFlags, withTimeout } from './network-commands.ts';
 import { addTrialChain } from './trial-chain-commands.ts';
 
@@ -15,7 +22,7 @@ export function addChain(program: Command, io: Io): void {
   withExamples(chain, [
     ['murmur chain wallet owner.json', 'create an account'],
     ['murmur chain deploy --token 0x… --wallet owner.json --out market.json', 'deploy the contracts'],
-    ['murmur chain connect market.json --withdrawal-address 0x…', 'have the operator use them'],
+    ['murmur chain connect market.json --withdrawal-address owner.json', 'have the operator use them'],
   ]);
   addWallet(chain, io);
   addTrialChain(chain, io);
@@ -28,7 +35,11 @@ function addDeploy(chain: Command, io: Io): void {
   const deploy = chain
     .command('deploy')
     .description('Deploy the contracts for a network, with its validators or seats as founders.')
-    .requiredOption('--token <address>', 'the ERC-20 token of all deposits and pay', readAddress)
+    .option(
+      '--token <address>',
+      'the ERC-20 token of all deposits and pay, or the file of a deployment that has it (default: that of the trial chain)',
+      readAddressOrFile,
+    )
     .requiredOption('--out <file>', 'file to create, for `connect`, other owners and buyers')
     .option('--rpc <url>', `${RPC_HELP})`)
     .option('--network <name>', NETWORK_HELP)
@@ -73,7 +84,11 @@ function addConnect(chain: Command, io: Io): void {
     .option('--rpc <url>', `${RPC_HELP})`)
     .option('--operator-rpc <url>', 'the endpoint as the operator reaches it (default: --rpc, else as it is)')
     .option('--network <name>', NETWORK_HELP)
-    .option('--withdrawal-address <address>', 'the wallet that makes the deposits, and gets the pay', readAddress)
+    .option(
+      '--withdrawal-address <address>',
+      'the wallet that makes the deposits, and gets the pay: its address, or its keystore',
+      readAddressOrFile,
+    )
     .addOption(
       new Option('--slashing <mode>', 'what the operator does with a double vote (default: Report)').choices([
         'Report',
@@ -85,7 +100,7 @@ function addConnect(chain: Command, io: Io): void {
     .option('-y, --yes', 'connect without asking');
   withSeatFlags(withPolicyFlags(connect), 'buyers fetch results from');
   withExamples(withOutput(withCluster(withTimeout(connect))), [
-    ['murmur chain connect market.json --withdrawal-address 0x…', 'deposits, and no jobs'],
+    ['murmur chain connect market.json --withdrawal-address owner.json', 'deposits, and no jobs'],
     ['murmur chain connect market.json --min-price 5 --expose LoadBalancer', 'with one owner: also accept jobs'],
   ]).action(async (file, flags) => (await import('../commands/chain/connect.ts')).chainConnect(file, flags, io));
 }

@@ -10,6 +10,10 @@ export function readAddress(text: string): `0x${string}` {
   return `0x${text.slice(2).toLowerCase()}`;
 }
 
+/** Text that begins like an address must be one. Any other names a file. */
+export const readAddressOrFile = (text: string): string =>
+  /^(0x[^./]*|[0-9a-f]{40,}|)$/i.test(text) ? readAddress(text) : text;
+
 /** Adds what selects a deployment: --chain and --rpc, or the Network in a cluster. Also adds -o json. */
 export const withChainFlags = (command: Command): Command =>
   withOutput(

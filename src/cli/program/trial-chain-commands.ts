@@ -1,6 +1,6 @@
 /** `murmur chain start | fund | stop`: a chain on this machine, for trying things out. */
 import { type Command, InvalidArgumentError } from 'commander';
-import { readCount, withExamples, withOutput } from '../flags.ts';
+import { readCount, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
 
 const withName = (command: Command): Command =>
@@ -22,9 +22,11 @@ export function addTrialChain(chain: Command, io: Io): void {
 
   const fund = withName(chain.command('fund'))
     .description('Give gas and test tokens on a trial chain.')
-    .argument('<accounts...>', 'addresses, or keystores')
+    .argument('[accounts...]', 'addresses, or keystores')
+    .option('--gas-account', 'also the gas account of the Network')
+    .option('--network <name>', 'name of that Network (default: the only one with a chain)')
     .option('--amount <tokens>', 'tokens for each account', '1000');
-  withExamples(withOutput(fund), [
+  withExamples(withOutput(withCluster(fund)), [
     ['murmur chain fund owner.json', 'to the account of a keystore'],
     ['murmur chain fund 0x… --amount 50', 'to an address'],
   ]).action(async (accounts, flags) => (await import('../commands/chain/fund.ts')).chainFund(accounts, flags, io));

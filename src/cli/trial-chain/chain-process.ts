@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { usageError } from '../../client/errors.ts';
 import { cacheFolder } from '../../client/folders.ts';
-import { realDisk, replaceFile } from '../../lib/disk/index.ts';
+import { namesIn, realDisk, replaceFile } from '../../lib/disk/index.ts';
 import { killProcess, startDetached } from '../cluster/embedded-process.ts';
 import { commandLine } from '../cluster/process-record.ts';
 import type { Io } from '../io.ts';
@@ -36,6 +36,17 @@ export const writeRecord = (folder: string, record: ChainRecord): Promise<void> 
 /** Process ids are reused, so the process must also have the chain's folder in its arguments. */
 export const isRunning = async (folder: string, { pid }: ChainRecord): Promise<boolean> =>
   (await commandLine(pid)).includes(`${folder}/`);
+
+/** The test token of the running trial chain with this endpoint, if there is one. */
+export async function trialTokenAt(rpc: string, env: Io['env']): Promise<ChainRecord['token']> {
+  const origin = URL.parse(rpc)?.origin.replace('//localhost:', '//127.0.0.1:');
+  for (const name of await namesIn(realDisk, cacheFolder(env))) {
+    const folder = join(cacheFolder(env), name);
+    const record = name.startsWith('chain-') ? await readRecord(folder) : undefined;
+    if (record !== undefined && rpcOf(record) === origin && (await isRunning(folder, record))) return record.token;
+  }
+  return undefined;
+}
 
 /** The wanted port if it is free. Without a wish, the usual port of a node or any other. */
 export async function freePort(wanted: number | undefined): Promise<number> {

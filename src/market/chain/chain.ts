@@ -12,6 +12,7 @@ import type {
   DeploymentFile,
   Hex,
   Holder,
+  KnownOperators,
   Member,
   Proposal,
   Statement,
@@ -30,6 +31,8 @@ export interface ViewOptions extends ReadOptions {
   readonly keys?: readonly Address[] | undefined;
   /** Ids of jobs to show in any case, such as those that are being trained. */
   readonly jobs?: readonly number[] | undefined;
+  /** Ids of jobs that are left out first if there are too many, whatever their budgets. */
+  readonly lastJobs?: readonly number[] | undefined;
   /** Further accounts for `owed`. */
   readonly accounts?: readonly Address[] | undefined;
 }
@@ -76,6 +79,8 @@ export interface Chain {
   fees(): Promise<bigint>;
   /** At the latest block. Only in 0.3.0 can there be anything to find. */
   timelockControl(): Promise<TimelockControl>;
+  /** The accounts that have ever been the operator of one of these deposits, at the latest block. */
+  operatorsOf(keys: readonly Address[]): Promise<KnownOperators>;
   /** The first attestation of a version, with the period of its statement and its block. */
   attestation(
     version: Hex,

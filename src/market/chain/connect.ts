@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { Chain, ConnectOptions } from './chain.ts';
 import { probeChain, probeLogs } from './probe.ts';
+import { readOperators } from './read/operators.ts';
 import { findProposal, findProposals, idOf } from './read/proposal-search.ts';
 import { readProposals } from './read/proposals.ts';
 import * as record from './read/records.ts';
@@ -41,6 +42,7 @@ export async function connectChain(options: ConnectOptions): Promise<Chain> {
       (await (await latest()).read('jobs', 'idOf', [buyer, salt], record.number)) || undefined,
     verify: async (file) => verifyDeployment(await latest(), setup, file),
     fees: async () => readUnspent(await latest()),
+    operatorsOf: async (keys) => readOperators(await latest(), setup, keys),
     timelockControl: async () => readTimelockControl(await latest(), setup),
 
     async attestation(version, how = {}) {

@@ -281,6 +281,13 @@ export type RuleChange =
   /** Sends fees of the timelock to an account. */
   | { readonly rule: 'spend'; readonly to: Address; readonly amount: bigint };
 
+/** The gas accounts that some deposits have had. */
+export interface KnownOperators {
+  readonly accounts: readonly Address[];
+  /** False if the endpoint's limit on logs ended the search. */
+  readonly isComplete: boolean;
+}
+
 /** Who controls the rules and the fees, apart from the owners of deposits. */
 export interface TimelockControl {
   /** A `spender` has an allowance on the fees. The other powers are roles of the timelock. */

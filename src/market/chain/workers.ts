@@ -2,7 +2,8 @@
 import { peerIdFromString } from '@libp2p/peer-id';
 import { keccak_256 } from '@noble/hashes/sha3.js';
 import { depositIdentity, type Identity, type WorkerPlace } from '../../network/membership/index.ts';
-import { fromHex, toHex } from './keys.ts';
+import { lowerCase } from './deployment.ts';
+import { fromHex, toHex, ZERO_ADDRESS } from './keys.ts';
 import type { Address, ChainView, DepositState, Hex } from './types.ts';
 
 /** The most active deposits for one Model. */
@@ -60,6 +61,12 @@ export interface WorkersView extends Pick<ChainView, 'block' | 'period' | 'genes
 /** `Workers.keyOf`. It includes the owner, so nobody can occupy the key of another's deposit. */
 export const workerKey = (peerId: string, owner: Address): Address =>
   toHex(keccak_256(Buffer.concat([fromHex(depositIdentity(peerId)), fromHex(owner)])).subarray(12));
+
+/** How evidence names a worker: by the key of its deposit. An invited worker has the key of a deposit without an owner. */
+export const evidenceKeyOf = (worker: {
+  readonly peerId: string;
+  readonly deposit?: { readonly key: string } | undefined;
+}): Address => (worker.deposit === undefined ? workerKey(worker.peerId, ZERO_ADDRESS) : lowerCase(worker.deposit.key));
 
 /** What a worker consents to. */
 export interface Enlistment {

@@ -4,13 +4,13 @@ import { failed, usageError } from '../../../client/errors.ts';
 import { duration } from '../../../client/numbers.ts';
 import { deepEqual, isRecord } from '../../../lib/base/index.ts';
 import {
-  type Address,
   type ChainView,
   type DeploymentFile,
   deploymentOf,
   dueDeposit,
   formatAmount,
 } from '../../../market/chain/index.ts';
+import { accountIn } from '../../chain/addresses.ts';
 import { readTokens, tokenSummary, tokens } from '../../chain/amounts.ts';
 import { ensureGasAccount, mayHaveKey, storeRpc } from '../../chain/chain-secrets.ts';
 import { type ChainFlags, hostOf, withChain } from '../../chain/connect.ts';
@@ -28,7 +28,8 @@ import { type SeatFlags, seatSpecs } from '../../network/seat-specs.ts';
 import { printJson } from '../../render/json.ts';
 
 export interface ConnectFlags extends ChainFlags, PolicyFlags, SeatFlags {
-  readonly withdrawalAddress?: Address;
+  /** An address, or a keystore. */
+  readonly withdrawalAddress?: string | undefined;
   readonly slashing?: ChainSpec['slashing'];
   /** `none` restores the default. */
   readonly maxBond?: string;
@@ -42,6 +43,7 @@ export interface ConnectFlags extends ChainFlags, PolicyFlags, SeatFlags {
 /** Writes `spec.chain` of a Network. What the flags do not name stays as it is. */
 export async function chainConnect(fileName: string, flags: ConnectFlags, io: Io): Promise<void> {
   const file = await readDeployment(fileName, io);
+  const withdrawalAddress = flags.withdrawalAddress && (await accountIn(flags.withdrawalAddress, io));
   await withChain({ ...flags, chain: fileName }, io, (connected) =>
     withConnection(flags, io, async (connection) => {
       const network = await chooseNetwork(connection, flags.network);
@@ -52,7 +54,7 @@ export async function chainConnect(fileName: string, flags: ConnectFlags, io: Io
       const rpc = flags.operatorRpc ?? (keepsRpc ? undefined : connected.rpc);
       const host = rpc === undefined ? 'the same endpoint as before' : hostOf(rpc);
       const seats = await seatsOf(connection, network, flags);
-      const chain = chainSpecOf(network, file, view, rpc, flags);
+      const chain = chainSpecOf(network, file, view, rpc, { ...flags, withdrawalAddress });
       const spec = { ...object?.spec, chain, ...(seats && { seats }) };
       const wanted = validNetwork(name, connection.namespace, spec);
       const warnings = [
@@ -100,14 +102,21 @@ function chainSpecOf(
   }
   const withdrawalAddress = flags.withdrawalAddress ?? present?.withdrawalAddress;
   if (withdrawalAddress === undefined || /^0x0{40}$/.test(withdrawalAddress)) {
-    throw usageError('The deposits need an owner.', 'Add --withdrawal-address with the address of your wallet.');
+    throw usageError(
+      'The deposits need an owner.',
+      'Add --withdrawal-address with the file or the address of your wallet.',
+    );
   }
   const accepts = policyOf(flags, present?.accepts, view.token);
   const maxBond = flags.maxBond === undefined ? present?.maxBond : maxBondOf(flags.maxBond, view);
   // A contract for workers belongs to one deployment, and its prices to one token.
   const workers = present && deepEqual(deploymentOf(present), deploymentOf(file)) ? present.workers : undefined;
   const isInSecret = rpc === undefined ? present?.rpc === undefined : mayHaveKey(rpc);
-  const rpcSecretRef = present?.rpcSecretRef ?? { name: `${name}-rpc` };
+  // The operator needs the endpoint of the earlier chain until its debts there are paid.
+  const isSecretInUse = object?.status?.debts !== undefined && present?.chainId !== file.chainId;
+  const rpcSecretRef = isSecretInUse
+    ? { name: `${name}-rpc-${file.chainId}` }
+    : (present?.rpcSecretRef ?? { name: `${name}-rpc` });
   return {
     ...(isInSecret ? { rpcSecretRef } : { rpc: rpc ?? present?.rpc }),
     ...deploymentOf(file),
@@ -172,9 +181,8 @@ async function checkChange(
     : [
         `This replaces the deployment ${present.contracts.stakes}. Keep its file, to withdraw your deposits there.`,
         LEAVING_RISK,
-        ...(present.workers
-          ? ['Enlisted workers get no more pay, not even for past work. You must hire them again.']
-          : []),
+        ...(present.workers ? ['Enlisted workers get no more tasks. You must hire them again.'] : []),
+        ...(object?.status?.debts?.awaits.map((what) => `The operator first waits for ${what}.`) ?? []),
       ];
 }
 

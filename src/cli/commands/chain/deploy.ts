@@ -3,13 +3,13 @@ import { withConnection } from '../../../client/cluster/connection.ts';
 import { usageError } from '../../../client/errors.ts';
 import { duration } from '../../../client/numbers.ts';
 import {
-  type Address,
   amountOfWeight,
   type ChainFacts,
   type DeployOptions,
   deployContracts,
   inspectChain,
 } from '../../../market/chain/index.ts';
+import { tokenIn } from '../../chain/addresses.ts';
 import { ether, percent, tokenSummary, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, explained, hostOf, neededRpc } from '../../chain/connect.ts';
 import { checkIsFree, writeJson } from '../../chain/deployment-file.ts';
@@ -27,7 +27,8 @@ const MAX_PERIOD_MS = 30 * 86_400_000;
 const MAX_SHOWN_FOUNDERS = 48;
 
 export interface DeployFlags extends ChainFlags, WalletFlags, BondFlags, DepositTermFlags {
-  readonly token: Address;
+  /** See tokenIn. */
+  readonly token?: string;
   readonly out: string;
   /** Milliseconds. */
   readonly period: number;
@@ -47,6 +48,7 @@ export async function chainDeploy(flags: DeployFlags, io: Io): Promise<void> {
     throw usageError('A period is whole seconds, and at most 30 days.', 'Correct --period.');
   }
   checkIsFree(out, io);
+  const token = await tokenIn(flags.token, rpc, io);
   const { name, models, keptName, ...founding } = await withConnection(flags, io, async (connection) => {
     const network = await chooseNetwork(connection, flags.network);
     const keptName = await checkNextDeployment(connection, network, flags.keepName);
@@ -57,7 +59,7 @@ export async function chainDeploy(flags: DeployFlags, io: Io): Promise<void> {
   const wallet = await openWallet(flags, io);
   const { account, address } = wallet;
   const file = await explained(host, async () => {
-    const facts = await inspectChain({ rpc, account, token: flags.token, signal: io.signal });
+    const facts = await inspectChain({ rpc, account, token, signal: io.signal });
     const settings = settingsOf(flags, facts, founding);
     const id = founding.id ?? keptName;
     const pending = await pendingDeployment(out, [facts.chainId, address, id, settings], io);

@@ -1,20 +1,19 @@
-import { readFile } from 'node:fs/promises';
-import { resolve } from 'node:path';
-import { z } from 'zod';
-import { failed, fileReason, usageError } from '../../../client/errors.ts';
-import { parseJson } from '../../../client/pod/exchange.ts';
+import { withConnection } from '../../../client/cluster/connection.ts';
+import { failed, usageError } from '../../../client/errors.ts';
 import { type Address, formatAmount, parseAmount } from '../../../market/chain/index.ts';
-import type { OutputFlags } from '../../flags.ts';
+import { accountIn } from '../../chain/addresses.ts';
+import { gasAddress } from '../../chain/chain-secrets.ts';
+import { chainOfNetwork } from '../../chain/network-chain.ts';
+import type { ClusterFlags, OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import { printJson } from '../../render/json.ts';
 import { chainFolder, isRunning, readRecord, rpcOf } from '../../trial-chain/chain-process.ts';
 import { DECIMALS, Faucet, GAS } from '../../trial-chain/faucet.ts';
 import { checkName } from '../../up/settings.ts';
 
-const ACCOUNT_FIX = 'Give an address (0x and 40 hex digits), or a file of `murmur chain wallet`.';
-const keystoreSchema = z.object({ address: z.string().regex(/^(0x)?[0-9a-f]{40}$/i) });
-
-export interface ChainFundFlags extends OutputFlags {
+export interface ChainFundFlags extends ClusterFlags, OutputFlags {
+  readonly gasAccount?: boolean;
+  readonly network?: string;
   readonly name: string;
   readonly amount: string;
 }
@@ -27,7 +26,10 @@ export async function chainFund(given: readonly string[], flags: ChainFundFlags,
     throw usageError(`--amount ${flags.amount} is no number of tokens.`, 'Write one such as 12.5, below 10^12.');
   }
   const amount = parseAmount(flags.amount, DECIMALS);
-  const accounts = [...new Set(await Promise.all(given.map((text) => addressIn(text, io))))];
+  const named = await Promise.all(given.map((text) => accountIn(text, io)));
+  const accounts = [...new Set(flags.gasAccount ? [...named, await gasAccountOf(flags, io)] : named)];
+  if (accounts.length === 0)
+    throw usageError('No account is named.', 'Give addresses or keystores, or add --gas-account.');
 
   const folder = chainFolder(name, io.env);
   const record = await readRecord(folder);
@@ -47,15 +49,8 @@ export async function chainFund(given: readonly string[], flags: ChainFundFlags,
   for (const account of accounts) io.out.write(`${account} got ${tokens} TEST, and has ${gas} ether for gas.\n`);
 }
 
-/** A keystore has its address in the clear, so no password is needed. */
-async function addressIn(text: string, io: Io): Promise<Address> {
-  if (/^0x[0-9a-f]{40}$/i.test(text)) return `0x${text.slice(2).toLowerCase()}`;
-  // It is not shown, since it may be a private key.
-  if (/^(0x)?[0-9a-f]{41,}$/i.test(text)) throw usageError('An account is too long for an address.', ACCOUNT_FIX);
-  const bytes = await readFile(resolve(io.folder, text)).catch((error: unknown) => {
-    throw usageError(`${text} is no address, and cannot be read as a file: ${fileReason(error)}.`, ACCOUNT_FIX);
+const gasAccountOf = (flags: ChainFundFlags, io: Io): Promise<Address> =>
+  withConnection(flags, io, async (connection) => {
+    const { spec } = await chainOfNetwork(connection, flags.network);
+    return gasAddress(connection, spec.gasAccount.secretRef.name);
   });
-  const keystore = keystoreSchema.safeParse(parseJson(bytes));
-  if (!keystore.success) throw usageError(`${text} is no keystore with an address.`, ACCOUNT_FIX);
-  return `0x${keystore.data.address.slice(-40).toLowerCase()}`;
-}

@@ -33,7 +33,8 @@ export async function stakeWithdraw(names: readonly string[], flags: WithdrawFla
   const nameOf = (key: Address): string => own.find((one) => one.key === key)?.name ?? key;
   await withChain(flags, io, async (connected) => {
     const wallet = await openWallet(flags, io);
-    const read = () => connected.chain.view({ at: 'latest', accounts: [wallet.address] });
+    const replaced = await replacedAccounts(connected.chain, wallet.address, io);
+    const read = () => connected.chain.view({ at: 'latest', accounts: [wallet.address, ...replaced] });
     let view = await read();
     for (const { name, key } of named) {
       const owner = view.keys.find((one) => one.key === key)?.deposit?.owner;
@@ -52,10 +53,10 @@ export async function stakeWithdraw(names: readonly string[], flags: WithdrawFla
       view = await read();
     }
     const leaving = (flags.all === true ? view.keys : named).flatMap(({ key }) => key ?? []);
-    const refused = await refusedAccounts(connected.chain, view, wallet.address);
+    const refused = await refusedAccounts(connected.chain, view, wallet.address, replaced);
     for (const account of refused)
       io.err.write(`! The token refuses the gas account ${account}. Its bonds stay credited to it.\n`);
-    const withdrawal = withdrawalOf(view, wallet.address, leaving, refused);
+    const withdrawal = withdrawalOf(view, wallet.address, leaving, refused, replaced);
     const { calls, total, returned } = withdrawal;
     const isDeposits = withdrawal.noticed.length + withdrawal.withdrawn.length > 0;
     const plan = { ...reviewOf(withdrawal, view, nameOf), contract: isDeposits ? 'stakes' : 'jobs', calls } as const;
@@ -81,10 +82,32 @@ export async function stakeWithdraw(names: readonly string[], flags: WithdrawFla
   });
 }
 
+/** The earlier gas accounts of an owner's deposits. Bonds return to the account that has posted them, and no operator collects those. */
+async function replacedAccounts(chain: Chain, owner: Address, io: Io): Promise<readonly Address[]> {
+  const own = (await chain.view({ at: 'latest' })).keys.filter(({ deposit }) => deposit?.owner === owner);
+  if (own.length === 0) return [];
+  const { accounts, isComplete } = await chain.operatorsOf(own.map(({ key }) => key)).catch((error: unknown) => {
+    // Deposits must not be locked in by an endpoint without logs.
+    if (!(error instanceof ChainError)) throw error;
+    return { accounts: [], isComplete: false };
+  });
+  // Each deposit has at least one such log.
+  if (!isComplete || accounts.length === 0)
+    io.err.write(
+      '! This endpoint does not give all logs. If you have replaced a gas account, run this again with another --rpc.\n',
+    );
+  return accounts.filter((account) => !own.some(({ deposit }) => deposit?.operator === account));
+}
+
 /** The gas accounts whose payment would fail, and with it the whole plan. */
-async function refusedAccounts(chain: Chain, view: ChainView, owner: Address): Promise<Address[]> {
+async function refusedAccounts(
+  chain: Chain,
+  view: ChainView,
+  owner: Address,
+  replaced: readonly Address[],
+): Promise<Address[]> {
   const refused = new Set<Address>();
-  for (const call of withdrawalOf(view, owner, []).calls) {
+  for (const call of withdrawalOf(view, owner, [], [], replaced).calls) {
     if (call.do !== 'payOut' || call.account === owner) continue;
     await chain.simulate(call, owner).catch((error: unknown) => {
       if (!(error instanceof ChainError && error.reason === 'Reverted')) throw error;

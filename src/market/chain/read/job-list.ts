@@ -33,6 +33,8 @@ const isFinished = (context: JobContext, job: ChainJob): boolean =>
 
 /** Chooses and reads the jobs of one view after another. */
 export class JobList {
+  /** See ViewOptions.lastJobs. */
+  last: ReadonlySet<number> = new Set();
   readonly #memories = new Map<number, JobMemory>();
   /** The time of the offer that a job had when it was finished. Only a new offer can revive it. */
   readonly #finished = new Map<number, number>();
@@ -102,7 +104,7 @@ export class JobList {
       if (canBeHeld || job.collected < job.assigned || (isLive && job.earned > 0n)) return 'proven';
       return isLive ? 'open' : 'closed';
     };
-    const late = ({ job }: JobHead): number => Number(isOver(context, job));
+    const late = ({ id, job }: JobHead): number => (isOver(context, job) ? 2 : Number(this.last.has(id)));
     const sorted = heads.toSorted((a, b) => late(a) - late(b) || Number(b.job.budget - a.job.budget) || a.id - b.id);
     return Object.entries(LIMITS).flatMap(([name, limit]) =>
       sorted.filter((it) => classOf(it) === name).slice(0, limit),

@@ -72,7 +72,7 @@ export class Views {
     return this.#inTurn(async () => {
       const reader = await this.reader(options);
       const memory = this.#memory;
-      const text = JSON.stringify([options.keys, options.accounts, options.jobs]);
+      const text = JSON.stringify([options.keys, options.accounts, options.jobs, options.lastJobs]);
       if (memory.last?.options === text && memory.last.view.block.hash === reader.block.hash) return memory.last.view;
       try {
         await this.#advance(reader, memory);
@@ -175,6 +175,7 @@ export class Views {
     const accounts = unique([...parties, ...(options.accounts ?? [])]).filter((it) => it !== ZERO_ADDRESS);
     const { at = 'finalized' } = options;
     const onMissingLog = at === 'latest' ? this.#onMissingLog : undefined;
+    memory.jobs.last = new Set(options.lastJobs);
     const [listed, owed] = await Promise.all([
       memory.jobs.read({ reader, setup, depositors, nextPeriod, onMissingLog }, jobCount, options.jobs ?? []),
       readOwed(reader, accounts),

@@ -34,7 +34,7 @@ async function leftWithBond({ isReplaced = false } = {}) {
   const withdraw = (flags = ' -o json') =>
     murmurIn(folder, { MURMURATION_RPC: market.rpc }, `stake withdraw --chain market.json --wallet owner.json${flags}`);
   const balance = async (account = owner.address) => (await market.chain.balances(account)).token;
-  return { anvil, token, gas, withdraw, balance };
+  return { anvil, token, gas, key, withdraw, balance };
 }
 
 it('returns a bond to the gas account that has posted it, although that was replaced', async () => {
@@ -43,6 +43,15 @@ it('returns a bond to the gas account that has posted it, although that was repl
   const { out, err } = await withdraw('');
   expect((await balance(gas.address)) - before, out + err).toBe(TOKEN);
   expect(out).toContain(`Returned ${TOKEN} tokens to the former gas account ${gas.address}.`);
+});
+
+it('finds a bond that was credited to a former gas account, but never paid out', async () => {
+  const { gas, key, withdraw, balance } = await leftWithBond({ isReplaced: true });
+  await gas.sender.sendAndWait({ do: 'close', job: 1 });
+  await gas.sender.sendAndWait({ do: 'returnBond', job: 1, key });
+  const before = await balance(gas.address);
+  const { out, err } = await withdraw('');
+  expect((await balance(gas.address)) - before, out + err).toBe(TOKEN);
 });
 
 it('pays out a deposit although the token refuses the gas account', async () => {

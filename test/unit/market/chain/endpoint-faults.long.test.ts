@@ -190,5 +190,8 @@ describe('a view', () => {
     expect([shown.length, ...shown.slice(0, 3)]).toEqual([130, 1, bonded, large]);
     // After a restart, the caller says which jobs it has taken.
     expect(await ids(await connect({ rpc: market.rpc }), [bonded])).toEqual(shown);
+    // Jobs that cannot be loaded make room for those that were left out.
+    const again = await (await connect({ rpc: market.rpc })).view({ lastJobs: shown });
+    expect(again.jobs.at(-1)?.id).toBe(again.jobCount);
   });
 });
