@@ -24,7 +24,6 @@ spec:
     - name: chat
   rules:
     - matches:
-        - path: {type: Exact, value: /v1/models}
         - path: {type: Exact, value: /v1/chat/completions}
         - path: {type: Exact, value: /v1/completions}
         - path: {type: Exact, value: /v1/responses}
@@ -36,6 +35,16 @@ spec:
         - path: {type: Exact, value: /v1/rerank}
       timeouts:
         request: 10m # the default of some gateways ends a stream after 15 s
+      backendRefs:
+        - name: chat-serving
+          port: 8080
+    # The route /v1/models of a validator also names data files and validators. This one has only OpenAI's list.
+    - matches:
+        - path: {type: Exact, value: /v1/models}
+      filters:
+        - type: URLRewrite
+          urlRewrite:
+            path: {type: ReplaceFullPath, replaceFullPath: /public/v1/models}
       backendRefs:
         - name: chat-serving
           port: 8080

@@ -9,7 +9,10 @@ import { sourcesOf } from './model-sources.ts';
 const MAX_ENTRIES = 1_000;
 
 /** The optional settings of the operator for pods. */
-export type GlobalPodSetting = Pick<PodSetting, 'pullSecrets' | 'clusterUserIds'>;
+export type GlobalPodSetting = Pick<PodSetting, 'pullSecrets' | 'clusterUserIds'> & {
+  /** No Secret that a Model names is mounted. */
+  readonly refusesTokens?: boolean;
+};
 
 /** The {@link PodSetting} of each network. Equal settings are the same object, so that hashes of pods can be cached by it. */
 export class PodSettings {
@@ -44,7 +47,7 @@ export class PodSettings {
         .some(({ spec }) => spec.grants?.some(({ secretRef }) => secretRef?.name === secret));
     const tokens = models
       .flatMap(({ spec }) => spec.architecture.pretrained?.tokenSecretRef ?? [])
-      .filter(({ name }) => !isGranted(name));
+      .filter(({ name }) => !this.everywhere.refusesTokens && !isGranted(name));
     const sources = models
       .flatMap(sourcesOf)
       .filter(({ configMap, claim }) => configMap !== undefined || claim !== undefined);

@@ -1,4 +1,4 @@
-import type { FastifyInstance } from 'fastify';
+import type { FastifyInstance, FastifyReply } from 'fastify';
 import type { Registry } from 'prom-client';
 import { z } from 'zod';
 import {
@@ -62,17 +62,32 @@ function serveState(http: FastifyInstance, options: HttpOptions): void {
   http.get('/status', async () => options.status());
 }
 
+/** OpenAI's list of models. */
+const listOf = (models: readonly { readonly name: string }[]): object => ({
+  object: 'list',
+  data: models.map(({ name }) => openAiModelOf(name)),
+});
+
+/** A page learns only the names of the models that admit it. Undefined if none does, or the request comes from no page. */
+function listForPage(reply: FastifyReply, serving: HttpOptions['serving']): object | undefined {
+  const admitting = serving.models?.().filter((model) => namesOrigin(model, reply.request)) ?? [];
+  return admitOrigin(reply, admitting) ? listOf(admitting) : undefined;
+}
+
 function serveCatalog(http: FastifyInstance, { catalog, serving }: HttpOptions): void {
   http.get('/v1/models', async (request, reply) => {
     const query = SearchQuery.safeParse(request.query);
     if (!query.success) return refuse(reply, 400, 'q must be one text of at most 256 characters.');
-    // A page learns only the names of the models that admit it.
-    const admitting = serving.models?.().filter((model) => namesOrigin(model, request)) ?? [];
-    if (admitOrigin(reply, admitting))
-      return { object: 'list', data: admitting.map(({ name }) => openAiModelOf(name)) };
+    const forPage = listForPage(reply, serving);
+    if (forPage !== undefined) return forPage;
     const models = catalog.find(query.data.q);
     const pretrained = models.filter(({ name }) => serving.model(name)?.spec.architecture.pretrained !== undefined);
-    return { models, object: 'list', data: pretrained.map(({ name }) => openAiModelOf(name)) };
+    return { models, ...listOf(pretrained) };
+  });
+  // For gateways. The catalog has the names of files and validators.
+  http.get('/public/v1/models', async (_request, reply) => {
+    const pretrained = serving.models?.().filter(({ spec }) => spec.architecture.pretrained !== undefined) ?? [];
+    return listForPage(reply, serving) ?? listOf(pretrained);
   });
   http.get<{ Params: { name: string } }>('/v1/models/:name/certificate', async (request, reply) => {
     const { name } = request.params;

@@ -16,13 +16,14 @@ import { GRACE_SECONDS } from '../../objects/pod.ts';
 import { isConvicted } from '../../objects/stake.ts';
 import { QUEUE_LABEL } from '../../queue/queued-pod.ts';
 import { canonical, digestOf } from '../../reconcile/digest.ts';
+import { withoutCloudIdentity } from './cloud-identity.ts';
 import { containerResources, hardened } from './container.ts';
 import { type DataVolume, dataVolumes, type ModelFiles } from './data-volumes.ts';
 import { withPullSecrets } from './pull-secrets.ts';
 import { changeSigner, withSignerContext } from './signer-context.ts';
 import { strategicMerge } from './strategic-merge.ts';
 import { userIds, withoutUserIds } from './user-ids.ts';
-import { withoutCloudIdentity, withVllm } from './vllm.ts';
+import { withVllm } from './vllm.ts';
 
 /** Enough for a quick start. Afterwards the signer needs far less. */
 const SIGNER_CPU = '500m';
@@ -113,7 +114,7 @@ export function buildPod(node: ValidatorNode, setting: PodSetting, volume?: stri
       ...(namespace === undefined ? {} : { namespace }),
       labels: { ...plan.labels, ...(isConvicted(node) && convictedLabels) },
       annotations: {
-        ...(node.spec.vllm === undefined ? plan.annotations : withoutCloudIdentity(plan.annotations)),
+        ...withoutCloudIdentity(plan.annotations, node.spec),
         // Not part of the hash, so that pods of earlier releases are not replaced for it.
         ...(publicKey === undefined ? {} : { [STAKE_KEY]: publicKey }),
         ...(peerId === undefined ? {} : { [PEER_ID]: peerId }),

@@ -23,13 +23,6 @@ const ENV = {
 const MODELS = { name: 'vllm-models', mountPath: `${MOUNTS.vllm}/models` };
 const RUN = { name: 'vllm-run', mountPath: `${MOUNTS.vllm}/run` };
 
-const SKIP_CONTAINERS = 'eks.amazonaws.com/skip-containers';
-
-/** EKS gives the token of the pod's role to each container that this annotation does not name. */
-export function withoutCloudIdentity(annotations: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
-  return { ...annotations, [SKIP_CONTAINERS]: [annotations[SKIP_CONTAINERS], 'vllm'].filter(Boolean).join(',') };
-}
-
 /** The user's `--quantization` replaces the validator's. So the details that the validator gives for its own must go too. */
 const quantizationReset = (args: readonly string[]): readonly string[] =>
   args.some((arg) => /^(--quantization|-q)(=|$)/.test(arg)) ? ['--quantization-config={}'] : [];

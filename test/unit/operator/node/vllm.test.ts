@@ -32,14 +32,15 @@ it('refuses the default image without a GPU', () => {
   expect(() => ValidatorNodeSpec.parse({ vllm: {} })).toThrow('set vllm.resources.gpu');
 });
 
-it('keeps the role of an EKS pod from the sidecar, and from the containers that the user names', () => {
+it('keeps the cloud identity of a pod from its sidecars, and from the containers that the user names', () => {
   const key = 'eks.amazonaws.com/skip-containers';
   const node = nodeOf('solo', {
     vllm: { image: 'own' },
     podTemplate: { metadata: { annotations: { [key]: 'proxy' } } },
   });
   const { metadata } = buildPod(new Cluster().put(node) as unknown as ValidatorNode, SETTING);
-  expect(metadata.annotations?.[key]).toBe('proxy,vllm');
+  expect(metadata.annotations?.[key]).toBe('proxy,signer,vllm');
+  expect(metadata.annotations?.['azure.workload.identity/skip-containers']).toBe('signer;vllm');
 });
 
 it.each([['--quantization=awq'], ['-q', 'awq']])(

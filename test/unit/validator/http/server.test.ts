@@ -1,5 +1,7 @@
+import { readFileSync } from 'node:fs';
 import { Counter, Registry } from 'prom-client';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { parseAllDocuments } from 'yaml';
 import { createHttp, type HttpOptions } from '../../../../src/validator/http/server.ts';
 import { Stand } from '../../ml/serving/fixtures.ts';
 
@@ -51,6 +53,19 @@ describe('the catalog', () => {
     certificate: (name: string, version?: string) =>
       name === 'digits' && (version === undefined || version === 'bafy') ? answer : undefined,
   };
+
+  it('is not published by the example Gateway', async () => {
+    const [, route] = parseAllDocuments(readFileSync('manifests/serving/gateway.yaml', 'utf8'));
+    const chat = { name: 'chat', spec: { architecture: { pretrained: {} } } } as never;
+    const { get } = http({ catalog, serving: { ...new Stand().routes, models: () => [chat] } });
+    const published: unknown[] = [];
+    for (const { matches, filters } of route!.toJS().spec.rules)
+      for (const { path } of matches) {
+        const answer = await get(filters?.[0].urlRewrite.path.replaceFullPath ?? path.value);
+        if (answer.statusCode === 200) published.push(answer.json());
+      }
+    expect(published).toEqual([{ object: 'list', data: [expect.objectContaining({ id: 'chat' })] }]);
+  });
 
   it('lists models by search words', async () => {
     const { get } = http({ catalog });
