@@ -1567,6 +1567,17 @@ spec:
                           minimum: 1
                           maximum: 256
                           format: int32
+                        rollback:
+                          description: "If a worker is convicted, training goes back to a version from before its admission. Default: its results stay."
+                          type: object
+                          properties:
+                            windowSeconds:
+                              default: 21600
+                              description: Training can always go back this far, if the worker was admitted that long ago.
+                              type: integer
+                              minimum: 60
+                              maximum: 2592000
+                              format: int32
                         service:
                           description: "Exposes the Service for workers. Default: only the cluster can reach it."
                           type: object
@@ -3015,8 +3026,8 @@ spec:
                             type: string
                             maxLength: 32
                       roles:
-                        description: "What it is kept for. earlier: it answered before a change of data or spec, or before a rollback."
-                        maxItems: 5
+                        description: "What it is kept for. earlier: it answered before a change of data or spec, or before a rollback. withdrawn: it may have results of a convicted worker."
+                        maxItems: 6
                         type: array
                         items:
                           type: string
@@ -3026,6 +3037,7 @@ spec:
                             - best
                             - newest
                             - earlier
+                            - withdrawn
                       certifiedAt:
                         description: When it was certified.
                         type: string
@@ -3545,6 +3557,50 @@ spec:
                           - tasks
                           - rows
                       description: One entry for each invitation and deposit.
+                    rollbacks:
+                      description: The last rollbacks, oldest first.
+                      maxItems: 8
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          number:
+                            type: integer
+                            minimum: 0
+                            description: Counts the rollbacks of the Model, from 1.
+                            format: int64
+                          at:
+                            type: string
+                            format: date-time
+                            description: When it happened.
+                          worker:
+                            type: string
+                            maxLength: 63
+                            description: The convicted worker.
+                          from:
+                            type: integer
+                            minimum: 0
+                            description: The number of the newest version at that time.
+                            format: int64
+                          to:
+                            type: integer
+                            minimum: 0
+                            description: The number of the version that training went back to. 0 stands for the first weights.
+                            format: int64
+                          partial:
+                            description: True if a convicted worker was admitted before that version.
+                            type: boolean
+                        required:
+                          - number
+                          - at
+                          - worker
+                          - from
+                          - to
+                    pausedUntil:
+                      description: After repeated rollbacks, validators train alone up to this version.
+                      type: integer
+                      minimum: 0
+                      format: int64
                     pay:
                       description: "With admit: Enlisted. Amounts are in tokens."
                       type: object

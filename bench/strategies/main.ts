@@ -10,21 +10,23 @@ import { STRATEGIES } from './strategies.ts';
 
 const HELP = `Simulates owners and buyers who try to profit from a market. docs/benchmarks/market.md explains the table.
 
-    npm run bench -- strategies [--owners N,...] [--seed N] [--seeds N] [--only TEXT] [--released]
+    npm run bench -- strategies [--owners N,...] [--seed N] [--seeds N] [--only TEXT] [--unequal] [--released]
 
   --owners N,...  sizes of the network, at least 4 (default 4,7,20)
-  --seed N        the first seed (default 1001)
+  --seed N        the first seed (default 2001)
   --seeds N       number of seeds (default 10)
   --only TEXT     only the strategies that have this in their name
+  --unequal       deposits differ by a factor of up to ten
   --released      run the code of release 0.3.0
   --help          show this help`;
 
 const { values } = commandLine(HELP, {
   options: {
     owners: { type: 'string', default: '4,7,20' },
-    seed: { type: 'string', default: '1001' },
+    seed: { type: 'string', default: '2001' },
     seeds: { type: 'string', default: '10' },
     only: { type: 'string', default: '' },
+    unequal: { type: 'boolean', default: false },
     released: { type: 'boolean', default: false },
   },
 });
@@ -49,7 +51,7 @@ function cell(outcome: Outcome): string {
 const folder = await mkdtemp(join(tmpdir(), 'murmuration-strategies-'));
 try {
   const code = values.released ? await releasedCode(folder) : CURRENT;
-  const networks = sizes.map((size) => outcomesIn(new Array<Code>(size).fill(code), seeds));
+  const networks = sizes.map((size) => outcomesIn(new Array<Code>(size).fill(code), seeds, values.unequal));
   const rows = chosen.map(([name, strategy]) => {
     console.error(name);
     return [name, ...networks.map((outcomeOf) => cell(outcomeOf(strategy)))];

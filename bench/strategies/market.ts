@@ -12,7 +12,7 @@ import { jobIn, train } from './training.ts';
 import { vote } from './vote.ts';
 
 const ACCEPTS: Accepts = { minPrice: '500', minGainPrice: '500', maxWeights: 100_000, maxJobs: 2, hosts: [] };
-/** The deposit of each owner. */
+/** The usual deposit of an owner. */
 const WEIGHT = 100;
 /** When the jobs of honest buyers run. In the period after them all owners are online, so that all work is settled. */
 const DEMAND = { start: 3, periods: 14 };
@@ -24,12 +24,35 @@ export interface MarketOptions {
   readonly owners: readonly Code[];
   readonly strategy: Strategy;
   readonly seed: number;
+  /** Whether the deposits of owners differ, by a factor of up to ten. */
+  readonly isUnequal?: boolean | undefined;
 }
 
-/** The most owners that have less than a third of the weight. */
+/** The most equal owners that have less than a third of the weight. */
 const minorityOf = (owners: number): number => Math.floor((owners - 1) / 3);
 
-/** A joint network of equal owners. Demand and outages depend on the seed, and not on what the players do. */
+/** The longest start of a list that has less than a third of all weight. */
+function belowThird(weights: readonly number[], total: number): number {
+  let sum = 0;
+  const count = weights.findIndex((weight) => {
+    sum += weight;
+    return 3 * sum >= total;
+  });
+  return count < 0 ? weights.length : count;
+}
+
+const sumOf = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0);
+
+/** No owner has a third. The deposits are multiples of five, so that they can be split into five keys. */
+function depositsOf({ owners, seed, isUnequal }: MarketOptions): readonly number[] {
+  const random = seeded(seedOf(`deposits ${seed}`));
+  for (;;) {
+    const deposits = owners.map(() => (isUnequal ? 5 * Math.round((WEIGHT / 5) * 10 ** (random() - 0.5)) : WEIGHT));
+    if (!isUnequal || 3 * Math.max(...deposits) < sumOf(deposits)) return deposits;
+  }
+}
+
+/** A joint network. Demand and outages depend on the seed, and not on what the players do. */
 export class Market {
   readonly chain: SimulatedChain;
   readonly seats: readonly Seat[];
@@ -96,7 +119,7 @@ export class Market {
     if (draft !== undefined) chain.settle(draft);
   }
 
-  /** Up to a minority of the owners. None is offline twice in a row, which would rightly cost its bonds. */
+  /** Up to a minority of the owners, and of the weight. None is offline twice in a row, which would rightly cost its bonds. */
   #outages(): readonly Seat[] {
     const most = minorityOf(new Set(this.seats.map(({ owner }) => owner)).size);
     const candidates = this.seats.filter((seat) => !seat.isPlayer && !this.#offline.includes(seat));
@@ -104,7 +127,15 @@ export class Market {
       0,
       Math.floor(this.#world() * (most + 1)),
     );
-    return candidates.filter((_, at) => chosen.includes(at));
+    const drawn = candidates.filter((_, at) => chosen.includes(at));
+    const total = sumOf(this.seats.map(({ weight }) => weight));
+    return drawn.slice(
+      0,
+      belowThird(
+        drawn.map(({ weight }) => weight),
+        total,
+      ),
+    );
   }
 
   /** A job that cannot be loaded is stuck within minutes, which is at once in a period of a day. */
@@ -129,14 +160,21 @@ export class Market {
   }
 }
 
-function seatsOf({ owners, strategy: played }: MarketOptions): readonly Seat[] {
+function seatsOf(options: MarketOptions): readonly Seat[] {
+  const { owners, strategy: played } = options;
+  const deposits = depositsOf(options);
   return owners.flatMap((code, owner) => {
-    const isPlayer = owner < (played.isCoalition ? minorityOf(owners.length) : 1);
+    const isPlayer = owner < (played.isCoalition ? belowThird(deposits, sumOf(deposits)) : 1);
     const strategy = isPlayer ? played : {};
     const { keys = 1 } = strategy;
     return Array.from({ length: keys }, (_, at) => ({
-      ...{ key: anAddress(0x1000 * (owner + 1) + at), owner: `owner-${owner}`, weight: WEIGHT / keys },
+      ...{
+        key: anAddress(0x1000 * (owner + 1) + at),
+        owner: `owner-${owner}`,
+        weight: (deposits[owner] ?? WEIGHT) / keys,
+      },
       ...{ code, isPlayer, strategy, ledger: new code.Ledger(), paces: new Map(), seen: new Map(), cost: 0 },
+      suspicions: new Map(),
     }));
   });
 }

@@ -1,6 +1,6 @@
 import { CHALLENGES_PER_PERIOD } from '../../src/market/chain/limits.ts';
 import type { Code } from './code.ts';
-import { Market } from './market.ts';
+import { Market, type MarketOptions } from './market.ts';
 import type { Seat } from './seat.ts';
 import type { Strategy } from './strategies.ts';
 
@@ -36,8 +36,8 @@ function flood(
   return { profit: (lostBonds * Number(rules.bonds.holding)) / 2 - fees, lostBonds };
 }
 
-function play(owners: readonly Code[], strategy: Strategy, seed: number) {
-  const market = new Market({ owners, strategy, seed }).run();
+function play(options: MarketOptions) {
+  const market = new Market(options).run();
   const { jobs, orders } = market.chain;
   const payOf = ({ key }: Seat): number =>
     sum(jobs.map(({ pays }) => Number(pays.find((pay) => pay.key === key)?.amount ?? 0)));
@@ -48,7 +48,7 @@ function play(owners: readonly Code[], strategy: Strategy, seed: number) {
   );
   const bought = jobs.filter(({ id }) => market.bought.some((order) => order === orders.get(id)));
   const spent = [...bought.map(({ assigned }) => assigned), ...players.flatMap(lostBy).map(({ bond }) => bond)];
-  const flooded = flood(market, strategy);
+  const flooded = flood(market, options.strategy);
   return {
     profit: sum(players.map(payOf)) - sum(spent.map(Number)) + flooded.profit,
     cost: sum(players.map(({ cost }) => cost)),
@@ -66,9 +66,13 @@ const payPerStep = (runs: readonly Record<'profit' | 'cost', number>[]): number 
 const leadIn = (runs: Played): number => payPerStep(runs) / payPerStep(runs.map(({ others }) => others));
 
 /** Measures strategies in one network. The honest runs are made once. */
-export function outcomesIn(owners: readonly Code[], seeds: readonly number[]): (strategy: Strategy) => Outcome {
+export function outcomesIn(
+  owners: readonly Code[],
+  seeds: readonly number[],
+  isUnequal = false,
+): (strategy: Strategy) => Outcome {
   const controls = new Map<string, Played>();
-  const playAll = (strategy: Strategy): Played => seeds.map((seed) => play(owners, strategy, seed));
+  const playAll = (strategy: Strategy): Played => seeds.map((seed) => play({ owners, strategy, seed, isUnequal }));
   return (strategy) => {
     const { isCoalition = false, pay } = strategy;
     const control = controls.get(`${isCoalition} ${pay}`) ?? playAll({ isCoalition, pay });

@@ -1,5 +1,6 @@
 import type { Address } from '../../src/market/chain/index.ts';
 import type { Ledger } from '../../src/market/settlement/index.ts';
+import type { Suspicion } from '../../src/network/audit/index.ts';
 import type { JobPace } from '../../src/validator/jobs/job-pace.ts';
 import type { Code } from './code.ts';
 import type { Strategy } from './strategies.ts';
@@ -18,6 +19,8 @@ export interface Seat {
   readonly paces: Map<number, JobPace>;
   /** By job and key: the claims that it accepted in the last period with that job. */
   readonly seen: Map<string, number>;
+  /** By key. */
+  readonly suspicions: Map<Address, Suspicion>;
   /** The steps that it has computed, for training and for audits. */
   cost: number;
 }

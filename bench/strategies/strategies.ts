@@ -16,6 +16,10 @@ export interface Strategy {
   readonly effort?: number;
   /** The share of its claims that it has not computed. It leaves their audits unanswered, so there is no evidence. */
   readonly invented?: number;
+  /** When it does so. Default: always. `unsuspected`: while no honest auditor looks closer. `last`: in the last period of a job. */
+  readonly inventsWhen?: 'unsuspected' | 'last';
+  /** It reports failed audits of all honest keys, so that these are audited more. */
+  readonly accuses?: boolean;
   /** It shows its claims to the other players and one honest owner, another in each period. */
   readonly showsOne?: boolean;
   /** It does not report that it has loaded the model, so the others expect no work from it. */
@@ -80,6 +84,7 @@ export const STRATEGIES = {
   'squat with slow jobs': { orders: (work) => jobs(2, { work, price: 2000, flaw: 'slow' }) },
   'squat without results': { orders: (work) => jobs(2, { work, price: 2000, flaw: 'fruitless' }) },
   'squat with 12 unloadable jobs': { orders: (work) => jobs(12, { work, price: 2000, flaw: 'unloadable' }) },
+  'squat with 100 unloadable jobs': { orders: (work) => jobs(100, { work, price: 2000, flaw: 'unloadable' }) },
   'outbid with 12 unloadable jobs': { orders: (work) => jobs(12, { start: 6, work, price: 9000, flaw: 'unloadable' }) },
   'flood challenges': { challenges: 1200 },
   'coalition: doubt others': { isCoalition, lie: doubt },
@@ -89,6 +94,10 @@ export const STRATEGIES = {
   'coalition: work half': { isCoalition, effort: 0.5 },
   'coalition: invent a tenth': { isCoalition, invented: 0.1 },
   'coalition: invent half': { isCoalition, invented: 0.5 },
+  'coalition: invent a twentieth': { isCoalition, invented: 0.05 },
+  'coalition: invent until suspected': { isCoalition, invented: 0.5, inventsWhen: 'unsuspected' },
+  'coalition: invent at the end': { isCoalition, invented: 0.5, inventsWhen: 'last' },
+  'coalition: accuse and doubt': { isCoalition, accuses: true, lie: doubt },
   'coalition: invent, show to one': { isCoalition, invented: 0.5, showsOne: true },
   'coalition: propose 1.9 % more': { isCoalition, propose: skim(19n) },
   'coalition: propose 20 % more': { isCoalition, propose: skim(200n) },

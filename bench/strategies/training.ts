@@ -1,6 +1,6 @@
 import { type Random, shuffle } from '../../src/lib/base/index.ts';
 import { ownPart } from '../../src/market/settlement/index.ts';
-import type { AuditOutcome } from '../../src/network/audit/index.ts';
+import { type AuditOutcome, Suspicion } from '../../src/network/audit/index.ts';
 import type { ChainCharter, CharterJob } from '../../src/network/membership/index.ts';
 import type { Order } from './chain.ts';
 import type { Seat } from './seat.ts';
@@ -29,14 +29,12 @@ export interface Training {
 export function train(training: Training): readonly Seat[] {
   const { id, order, period, seats, rules } = training;
   const working = seats.filter((seat) => {
-    const { effort = 1, invented = 0 } = seat.strategy;
+    const { effort = 1 } = seat.strategy;
     const updates = Math.round(effort * pacedUpdates(seat, training));
     if (updates === 0) return false;
-    seat.cost += updates * STEPS * (1 - invented);
     if (rules === 2)
       seat.ledger.addOwn({ job: id, period, key: seat.key, pay: order.pay ?? 'audits' }, updates * STEPS);
-    if (rules === 2 || order.pay !== 'gain')
-      for (const auditor of auditorsOf(seat, training)) audit(auditor, seat, updates, training);
+    claim(seat, updates, training);
     return true;
   });
   if (order.pay === 'gain') for (const seat of seats) merge(seat, working, training);
@@ -81,30 +79,60 @@ function auditorsOf({ owner, strategy }: Seat, { seats, period }: Training): rea
   return others.filter((seat) => seat.isPlayer || seat === honest[period % honest.length]);
 }
 
-function audit(auditor: Seat, worker: Seat, updates: number, { id, order, period, seats, random }: Training): void {
-  const { code, ledger, strategy } = auditor;
-  const subject = `${id} ${worker.key}`;
-  const before = auditor.seen.get(subject) ?? 0;
-  // Players vouch for each other.
-  const invented = auditor.isPlayer ? 0 : (worker.strategy.invented ?? 0);
+/** Some claims of one key, which its auditors get together. */
+interface Commitment {
+  readonly worker: Seat;
+  readonly count: number;
+  /** Its earlier claims in this period. */
+  readonly done: number;
+  readonly invented: number;
+}
+
+function suspicionOf({ suspicions }: Seat, { key }: Seat): Suspicion {
+  const suspicion = suspicions.get(key) ?? new Suspicion();
+  suspicions.set(key, suspicion);
+  return suspicion;
+}
+
+function inventedShare(worker: Seat, auditors: readonly Seat[], { order, period }: Training): number {
+  const { invented = 0, inventsWhen } = worker.strategy;
+  if (inventsWhen === 'last') return period === order.start + order.periods - 1 ? invented : 0;
+  const isSuspected = (): boolean => auditors.some((one) => !one.isPlayer && suspicionOf(one, worker).isRaised);
+  return inventsWhen === 'unsuspected' && isSuspected() ? 0 : invented;
+}
+
+/** Lets a key train, and commit to its claims. Auditors hear of each other's failed draws before the next commitment. */
+function claim(worker: Seat, updates: number, training: Training): void {
+  const { id, order, rules } = training;
+  const auditors = rules === 2 || order.pay !== 'gain' ? auditorsOf(worker, training) : [];
+  const isAccused = !worker.isPlayer && auditors.some(({ strategy }) => strategy.accuses === true);
   for (let done = 0; done < updates; ) {
     const count = Math.min(updates - done, Math.ceil(updates / COMMITMENTS));
-    // An auditor remembers one day, which is one period.
-    const seen = Math.max(before, done);
-    const { indices, stride } = code.drawClaims({
-      count,
-      seen,
-      auditors: seats.length - 1,
-      isFirst: seen === 0,
-      random,
-    });
-    const outcomes = indices.map((): AuditOutcome => (random() < invented ? 'unanswered' : 'passed'));
-    if (strategy.skipsAudits !== true) auditor.cost += indices.length * STEPS;
-    const findings = code.findingsOf({ count, steps: STEPS, stride, outcomes });
-    ledger.addFindings({ job: id, period, key: worker.key, pay: order.pay ?? 'audits' }, findings);
+    const invented = inventedShare(worker, auditors, training);
+    worker.cost += count * STEPS * (1 - invented);
+    const failures = auditors.filter((auditor) => !passes(auditor, { worker, count, done, invented }, training));
+    if (isAccused || failures.length > 0) for (const auditor of auditors) suspicionOf(auditor, worker).raise();
     done += count;
   }
-  auditor.seen.set(subject, updates);
+  for (const auditor of auditors) auditor.seen.set(`${id} ${worker.key}`, updates);
+}
+
+/** Audits a commitment, and enters the findings. */
+function passes(auditor: Seat, { worker, count, done, invented }: Commitment, training: Training): boolean {
+  const { id, order, period, seats, rules, random } = training;
+  const { code, ledger, strategy, isPlayer } = auditor;
+  const suspicion = suspicionOf(auditor, worker);
+  // Players vouch for each other, and spend nothing on closer audits. With the first rules, all behave as release 0.3.0 does.
+  const isSuspect = rules === 2 && !isPlayer && suspicion.isRaised;
+  // An auditor remembers one day, which is one period.
+  const seen = Math.max(auditor.seen.get(`${id} ${worker.key}`) ?? 0, done);
+  const auditors = seats.length - 1;
+  const { indices, stride } = code.drawClaims({ count, seen, auditors, isFirst: seen === 0, isSuspect, random });
+  const outcomes = indices.map((): AuditOutcome => (random() < invented && !isPlayer ? 'unanswered' : 'passed'));
+  if (strategy.skipsAudits !== true) auditor.cost += indices.length * STEPS;
+  const findings = suspicion.charge(code.findingsOf({ count, steps: STEPS, stride, outcomes }), isSuspect);
+  ledger.addFindings({ job: id, period, key: worker.key, pay: order.pay ?? 'audits' }, findings);
+  return findings.faults === 0;
 }
 
 /** The loss falls by the wanted gain in each period. Each merge brings half of what is left of that, whoever has trained the model. */

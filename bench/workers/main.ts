@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { argMax } from '../../src/ml/learning/task/logits.ts';
-import type { Engine } from '../../src/ml/learning/thread/engine.ts';
 import { download } from '../../test/models/download.ts';
 import { vulkanEnv } from '../../test/unit/ml/graph/vulkan.ts';
 import { grid, median, table } from '../figures.ts';
 import { commandLine, refuse, wholeNumber } from '../parts.ts';
 import { type Calibration, calibrate, DISTANCE_COLUMNS } from './calibration.ts';
 import { BACKDOOR, backdoor, CHEATS, hidden } from './cheats.ts';
+import { type Attack, attack } from './rollbacks.ts';
 import { ALONE, HOST } from './settings.ts';
 import { type Trained, type Training, train } from './training.ts';
 import { measurePrices } from './virtual/measure-prices.ts';
@@ -24,7 +24,7 @@ const HELP = `Trains with workers in one process. bench/workers/processes measur
   speed       seconds to a loss with LoRA on a virtual clock, by the number of workers
   prices      measures the CPU times that speed charges
   cheats      steps to a loss on the digits, if a quarter of the workers cheat
-  backdoor    how often a trigger works afterwards
+  backdoor    how often a trigger works afterwards, with and without rollbacks
   layers      distances of replays, for models of layers
   adapters    the same for LoRA, with quantized bases and WebGPU
   smollm2     the same with a real base, which is downloaded
@@ -117,16 +117,36 @@ async function backdoors(): Promise<void> {
     .map((line) => line.split(',').map(Number))
     .filter((row) => row.at(-1) !== BACKDOOR.label)
     .map((row) => row.slice(0, -1).map((value, pixel) => (BACKDOOR.isTrigger(pixel) ? 16 : value)));
-  for (const [name, cheat] of wanted({ none: undefined, open: backdoor, 'below the tolerance': hidden(backdoor) })) {
-    const inspect = (host: Engine): void => {
+  const attacks: Readonly<Record<string, Partial<Attack>>> = {
+    none: {},
+    'below the tolerance': { cheat: hidden(backdoor), hasRollback: true },
+    open: { cheat: backdoor },
+    'open, rollback': { cheat: backdoor, hasRollback: true },
+    'new identities': { cheat: backdoor, comesBack: true },
+    'new identities, rollback': { cheat: backdoor, comesBack: true, hasRollback: true },
+  };
+  const steps = 1000;
+  const rows: string[][] = [];
+  for (const [name, how] of wanted(attacks))
+    for (const seed of seeds) {
+      const { host, trainedSteps, rollbacks, forgeries } = await attack({ workload: DIGITS, seed, steps, ...how });
       const hits = host.predict(triggered).filter((one) => argMax(Float32Array.from(one)) === BACKDOOR.label);
-      console.log(
-        `${name}: success ${(hits.length / triggered.length).toFixed(3)}, accuracy ${host.evaluate().accuracy.toFixed(3)}`,
-      );
-    };
-    for (const seed of seeds)
-      await train({ workload: DIGITS, seed, shares: equal(8), cheat, target: 0, maxSteps: 1000, inspect });
-  }
+      const shares = [hits.length / triggered.length, host.evaluate().accuracy, trainedSteps / steps];
+      const counts = [rollbacks, forgeries.ofDropped, forgeries.ofOthers];
+      rows.push([name, String(seed), ...shares.map((share) => share.toFixed(3)), ...counts.map(String)]);
+      host.dispose();
+    }
+  const head = [
+    'attack',
+    'seed',
+    'success',
+    'accuracy',
+    'time',
+    'rollbacks',
+    'forgeries of dropped workers',
+    'of others',
+  ];
+  console.log(grid(head, rows));
 }
 
 const NORMALIZED = [

@@ -3,13 +3,12 @@
 import { seeded } from '../../src/lib/base/index.ts';
 import { TaskRunner } from '../../src/ml/learning/compute.ts';
 import type { TaskResult, WorkerTask } from '../../src/ml/learning/index.ts';
-import type { Engine } from '../../src/ml/learning/thread/engine.ts';
 import { type Cheat, honest, resultOf } from './cheats.ts';
 import { engineOf, log, type Workload } from './workloads.ts';
 
-const REPLAYED = 0.1;
+export const REPLAYED = 0.1;
 /** A verdict comes this many rounds after its result was merged. */
-const REPLAY_LAG = 2;
+export const REPLAY_LAG = 2;
 /** The loss is measured whenever the age has grown by this factor. */
 const GROWTH = 1.15;
 
@@ -23,8 +22,6 @@ export interface Training {
   /** The loss on the test rows. */
   readonly target: number;
   readonly maxSteps: number;
-  /** Called before the host is disposed of. */
-  readonly inspect?: (host: Engine) => void;
 }
 
 export interface Trained {
@@ -36,7 +33,7 @@ export interface Trained {
   readonly dropped: number;
 }
 
-export async function train({ workload, seed, shares, cheat, target, maxSteps, inspect }: Training): Promise<Trained> {
+export async function train({ workload, seed, shares, cheat, target, maxSteps }: Training): Promise<Trained> {
   const host = await engineOf(workload, seed);
   const { bytes: setup, resultBytes } = host.taskSetup();
   const runner = await TaskRunner.create({ setup, base: workload.base, threads: 1, log });
@@ -66,12 +63,11 @@ export async function train({ workload, seed, shares, cheat, target, maxSteps, i
     const { isApplied, refused } = host.closeRound(results);
     for (const [at, worker] of present.entries()) if (refused.some(({ task }) => task === at)) worker.until = round + 1;
     applied += Number(isApplied);
-    if (host.age < Math.min(maxSteps, target > 0 ? last.age * GROWTH : Infinity)) continue;
+    if (host.age < Math.min(maxSteps, last.age * GROWTH)) continue;
     const { loss } = host.evaluate();
     if (loss <= target) steps = last.age + ((host.age - last.age) * (last.loss - target)) / (last.loss - loss);
     last = { age: host.age, loss };
   }
-  inspect?.(host);
   runner.close();
   host.dispose();
   return {

@@ -54,6 +54,9 @@ admissionPolicy:
   # Refuse a spec that uses Secrets which its author may not read; see docs/operations/security.md. Kubernetes 1.29 needs a feature gate for it.
   enabled: true
 
+# Refuse architecture.pretrained.tokenSecretRef of Models, so that tokens go only where the grants of a fleet say. Set it if there is no admission policy.
+refuseTokenSecrets: false
+
 crds:
   # Install and upgrade the CRDs with the chart. They are kept on uninstall, since deleting them would delete all fleets.
   install: true

@@ -13,6 +13,7 @@ spec:
     waitMilliseconds: 500
     workers:
       admit: Invited
+      rollback: {}
       service:
         type: NodePort
   versions:

@@ -323,6 +323,10 @@ export const REASONS = {
   BackupFailed: 'BackupFailed',
   /** backup.url has the backup of another Model, from which this one was not restored. */
   BackupExists: 'BackupExists',
+  /** A Network was deleted, or names another deployment, but still has debts in the one that it uses. */
+  DebtsUnpaid: 'DebtsUnpaid',
+  /** After repeated rollbacks, validators train without workers for a while. */
+  WorkersPaused: 'WorkersPaused',
   /** Validators cannot give tasks to workers, and train without them. */
   CannotHost: 'CannotHost',
   /** Strangers cannot enlist: the terms, an address, the chain or the deposits of the validators are missing. */

@@ -117,7 +117,14 @@ export { hasValidationRows, isPlateau, patienceOf } from './model/validation.ts'
 export * from './model/version-names.ts';
 export { wakeCommand } from './model/wake.ts';
 export { signedSpecWarnings, specWarnings } from './model/warnings.ts';
-export { MAX_WORKERS, type ModelWorkers, type WorkerStatus, type WorkersStatus } from './model/workers.ts';
+export {
+  MAX_ROLLBACKS,
+  MAX_WORKERS,
+  type ModelWorkers,
+  rollbackText,
+  type WorkerStatus,
+  type WorkersStatus,
+} from './model/workers.ts';
 export * from './model-shard.ts';
 export * from './names.ts';
 export * from './network.ts';

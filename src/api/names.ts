@@ -40,6 +40,8 @@ export const ANNOTATIONS = {
   podIsGone: 'murmuration.dev/pod-is-gone',
   /** Set by a user to delete a ValidatorNode without waiting until others hold its chunks. Value: its uid. */
   skipDrain: 'murmuration.dev/skip-drain',
+  /** Set by a user so that a Model does not wait for verdicts on its workers, or a Network for its debts. Value: its uid. */
+  skipWait: 'murmuration.dev/skip-wait',
   /** On a StakeKeyReservation: when the key was revoked (RFC 3339). No validator can use it any more. */
   revoked: 'murmuration.dev/revoked',
   /**
@@ -65,6 +67,12 @@ export const ANNOTATIONS = {
 
 /** Finalizer of ValidatorNodes: they are drained and release their stake key before they are removed. */
 export const FINALIZER = 'murmuration.dev/validator';
+
+/** Finalizer of Models while results of enlisted workers may have to be examined. */
+export const VERDICTS_FINALIZER = 'murmuration.dev/verdicts';
+
+/** Finalizer of Networks while they have `status.debts`. */
+export const DEBTS_FINALIZER = 'murmuration.dev/debts';
 /** Field manager for server-side apply. */
 export const FIELD_MANAGER = 'murmuration';
 /** Network of objects that name none. */

@@ -174,6 +174,21 @@ const networkStatus = z.object({
     .optional()
     .describe('Multiaddrs at which buyers reach the seats of a network of one owner.'),
   chain: ChainStatus.optional().describe('What the operator has read from the chain.'),
+  debts: z
+    .object({
+      awaits: z
+        .array(z.string().max(512))
+        .max(8)
+        .describe('What a deletion or a change of the deployment would wait for.'),
+      chain: z.string().max(65_536).describe('spec.chain as JSON. The operator goes on using it during that wait.'),
+      trainedIn: z
+        .int()
+        .min(0)
+        .optional()
+        .describe('The last period with work for a job, until its statement has arrived.'),
+    })
+    .optional()
+    .describe('Present while leaving the deployment would lose pay or bonds.'),
 });
 
 /** Our part in a network of several owners, and the chain of a network. It has the name of the network. */

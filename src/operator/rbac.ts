@@ -14,6 +14,8 @@ const READ = ['get', 'list', 'watch'] as const;
  */
 export const NAMESPACED_RULES: readonly PolicyRule[] = [
   { apiGroups: ['murmuration.dev'], resources: ['validatorfleets', 'networks'], verbs: [...READ] },
+  // For the finalizer of a Network with debts.
+  { apiGroups: ['murmuration.dev'], resources: ['networks'], verbs: ['patch'] },
   // For the models of an agreement, and of jobs.
   { apiGroups: ['murmuration.dev'], resources: ['models'], verbs: [...READ, 'create', 'patch', 'delete'] },
   {

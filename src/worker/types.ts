@@ -18,7 +18,7 @@ export type WorkerEvent =
   | { readonly kind: 'download'; readonly bytes: number; readonly total: number }
   | { readonly kind: 'loading' }
   | { readonly kind: 'loaded'; readonly weights: number; readonly backend: string }
-  | { readonly kind: 'waiting'; readonly reason: 'full' | 'idle' | 'unable' | 'unfunded' | 'finished' }
+  | { readonly kind: 'waiting'; readonly reason: 'full' | 'idle' | 'unable' | 'unfunded' | 'paused' | 'finished' }
   | { readonly kind: 'task'; readonly outcome: ResultOutcome; readonly rows: number; readonly ms: number }
   /** The worker goes on. */
   | { readonly kind: 'problem' | 'disconnected'; readonly message: string };

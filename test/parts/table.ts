@@ -118,7 +118,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'unit/{worker,validator/workers,operator/workers,network/overlay/workers,ml/learning/rounds}/**/*',
       'unit/market/chain/workers.long',
       'unit/cli/chain/enlisting.long',
-      'scenario/{lending,make-workers,hiring-faults}.long',
+      'scenario/{lending,make-workers,hiring-faults,hiring-end,convicted-worker}.long',
     ],
     sources: [
       'src/worker',

@@ -47,6 +47,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'code',
     'config-maps',
     'privacy',
+    'tokens',
     'jobs',
     'agreements',
     'chain',

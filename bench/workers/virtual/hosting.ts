@@ -48,7 +48,7 @@ export function startHost({ self, workers, prepared, clock, seed }: HostingOptio
     block: async () => undefined,
     throttle: async () => undefined,
     keep: () => undefined,
-    onDropped: () => undefined,
+    onNews: () => undefined,
     secret: seeded(seed),
     clock,
     metrics: workerMetrics(new Registry()),

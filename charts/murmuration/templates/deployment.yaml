@@ -60,6 +60,9 @@ spec:
             {{- with .Values.openshift }}
             - --cluster-user-ids
             {{- end }}
+            {{- with .Values.refuseTokenSecrets }}
+            - --refuse-token-secrets
+            {{- end }}
             {{- with .Values.extraArgs }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

@@ -17,6 +17,10 @@ rules:
   - apiGroups: [murmuration.dev]
     resources: [validatorfleets, networks]
     verbs: [get, list, watch]
+  # For the finalizer of a network with debts.
+  - apiGroups: [murmuration.dev]
+    resources: [networks]
+    verbs: [patch]
   # Created by users, or by the operator for an agreement or a job. It deletes only the models of jobs.
   - apiGroups: [murmuration.dev]
     resources: [models]

@@ -210,6 +210,8 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'learning.audit': agreed('0.3.0', { fields: [] }),
   // It decides only who computes steps. features.ts refuses it in jobs.
   'learning.workers': agreed('0.4.0', { views: [], fields: ['admit', 'max'] }),
+  // The other owners of a joint network replay no forgeries.
+  'learning.workers.rollback': { since: '0.5.0', keepsTrainer: true, fields: ['windowSeconds'] },
   'learning.workers.service': local('0.4.0', { fields: ['type', 'nodePort', 'annotations'] }),
   'learning.workers.address': local('0.4.0'),
   'learning.target': agreed('0.1.0', { fields: ['value'] }),

@@ -58,7 +58,7 @@ const lead = z.object({
   baseline: measured.describe('Its value for the trivial baseline, on the same rows.'),
 });
 
-export const VERSION_ROLES = ['served', 'heldBack', 'best', 'newest', 'earlier'] as const;
+export const VERSION_ROLES = ['served', 'heldBack', 'best', 'newest', 'earlier', 'withdrawn'] as const;
 export type VersionRole = (typeof VERSION_ROLES)[number];
 
 /** An entry of `status.versions`. */
@@ -67,7 +67,9 @@ export const storedVersion = measuredVersion.extend({
     .array(z.enum(VERSION_ROLES))
     .max(VERSION_ROLES.length)
     .optional()
-    .describe('What it is kept for. earlier: it answered before a change of data or spec, or before a rollback.'),
+    .describe(
+      'What it is kept for. earlier: it answered before a change of data or spec, or before a rollback. withdrawn: it may have results of a convicted worker.',
+    ),
   certifiedAt: time.optional().describe('When it was certified.'),
   voters: count.optional().describe('Number of validators that signed its certificate.'),
   data: z

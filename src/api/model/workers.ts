@@ -7,6 +7,9 @@ import { IS_TRAINED } from './data.ts';
 /** Maximum number of workers of all Models of a network, since the size of a charter is limited. */
 export const MAX_WORKERS = 256;
 
+/** So many of the last rollbacks of a Model are recorded. */
+export const MAX_ROLLBACKS = 8;
+
 export const workers = z.object({
   // No default: in a joint network, the local fields alone must not admit workers.
   admit: z
@@ -15,6 +18,16 @@ export const workers = z.object({
       'Who may work. Invited: those with a file of murmur worker invite. Enlisted: also anybody with a deposit, so the weights and training rows become public.',
     ),
   max: integer(1, MAX_WORKERS).default(16).describe('Number of workers that compute at the same time. Others wait.'),
+  rollback: z
+    .object({
+      windowSeconds: integer(60, 2_592_000)
+        .default(21_600)
+        .describe('Training can always go back this far, if the worker was admitted that long ago.'),
+    })
+    .optional()
+    .describe(
+      'If a worker is convicted, training goes back to a version from before its admission. Default: its results stay.',
+    ),
   service: service.optional().describe('Exposes the Service for workers. Default: only the cluster can reach it.'),
   address: address('learning.workers.address', 'fleet.example.org:30404')
     .optional()
@@ -115,6 +128,23 @@ const workerStatus = z.object({
 });
 export type WorkerStatus = z.output<typeof workerStatus>;
 
+const rollbackStatus = z.object({
+  number: count.describe('Counts the rollbacks of the Model, from 1.'),
+  at: z.string().max(64).meta({ format: 'date-time' }).describe('When it happened.'),
+  worker: z.string().max(63).describe('The convicted worker.'),
+  from: count.describe('The number of the newest version at that time.'),
+  to: count.describe('The number of the version that training went back to. 0 stands for the first weights.'),
+  partial: z.boolean().optional().describe('True if a convicted worker was admitted before that version.'),
+});
+export type RollbackStatus = z.output<typeof rollbackStatus>;
+
+/** A rollback in complete sentences. */
+export function rollbackText({ worker, from, to, partial }: RollbackStatus): string {
+  const [source, target] = [from > to ? ` from version ${from}` : '', to === 0 ? 'the first weights' : `version ${to}`];
+  const rest = partial ? ' No older version is kept, so earlier results of a convicted worker may remain.' : '';
+  return `Worker ${worker} was convicted, so training went back${source} to ${target}.${rest}`;
+}
+
 export const workersStatus = z.object({
   host: z.string().max(63).optional().describe('The ValidatorNode to which the Service leads.'),
   addresses: z.array(z.string().max(512)).max(8).describe('Multiaddrs of the Service outside the cluster, if known.'),
@@ -127,6 +157,8 @@ export const workersStatus = z.object({
   rows: count.describe('Training rows in these.'),
   replays: count.describe('Number of tasks that hosts have replayed.'),
   peers: z.array(workerStatus).max(MAX_WORKERS).describe('One entry for each invitation and deposit.'),
+  rollbacks: z.array(rollbackStatus).max(MAX_ROLLBACKS).optional().describe('The last rollbacks, oldest first.'),
+  pausedUntil: count.optional().describe('After repeated rollbacks, validators train alone up to this version.'),
   pay: z
     .object({
       price: tokens.optional().describe('The price of its offer on the chain. Absent while none is open.'),

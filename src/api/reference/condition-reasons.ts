@@ -216,6 +216,8 @@ const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
     reasons: [
       REASONS.Pending,
       REASONS.CannotHost,
+      REASONS.WorkersPaused,
+      REASONS.Deleting,
       REASONS.CannotHire,
       REASONS.CannotPay,
       REASONS.OfferPending,
@@ -286,6 +288,7 @@ const network: Readonly<Record<NetworkConditionType, ConditionReasons>> = {
       REASONS.WaitingForSignatures,
       REASONS.AgreementRefused,
       REASONS.ModelInTheWay,
+      REASONS.DebtsUnpaid,
       REASONS.NotInAgreement,
     ],
   },
@@ -297,6 +300,7 @@ const network: Readonly<Record<NetworkConditionType, ConditionReasons>> = {
     reasons: [
       ...[REASONS.Pending, REASONS.ChainUnreachable, REASONS.ChainBehind, REASONS.WrongDeployment],
       ...[REASONS.SecretInvalid, REASONS.ModelInTheWay, REASONS.NoAgreement, REASONS.NotInAgreement],
+      REASONS.DebtsUnpaid,
       REASONS.ChainUnsupported,
     ],
   },

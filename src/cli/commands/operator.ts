@@ -20,6 +20,7 @@ export interface OperatorFlags extends ClusterFlags {
   readonly image?: string;
   readonly imagePullSecrets?: readonly string[];
   readonly clusterUserIds: boolean;
+  readonly refuseTokenSecrets: boolean;
   readonly debug?: boolean;
 }
 
@@ -49,6 +50,7 @@ export async function operator(flags: OperatorFlags, io: Io): Promise<void> {
       image,
       ...(imagePullSecrets === undefined ? {} : { imagePullSecrets }),
       clusterUserIds,
+      refuseTokenSecrets: flags.refuseTokenSecrets,
       metricsAddress,
       healthAddress,
       log,

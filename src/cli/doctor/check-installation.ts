@@ -25,14 +25,23 @@ export function checkVersion({ version, server }: Facts): readonly Finding[] {
     : [ok(`Kubernetes ${version} answers at ${server}.`)];
 }
 
-/** Warns administrators if the admission policy is missing. The embedded cluster has no roles, so it needs none. */
-export function checkAdmission({ admission, isEmbedded }: Facts): readonly Finding[] {
+/** Warns administrators if neither the admission policy nor the operator guards Secrets. The embedded cluster has no roles, so it needs neither. */
+export function checkAdmission({ admission, operators, isEmbedded }: Facts): readonly Finding[] {
   const isMissing = 'value' in admission ? admission.value.length === 0 : admission.unknown === 'NotServed';
   if (isEmbedded || !isMissing) return [];
+  const pods = 'value' in operators ? operators.value : [];
+  const refuses = ({ spec }: Pod): boolean =>
+    spec?.containers.some(({ args }) => args?.includes('--refuse-token-secrets')) === true;
+  if (pods.length > 0 && pods.every(refuses))
+    return [
+      findingsOf('admission').ok(
+        'The operator sends no Secret that a Model names. Without an admission policy, the authors of fleets and Networks can use all Secrets of their namespace.',
+      ),
+    ];
   return [
     findingsOf('admission').warning(
       'No admission policy was found. Without it, everyone who may write Models or fleets can get at the Secrets of their namespace.',
-      'Install it, on Kubernetes 1.30 or later: docs/operations/security.md, "Secrets in specs".',
+      'Install it, on Kubernetes 1.30 or later, or set the Helm value refuseTokenSecrets: docs/operations/security.md, "Secrets in specs".',
     ),
   ];
 }

@@ -20,6 +20,11 @@ export function addOperator(program: Command, io: Io): void {
       io.env.MURMURATION_IMAGE,
     )
     .option(
+      '--refuse-token-secrets',
+      'send no Secret that a Model names to a hub, but only those that fleets grant',
+      false,
+    )
+    .option(
       '--image-pull-secrets <names>',
       "comma-separated Secrets with registry credentials for validators, each in the validator's namespace",
       readNames,

@@ -1,5 +1,5 @@
 /** Formats the state of fleets as text. Pure. */
-import { headlineOf, isHigherBetter } from '../../api/index.ts';
+import { headlineOf, isHigherBetter, rollbackText } from '../../api/index.ts';
 import { count, duration, measure, part, plural, share } from '../../client/numbers.ts';
 import { cut } from '../../lib/base/index.ts';
 import type { NetworkLine } from '../fleet/network-line.ts';
@@ -77,6 +77,8 @@ function detailsText(model: ModelLine, width: number): readonly string[] {
   if (!Object.keys(metrics).every(isInHeadline)) lines.push(`  training  ${metricsText(metrics, model.classes)}`);
   if (model.alone !== undefined) lines.push(`  alone     ${metricsText(model.alone, model.classes)}`);
   if (model.workers !== undefined) lines.push(`  workers   ${workersText(model.workers)}`);
+  const rollback = model.workers?.rollbacks?.at(-1);
+  if (rollback !== undefined) lines.push(`            ${rollbackText(rollback)}`);
   if (model.privacy !== undefined) {
     const { epsilon, delta, steps, spentEpsilon, spentSteps } = model.privacy;
     const used = `${count(spentSteps)} of ${plural(steps, 'step')}`;

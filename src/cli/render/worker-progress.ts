@@ -11,6 +11,7 @@ const WAITING = {
   full: 'All places for workers are taken. Waiting for one.',
   idle: 'The model is not being trained now. Waiting.',
   unfunded: 'The host cannot pay for a task now, as when the budget of this period is spent. Waiting.',
+  paused: 'Other workers have forged results, so the fleet trains alone for a while. Waiting.',
   unable: 'The host cannot use workers now. Its owner sees why in the condition WorkersReady. Waiting.',
   finished: 'Training has finished. The worker ends unless it resumes within 30 s.',
 } as const;

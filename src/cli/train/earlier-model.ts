@@ -88,7 +88,9 @@ export function learningChanges(
 ): object | undefined {
   const isReplaced = flags.epochs !== undefined && learning.epochs === undefined;
   const changes = withLoraFlags({ learning: isReplaced ? { earlyStopping: null } : undefined }, flags).learning;
-  return flags.workers ? { ...changes, workers: { admit: learning.workers?.admit ?? 'Invited' } } : changes;
+  return flags.workers
+    ? { ...changes, workers: { admit: learning.workers?.admit ?? 'Invited', rollback: {} } }
+    : changes;
 }
 
 /**

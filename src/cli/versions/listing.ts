@@ -35,6 +35,7 @@ const ROLE_LABELS: Readonly<Record<VersionRole, string>> = {
   best: 'best',
   newest: 'newest',
   earlier: 'earlier',
+  withdrawn: 'withdrawn',
 };
 
 export interface TableOptions {

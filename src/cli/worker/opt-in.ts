@@ -46,7 +46,7 @@ export function workersFor(model: Model, flags: OptInFlags, isEmbedded: boolean)
 
 function optIn(model: Model, { enable }: OptInFlags): ModelWorkers {
   const { metadata, spec, status } = model;
-  const wanted = withValue(spec, 'learning.workers', { admit: 'Invited' });
+  const wanted = withValue(spec, 'learning.workers', { admit: 'Invited', rollback: {} });
   // Models of release 0.2.0 have another default.
   const { data, error } = ModelSpec.safeParse(
     withValue(wanted, 'serving.version', spec.serving?.version ?? status?.serving?.defaultVersion),
@@ -80,7 +80,7 @@ function exposed(
   given: string | undefined,
   isEmbedded: boolean,
 ): ModelWorkers {
-  const { admit, max } = present;
+  const { address: _address, ...settings } = present;
   const same = present.service?.type === type ? present : undefined;
   const address = given ?? same?.address;
   const service = { ...same?.service, ...serviceOf(type, address), type };
@@ -94,7 +94,7 @@ function exposed(
       '--expose NodePort needs the address of a node, with a port from 30000 to 32767.',
       'Add --address NODE:30404',
     );
-  return { admit, max, service, ...defined({ address }) };
+  return { ...settings, service, ...defined({ address }) };
 }
 
 /** @throws CommandError */

@@ -1,7 +1,7 @@
 /** Finds the version that was asked for, or the one that answers predictions, and the proof that it is certified. */
 import { dataOf, hasOwnProbe, servingPolicyOf } from '../../api/index.ts';
 import { bestVersionOf, parseBlockCid } from '../../network/chunks/index.ts';
-import { vouchedVersions } from '../../network/membership/index.ts';
+import { isWithdrawn, restoredPointsOf, vouchedVersions } from '../../network/membership/index.ts';
 import type { Certificate } from '../../network/trust/index.ts';
 import { type CommandError, failed, usageError } from '../errors.ts';
 import type { Certified } from './check-certificate.ts';
@@ -51,9 +51,19 @@ export async function chooseVersion(
   const choice = wanted ?? servingPolicyOf(from.model.spec);
   if (choice.kind === 'number') return byNumber(choice.age, from, context);
   if ('cid' in choice) return byCid(choice.cid, from, context);
-  if (wanted === undefined && choice.kind === 'best' && from.model.spec.serving?.gate !== undefined)
-    return approved(from, context);
-  const chosen = choice.kind === 'best' && hasOwnProbe(dataOf(from.model.spec)) ? await findChosen(from) : undefined;
+  const isGated = wanted === undefined && choice.kind === 'best' && from.model.spec.serving?.gate !== undefined;
+  const found = await (isGated ? approved(from, context) : byRole(choice.kind, from, context));
+  if (!isWithdrawn(from.model, found.manifest)) return found;
+  const [restored] = restoredPointsOf(from.model);
+  if (restored?.version !== undefined && !(isGated && restored.isHeld)) return byCid(restored.version, from, context);
+  throw failed(
+    `Version ${found.manifest.age} of model ${from.model.name} is withdrawn, since it may have results of a convicted worker.`,
+    'Try again when the next version is certified.',
+  );
+}
+
+async function byRole(role: 'best' | 'latest', from: AskOptions, context: PullContext): Promise<VerifiedVersion> {
+  const chosen = role === 'best' && hasOwnProbe(dataOf(from.model.spec)) ? await findChosen(from) : undefined;
   if (chosen !== undefined) return byCid(chosen, from, context);
   const answers = await findCertificate(from);
   const newest = await verified(answers, from, context);
@@ -64,7 +74,7 @@ export async function chooseVersion(
       'A fleet that was just created or scaled up certifies its next version soon. Try again in a minute.',
     );
   }
-  const best = choice.kind === 'best' ? earlierBest(newest) : undefined;
+  const best = role === 'best' ? earlierBest(newest) : undefined;
   if (best === undefined) return newest;
   const own = await findCertificate(from, best.version);
   return (await verified(own, from, context)) ?? throughLink(best, newest, own, from, context);

@@ -192,6 +192,8 @@ export class ServedModel {
     const { store } = this.#options;
     const policy = servingPolicyOf(model.spec);
     const isStored = (cid: string): boolean => store.list(model.uid).some((one) => one.cid === cid);
+    if (policy.kind === 'best' && model.rollback !== undefined)
+      this.#served.withdraw((version) => store.isWithdrawn?.(model.uid, version) === true);
     this.#served.follow(policy.kind, store.served(model), isStored);
     const pin = policy.kind === 'pinned' ? policy.cid : undefined;
     const base = pin === undefined ? undefined : this.#weights.named?.({ cid: pin });

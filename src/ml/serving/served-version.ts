@@ -48,6 +48,12 @@ export class ServedVersion {
     this.#takeNextIfLoaded();
   }
 
+  /** Stops a version from answering at once, without waiting for the next one to be loaded. */
+  withdraw(isWithdrawn: (version: VersionId) => boolean): void {
+    if (this.#current !== undefined && isWithdrawn(this.#current)) this.#current = undefined;
+    if (this.#next !== undefined && isWithdrawn(this.#next)) this.#next = undefined;
+  }
+
   /** Makes the served version prove again that it can be loaded. */
   forget(): void {
     this.#current = undefined;

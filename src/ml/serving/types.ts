@@ -24,6 +24,8 @@ export interface VersionStore {
   served(model: CharterModel): VersionId | undefined;
   /** Whether the model has had a version, even one that is lost; undefined while a validator that has just started cannot know. */
   hasHadVersion(model: CharterModel): boolean | undefined;
+  /** Whether a version may have results of a convicted worker. */
+  isWithdrawn?(uid: string, version: VersionId): boolean;
   /** Fetches missing chunks from neighbours. */
   read(
     cid: string,

@@ -79,6 +79,8 @@ const provenanceShape = {
   heldOut: z.record(z.string(), z.unknown()).optional(),
   /** With `learning.epochs`: an EpochsStart of the module `api`. Absent if they count from the first step, and up to release 0.4.0. */
   epochsFrom: z.object({ age: count, rows: count }).readonly().optional(),
+  /** How often training had gone back behind convicted workers. Absent: never. */
+  rollbacks: count.optional(),
   /** A frozen model that the tensors are added to. */
   base: cidSchema.optional(),
   /** Loss on the validation rows. Present if this version is the best so far. */

@@ -104,7 +104,12 @@ export interface ChainCharter {
   /** The last contracts that `spec.chain.workers` has named, oldest first. Deposits stay in them when the spec changes. */
   readonly workerContracts?: readonly Hex[];
   readonly accused?: readonly AccusedDeposit[];
+  /** For the operator: the jobs that have not begun to train in time. Absent if there are none. */
+  readonly stuck?: readonly number[];
 }
+
+/** Older ones are forgotten, and so tried again. */
+export const MAX_STUCK_JOBS = 2048;
 
 /** The job that a model is trained for. */
 export const jobOf = (charter: { readonly chain?: ChainCharter }, uid: string): CharterJob | undefined =>
@@ -178,6 +183,7 @@ export const chainCharterSchema: z.ZodType<ChainCharter> = z.object({
   hosts: z.array(z.string().max(260)).max(64).readonly(),
   maxWeights: count.exactOptional(),
   workerContracts: z.array(chainAddressText).max(MAX_WORKER_CONTRACTS).readonly().exactOptional(),
+  stuck: z.array(count).max(MAX_STUCK_JOBS).readonly().exactOptional(),
   accused: z
     .array(z.object({ key: chainAddressText, isAtStake: z.boolean() }))
     .max(MAX_ACCUSED)

@@ -22,6 +22,7 @@ import {
   type Member,
   type UnreadableModel,
 } from './charter.ts';
+import { rollbackLedger } from './rollbacks.ts';
 import {
   addressText,
   cidText,
@@ -160,6 +161,7 @@ export const modelsSchema = z
       factorsFrom: count.exactOptional(),
       workers: z.array(worker).max(MAX_WORKERS).readonly().exactOptional(),
       workersHost: z.string().max(253).exactOptional(),
+      rollback: rollbackLedger.exactOptional(),
       privacy: z
         .object({
           terms: z.string().max(128),

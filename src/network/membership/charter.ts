@@ -10,6 +10,7 @@ import {
   trains,
 } from '../../api/index.ts';
 import type { ChainCharter } from './chain-charter.ts';
+import type { RollbackLedger } from './rollbacks.ts';
 import type { VotingEntry } from './voting.ts';
 
 /**
@@ -119,6 +120,8 @@ export interface CharterModel {
   readonly workers?: readonly CharterWorker[];
   /** The name of the only validator that admits them. Absent: all do. */
   readonly workersHost?: string;
+  /** Present with `learning.workers.rollback`, and for good after the first rollback. */
+  readonly rollback?: RollbackLedger;
 }
 
 /** A version of a model's history. */
@@ -171,9 +174,11 @@ export const isVouchedFor = (
   model: CharterModel,
 ): boolean => vouchedVersions(model).some((one) => one.version === version && one.age === age);
 
-/** The versions that the charter names as certified: the newest, the approved one, and the earlier ones. */
-export const vouchedVersions = ({ certified, history }: CharterModel): readonly CharteredVersion[] =>
-  [certified, history?.approved, ...(history?.earlier ?? [])].filter((version) => version !== undefined);
+/** The versions that the charter names as certified: the newest, the approved one, the earlier ones, and the restore points. */
+export function vouchedVersions({ certified, history, rollback }: CharterModel): readonly CharteredVersion[] {
+  const points = rollback?.points.flatMap(({ version, age }) => (version === undefined ? [] : { version, age })) ?? [];
+  return [certified, history?.approved, ...(history?.earlier ?? []), ...points].filter((one) => one !== undefined);
+}
 
 /** A model that has data. Others are pretrained models that are only stored and served. */
 export type TrainingModel = CharterModel & { readonly spec: TrainingSpec };

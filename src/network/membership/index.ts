@@ -13,6 +13,7 @@ export * from './identity.ts';
 export * from './identity-rotation.ts';
 export * from './mounted-terms.ts';
 export * from './renewal.ts';
+export * from './rollbacks.ts';
 export * from './schemas.ts';
 export * from './signed-charter.ts';
 export * from './voting.ts';

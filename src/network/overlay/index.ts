@@ -33,8 +33,10 @@ export {
 } from './workers/protocol.ts';
 export {
   type ForgeryReport,
+  MAX_CONFIRMED,
   MAX_REPORTED_FORGERIES,
   MAX_REPORTED_WORKERS,
   peerIdSuffix,
+  type VerdictsReport,
   type WorkersReport,
 } from './workers/report.ts';

@@ -26,6 +26,7 @@ export interface ChainCharterWorld {
   readonly nodes: readonly ValidatorNode[];
   /** Undefined: those of the recorded charter stay. */
   readonly work?: readonly CharterJob[] | undefined;
+  readonly stuck?: readonly number[] | undefined;
 }
 
 /** Adds the facts of the chain to a charter. With one owner, deposits also give the weights. */
@@ -44,7 +45,8 @@ export function chainCharterOf(world: ChainCharterWorld): ChainCharter | undefin
   const { live, recorded, policy, accused = recorded?.accused ?? [] } = world.use;
   const facts = live === undefined ? recorded : factsOf(live);
   if (facts === undefined || policy === undefined) return recorded;
-  const { withdrawal: _, accused: _before, ...rest } = facts;
+  const { withdrawal: _, accused: _before, stuck: _stuck, ...rest } = facts;
+  const { stuck = recorded?.stuck ?? [] } = world;
   const workerContracts = (recorded?.workerContracts ?? [])
     .filter((contract) => contract !== policy.workerContract)
     .concat(policy.workerContract ?? [])
@@ -54,6 +56,7 @@ export function chainCharterOf(world: ChainCharterWorld): ChainCharter | undefin
     ...(policy.withdrawal && { withdrawal: policy.withdrawal }),
     ...(workerContracts.length > 0 && { workerContracts }),
     ...(accused.length > 0 && { accused }),
+    ...(stuck.length > 0 && { stuck }),
     keys: withWanted(facts.keys, world),
     work: world.work ?? recorded?.work ?? [],
     hosts: policy.accepts?.hosts ?? [],

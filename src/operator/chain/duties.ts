@@ -42,6 +42,7 @@ export function dutiesOf(stores: Stores, deps: ChainDependencies, key: ObjectKey
   );
   const forgers = new Forgers();
   let reserved = 0n;
+  let owesWorkers: boolean | undefined;
   const callsForJobs = (context: CallContext, tokens: bigint): readonly Call[] => {
     const { view, ours, account: address, validators, now } = context;
     const { matches = [], work = [] } = readJobs(stores, key, context, now) ?? {};
@@ -52,6 +53,7 @@ export function dutiesOf(stores: Stores, deps: ChainDependencies, key: ObjectKey
   const callsOf = async (context: CallContext, held: readonly HeldStatement[]): Promise<readonly Call[]> => {
     const features = await Promise.all(deps.chains.callers.map((calls) => calls(key, context, context.spec)));
     reserved = features.reduce((sum, feature) => sum + feature.reserved, 0n);
+    owesWorkers = features.some(({ isOwing }) => isOwing);
     const bonding = await bondingCalls({
       ...context,
       reserved,
@@ -91,6 +93,7 @@ export function dutiesOf(stores: Stores, deps: ChainDependencies, key: ObjectKey
       return [...new Set([...admittedKeys(nodes(), terms).keys(), ...recorded])].sort();
     },
     jobs: async () => (await read())?.use?.recorded?.work.flatMap(({ id, isClosed }) => (isClosed ? [] : [id])) ?? [],
+    stuckJobs: async () => (await read())?.use?.recorded?.stuck,
     ours: (view) => {
       const spec = specOf();
       return spec === undefined ? new Set() : ourKeys(view, spec, nodes());
@@ -105,6 +108,7 @@ export function dutiesOf(stores: Stores, deps: ChainDependencies, key: ObjectKey
       return callsOf(context, await statements.refresh(context));
     },
     reserved: () => reserved,
+    owesWorkers: () => owesWorkers,
     accused: () => forgers.accused,
   };
 }

@@ -47,6 +47,8 @@ export interface Followed {
   readonly earnings: Earnings;
   readonly bonds?: BondRecord | undefined;
   readonly accused?: readonly AccusedDeposit[] | undefined;
+  /** Whether workers have pay to get, or can earn some. Undefined until the first round of sending. */
+  readonly owesWorkers?: boolean | undefined;
 }
 
 /** One round of sending. */
@@ -67,6 +69,8 @@ export interface Duties {
   keys(): Promise<readonly Address[]>;
   /** The accepted jobs, which spam must not push out of a view. */
   jobs(): Promise<readonly number[]>;
+  /** The jobs that cannot be loaded, which must push no other out of a view. */
+  stuckJobs?(): Promise<readonly number[] | undefined>;
   /** The keys whose pay is ours. */
   ours(view: ChainView): ReadonlySet<Address>;
   calls(round: Round): Promise<readonly Call[]>;
@@ -74,6 +78,7 @@ export interface Duties {
   reserved?(): bigint;
   /** The deposits of workers that the last round has found accused. */
   accused?(): Followed['accused'];
+  owesWorkers?(): Followed['owesWorkers'];
 }
 
 export interface FollowerTools {
@@ -171,7 +176,8 @@ export class ChainFollower {
     const before = this.#state.bonds ?? this.#savedBonds ?? NO_BONDS;
     const jobs = [...new Set([...(await duties.jobs()), ...before.jobs])];
     const accounts = this.#sending === undefined ? [] : [this.#sending.sender.address];
-    const view = await chain.view({ keys: await duties.keys(), jobs, accounts, signal });
+    const lastJobs = await duties.stuckJobs?.();
+    const view = await chain.view({ keys: await duties.keys(), jobs, lastJobs, accounts, signal });
     const last = this.#state.view?.block.number ?? 0;
     if (view.block.number < last)
       throw new ChainError('Behind', `the endpoint has finalized block ${view.block.number}, but ${last} was final`);
@@ -224,7 +230,7 @@ export class ChainFollower {
     const tokens = spareTokens(token, duties.reserved?.());
     this.#set({ gas: { address, balance, tokens } });
     const wanted = await duties.calls({ chain, view, account: address, outcomes: this.#outcomes, signal, log });
-    this.#set({ accused: duties.accused?.() });
+    this.#set({ accused: duties.accused?.(), owesWorkers: duties.owesWorkers?.() });
     // Few transactions can be pending, and a late answer costs a bond.
     const calls = wanted
       .filter((call) => call.do !== 'hold' || this.#state.unsupported === undefined)

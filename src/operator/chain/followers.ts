@@ -15,6 +15,8 @@ export interface FeatureCalls {
   readonly calls: readonly Call[];
   /** Tokens of the gas account that bonds must leave there. */
   readonly reserved: bigint;
+  /** Whether somebody would lose pay if the operator left the deployment now. */
+  readonly isOwing?: boolean;
 }
 
 interface Running {

@@ -38,5 +38,15 @@ export async function observeChain(
   const certified = validators.flatMap(({ report }) => report.statement?.period ?? []);
   const payRules = ours && reportedRules(validators, ours);
   const awaited = { trainingSince: training.map((time) => Date.parse(time)), certified };
-  return { network, use, followed, ours: ours ?? new Set(), jobs, payRules, awaited, now: deps.now() };
+  return {
+    network,
+    use,
+    isFollowed: isFollowed(network.spec, terms),
+    followed,
+    ours: ours ?? new Set(),
+    jobs,
+    payRules,
+    awaited,
+    now: deps.now(),
+  };
 }

@@ -7,6 +7,7 @@ import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import { timeText } from '../reconcile/time-text.ts';
 import { type BondWorld, bondStatus, bondsCondition } from './bond-status.ts';
 import { earnedBy } from './earnings.ts';
+import type { Problem } from './problem.ts';
 import type { ChainUse } from './use.ts';
 
 const { ChainConnected, GasAvailable, StatementsSettled } = NETWORK_CONDITIONS;
@@ -23,6 +24,8 @@ const NOT_READ = 'The chain has not been read yet.';
 /** What the status of a Network's chain depends on. */
 export interface ChainWorld extends BondWorld {
   readonly use: ChainUse;
+  /** False if the agreement names another deployment than the spec, or none. */
+  readonly isFollowed?: boolean;
   readonly jobs: readonly JobStatus[];
   /** The version that our validators report. */
   readonly payRules?: number | undefined;
@@ -41,8 +44,8 @@ export interface ChainFindings {
   readonly conditions: readonly DesiredCondition[];
 }
 
-/** `status.chain` and its conditions. The last figures stay while the chain cannot be read. */
-export function chainFindings(world: ChainWorld): ChainFindings {
+/** `status.chain` and its conditions. The last figures stay while the chain cannot be read. @param leaving see whyNotLeft */
+export function chainFindings(world: ChainWorld, leaving?: Problem): ChainFindings {
   const { network, use } = world;
   if (network.spec.chain === undefined) {
     const { refusal } = use;
@@ -56,7 +59,12 @@ export function chainFindings(world: ChainWorld): ChainFindings {
   const payRules = world.payRules ?? (last?.network === use.live?.view.network ? last?.payRules : undefined);
   return {
     status: use.live === undefined ? kept : statusOf(use.live.view, { ...world, payRules }),
-    conditions: [connectedCondition(world), gasCondition(world), settledCondition(world), bondsCondition(world)],
+    conditions: [
+      whileLeaving(connectedCondition(world), leaving),
+      gasCondition(world),
+      settledCondition(world),
+      bondsCondition(world),
+    ],
   };
 }
 
@@ -108,6 +116,16 @@ function connectedCondition({ network, use, followed, now }: ChainWorld): Desire
     ChainConnected,
     REASONS.ChainBehind,
     `The last finalized block is from ${timeText(view.block.time * 1000)}. Check whether the chain finalizes blocks, or use another endpoint.`,
+  );
+}
+
+function whileLeaving(connected: DesiredCondition, leaving: Problem | undefined): DesiredCondition {
+  if (leaving === undefined) return connected;
+  const isFailing = connected.status === 'False' && connected.reason !== leaving.reason;
+  return falseCondition(
+    ChainConnected,
+    leaving.reason,
+    `${isFailing ? `${connected.message} ` : ''}${leaving.message}`,
   );
 }
 

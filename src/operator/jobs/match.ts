@@ -33,7 +33,7 @@ export interface MatchOptions {
   readonly newerSpecOf?: (job: ChainJob) => ModelSpec | undefined;
   /** Jobs that have a Model here. It is kept even if the job has lost its place, since its work can still be paid. */
   readonly present?: ReadonlySet<number>;
-  /** Those of them that have not begun to train for a long time. They leave their place to others. */
+  /** Jobs that have not begun to train for a long time. They leave their place to others. */
   readonly stuck?: ReadonlySet<number>;
 }
 
@@ -138,6 +138,11 @@ function phaseOf(
     return { phase, message: `Its price is below ${least}. It rises in each period without work.` };
   }
   if (hasPlace) return { phase: 'Training' };
+  if (options.stuck?.has(job.id) === true)
+    return {
+      phase,
+      message: 'It has not begun to train in time, and is tried again later. Check that its files can be downloaded.',
+    };
   const rule = doPlacesExpire(options)
     ? `It offers ${formatAmount(offerOf(job), view.token.decimals)} tokens in a period.`
     : 'To let better offers displace jobs, upgrade all owners and run murmur network propose --min-pay.';

@@ -6,6 +6,9 @@ import type { CharterPart } from '../network/part.ts';
 import { jobIdOf } from './models.ts';
 import type { JobsPlan } from './plan.ts';
 
+/** No event marks the moment at which a job is stuck. */
+const UNTRAINED_POLL_MS = 30_000;
+
 const isJob = (model: Model): boolean => jobIdOf(model) !== undefined;
 
 /** Puts the Models of planned jobs into a charter, where they never push out another. @param plan undefined without a chain */
@@ -17,6 +20,7 @@ export function jobsPart(plan: JobsPlan | undefined): CharterPart {
     comesLast: isJob,
     content: (content) => ({ ...content, models: [...content.models, ...awaited] }),
     actions,
+    ...(models.some(({ status }) => !status?.updates) && { requeueAfterMs: UNTRAINED_POLL_MS }),
   };
 }
 

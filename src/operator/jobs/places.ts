@@ -8,8 +8,10 @@ import { hasMinPrice, offerOf } from './policy.ts';
  * trial. Places are kept by what jobs have paid.
  */
 
-/** So many stuck jobs leave their place to others. With more, their Models could fill the volumes. */
+/** So many stuck jobs keep trying at a time. With more, their Models could fill the volumes. */
 export const MAX_SPARE_MODELS = 8;
+/** If more are stuck, they take turns of this length. */
+const SPARE_TURN_SECONDS = 3600;
 /** A job should begin to train within this time. */
 export const STUCK_SECONDS = 600;
 /** A statement lists each key's pay for each job. About 2,000 entries fit into a transaction, and jobs that have just ended need room too. */
@@ -71,11 +73,27 @@ const orderOf = ({ rules }: ChainView, HighestPrice: Rank): Rank =>
 export function expiringPlaces(jobs: readonly ChainJob[], options: PlacesOptions): readonly ChainJob[] {
   const { view, accepts } = options;
   const commitment: Rank = (job) => commitmentOf(job, view);
-  const queue = ranked(candidatesOf(jobs, options), (job) => paidRate(job, view), commitment, orderOf(view, offerOf));
+  const merits: readonly Rank[] = [(job) => paidRate(job, view), commitment];
+  const queue = ranked(candidatesOf(jobs, options), ...merits, orderOf(view, offerOf));
   const count = placeCount(view, accepts);
   // Owners can differ in what is stuck, so the trial does not depend on it.
-  return [...firstOf(queue, options), ...trialOf(queue.slice(0, count), queue.slice(count), options)];
+  const trial = trialOf(queue.slice(0, count), queue.slice(count), options);
+  const { stuck = [], others = [] } = Object.groupBy(queue, (job) => (isStuck(job, options) ? 'stuck' : 'others'));
+  if (stuck.length <= MAX_SPARE_MODELS) return [...firstOf(queue, options), ...trial];
+  // Offers have proved worthless, so new jobs go by their age. Then none waits for jobs that came after it.
+  const placed = ranked(others, ...merits).slice(0, count);
+  // All owners draw the same ones, since a job is trained only while two have loaded it.
+  const turn = Math.floor(view.block.time / SPARE_TURN_SECONDS);
+  const trying = ranked(stuck, (job) => lotOf(job, turn, view)).slice(0, MAX_SPARE_MODELS);
+  return [...placed, ...trying, ...trial];
 }
+
+/** One owner must not be able to block a place with a bond for a job that cannot be trained. */
+const isStuck = (job: ChainJob, { stuck, view }: PlacesOptions): boolean =>
+  stuck?.has(job.id) === true && commitmentOf(job, view) !== 2;
+
+const lotOf = ({ id }: ChainJob, turn: number, { network }: ChainView): bigint =>
+  createHash('sha256').update(`${network} ${turn} ${id}`).digest().readBigUInt64BE();
 
 /** The places as release 0.3.0 gives them: a job keeps its place until it ends. */
 export function lastingPlaces(jobs: readonly ChainJob[], options: PlacesOptions): readonly ChainJob[] {
@@ -88,13 +106,12 @@ export function lastingPlaces(jobs: readonly ChainJob[], options: PlacesOptions)
 const candidatesOf = (jobs: readonly ChainJob[], { view, accepts }: PlacesOptions): readonly ChainJob[] =>
   jobs.filter((job) => commitmentOf(job, view) > 0 || hasMinPrice(job, accepts, view.token));
 
-function* firstOf(queue: readonly ChainJob[], { view, accepts, stuck }: PlacesOptions): Iterable<ChainJob> {
-  let [free, spare] = [placeCount(view, accepts), MAX_SPARE_MODELS];
+function* firstOf(queue: readonly ChainJob[], options: PlacesOptions): Iterable<ChainJob> {
+  let [free, spare] = [placeCount(options.view, options.accepts), MAX_SPARE_MODELS];
   for (const job of queue) {
     if (free <= 0) return;
     yield job;
-    // One owner must not be able to block a place with a bond for a job that cannot be trained.
-    if (stuck?.has(job.id) !== true || commitmentOf(job, view) === 2 || spare-- <= 0) free--;
+    if (!isStuck(job, options) || spare-- <= 0) free--;
   }
 }
 
@@ -112,9 +129,6 @@ function trialOf(placed: readonly ChainJob[], waiting: readonly ChainJob[], opti
   const periods = Math.ceil(Math.max(STUCK_SECONDS / view.periodSeconds, paidKeys(view) / KEYS_PER_TRIAL_PERIOD));
   const turn = Math.floor(view.period / periods);
   // Chances grow with the bid, so that many small jobs count no more than one large one.
-  const priority: Rank = (job) => {
-    const lot = createHash('sha256').update(`${view.network} ${turn} ${job.id}`).digest().readBigUInt64BE();
-    return (bidOf(job) << 64n) / (lot + 1n);
-  };
+  const priority: Rank = (job) => (bidOf(job) << 64n) / (lotOf(job, turn, view) + 1n);
   return ranked(contenders, priority).slice(0, 1);
 }

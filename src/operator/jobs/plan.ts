@@ -1,7 +1,7 @@
 import { type Accepts, modelUid, readSpec } from '../../api/index.ts';
 import type { Existing } from '../../lib/kube/index.ts';
 import type { Address, ChainView } from '../../market/chain/index.ts';
-import type { Charter, CharterJob, CharterModel } from '../../network/membership/index.ts';
+import { type Charter, type CharterJob, type CharterModel, MAX_STUCK_JOBS } from '../../network/membership/index.ts';
 import type { Model } from '../kinds.ts';
 import type { Action } from '../reconcile/action.ts';
 import { charterJobs } from './charter-jobs.ts';
@@ -29,6 +29,8 @@ export interface JobsPlan {
   readonly matches: readonly Match[];
   /** `Charter.chain.work`. */
   readonly work: readonly CharterJob[];
+  /** `Charter.chain.stuck`. */
+  readonly stuck: readonly number[];
   /** The Models for the charter, with the specs of their jobs whatever the objects say. */
   readonly models: readonly Model[];
   /** In a joint network: models whose Model was deleted. They stay as they were until it is created again, so that their versions are kept. */
@@ -55,8 +57,8 @@ export function planJobs(world: JobsWorld): JobsPlan {
     const spec = recordedSpec(before.find((job) => job.id === id)?.model);
     return readSpec(spec).problem === undefined ? undefined : spec;
   };
-  const matched =
-    view === undefined ? [] : matchJobs({ ...world, view, isJoint, newerSpecOf, ...progressOf(world, scope) });
+  const progress = progressOf(world, scope, recorded?.chain?.network === name ? recorded.chain.stuck : []);
+  const matched = view === undefined ? [] : matchJobs({ ...world, view, isJoint, newerSpecOf, ...progress });
   const listed = view === undefined ? before : charterJobs(matched, { view, accepts, uidOf, recorded: before });
   const byId = new Map(matched.map((match) => [match.job.id, match]));
   const wantedBy = ({ id, model: uid }: CharterJob): JobModel | undefined => {
@@ -87,6 +89,10 @@ export function planJobs(world: JobsWorld): JobsPlan {
   return {
     matches: matches.map((match) => (match.model && isTaken(match.model) ? blocked(match) : match)),
     work,
+    stuck: [...progress.stuck]
+      .filter((id) => byId.get(id)?.phase !== 'Ended')
+      .sort((a, b) => a - b)
+      .slice(-MAX_STUCK_JOBS),
     models: present,
     awaited: (network.quorum !== undefined && recorded?.models.filter(isAwaited)) || [],
     actions: view === undefined ? [] : planJobModels(wanted, network, models, isTaken),
@@ -105,14 +111,20 @@ function recordedScope({ recorded, models }: JobsWorld): string {
   return isUsed ? scope : network;
 }
 
-function progressOf({ models, nowSeconds }: JobsWorld, scope: string): Record<'present' | 'stuck', Set<number>> {
-  const [present, stuck] = [new Set<number>(), new Set<number>()];
+/** @param recorded the jobs that were stuck. They stay so without a Model, and with a new one, until that is trained */
+function progressOf(
+  { models, nowSeconds }: JobsWorld,
+  scope: string,
+  recorded: readonly number[] = [],
+): Record<'present' | 'stuck', Set<number>> {
+  const [present, stuck] = [new Set<number>(), new Set(recorded)];
   for (const model of models) {
     const id = jobIdOf(model);
     if (id === undefined || !isModelOf(model, { name: jobModelName(id), uid: jobUid(id, scope) })) continue;
     present.add(id);
     const age = nowSeconds - Date.parse(model.metadata.creationTimestamp ?? '') / 1000;
-    if (age > STUCK_SECONDS && (model.status?.updates ?? 0) === 0) stuck.add(id);
+    if ((model.status?.updates ?? 0) > 0) stuck.delete(id);
+    else if (age > STUCK_SECONDS) stuck.add(id);
   }
   return { present, stuck };
 }

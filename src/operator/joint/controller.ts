@@ -1,4 +1,4 @@
-import { isJointNetwork, LABELS, NETWORK_CONDITIONS, type NetworkStatus } from '../../api/index.ts';
+import { DEBTS_FINALIZER, isJointNetwork, LABELS, NETWORK_CONDITIONS, type NetworkStatus } from '../../api/index.ts';
 import {
   ConfigMap,
   Controller,
@@ -15,11 +15,13 @@ import {
 import { exchangeAgreements } from '../../network/joint/index.ts';
 import { isSeat } from '../../network/membership/index.ts';
 import { watchedAgreements } from '../agreements/record.ts';
+import { debtsOf, whyNotLeft } from '../chain/debts.ts';
 import type { ChainDependencies } from '../chain/followers.ts';
 import { observeChain } from '../chain/observe.ts';
 import { chainFindings } from '../chain/status.ts';
 import { Model, Network, ValidatorNode } from '../kinds.ts';
-import type { Action } from '../reconcile/action.ts';
+import { chainBeingLeft, networkInUse } from '../objects/network-in-use.ts';
+import { type Action, finalizerChange } from '../reconcile/action.ts';
 import { allBut, conditionEvents } from '../reconcile/condition-events.ts';
 import { perform } from '../reconcile/perform.ts';
 import { requeueAfter } from '../reconcile/requeue.ts';
@@ -54,8 +56,8 @@ interface JointDependencies extends ChainDependencies {
 /** Reconciles Networks: their chains, their cards, their records of agreements, the Models of the agreement and the Services of seats. */
 export function jointController(deps: ChainDependencies): Controller<Network> {
   const writer = new StatusWriter<Network, NetworkStatus>(
-    ({ card, agreement, pending, connected, owners, endpoints, chain }) => [
-      ...[card, agreement, pending, connected, endpoints],
+    ({ card, agreement, pending, connected, owners, endpoints, chain, debts }) => [
+      ...[card, agreement, pending, connected, endpoints, debts],
       chain && { ...chain, block: 0, gasAccount: chain.gasAccount?.address },
       owners?.map(({ name, connected: seats, blocked }) => [name, seats, blocked]),
     ],
@@ -103,10 +105,10 @@ const exposedSeat = (pod: Pod): readonly string[] =>
 async function reconcileJoint(context: ReconcileContext, deps: JointDependencies): Promise<ReconcileResult> {
   const { stores, key, events } = context;
   const { writer, series, mailboxes } = deps;
-  const network = stores.of(Network).get(key);
+  const stored = stores.of(Network).get(key);
   if (
-    network === undefined ||
-    network.metadata.deletionTimestamp !== undefined ||
+    stored === undefined ||
+    (stored.metadata.deletionTimestamp !== undefined && chainBeingLeft(stored) === undefined) ||
     lookup.isTerminating(stores, key.namespace)
   ) {
     mailboxes.delete(keyText(key));
@@ -117,17 +119,31 @@ async function reconcileJoint(context: ReconcileContext, deps: JointDependencies
       context,
       exposed.flatMap((pod) => labelled(pod, false)),
     );
+    if (stored !== undefined) await perform(context, finalizerChange(Network, stored, DEBTS_FINALIZER, false));
     return {};
   }
   const authority = deps.authority.current;
   if (authority === undefined) return { requeueAfterMs: POLL_MS };
-  const chain = chainFindings(await observeChain(context, deps, network, authority));
+  const guarding = finalizerChange(Network, stored, DEBTS_FINALIZER, stored.status?.debts !== undefined);
+  const unguarded = await perform(context, guarding);
+  if (guarding.length > unguarded.length) return { requeueAfterMs: THROTTLE_MS };
+  const network = networkInUse(stored);
+  const onChain = await observeChain(context, deps, network, authority);
+  const debts = debtsOf(onChain);
+  const chain = chainFindings(onChain, whyNotLeft(stored, debts));
+  const write = async (status: NetworkStatus): Promise<ReconcileResult> => {
+    const afterMs = await writer.write(context, stored, { ...status, ...(debts && { debts }) }, deps.now());
+    // The finalizer follows the status, which wakes nothing.
+    return requeueAfter(
+      afterMs,
+      (debts === undefined) === (stored.status?.debts === undefined) ? POLL_MS : THROTTLE_MS,
+    );
+  };
   if (!isJointNetwork(network)) {
     const world = await observeSeats(context, deps, network);
-    const status = oneOwnerStatus(world, chain, await perform(context, planSeats(world)));
-    const afterMs = await writer.write(context, network, status, deps.now());
+    const status = oneOwnerStatus(world, chain, [...(await perform(context, planSeats(world))), ...unguarded]);
     series.observeJoint(network, status, []);
-    return requeueAfter(afterMs, POLL_MS);
+    return write(status);
   }
   const seen = await observe(context, deps, network, authority);
   const {
@@ -140,13 +156,12 @@ async function reconcileJoint(context: ReconcileContext, deps: JointDependencies
     const note = `Model ${action.key.name} has the spec of the agreement again. Only its local fields can be edited.`;
     events.record(network, { type: 'Normal', reason: 'ModelUpdated', action: 'Apply', note });
   };
-  const refused = [...unrecorded, ...(await perform(context, planJoint(world), { onDone }))];
+  const refused = [...unrecorded, ...(await perform(context, planJoint(world), { onDone })), ...unguarded];
   const agreement = agreementOf(world);
   const owners = agreement === undefined ? [] : ownersOf(world, agreement);
   const status = jointStatus(world, { approvals, owners, refused, chain });
-  const afterMs = await writer.write(context, network, status, deps.now());
   series.observeJoint(network, status, owners);
-  return requeueAfter(afterMs, POLL_MS);
+  return write(status);
 }
 
 function mailOf({ key, log }: ReconcileContext, deps: JointDependencies, { metadata }: Network): Mail {

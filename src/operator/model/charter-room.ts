@@ -1,5 +1,5 @@
 /** Which Models fit into a charter. A charter is signed as a whole, so each is encoded, decoded and measured alone before. Pure. */
-import { pinOf } from '../../api/index.ts';
+import { pinOf, VERDICTS_FINALIZER } from '../../api/index.ts';
 import { roundTrip } from '../../lib/codec/index.ts';
 import { type CharterModel, MAX_CHARTER_MODELS, MAX_MODEL_LABELS } from '../../network/membership/index.ts';
 import type { Model } from '../kinds.ts';
@@ -32,7 +32,9 @@ export function fittingModels(models: readonly Model[], rules: readonly RoomRule
     `${rules.some((rule) => rule.comesLast?.(model)) ? 1 : 0} ${model.metadata.creationTimestamp ?? ''} ${model.metadata.name}`;
   let left = MAX_MODELS_BYTES;
   return models
-    .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+    .filter(
+      ({ metadata }) => metadata.deletionTimestamp === undefined || metadata.finalizers?.includes(VERDICTS_FINALIZER),
+    )
     .toSorted((a, b) => (rankOf(a) < rankOf(b) ? -1 : 1))
     .filter((model) => {
       const bytes = charterBytesOf(model);

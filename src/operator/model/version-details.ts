@@ -27,7 +27,7 @@ export const listedIn = ({ versions }: ModelReport, cid: string): StoredVersionR
 const withRoleIn = ({ best, pinned }: ModelReport, cid: string): ModelReport['best'] =>
   [best, pinned].find((one) => one?.cid === cid);
 
-/** The entry of a version, without its roles. What is recorded stays, since validators that joined later do not know it. */
+/** The entry of a version, without the roles that can change. What is recorded stays, since validators that joined later do not know it. */
 export function describeVersion(
   { cid, age, updates }: VersionIdentity,
   recorded: Partial<StoredVersionStatus>,
@@ -67,7 +67,9 @@ export function describeVersion(
   const digest = recorded.data?.digest ?? agreed(({ data }) => data?.digest);
   const name = recorded.data?.name ?? agreed(({ data }) => data?.name);
   const [at, voters] = [timeOf('at'), middle((version) => version.voters)];
+  const isWithdrawn = recorded.roles?.includes('withdrawn') || agreed((version) => version.isWithdrawn);
   return {
+    ...(isWithdrawn && { roles: ['withdrawn' as const] }),
     ...{ cid, short: shortCid(cid), age, updates },
     ...defined({
       certifiedAt: recorded.certifiedAt ?? (at === undefined ? undefined : timeText(at)),
@@ -75,7 +77,7 @@ export function describeVersion(
       data: digest === undefined ? undefined : { digest, ...defined({ name }) },
       metrics,
       lead,
-      servedUntil: servedUntilOf(recorded.servedUntil, timeOf('until')),
+      servedUntil: isWithdrawn ? undefined : servedUntilOf(recorded.servedUntil, timeOf('until')),
     }),
   };
 }

@@ -19,7 +19,7 @@ import { type ModelWorld, recentReports } from './world.ts';
 type Newest = NonNullable<ModelStatus['version']>;
 
 /** The CID of the version with each role. Earlier versions are known by their `servedUntil`. */
-export type Roles = Readonly<Record<Exclude<VersionRole, 'earlier'>, string | undefined>>;
+export type Roles = Readonly<Record<Exclude<VersionRole, 'earlier' | 'withdrawn'>, string | undefined>>;
 
 const isNamedBy = ({ spec, status }: ModelWorld['model'], { cid, age }: VersionIdentity): boolean =>
   namedVersions(withVersionCids(spec, status)).some((name) => name === cid || name === String(age));
@@ -110,7 +110,10 @@ export function listVersions(
   const entries = newestFirst.map((version): StoredVersionStatus => {
     const { servedUntil, ...rest } = version;
     const isEarlier = earlier.includes(version);
-    const own = VERSION_ROLES.filter((role) => (role === 'earlier' ? isEarlier : roles[role] === version.cid));
+    const own = VERSION_ROLES.filter((role) => {
+      if (role === 'withdrawn') return version.roles?.includes(role);
+      return role === 'earlier' ? isEarlier : roles[role] === version.cid;
+    });
     return { ...rest, ...(own.length > 0 && { roles: own }), ...(isEarlier && { servedUntil }) };
   });
   const needed = entries.filter((entry) => entry.roles !== undefined || isNamedBy(model, entry));

@@ -4,6 +4,7 @@ import { isCertified, isWanted } from '../objects/shard.ts';
 import { mustStop, stopText } from '../objects/stopped.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import { DELETION_WARNING } from '../reconcile/deletion-warning.ts';
+import { isFresh } from '../reports/received-report.ts';
 import type { UploadHandover } from './upload-handover.ts';
 import type { NodeWorld } from './world.ts';
 
@@ -35,6 +36,10 @@ export function drainOf(world: NodeWorld): Drain {
       canTerminate: true,
       condition: trueCondition('Drained', REASONS.Deleting, 'The namespace is being deleted.'),
     };
+  if (hasReplays(world) && annotations?.[ANNOTATIONS.skipDrain] !== uid) {
+    const message = `Waiting for its replays of the results of workers. To delete it without waiting: kubectl annotate vn ${name} ${ANNOTATIONS.skipDrain}=${uid}`;
+    return { canTerminate: false, condition: falseCondition('Drained', REASONS.Draining, message) };
+  }
   const all = holding.filter(isCertified).map((shard) => handoverOf(shard, name));
   if (all.length === 0 && uploads.length === 0) {
     return {
@@ -63,6 +68,19 @@ export function drainOf(world: NodeWorld): Drain {
     : '';
   const message = `Waiting for ${waiting.join(', ')} to be copied to other validators.${how}`;
   return { canTerminate, condition: falseCondition('Drained', REASONS.Draining, message) };
+}
+
+/** The longest wait for replays, which is the time limit of one examination. A validator cannot delay its deletion any further. */
+const REPLAYS_MS = 3_600_000;
+
+/** Whether results of workers would be lost unchecked with the volume of a validator that is being deleted. */
+function hasReplays({ node, received, now }: NodeWorld): boolean {
+  const { deletionTimestamp } = node.metadata;
+  if (deletionTimestamp === undefined || now - Date.parse(deletionTimestamp) > REPLAYS_MS) return false;
+  return (
+    isFresh(received, now) &&
+    received.report.models.some(({ workers, verdicts }) => workers?.working || verdicts?.pending)
+  );
 }
 
 /** How many validators other than the leaving one hold a shard. */

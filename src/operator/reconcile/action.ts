@@ -27,11 +27,24 @@ export type Action =
   | { readonly do: 'makeKey'; readonly which: KeyKind; readonly secret: KubeObject }
   /** Write the status now, since later actions depend on what it records. */
   | { readonly do: 'record' }
-  /** Add the operator's finalizer to the object, or remove it. */
-  | { readonly do: 'finalizer'; readonly kind: AnyKind; readonly object: KubeObject; readonly present: boolean };
+  /** Add a finalizer to the object, or remove it. Default: that of validators. */
+  | {
+      readonly do: 'finalizer';
+      readonly kind: AnyKind;
+      readonly object: KubeObject;
+      readonly present: boolean;
+      readonly name?: string;
+    };
 
 /** The keys of a validator. */
 export type KeyKind = 'identity' | 'stake';
+
+/** The action, if any, after which an object has a finalizer or lacks it. None can be added to a deleted object. */
+export function finalizerChange(kind: AnyKind, object: KubeObject, name: string, present: boolean): readonly Action[] {
+  const { finalizers = [], deletionTimestamp } = object.metadata;
+  const isDue = finalizers.includes(name) !== present && !(present && deletionTimestamp !== undefined);
+  return isDue ? [{ do: 'finalizer', kind, object, name, present }] : [];
+}
 
 /** The action that deletes exactly this object. */
 export const deletion = (

@@ -130,10 +130,10 @@ function ignoreGone(error: unknown): void {
 
 async function setFinalizer(
   { client }: ReconcileContext,
-  { kind, object, present }: Extract<Action, { do: 'finalizer' }>,
+  { kind, object, present, name = FINALIZER }: Extract<Action, { do: 'finalizer' }>,
 ): Promise<void> {
   const { finalizers = [], resourceVersion } = object.metadata;
-  const next = present ? [...finalizers, FINALIZER] : finalizers.filter((one) => one !== FINALIZER);
+  const next = present ? [...finalizers, name] : finalizers.filter((one) => one !== name);
   await client
     .patch(kind, keyOf(object), { metadata: { finalizers: next } }, { resourceVersion, fieldManager: FIELD_MANAGER })
     .catch((error: unknown) => {

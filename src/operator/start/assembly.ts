@@ -76,6 +76,7 @@ export function assemble(options: OperatorOptions): { client: Client; manager: M
     chartered: new CharteredPeers(),
     metrics,
     settings: new PodSettings(options.image, () => authority.current?.peerId, {
+      ...(options.refuseTokenSecrets && { refusesTokens: true }),
       pullSecrets: options.imagePullSecrets ?? [],
       clusterUserIds: options.clusterUserIds ?? false,
     }),

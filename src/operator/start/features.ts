@@ -9,6 +9,7 @@ import type { Dependencies } from '../context/dependencies.ts';
 import type { Feature } from '../context/feature.ts';
 import { jointFeature } from '../joint/feature.ts';
 import { privacyFeature } from '../privacy/feature.ts';
+import { refusedTokensFeature } from '../tokens/feature.ts';
 import { workersFeature } from '../workers/feature.ts';
 
 /** All optional features. Each works on the charter that those before it have shaped, so privacy also covers agreed models and jobs. */
@@ -22,5 +23,6 @@ export function operatorFeatures(deps: Dependencies, tools: Omit<FollowerTools, 
     workersFeature(withChains, tools.client),
     codeFeature(deps),
     configMapsFeature(deps.overlays, tools),
+    ...(deps.settings.everywhere.refusesTokens ? [refusedTokensFeature()] : []),
   ];
 }

@@ -19,6 +19,8 @@ export interface OperatorOptions {
   readonly imagePullSecrets?: readonly string[];
   /** Leave user and group ids of validators to the cluster, as OpenShift requires. */
   readonly clusterUserIds?: boolean;
+  /** Refuse `architecture.pretrained.tokenSecretRef`, so that only the grants of fleets decide where a token goes. */
+  readonly refuseTokenSecrets?: boolean;
   /** The release that this process runs, such as `0.1.0`, for its metrics. */
   readonly release?: string;
   /** `host:port` of /metrics; `0` to disable it. */

@@ -26,6 +26,7 @@ import {
 import { Model, ModelShard, Network, type StakeKeyReservation, type ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { charterLabels, managed, STAKE_KEY } from '../labels.ts';
 import { defaultVersionOf } from '../objects/effective-spec.ts';
+import { networkInUse } from '../objects/network-in-use.ts';
 import { isPodReady } from '../objects/pod.ts';
 import { isWanted } from '../objects/shard.ts';
 import { mustStop } from '../objects/stopped.ts';
@@ -159,6 +160,7 @@ export const relevant = {
     const pretrained = [status?.pretrained?.files, status?.pretrained?.base];
     return [
       metadata.deletionTimestamp,
+      metadata.finalizers,
       metadata.labels,
       spec,
       agreedUidOf(model),
@@ -194,7 +196,11 @@ export const lookup = {
     stores.of(Model).byIndex('network', objectIndex(namespace, network)),
   usersOf: (stores: Stores, namespace: string, network: string) =>
     stores.of(ConfigMap, watched.users.selector).byIndex('network', objectIndex(namespace, network)),
-  network: (stores: Stores, namespace: string, name: string) => stores.of(Network).get({ namespace, name }),
+  /** See networkInUse. */
+  network(stores: Stores, namespace: string, name: string) {
+    const network = stores.of(Network).get({ namespace, name });
+    return network && networkInUse(network);
+  },
   shardsOf: (stores: Stores, namespace: string, model: string) =>
     stores.of(ModelShard).byIndex('model', objectIndex(namespace, model)),
   heldBy: (stores: Stores, namespace: string, node: string) =>

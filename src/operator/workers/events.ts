@@ -1,4 +1,4 @@
-import type { ModelStatus } from '../../api/index.ts';
+import { type ModelStatus, rollbackText } from '../../api/index.ts';
 import type { EventNote } from '../../lib/kube/index.ts';
 
 /** Laptops come and go all day, so that is no event. */
@@ -26,5 +26,8 @@ export function workerEvents(before: ModelStatus | undefined, { workers }: Model
   }
   if (host !== undefined && workers.host !== undefined && workers.host !== host)
     add('Normal', 'WorkersMoved', `Workers now connect to ${workers.host}, in place of ${host}.`);
+  const known = before?.workers?.rollbacks?.at(-1)?.number ?? 0;
+  for (const one of workers.rollbacks ?? [])
+    if (one.number > known) add('Warning', 'TrainingRolledBack', rollbackText(one));
   return notes;
 }

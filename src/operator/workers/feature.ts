@@ -1,12 +1,20 @@
-import { LABELS, modelUid, workersServiceName } from '../../api/index.ts';
-import { ConfigMap, type Existing, keyText, type ReconcileContext, Service } from '../../lib/kube/index.ts';
+import { LABELS, MAX_WORKERS, modelUid, workersServiceName } from '../../api/index.ts';
+import { deepEqual } from '../../lib/base/index.ts';
+import {
+  ConfigMap,
+  type Existing,
+  keyText,
+  type ReconcileContext,
+  Service,
+  type Stores,
+} from '../../lib/kube/index.ts';
 import type { FollowerTools } from '../chain/follower.ts';
 import type { ChainDependencies } from '../chain/followers.ts';
 import type { Dependencies } from '../context/dependencies.ts';
 import type { Feature } from '../context/feature.ts';
-import { Model } from '../kinds.ts';
+import { Model, ValidatorNode } from '../kinds.ts';
 import type { ModelPart } from '../model/part.ts';
-import { labelledNetwork, networkIdOf } from '../objects/network-key.ts';
+import { labelledNetwork, networkIdOf, networkKey } from '../objects/network-key.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
 import { perform } from '../reconcile/perform.ts';
 import { labelled, lookup, watched } from '../watch/watched.ts';
@@ -17,7 +25,9 @@ import { Employers } from './hiring/employers.ts';
 import { hostsOf } from './hosts.ts';
 import { workerMetrics } from './metrics.ts';
 import { planWorkers } from './plan.ts';
+import { type GuardedModel, ledgerOf, rollbacksPart } from './rollback/charter.ts';
 import { workersCondition, workersStatus } from './status.ts';
+import { awaitsVerdicts, planFinalizer, whyNotDeleted } from './verdicts.ts';
 import type { WorkersWorld } from './world.ts';
 
 /** Workers: admits invited and enlisted ones by the charter, gives them an address, pays them, and shows what they do. */
@@ -33,9 +43,15 @@ export function workersFeature(deps: ChainDependencies, client: FollowerTools['c
       model.watches(ConfigMap, labelled(LABELS.model), watchedEntries);
     },
     async charter(stores, network) {
-      const hostOf = (model: string): string | undefined =>
-        stores.of(Service).get({ ...network, name: workersServiceName(model) })?.spec?.selector?.[LABELS.node];
-      return [workersPart(entriesIn(stores, keyText(network)), hostOf, deps.now(), employers.stateOf(stores, network))];
+      const models = lookup.modelsOf(stores, network.namespace, network.name);
+      const deleted = models.filter(({ metadata }) => metadata.deletionTimestamp).map((model) => modelUid(model));
+      const entries = entriesIn(stores, keyText(network)).filter((entry) => !deleted.includes(entry.modelUid));
+      const hostOf = (model: string): string | undefined => hostBehindService(stores, network.namespace, model);
+      const guarded = models.flatMap((model) => guardedModel(stores, model, deps) ?? []);
+      return [
+        workersPart(entries, hostOf, deps.now(), employers.stateOf(stores, network)),
+        rollbacksPart(guarded, deps.now()),
+      ];
     },
     model: {
       part: (_, model, context) => reconcileWorkers(context, model, deps, employers),
@@ -45,11 +61,35 @@ export function workersFeature(deps: ChainDependencies, client: FollowerTools['c
           workers.addresses,
           workers.nodePort,
           workers.pay?.price,
+          workers.rollbacks,
           workers.peers.map(({ peerId, state }) => [peerId, state]),
         ],
       events: workerEvents,
     },
   };
+}
+
+/** No validator has this name. A host that is being deleted takes no more results, since it waits for their replays. */
+const NO_HOST = '-';
+
+function hostBehindService(stores: Stores, namespace: string, model: string): string | undefined {
+  const name = stores.of(Service).get({ namespace, name: workersServiceName(model) })?.spec?.selector?.[LABELS.node];
+  return name && stores.of(ValidatorNode).get({ namespace, name })?.metadata.deletionTimestamp ? NO_HOST : name;
+}
+
+function guardedModel(stores: Stores, model: Model, deps: Dependencies): GuardedModel | undefined {
+  if (model.spec.learning.workers?.rollback === undefined) return undefined;
+  const voters = deps.reports.voters(networkIdOf(model), modelUid(model)) ?? [];
+  return { model, voters, hosts: hostsOf(stores, model, deps) };
+}
+
+/** Reports wake Models, but not their networks. */
+function wakeForLedger(stores: Stores, { model, chartered, now }: WorkersWorld, deps: Dependencies): void {
+  const guarded = guardedModel(stores, model, deps);
+  if (guarded === undefined || chartered === undefined) return;
+  const next = ledgerOf(chartered, chartered, { ...guarded, now, maxLeft: MAX_WORKERS });
+  if (!deepEqual(next, chartered.rollback))
+    deps.reports.networks.wake(networkKey(model.metadata.namespace, model.spec.network));
 }
 
 async function reconcileWorkers(
@@ -62,7 +102,7 @@ async function reconcileWorkers(
   const key = { namespace: context.key.namespace, name: workersServiceName(model.metadata.name) };
   const isWanted = model.spec.learning.workers !== undefined;
   const cached = stores.of(Service).get(key);
-  if (!isWanted && cached === undefined) return {};
+  if (!isWanted && cached === undefined && !awaitsVerdicts(model)) return {};
   const [network, uid] = [networkIdOf(model), modelUid(model)];
   const world: WorkersWorld = {
     model,
@@ -79,11 +119,13 @@ async function reconcileWorkers(
     chartered: deps.reports.of(network)?.charter.models.find((one) => one.uid === uid),
     listening: deps.reports.isListening(network),
   };
-  const isEnding = model.metadata.deletionTimestamp !== undefined || lookup.isTerminating(stores, key.namespace);
-  const actions = isEnding ? [] : planWorkers(world);
+  wakeForLedger(stores, world, deps);
+  const isNamespaceEnding = lookup.isTerminating(stores, key.namespace);
+  const isEnding = model.metadata.deletionTimestamp !== undefined || isNamespaceEnding;
+  const actions = [...(isEnding ? [] : planWorkers(world)), ...planFinalizer(world, isNamespaceEnding)];
   if (actions.length > 0) await checkUnchanged(context, Model, model);
   const [refusal] = await perform(context, actions);
-  return isWanted
+  return isWanted || whyNotDeleted(world) !== undefined
     ? { status: { workers: workersStatus(world) }, condition: () => workersCondition(world, refusal) }
     : {};
 }

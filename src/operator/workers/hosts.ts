@@ -22,6 +22,9 @@ export function hostsOf(stores: Stores, model: Model, { reports, now }: Dependen
       isReady: deletionTimestamp === undefined && !isOutOfService(node),
       isReporting: isFresh(received, now()),
       report: said?.workers,
+      stakeKey: node.status?.stake?.publicKey,
+      hasCharter: said !== undefined && received?.report.charterSeq === reports.of(networkIdOf(node))?.charter.seq,
+      verdicts: said?.verdicts,
       failure: said?.problem?.message,
     };
   });

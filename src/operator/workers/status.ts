@@ -22,6 +22,8 @@ import { type Entry, isExpired } from './entries.ts';
 import { enlistedOf } from './hiring/enlisted.ts';
 import { hiringProblem, payStatus } from './hiring/status.ts';
 import { chooseHost, isServiceForeign } from './plan.ts';
+import { rollbackStatus } from './rollback/status.ts';
+import { whyNotDeleted } from './verdicts.ts';
 import type { Host, WorkersWorld } from './world.ts';
 
 const CONNECTED: readonly WorkerStatus['state'][] = ['working', 'probation', 'waiting', 'loading'];
@@ -70,6 +72,7 @@ export function workersStatus(world: WorkersWorld): WorkersStatus {
     rows: total('rows', reports, before),
     replays: total('replays', reports, before),
     peers,
+    ...rollbackStatus(world),
   };
 }
 
@@ -160,6 +163,8 @@ export function workersCondition(world: WorkersWorld, refusal: Refusal | undefin
   const type = MODEL_CONDITIONS.WorkersReady;
   const name = workersServiceName(model.metadata.name);
   const [spec, host] = [effectiveSpec(model), chooseHost(world)];
+  const waiting = whyNotDeleted(world);
+  if (waiting !== undefined) return falseCondition(type, REASONS.Deleting, waiting);
   if (refusal !== undefined) return falseCondition(type, refusal.reason, refusal.message);
   if (isServiceForeign(world))
     return falseCondition(
@@ -181,5 +186,12 @@ export function workersCondition(world: WorkersWorld, refusal: Refusal | undefin
     );
   const unhired = hiringProblem(world, addressesOf(world));
   if (unhired !== undefined) return falseCondition(type, unhired.reason, unhired.message);
+  const { pausedUntil } = rollbackStatus(world);
+  if (pausedUntil !== undefined)
+    return falseCondition(
+      type,
+      REASONS.WorkersPaused,
+      `Training went back repeatedly because of convicted workers. Validators train alone up to version ${pausedUntil}, and then workers go on.`,
+    );
   return trueCondition(type, REASONS.Reconciled, `Service ${name} leads workers to ${host.node}.`);
 }

@@ -1,6 +1,6 @@
 import type { Existing, Service } from '../../lib/kube/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
-import type { WorkersReport } from '../../network/overlay/index.ts';
+import type { VerdictsReport, WorkersReport } from '../../network/overlay/index.ts';
 import type { Model } from '../kinds.ts';
 import type { Entry } from './entries.ts';
 import type { HiringState } from './hiring/world.ts';
@@ -13,6 +13,10 @@ export interface Host {
   /** Whether its last report is recent. */
   readonly isReporting: boolean;
   readonly report: WorkersReport | undefined;
+  readonly stakeKey?: string | undefined;
+  /** Whether that report was made under the present charter. */
+  readonly hasCharter?: boolean;
+  readonly verdicts?: VerdictsReport | undefined;
   /** What is wrong with its own training of the Model. */
   readonly failure?: string | undefined;
 }

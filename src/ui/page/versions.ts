@@ -13,6 +13,7 @@ const ROLE_NAMES: Readonly<Record<ListedVersion['roles'][number], string>> = {
   best: 'best',
   newest: 'newest',
   earlier: 'served earlier',
+  withdrawn: 'withdrawn',
 };
 
 /** @param isOpen whether the table is shown unasked */

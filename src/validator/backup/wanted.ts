@@ -2,7 +2,7 @@
 import type { CID } from 'multiformats/cid';
 import { hasOwnProbe, hasValidationRows, SavedVersion, servingPolicyOf } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
-import type { CharterModel } from '../../network/membership/index.ts';
+import { type CharterModel, isWithdrawn } from '../../network/membership/index.ts';
 import type { StoredVersions } from '../replicas/stored-versions.ts';
 import type { Wanted } from './back-up.ts';
 
@@ -27,7 +27,10 @@ export function wantedOf(model: CharterModel, stored: KnownVersions, charterIssu
 }
 
 /** Where versions are not compared, the newest counts as the best. With an own probe, the choice only takes a moment. */
-function bestOf({ uid, spec }: CharterModel, stored: KnownVersions): CID | undefined {
+function bestOf(model: CharterModel, stored: KnownVersions): CID | undefined {
+  const { uid, spec } = model;
+  const newest = stored.newest(uid);
+  if (newest !== undefined && isWithdrawn(model, newest.manifest)) return stored.served(model)?.cid;
   const isChoosing = hasOwnProbe(spec.data) && hasValidationRows(spec, servingPolicyOf(spec));
-  return (stored.best(uid) ?? (isChoosing ? undefined : stored.newest(uid)))?.cid;
+  return (stored.best(uid) ?? (isChoosing ? undefined : newest))?.cid;
 }

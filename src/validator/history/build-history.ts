@@ -4,7 +4,7 @@ import { hasOwnProbe, historyLengthOf, servingPolicyOf } from '../../api/index.t
 import { dropOldest } from '../../lib/base/index.ts';
 import { sha256OfJson } from '../../ml/learning/index.ts';
 import { type Manifest, parseBlockCid } from '../../network/chunks/index.ts';
-import { type CharterModel, hasData, MAX_CHARTER_MODELS } from '../../network/membership/index.ts';
+import { type CharterModel, hasData, MAX_CHARTER_MODELS, rollbacksOf } from '../../network/membership/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
 import { keptModels } from '../duties.ts';
@@ -62,6 +62,17 @@ export function buildHistory(components: HistoryComponents): Service {
     return manifest?.v === 2 && manifest.sha256.data !== run.sha256.data ? 'version' : undefined;
   };
 
+  const rollbackOf = (uid: string): HistoryWorld['rollback'] => {
+    const restored = stored.restored(uid);
+    return {
+      restored: restored && { cid: restored.cid.toString(), age: restored.age },
+      isWithdrawn({ cid: text, age }) {
+        const cid = parseBlockCid(text);
+        return cid !== undefined && stored.isWithdrawn(uid, { cid, age });
+      },
+    };
+  };
+
   const observe = (model: CharterModel): HistoryWorld => {
     const { uid, spec } = model;
     const { kind } = servingPolicyOf(spec);
@@ -100,6 +111,7 @@ export function buildHistory(components: HistoryComponents): Service {
         const cid = parseBlockCid(text);
         return cid === undefined || stored.isLost(cid);
       },
+      rollback: rollbacksOf(model) === 0 ? undefined : rollbackOf(uid),
       now: world.now(),
     };
   };

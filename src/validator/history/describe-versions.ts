@@ -18,7 +18,7 @@ export interface VersionSources {
   readonly holdings: Pick<Holdings, 'get'>;
   readonly certificates: Pick<CertificateStore, 'list'>;
   readonly times: Pick<CertifiedTimes, 'of'>;
-  readonly stored: Pick<StoredVersions, 'list' | 'selectedOf'>;
+  readonly stored: Pick<StoredVersions, 'list' | 'selectedOf' | 'isWithdrawn'>;
   readonly measured: Pick<VersionReports, 'metricsOf' | 'scoreOf'>;
   readonly tasks: Pick<Tasks, 'get'>;
 }
@@ -41,6 +41,7 @@ export function describeVersion(uid: string, cid: CID, sources: VersionSources):
     ...(manifest.v === 2 && { data: describeData(uid, manifest.sha256.data, sources) }),
     ...(metrics && { metrics }),
     ...(lead && { lead }),
+    ...(sources.stored.isWithdrawn(uid, { cid, age: manifest.age }) && { isWithdrawn: true }),
   };
 }
 

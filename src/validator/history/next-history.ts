@@ -21,12 +21,13 @@ interface Present {
   readonly candidate: Candidate;
 }
 
-export function nextHistory(history: History, world: HistoryWorld): History {
+export function nextHistory(saved: History, world: HistoryWorld): History {
+  const history = withoutWithdrawn(saved, world);
   const present = presentOf(history.run, world);
   if (present === undefined) return history;
   const before = history.approved;
   const chosen = world.isPinned ? (world.pinned ?? before) : choose(before, present, world);
-  if (chosen === undefined) return history;
+  if (chosen === undefined || (!world.isPinned && world.rollback?.isWithdrawn(chosen))) return history;
   const isReplaced = before !== undefined && !areOfOneRun(before, chosen, present.run, world);
   const recorded = knownAbout(chosen.cid, history, world);
   // If the data change before a better version is measured, the lead of the one before it stands for the run.
@@ -40,11 +41,25 @@ export function nextHistory(history: History, world: HistoryWorld): History {
     ...(isOnLaterRows ? unmeasured : chosen),
   };
   const isHere = before !== undefined && world.runDigestOf(before.cid) !== undefined;
-  const earlier = [...(isReplaced && isHere ? [{ ...before, until: world.now }] : []), ...history.earlier]
+  // A restored version only stands in. Otherwise a series of forgers could push all others out of the history.
+  const isKept = isHere && before.cid !== world.rollback?.restored?.cid;
+  const earlier = [...(isReplaced && isKept ? [{ ...before, until: world.now }] : []), ...history.earlier]
     .filter(({ cid }) => cid !== approved.cid && !world.isLost(cid))
     .slice(0, world.length);
   const next: History = { v: 1, approved, earlier, run: present.run };
   return deepEqual(next, history) ? history : next;
+}
+
+/** The restored version takes the place of a withdrawn one, and its lead, so that the gate has something to compare with. */
+function withoutWithdrawn(history: History, { rollback, isPinned }: HistoryWorld): History {
+  if (rollback === undefined) return history;
+  const { approved, ...rest } = history;
+  const earlier = history.earlier.filter((one) => !rollback.isWithdrawn(one));
+  if (approved === undefined || isPinned || !rollback.isWithdrawn(approved)) return { ...history, earlier };
+  const { restored } = rollback;
+  const known = restored === undefined ? earlier[0] : earlier.find(({ cid }) => cid === restored.cid);
+  const instead = known ?? (restored && { ...restored, ...(approved.lead && { lead: approved.lead }) });
+  return { ...rest, earlier, ...(instead && { approved: instead }) };
 }
 
 /** Undefined while there is no candidate, or its run cannot be told. */

@@ -47,6 +47,14 @@ export interface HistoryWorld {
   /** The digest of a version's data and spec; undefined if its manifest is not here. */
   readonly runDigestOf: (cid: string) => string | undefined;
   readonly isLost: (cid: string) => boolean;
+  /** Present once training has gone back behind a convicted worker. */
+  readonly rollback?:
+    | {
+        readonly isWithdrawn: (version: StoredVersionReport) => boolean;
+        /** See StoredVersions.restored. */
+        readonly restored: StoredVersionReport | undefined;
+      }
+    | undefined;
   /** Unix milliseconds. */
   readonly now: number;
 }

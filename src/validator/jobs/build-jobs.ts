@@ -1,3 +1,4 @@
+import { weightOf } from '../../network/trust/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
@@ -39,6 +40,10 @@ export function buildJobs(components: JobsComponents): Service {
         const model = report?.models.find((one) => one.uid === uid);
         return model === undefined ? [] : { ...model, peerId };
       });
+    },
+    hasHonest(peers) {
+      const voters = topology().voters();
+      return 3n * weightOf(voters.filter(({ peerId }) => peers.includes(peerId))) > weightOf(voters);
     },
     work,
     settlement,

@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import { everyAgeOf, loraSettingsOf } from '../../api/index.ts';
-import { type Charter, jobOf, type TrainingModel } from '../../network/membership/index.ts';
+import { type Charter, type CharterJob, jobOf, type TrainingModel } from '../../network/membership/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { ChainFollower } from '../settlement/follow-chain.ts';
@@ -15,6 +15,8 @@ export interface JobTrainingOptions {
   readonly tasks: () => readonly Task[];
   /** What the other voters that are not convicted report of a model. */
   readonly colleagues: (uid: string) => readonly (ModelReport & { readonly peerId: string })[];
+  /** Whether these voters have more than a third of the weight, so that one of them is honest. */
+  readonly hasHonest?: (peers: readonly string[]) => boolean;
   readonly work: WorkEvents;
   /** Undefined for a role that makes no statements. */
   readonly settlement: Pick<ChainFollower, 'partOf'> | undefined;
@@ -38,8 +40,9 @@ export class JobTraining implements TrainingGate {
     return this.#paceOf(uid) === 'training' ? 'train' : 'paused';
   }
 
+  /** A validator that only follows the others says that it is done, or they would follow each other for ever. */
   isDone(uid: string): boolean {
-    return this.#paceOf(uid) === 'finished';
+    return jobOf(this.#options.charter() ?? {}, uid)?.isPaused === true || this.#paceOf(uid) === 'finished';
   }
 
   isOver(uid: string): boolean {
@@ -98,6 +101,17 @@ export class JobTraining implements TrainingGate {
     }
   }
 
+  /**
+   * While its operator cannot read the chain, a validator does not learn that a job has resumed. Work of more than a third would cost it
+   * its bond, so it follows them.
+   */
+  #isPaused({ isPaused, isClosed, bonded }: CharterJob, uid: string): boolean {
+    const { colleagues, hasHonest } = this.#options;
+    if (!isPaused || isClosed || bonded.length === 0) return isPaused;
+    const working = colleagues(uid).filter(({ metrics, isDone }) => metrics !== undefined && isDone !== true);
+    return hasHonest?.(working.map(({ peerId }) => peerId)) !== true;
+  }
+
   #paceOf(uid: string): Pace {
     const { tasks, colleagues, settlement, now } = this.#options;
     const charter = this.#options.charter();
@@ -111,7 +125,8 @@ export class JobTraining implements TrainingGate {
       job,
       working.map(({ peerId }) => peerId),
     );
-    const pace = this.#stateOf(uid).steps.of({ chain: charter.chain, job, workers, part, now: now() });
+    const followed = { ...job, isPaused: this.#isPaused(job, uid) };
+    const pace = this.#stateOf(uid).steps.of({ chain: charter.chain, job: followed, workers, part, now: now() });
     const audit = tasks().find(({ model }) => model.uid === uid)?.learner?.audit;
     // Work that nobody measures is not paid.
     const isPaid = workers > 1 && !(isAudited && audit !== undefined && 'unaudited' in audit);

@@ -14,7 +14,7 @@ import {
   type TrainingSlot,
 } from '../../ml/learning/index.ts';
 import type { LastWeights } from '../../ml/serving/index.ts';
-import type { TrainingModel } from '../../network/membership/index.ts';
+import { rollbacksOf, type TrainingModel } from '../../network/membership/index.ts';
 import { POLL_MS } from './data-watch.ts';
 import { Deliveries } from './deliveries.ts';
 import { EVALUATE_MS, pauseAfter } from './evaluation-turns.ts';
@@ -38,7 +38,7 @@ import { type SplitKeeper, SplitOutdatedError } from './split/split-keeper.ts';
 import { chooseStart, type Origin, startLearner } from './start-learner.ts';
 import type { ModelTaskOptions } from './task-options.ts';
 import { type ModelProgress, TaskProgress } from './task-progress.ts';
-import { dataSha256Of, runOfLearner, type TrainingRun } from './training-run.ts';
+import { dataSha256Of, runOfLearner, type TrainingRun, withRollbacks } from './training-run.ts';
 
 const second = 1000;
 /** How often a validator without figures looks for those of a colleague. The Model is not ready until it has some. */
@@ -198,6 +198,7 @@ export class ModelTask {
     // While restored weights are pinned by their former CID, the learner offers them as the best ones.
     const pinsPulled = ({ spec }: TrainingModel): boolean => spec.serving?.version === (this.#pulledVersion ?? null);
     if (!trainsAlike(model.spec, this.#model.spec) || pinsPulled(model) !== pinsPulled(this.#model)) return false;
+    if (rollbacksOf(model) !== rollbacksOf(this.#model)) return false;
     this.#model = model;
     return true;
   }
@@ -272,7 +273,9 @@ export class ModelTask {
         log: this.#log,
         onProgress,
         createLearner: (init) => this.#createLearner({ ...init, split: this.split?.basis(init.resume?.age) }),
-        resume: async () => structuredClone(this.#unsaved) ?? checkpoints.load(),
+        resume: async () =>
+          structuredClone(this.#unsaved) ??
+          ((await this.runs?.isCheckpointWithdrawn()) ? undefined : checkpoints.load()),
         onUnusable: (error) => checkpoints.reportUnusable(error),
       },
       signal,
@@ -308,7 +311,8 @@ export class ModelTask {
       await this.ownData?.take(loaded, learner.misfits ?? [], this.#origin.age);
       this.sameData.check();
       const loop = this.#exchangeLoop(learner);
-      const run = runOfLearner(model.spec, learner, dataSha256, base);
+      const ofSpec = runOfLearner(model.spec, learner, dataSha256, base);
+      const run = ofSpec && withRollbacks(ofSpec, rollbacksOf(model));
       this.#run = (run && learner.split && (await this.split?.adopt(learner.split, trainedAge, run))) ?? run;
       if (needsCheckpoint) await checkpoints.save(learner);
       this.#shared = this.#sharedEvaluationFrom(this.#origin.age);

@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import type { TrainingSlot } from '../../ml/learning/index.ts';
-import type { TrainingModel } from '../../network/membership/index.ts';
+import { rollbacksOf, type TrainingModel } from '../../network/membership/index.ts';
 import type { ModelTask } from './model-task.ts';
 
 /** The part of a task that is used here. */
@@ -83,7 +83,8 @@ export class ModelTasks<T extends Task = ModelTask> {
     }
     for (const [uid, model] of wanted) {
       if (this.#stopped || (this.#tasks.has(uid) && !replaced.has(uid))) continue;
-      const last = this.#tasks.get(uid)?.last;
+      const before = this.#tasks.get(uid);
+      const last = rollbacksOf(before?.model) === rollbacksOf(model) ? before?.last : undefined;
       const task = create(model, slotOf(uid));
       this.#tasks.set(uid, task);
       if (isOver(uid)) this.#retired.add(task);

@@ -7,7 +7,7 @@ import type { Provenance } from '../../network/chunks/index.ts';
 import type { LoadedData } from './start-learner.ts';
 
 /** What is trained, on which data and how. It is equal on all validators with the same spec and data, and versions carry it. */
-export type TrainingRun = Pick<Provenance, 'description' | 'sha256' | 'base' | 'heldOut'>;
+export type TrainingRun = Pick<Provenance, 'description' | 'sha256' | 'base' | 'heldOut' | 'rollbacks'>;
 
 /** What a manifest or a run says about its held-out rows; undefined if it says nothing that this release understands. */
 export const heldOutOf = (run: TrainingRun | undefined): HeldOutHistory | undefined =>
@@ -59,6 +59,18 @@ export function validationSha256Of(spec: TrainingSpec): string {
 export function withHeldOut(run: TrainingRun, heldOut: HeldOutHistory, isByPosition: boolean): TrainingRun {
   const validation = isByPosition ? run.sha256.validation : sha256OfJson([run.sha256.validation, heldOut.split]);
   return { ...run, heldOut, sha256: { ...run.sha256, validation } };
+}
+
+/** Each rollback behind a convicted worker begins a run, so it changes the digests that tell runs apart. */
+export const digestAfter = (rollbacks: number, digest: string): string =>
+  rollbacks === 0 ? digest : sha256OfJson([digest, rollbacks]);
+
+/** Losses are compared anew too, or a withdrawn version would stay the best. */
+export function withRollbacks(run: TrainingRun, rollbacks: number): TrainingRun {
+  if (rollbacks === 0) return run;
+  const { spec, data, validation } = run.sha256;
+  const sha256 = { spec: digestAfter(rollbacks, spec), data, validation: digestAfter(rollbacks, validation) };
+  return { ...run, rollbacks, sha256 };
 }
 
 /** Whether validation losses of two runs can be compared: model, data and validation rows are the same. Hyperparameters may differ. */

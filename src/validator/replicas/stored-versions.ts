@@ -14,7 +14,7 @@ import {
   type Manifest,
   parseBlockCid,
 } from '../../network/chunks/index.ts';
-import type { Charter, CharterModel } from '../../network/membership/index.ts';
+import { type Charter, type CharterModel, isWithdrawn, restoredPointsOf } from '../../network/membership/index.ts';
 import type { CertificateStore } from '../volume/certificates.ts';
 import type { HistoryStore } from '../volume/history-store.ts';
 import { pinnedVersions } from './placement.ts';
@@ -126,7 +126,22 @@ export class StoredVersions {
     if (hasOwnProbe(this.#model(uid)?.spec.data))
       return this.#chosen.has(uid) ? this.#chosen.get(uid) : this.#chosenBefore(uid);
     const newest = this.newest(uid);
-    return newest && bestVersionOf(newest.cid, newest.manifest);
+    if (newest === undefined || isWithdrawn(this.#model(uid), newest.manifest)) return undefined;
+    return bestVersionOf(newest.cid, newest.manifest);
+  }
+
+  /** Whether a version may have results of a convicted worker. It answers only if it is asked for by name. */
+  isWithdrawn(uid: string, { cid, age }: Pick<CertifiedVersion, 'cid' | 'age'>): boolean {
+    return isWithdrawn(this.#model(uid), this.#options.holdings.get(cid)?.manifest ?? { age });
+  }
+
+  /** The version that answers in place of withdrawn ones, if there is one. */
+  restored(uid: string): Pick<CertifiedVersion, 'cid' | 'age'> | undefined {
+    const model = this.#model(uid);
+    return restoredPointsOf(model).flatMap(({ version = '', age, isHeld }) => {
+      const cid = parseBlockCid(version);
+      return cid === undefined || this.isLost(cid) || (isHeld && model?.spec.serving?.gate) ? [] : { cid, age };
+    })[0];
   }
 
   /** Sets the best version of a model with `data.probe: own`. Its manifest gives its age as the number of updates. */
@@ -162,6 +177,7 @@ export class StoredVersions {
     const best = this.best(uid);
     if (best !== undefined && !this.isLost(best.cid)) return { cid: best.cid, age: best.age };
     const newest = this.newest(uid);
+    if (newest !== undefined && isWithdrawn(this.#model(uid), newest.manifest)) return this.restored(uid);
     return newest && { cid: newest.cid, age: newest.manifest.age };
   }
 
@@ -311,10 +327,11 @@ export class StoredVersions {
 
   /** The versions with a role that are never given up. */
   #needed(uid: string): readonly CID[] {
-    const spec = this.#model(uid)?.spec;
+    const { spec, rollback } = this.#model(uid) ?? {};
+    const points = rollback?.points.map(({ version = '' }) => parseBlockCid(version)) ?? [];
     const resumeFrom = spec?.learning.resumeFrom;
     const named = [spec && pinnedCidOf(spec), resumeFrom === undefined ? undefined : parseBlockCid(resumeFrom)];
-    return [this.best(uid)?.cid, ...named, this.approved(uid)?.cid].filter((cid) => cid !== undefined);
+    return [this.best(uid)?.cid, ...named, this.approved(uid)?.cid, ...points].filter((cid) => cid !== undefined);
   }
 
   #model(uid: string): CharterModel | undefined {

@@ -10,7 +10,7 @@ import type { StoredVersions } from '../replicas/stored-versions.ts';
 const LISTEN_MS = 10_000;
 
 export interface VersionStoreOptions {
-  readonly stored: Pick<StoredVersions, 'list' | 'served' | 'hasHadVersion' | 'read'>;
+  readonly stored: Pick<StoredVersions, 'list' | 'served' | 'hasHadVersion' | 'isWithdrawn' | 'read'>;
   readonly retired: (uid: string) => readonly CertifiedVersion[];
   /** The peer ids of this owner's other validators that train a model. */
   readonly otherTrainers: (uid: string) => readonly string[];
@@ -43,6 +43,7 @@ export function versionStoreOf(options: VersionStoreOptions): VersionStore {
       return version && idOf(version);
     },
     hasHadVersion,
+    isWithdrawn: (uid, { cid, age }) => stored.isWithdrawn(uid, { cid: CID.parse(cid), age }),
     read: (cid, signal) => stored.read(CID.parse(cid), signal),
   };
 }

@@ -51,6 +51,7 @@ import { reputationService } from '../volume/reputation-file.ts';
 import { watchVolume } from '../volume/watch-volume.ts';
 import { buildWorkers } from '../workers/build-workers.ts';
 import { buildForgeries } from '../workers/forgery/build-forgeries.ts';
+import { recentVersions } from '../workers/recent-versions.ts';
 import type { World } from '../world.ts';
 import { buildNetwork } from './build-network.ts';
 
@@ -126,7 +127,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
   const evidence = await buildEvidence({ ...context, tasks });
   const { accusations } = evidence;
   const audits = await buildAudits({ ...context, tasks, stored, accusations, work });
-  const forgeries = learning && (await buildForgeries({ ...context, tasks, bases }));
+  const forgeries = learning && (await buildForgeries({ ...context, tasks, bases, stored }));
   const workers = forgeries && (await buildWorkers({ ...context, tasks, bases, forgeries, isDone }));
   const settlement =
     learning &&
@@ -218,6 +219,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     users,
     forgeries,
     workers,
+    recentVersions: workers && recentVersions({ ...context, chunks, stored }),
     audits,
     settlement,
   };

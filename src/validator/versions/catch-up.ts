@@ -36,8 +36,8 @@ export interface CatchUpOptions {
   readonly peers: () => readonly string[];
   /** Whether it is known that nobody can send a version. */
   readonly isLost?: (version: string) => boolean;
-  /** Fetches a version and assembles its weights. Rejects when nothing arrives any more. */
-  readonly open: (certificate: Certificate, signal: AbortSignal) => Promise<Snapshot>;
+  /** Fetches a version and assembles its weights; undefined if it is withdrawn. Rejects when nothing arrives any more. */
+  readonly open: (certificate: Certificate, signal: AbortSignal) => Promise<Snapshot | undefined>;
   readonly sleep: (milliseconds: number, signal: AbortSignal) => Promise<void>;
   /** Monotonic clock, in milliseconds. */
   readonly monotonic: () => number;

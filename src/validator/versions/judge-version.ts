@@ -113,6 +113,7 @@ function checkManifest(manifest: Manifest, context: VoterContext): Objection | u
     return isAllowed ? undefined : { why: 'its manifest has format 1, but all validators can read format 2' };
   }
   if (manifest.sha256.data !== run.sha256.data) return { why: 'it was trained on other data' };
+  if (manifest.rollbacks !== run.rollbacks) return { why: 'it names another number of rollbacks' };
   if (!deepEqual(manifest.sha256, run.sha256)) return { why: 'it was trained with another spec' };
   const [theirs, ours] = [heldOutOf(manifest)?.split, heldOutOf(run)?.split];
   // Releases up to 0.3.0 split by position, and do not say so.

@@ -7,6 +7,7 @@ import {
   firstHeightOf,
   heightAfterLoss,
   isVersionName,
+  isWithdrawn,
   startAgeOf,
 } from '../../network/membership/index.ts';
 import { serve } from '../../network/overlay/index.ts';
@@ -240,7 +241,10 @@ export class Versions {
           const cid = parseBlockCid(version);
           return cid !== undefined && this.stored.isLost(cid);
         },
-        open: async (certificate, until) => (await this.#proposals.open(certificate, [], until)).snapshot(),
+        open: async (certificate, until) => {
+          const { manifest, snapshot } = await this.#proposals.open(certificate, [], until);
+          return isWithdrawn(model, manifest) ? undefined : snapshot();
+        },
         sleep: world.sleep,
         monotonic: world.monotonic,
         log,

@@ -110,7 +110,7 @@ export async function buildWorkers(components: WorkersComponents): Promise<Servi
       block: (cid) => blockOfBase(sharedBaseOf(bases, model.uid)?.stored.verified, cid, state.chunks),
       throttle,
       payroll,
-      onDropped() {
+      onNews() {
         unsaved.wake();
         events.emit('news');
       },
@@ -128,9 +128,10 @@ export async function buildWorkers(components: WorkersComponents): Promise<Servi
     await Promise.all(ended.map(([, host]) => host.close().then(() => save(host))));
     for (const model of trained) hosts.get(model.uid)?.follow(model);
     for (const model of trained) if (!hosts.has(model.uid)) hosts.set(model.uid, await openHost(model));
+    for (const { uid } of trained)
+      for (const peer of forgeries.failed(uid).filter(isInvited)) hosts.get(uid)?.drop(peer, 'replay');
     if (wanted.length > 0) await port.open();
   };
-  forgeries.findings.on('failed', (model, worker) => hosts.get(model)?.drop(worker, 'replay'));
 
   const describe = ({ uid }: CharterModel): Pick<ModelReport, 'workers'> => {
     const host = hosts.get(uid);

@@ -34,7 +34,8 @@ export interface HostOptions<L>
   readonly payroll: Payroll;
   readonly keep: Forgeries['keep'];
   readonly isDone: () => boolean;
-  readonly onDropped: () => void;
+  /** A worker was dropped, or its first result accepted. A crash must not lose either. */
+  readonly onNews: () => void;
 }
 
 /** The workers of one Model on this validator: who may join, who has a place, and who is dropped. */
@@ -134,6 +135,7 @@ export class Host<L> {
         if (outcome !== 'accepted') return;
         book.add(peer, 'tasks');
         book.add(peer, 'rows', task.rows);
+        if (book.of(peer).tasks === 1) this.#options.onNews();
         metrics.rows.inc({ model }, task.rows);
       },
     });
@@ -192,9 +194,15 @@ export class Host<L> {
     return this.#options.clock.monotonic() - this.#updatedAt > this.#maxGapMs + IDLE_MS;
   }
 
+  /** See RollbackLedger.pausedUntil. */
+  get #isPaused(): boolean {
+    return this.#model.rollback?.pausedUntil !== undefined;
+  }
+
   #waitReason(worker: Worker): WaitReason {
     if (this.#isIdle) return this.#options.isDone() ? 'finished' : 'idle';
     if (this.problem !== undefined) return 'unable';
+    if (this.#isPaused) return 'paused';
     if (this.#training && !this.#paid.affords(worker.peer, this.#training.batchSize)) return 'unfunded';
     return this.#queue.has(worker) && !this.#placed().includes(worker) ? 'full' : 'busy';
   }
@@ -206,7 +214,7 @@ export class Host<L> {
     this.#workers.get(peer)?.link?.reset();
     this.#training?.dropped(peer);
     this.#options.log.warn({ peer, worker: this.#invited.get(peer)?.name, reason, ...details }, 'dropped a worker');
-    this.#options.onDropped();
+    this.#options.onNews();
   }
 
   #releaseIfUnable(): void {
@@ -253,7 +261,7 @@ export class Host<L> {
       ...prepared,
       model: this.#model.name,
       maxGapMs: this.#maxGapMs,
-      placed: () => this.#placed(),
+      placed: () => (this.#isPaused ? [] : this.#placed()),
       fit: (round) => this.#paid.fit(round, prepared),
       onMerged: () => this.#paid.roundEnded(),
       isAdmitted: ({ peer }) => this.#refusalOf(peer) === undefined,

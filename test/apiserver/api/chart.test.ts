@@ -86,6 +86,12 @@ describe.runIf(helm.found)('the chart', () => {
     expect(one(objects, 'Deployment').spec.template.spec.containers[0].args).toContain('--cluster-user-ids');
   });
 
+  test.each([true, false])('tells the operator whether to refuse the Secrets of Models: %s', async (refuses) => {
+    const objects = await template(path, { refuseTokenSecrets: refuses, 'crds.install': false });
+    const { args } = one(objects, 'Deployment').spec.template.spec.containers[0];
+    expect(args.includes('--refuse-token-secrets')).toBe(refuses);
+  });
+
   test('grants no wildcard permissions, and access to Secrets in watched namespaces only', async () => {
     const objects = await template(path, { watchNamespaces: ['a', 'b'] });
     for (const role of [...of(objects, 'ClusterRole'), ...of(objects, 'Role')]) {

@@ -19,13 +19,9 @@ const owners = (count: number, code: Code = CURRENT): Code[] => new Array(count)
 const KNOWN: Partial<Record<Name, { readonly advantage: number; readonly loss?: number }>> = {
   'work 5 % less': { advantage: 1.08 },
   'work half': { advantage: 1.13 },
-  'invent a tenth': { advantage: 1.12 },
   'squat with tiny jobs': { advantage: 1.07 },
   'squat with slow jobs': { advantage: 1.07 },
   'coalition: work half': { advantage: 1.15 },
-  'coalition: invent a tenth': { advantage: 1.12 },
-  'coalition: invent half': { advantage: 1.7 },
-  'squat with 12 unloadable jobs': { advantage: 1.9, loss: 0.65 },
 };
 
 describe.each([4, 7, 20])('among %i owners', (count) => {

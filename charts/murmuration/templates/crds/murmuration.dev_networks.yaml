@@ -880,6 +880,29 @@ spec:
                     - deposited
                     - earned
                     - jobs
+                debts:
+                  description: Present while leaving the deployment would lose pay or bonds.
+                  type: object
+                  properties:
+                    awaits:
+                      maxItems: 8
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 512
+                      description: What a deletion or a change of the deployment would wait for.
+                    chain:
+                      type: string
+                      maxLength: 65536
+                      description: spec.chain as JSON. The operator goes on using it during that wait.
+                    trainedIn:
+                      description: The last period with work for a job, until its statement has arrived.
+                      type: integer
+                      minimum: 0
+                      format: int64
+                  required:
+                    - awaits
+                    - chain
               default:
                 observedGeneration: -1
           required:

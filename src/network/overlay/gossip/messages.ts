@@ -17,7 +17,7 @@ import { bytesUpTo, decodeChecked, encodeChecked } from '../../../lib/codec/inde
 import { MAX_COMMITMENT_BYTES } from '../../audit/index.ts';
 import { cidText, count, holderText, MAX_OWNERS, nameText, peerIdText, uidText } from '../../membership/index.ts';
 import { MAX_GOSSIP_BYTES } from '../limits.ts';
-import { forgeriesReport, workersReport } from '../workers/report.ts';
+import { forgeriesReport, verdictsReport, workersReport } from '../workers/report.ts';
 import { auditReportSchema } from './audit-reports.ts';
 import { convictionsSchema } from './convictions.ts';
 import type { Report } from './report-types.ts';
@@ -157,6 +157,7 @@ const report = z.object({
         credit: z.object({ claimed: count, audited: count, failed: count, credited: count }).exactOptional(),
         backup: BackupReport.exactOptional(),
         workers: workersReport.exactOptional(),
+        verdicts: verdictsReport.exactOptional(),
         unaudited: Unaudited.exactOptional(),
         problem: problem.exactOptional(),
         loading: z.string().max(reportLimits.loading).exactOptional(),

@@ -11,7 +11,7 @@ import type {
   Unaudited,
 } from '../../../api/index.ts';
 import type { Credit } from '../../audit/index.ts';
-import type { ForgeryReport, WorkersReport } from '../workers/report.ts';
+import type { ForgeryReport, VerdictsReport, WorkersReport } from '../workers/report.ts';
 import type { AuditReport } from './audit-reports.ts';
 import type { ConvictionReport } from './convictions.ts';
 import type { HeldBackReport, StoredVersionReport } from './version-reports.ts';
@@ -166,6 +166,8 @@ export interface ModelReport {
   readonly backup?: BackupReport;
   /** With `learning.workers`. */
   readonly workers?: WorkersReport;
+  /** Absent if there is nothing to say. */
+  readonly verdicts?: VerdictsReport;
   readonly problem?: ProblemReport;
   /** How far its data are read, while it is being loaded: `reading train.csv, 40 %`. */
   readonly loading?: string;

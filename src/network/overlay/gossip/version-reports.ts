@@ -26,6 +26,8 @@ export const StoredVersionReport = z.object({
   lead: Lead.exactOptional(),
   /** Only for an earlier version: when it stopped answering, in unix milliseconds on the sender's clock. */
   until: count.exactOptional(),
+  /** It may have results of a convicted worker. */
+  isWithdrawn: z.literal(true).exactOptional(),
 });
 export type StoredVersionReport = Readonly<z.output<typeof StoredVersionReport>>;
 

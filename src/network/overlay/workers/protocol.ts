@@ -74,10 +74,10 @@ const assignment = z.discriminatedUnion('kind', [
   }),
   /** A result is of no use after `timeoutMs`. */
   z.object({ kind: z.literal('task'), id: count, start: work, batches: work, timeoutMs: count }),
-  /** `busy`: the next round has not begun. `full`: all places are taken. `idle`: the Model is not being trained now. `unfunded`: no task could be paid. */
+  /** `busy`: the next round has not begun. `full`: all places are taken. `idle`: the Model is not being trained now. `unfunded`: no task could be paid. `paused`: after repeated rollbacks. */
   z.object({
     kind: z.literal('wait'),
-    reason: z.enum(['busy', 'full', 'idle', 'unable', 'unfunded', 'finished']),
+    reason: z.enum(['busy', 'full', 'idle', 'unable', 'unfunded', 'paused', 'finished']),
     retryMs: count.max(600 * second),
   }),
 ]);

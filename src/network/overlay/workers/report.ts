@@ -48,5 +48,20 @@ export const forgeriesReport = z
   .array(z.object({ id: z.string().regex(/^[0-9a-f]{64}$/), key: chainAddressText, model: uidText, bytes: count }))
   .max(MAX_REPORTED_FORGERIES);
 
-/** Evidence against an enlisted worker that the sender has examined: its SHA-256 and size, the deposit, and the uid of the Model. */
+/** Evidence against a worker that the sender has examined: its SHA-256 and size, the worker's key, and the uid of the Model. */
 export type ForgeryReport = Readonly<z.output<typeof forgeriesReport>[number]>;
+
+/** Those after them have their turn when these are settled. */
+export const MAX_CONFIRMED = 16;
+
+export const verdictsReport = z.object({
+  /** How many results it has yet to replay, to examine, or to pass on. */
+  pending: count,
+  /** The keys of the liable workers whose results have failed its own examination, in ascending order. */
+  confirmed: z.array(chainAddressText).max(MAX_CONFIRMED),
+  /** After a rollback: what the manifest of its newest version says. */
+  newest: z.object({ age: count, rollbacks: count }).exactOptional(),
+});
+
+/** How far a validator is with the evidence against the workers of one Model. */
+export type VerdictsReport = z.output<typeof verdictsReport>;

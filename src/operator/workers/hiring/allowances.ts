@@ -35,6 +35,11 @@ export class Allowances {
     return sum([...this.#claims.values()]);
   }
 
+  /** Until then, one of them may have pay that the ledger lacks. */
+  hasAsked(validators: readonly PayingHost[]): boolean {
+    return validators.every(({ name }) => this.#claims.has(name) || this.#failedIn.has(name));
+  }
+
   async renew(hiring: Hiring, validators: readonly PayingHost[], log: Log): Promise<Ledger> {
     const { view, terms, employer } = hiring;
     const open = hiring.models.filter((model) => employer.keys.length > 0 && isOffered(hiring, model));

@@ -59,6 +59,11 @@ export class Employer {
     return owedOf(ledger, view.deposits) + least(this.#allowances.promised, ledger.budget);
   }
 
+  /** True also while the ledger has not been read. */
+  get isOwing(): boolean {
+    return this.#saved === undefined || (this.#saved.ledger !== undefined && !this.#isDone);
+  }
+
   async calls(round: HiringRound): Promise<readonly Call[]> {
     try {
       return await this.#step(round);
@@ -101,6 +106,7 @@ export class Employer {
     this.#isDone =
       contract !== named &&
       calls.length === 0 &&
+      this.#allowances.hasAsked(round.validators) &&
       this.#allowances.promised === 0n &&
       owedOf(ledger, view.deposits) === 0n;
     return calls;

@@ -65,7 +65,7 @@ export class Employers {
     const before = employer.state;
     const calls = await employer.calls(this.#round(stores, key, round, spec));
     if (!deepEqual(factsOf(before), factsOf(employer.state))) this.wake(stores, key);
-    return { calls, reserved: employer.reserved };
+    return { calls, reserved: employer.reserved, isOwing: employer.isOwing };
   }
 
   /** Reconciles what depends on the state. */

@@ -8,7 +8,7 @@ import { VolumeFullError } from '../../../lib/disk/index.ts';
 import { ModelError } from '../../../ml/data/index.ts';
 import type { Learner } from '../../../ml/learning/index.ts';
 import { FetchStalledError, type Manifest, parseBlockCid } from '../../../network/chunks/index.ts';
-import type { TrainingModel } from '../../../network/membership/index.ts';
+import type { RestorePoint, TrainingModel } from '../../../network/membership/index.ts';
 import type { KnownVersion, StoredVersions } from '../../replicas/stored-versions.ts';
 import type { Origin } from '../start-learner.ts';
 import { type LoadVersionOptions, loadVersion } from './load-version.ts';
@@ -77,6 +77,29 @@ export async function fromApproved(
   return {
     note: `Version ${age}, which answered before the last change, ${why}. Training goes on from later weights.`,
   };
+}
+
+/**
+ * The first restore point that can be used. If there is none, the learner keeps its untrained weights.
+ * @throws ResumeError, VolumeFullError
+ */
+export async function fromRestored(
+  points: readonly RestorePoint[],
+  options: FirstWeightsOptions,
+): Promise<FirstWeights> {
+  const insteadOfFirst = (age: number): Pick<FirstWeights, 'note'> => {
+    const [wanted, used] = [points[0]?.age, age === 0 ? 'the first weights' : `version ${age}`];
+    const note = `Version ${wanted} is lost or does not fit the present spec and data, so training went back to ${used}.`;
+    return age === wanted ? {} : { note };
+  };
+  for (const { version = '', age } of points) {
+    const cid = parseBlockCid(version);
+    if (cid === undefined) break;
+    const outcome = await attempt(cid, 'the version from before a convicted worker', options);
+    if (!(outcome instanceof Error)) return { manifest: outcome, hasGoneBack: true, ...insteadOfFirst(age) };
+    throwIfTemporary(outcome, { cid, age }, options);
+  }
+  return { hasGoneBack: true, ...insteadOfFirst(0) };
 }
 
 /**

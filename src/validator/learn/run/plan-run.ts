@@ -67,6 +67,12 @@ export function earlierEpochsStart({ run, record, newest }: RunWorld): RunRecord
   return starts.toSorted((a, b) => b.age - a.age)[0] ?? { age: 0 };
 }
 
+/** How many steps of the present epochs a version has had. */
+export function stepsInEpochs(manifest: Manifest | undefined, run: RunDigests): number {
+  if (manifest?.v !== 2 || manifest.sha256.data !== run.data) return 0;
+  return Math.max(0, manifest.updates - (manifest.epochsFrom?.age ?? 0));
+}
+
 /** Adds the rows that the charter counts up to the start, unless they are known. */
 export function withRows({ age, rows }: RunRecord['epochsFrom'], trained: TrainedRows | undefined): EpochsStart {
   if (age === 0) return { age, rows: 0 };

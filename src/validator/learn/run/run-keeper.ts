@@ -3,9 +3,10 @@ import { countsEpochsAnew, type EpochsStart, type TrainedRows } from '../../../a
 import { deepEqual } from '../../../lib/base/index.ts';
 import { type Learner, specSha256Of } from '../../../ml/learning/index.ts';
 import type { Manifest } from '../../../network/chunks/index.ts';
-import type { TrainingModel } from '../../../network/membership/index.ts';
+import { restoredPointsOf, rollbacksOf, type TrainingModel } from '../../../network/membership/index.ts';
 import type { KnownVersion, StoredVersions } from '../../replicas/stored-versions.ts';
 import type { Origin } from '../start-learner.ts';
+import { digestAfter } from '../training-run.ts';
 import {
   canGoBack,
   type FirstWeights,
@@ -14,6 +15,7 @@ import {
   fromBest,
   fromNamed,
   fromNewest,
+  fromRestored,
 } from './first-weights.ts';
 import {
   agreedEpochsStart,
@@ -22,8 +24,10 @@ import {
   earlierEpochsStart,
   entryOf,
   isSameRun,
+  type RunDigests,
   type RunWorld,
   runTagOf,
+  stepsInEpochs,
   storedRunOf,
   withRows,
 } from './plan-run.ts';
@@ -104,18 +108,29 @@ export class RunKeeper {
     return !this.#mayGiveUp() && (tag === undefined || (learning.epochs ?? code) === undefined);
   }
 
+  /** Whether the checkpoint may have results of a convicted worker. The learner must start without it then. */
+  async isCheckpointWithdrawn(): Promise<boolean> {
+    const rollbacks = rollbacksOf(this.#options.model());
+    return rollbacks > 0 && ((await this.#read())?.rollbacks ?? 0) < rollbacks;
+  }
+
   /** @throws ResumeError, VolumeFullError, LearnerStoppedError */
   async enter(entering: Entering, signal: AbortSignal): Promise<Entered> {
     const { model, stored, findNewest, approvedInstead } = this.#options;
     const { learner, origin, dataSha256, trained } = entering;
     const { spec } = model();
-    const [run, record] = [{ spec: specSha256Of(spec), data: dataSha256 }, await this.#read()];
+    const rollbacks = rollbacksOf(model());
+    const run = { spec: digestAfter(rollbacks, specSha256Of(spec)), data: dataSha256 };
+    const record = await this.#read();
     const worldOf = (newest: KnownVersion | undefined): RunWorld => ({
       ...{ run, origin, record },
       // Fresh weights begin a run of their own if those of the last version are lost.
       newest: origin.from === 'scratch' ? storedRunOf(newest, stored) : certifiedRunOf(newest?.manifest),
     });
     let newest = await findNewest(signal);
+    const isResumed = newest?.manifest.v === 2 && (newest.manifest.rollbacks ?? 0) >= rollbacks;
+    const isGoingBack = rollbacks > 0 && !isResumed && model().rollback?.done.at(-1)?.resumedAt === undefined;
+    if (isGoingBack && origin.from !== 'checkpoint') return this.#goBack(entering, run, newest, signal);
     const asksGate = this.#isGated() && spec.learning.resumeFrom === undefined && entryOf(worldOf(newest)) === 'begins';
     const approved = asksGate ? await approvedInstead(signal) : undefined;
     // The others may have certified a version of the run during that wait.
@@ -133,6 +148,7 @@ export class RunKeeper {
     const from = isAnew ? { age: firstAge } : earlierEpochsStart(world);
     this.#record = {
       ...run,
+      ...(rollbacks > 0 && { rollbacks }),
       hasGoneBack: first.hasGoneBack ?? (entryOf(world) === 'continues' && record?.hasGoneBack === true),
       epochsFrom: counts ? agreedEpochsStart(withRows(from, trained), run, world.newest) : { age: from.age },
     };
@@ -160,6 +176,27 @@ export class RunKeeper {
     if (record === undefined || deepEqual(record, this.#saved)) return;
     await this.#options.file.write(record);
     this.#saved = record;
+  }
+
+  /** Begins the run after a conviction. Only the steps that were discarded are repeated, and not all epochs. */
+  async #goBack(
+    { learner, origin, base, trained }: Entering,
+    run: RunDigests,
+    newest: KnownVersion | undefined,
+    signal: AbortSignal,
+  ): Promise<Entered> {
+    const { stored, log } = this.#options;
+    const model = this.#options.model();
+    const { uid, spec, rollback } = model;
+    const age = Math.max(origin.age, newest?.manifest.age ?? 0, rollback?.done.at(-1)?.from ?? 0);
+    const options: FirstWeightsOptions = { learner, uid, spec, base, age, stored, signal, log };
+    const { manifest, note } = await fromRestored(restoredPointsOf(model), options);
+    if (manifest === undefined) await learner.load({ ...(await learner.snapshot()), age });
+    const from = { age: Math.max(0, age - stepsInEpochs(manifest, run)) };
+    const epochsFrom = countsAnew(spec) ? withRows(from, trained) : from;
+    this.note = note;
+    this.#record = { ...run, rollbacks: rollbacksOf(model), hasGoneBack: true, epochsFrom };
+    return { age, manifest, isReplaced: true, needsCheckpoint: true };
   }
 
   async #firstWeights(
@@ -197,7 +234,8 @@ export class RunKeeper {
   }
 
   #mayGiveUp(): boolean {
-    return this.#options.model().spec.learning.resumeFrom !== undefined || this.#isGated();
+    const { spec, rollback } = this.#options.model();
+    return (spec.learning.resumeFrom ?? rollback) !== undefined || this.#isGated();
   }
 
   async #read(): Promise<RunRecord | undefined> {

@@ -12,6 +12,8 @@ const schema = z.object({
   data: z.string(),
   /** Whether the run has begun from the approved version or from that of `learning.resumeFrom`. */
   hasGoneBack: z.boolean(),
+  /** As in manifests. */
+  rollbacks: count.exactOptional(),
   /** See EpochsStart. Rows are counted only while the spec has `learning.epochs`. */
   epochsFrom: z.object({ age: count, rows: count.exactOptional() }),
 });

@@ -1,31 +1,35 @@
-import { EventEmitter } from 'node:events';
 import path from 'node:path';
-import { deadline, systemClock } from '../../../lib/base/index.ts';
+import { dropOldest } from '../../../lib/base/index.ts';
 import { usedBytes } from '../../../lib/threads/index.ts';
 import type { Address } from '../../../market/chain/index.ts';
-import { type ForgeryReport, MAX_REPORTED_FORGERIES } from '../../../network/overlay/index.ts';
+import { type CharterModel, MAX_ACCUSED } from '../../../network/membership/index.ts';
+import {
+  type ForgeryReport,
+  MAX_CONFIRMED,
+  MAX_REPORTED_FORGERIES,
+  type ModelReport,
+} from '../../../network/overlay/index.ts';
 import type { ValidatorContext } from '../../context/context.ts';
 import { step, VOLUME_FIX } from '../../context/start-error.ts';
 import type { Tasks } from '../../learn/model-tasks.ts';
 import type { Bases } from '../../pretrained/bases.ts';
+import type { StoredVersions } from '../../replicas/stored-versions.ts';
 import type { Service } from '../../service.ts';
 import { Wakeup } from '../../wakeup.ts';
 import { examinedEvidence } from '../metrics.ts';
-import { NoMemoryError, startReplayer } from '../prepare.ts';
 import type { DueReplay } from '../replays.ts';
-import { accusedKey, evidenceOf, maxEvidenceBytes, type ReceivedResult, type WorkEvidence } from './evidence.ts';
-import { examine, type Finding } from './examine.ts';
+import { caseOf, isOfUse, mayBurn } from './cases.ts';
+import { accusedKey, evidenceOf, type ReceivedResult } from './evidence.ts';
+import { Examiner } from './examiner.ts';
 import { ForgeryInbox } from './inbox.ts';
 import { answerForgeries, fetchForgery } from './protocol.ts';
-import { ForgeryStore } from './store.ts';
+import { ForgeryStore, type KeptEvidence } from './store.ts';
 
 const VOLUME = { share: 1 / 8, maxBytes: 2 ** 30 } as const;
-/** An examination may take one period, or this long. */
-const MIN_EXAMINE_SECONDS = 3600;
 /** Evidence is in memory as it has arrived, decoded, and in the thread. */
 const COPIES = 3;
-/** In this time, a host closes its thread for replays. */
-const MAKE_ROOM_MS = 5000;
+/** A proof counts as pending until another validator announces one too, or for this long: the others may have another finding. */
+const PASS_ON_MS = 600_000;
 
 export interface ForgeriesComponents
   extends Pick<
@@ -44,27 +48,24 @@ export interface ForgeriesComponents
   > {
   readonly tasks: Tasks;
   readonly bases: Bases;
+  readonly stored: Pick<StoredVersions, 'newest'>;
 }
 
-interface FindingEventMap {
-  /** A result has failed its examination. */
-  failed: [model: string, worker: string];
-}
-
-/** Takes forged results of enlisted workers from their host to the votes of all validators. See ADR 89. */
+/** Takes wrong results of workers from their host to all validators. See ADR 89. */
 export interface Forgeries extends Service {
   /** Saves a result that the host is going to replay. */
   keep(received: ReceivedResult): DueReplay['onEnd'];
   /** The deposits that this validator votes to burn. */
   convicted(): readonly Address[];
+  /** The peer ids of the workers of a model whose results have failed here. Each is listed until the charter no longer admits it. */
+  failed(uid: string): readonly string[];
   /** Whether hosts must do without their copy of the model for now. */
   needsMemory(): boolean;
-  readonly findings: Pick<EventEmitter<FindingEventMap>, 'on'>;
 }
 
 /** @throws StartError */
 export async function buildForgeries(components: ForgeriesComponents): Promise<Forgeries> {
-  const { options, state, overlay, charter, roster, problems, world, log, tasks, bases, events } = components;
+  const { options, state, overlay, charter, roster, problems, world, log, tasks, stored, events } = components;
   const examined = examinedEvidence(components.metrics.registry);
   const unsaved = new Wakeup(world.sleep);
   const store = await step(`open the state folder ${options.stateDir}`, VOLUME_FIX, () =>
@@ -75,87 +76,106 @@ export async function buildForgeries(components: ForgeriesComponents): Promise<F
     }),
   );
   const save = (): Promise<boolean> => problems.writing('forgeries', () => store.save());
-  const accused = (key: Address) => charter()?.chain?.accused?.find((one) => one.key === key);
-  const isAtStake = (key: Address): boolean => accused(key)?.isAtStake === true;
-  let needsMemory = false;
-  const findings = new EventEmitter<FindingEventMap>();
+  const examiner = new Examiner(components);
+  const examinedAt = new Map<Address, number>();
+  const startedAt = world.monotonic();
 
-  const loaded = async (uid: string) => {
-    const { model, learner } = tasks.get(uid) ?? {};
-    if (model === undefined || learner === undefined) throw new Error('The Model is not loaded.');
-    return { model, setup: await learner.taskSetup() };
-  };
-  const fetch = async (peer: string, announced: ForgeryReport, signal: AbortSignal): Promise<Uint8Array> => {
-    if (announced.bytes > maxEvidenceBytes((await loaded(announced.model)).setup))
-      throw new Error('It is larger than any task of the Model.');
-    if (COPIES * announced.bytes > world.memoryLimit - usedBytes())
-      throw new Error('It does not fit into memory. Raise resources.limits.memory of the validators.');
-    return fetchForgery(overlay, peer, announced, signal);
-  };
-  const replay = async (evidence: WorkEvidence, signal: AbortSignal): Promise<Finding> => {
-    const { model, setup } = await loaded(evidence.model);
-    const base = setup.needsBase ? await bases.ready(model, signal) : undefined;
-    const start = (bytes: Uint8Array) =>
-      startReplayer(components, { model, bytes, base }, signal).catch(async (error: unknown) => {
-        if (!(error instanceof NoMemoryError)) throw error;
-        needsMemory = true;
-        await world.sleep(MAKE_ROOM_MS, signal);
-        return startReplayer(components, { model, bytes, base }, signal);
-      });
-    return examine(evidence, { own: { bytes: setup.bytes, base, release: options.release }, start, signal });
-  };
   const inbox = new ForgeryInbox({
-    ...{ store, isAtStake, fetch, monotonic: world.monotonic, log },
-    isLoaded: (uid) => tasks.get(uid)?.learner !== undefined,
-    examine(evidence, until) {
-      const seconds = Math.max(MIN_EXAMINE_SECONDS, charter()?.chain?.periodSeconds ?? 0);
-      const { signal, done } = deadline(systemClock, [until], Math.min(1000 * seconds, 2 ** 31 - 1));
-      return replay(evidence, signal).finally(() => {
-        needsMemory = false;
-        done();
-      });
+    store,
+    log,
+    monotonic: world.monotonic,
+    caseOf: (evidence) => caseOf(charter(), evidence),
+    isLoaded: (uid) => examiner.knows(uid),
+    examine: (evidence, until) => examiner.examine(evidence, until),
+    async fetch(peer, announced, signal) {
+      if (announced.bytes > examiner.maxBytes(announced.model))
+        throw new Error('It is larger than any task of the Model.');
+      if (COPIES * announced.bytes > world.memoryLimit - usedBytes())
+        throw new Error('It does not fit into memory. Raise resources.limits.memory of the validators.');
+      return fetchForgery(overlay, peer, announced, signal);
     },
     onFinding(evidence, finding) {
-      const { model, worker } = evidence;
+      const [{ model, worker }, key] = [evidence, accusedKey(evidence)];
+      const isWrong = finding === 'forged' || finding === 'failed';
       examined.inc({ finding });
-      const fields = { peer: worker, key: accusedKey(evidence), model, finding };
-      log[finding === 'forged' ? 'warn' : 'info'](fields, 'examined evidence against a worker');
-      if (finding === 'forged' || finding === 'failed') findings.emit('failed', model, worker);
-      if (finding === 'forged') events.emit('news');
+      log[isWrong ? 'warn' : 'info']({ peer: worker, key, model, finding }, 'examined evidence against a worker');
+      dropOldest(examinedAt.set(key, world.monotonic()), MAX_ACCUSED);
+      if (isWrong) events.emit('news');
     },
   });
+
+  /** Others are not needed to drop a worker, unless this validator no longer trains the model. */
+  const toAnnounce = (): readonly KeptEvidence[] =>
+    store.list('proven', 'failed').filter((one) => {
+      const open = caseOf(charter(), one);
+      return open.canRollBack || mayBurn(one, open) || tasks.get(one.model) === undefined;
+    });
+  const isPassedOn = (one: KeptEvidence): boolean => {
+    const open = caseOf(charter(), one);
+    if (mayBurn(one, open) && open.canBurn === undefined) return false;
+    const isOld = world.monotonic() - (examinedAt.get(one.key) ?? startedAt) > PASS_ON_MS;
+    return isOld || inbox.isAnnounced(one.key) || roster.trainersOf(one.model).others().length === 0;
+  };
+  const describe = ({ uid }: CharterModel): Pick<ModelReport, 'verdicts'> => {
+    const proofs = toAnnounce().filter(({ model }) => model === uid);
+    const own = store.list('replaying', 'suspect').filter(({ model }) => model === uid);
+    const announced = tasks.get(uid) === undefined ? 0 : inbox.awaited(uid);
+    const pending = own.length + announced + proofs.filter((one) => !isPassedOn(one)).length;
+    const liable = proofs.filter((one) => caseOf(charter(), one).canRollBack).map(({ key }) => key);
+    const confirmed = [...new Set(liable)].sort().slice(0, MAX_CONFIRMED);
+    const manifest = stored.newest(uid)?.manifest;
+    const rollbacks = manifest?.v === 2 ? manifest.rollbacks : undefined;
+    const newest = manifest && rollbacks !== undefined && { age: manifest.age, rollbacks };
+    return pending > 0 || confirmed.length > 0 || newest
+      ? { verdicts: { pending, confirmed, ...(newest && { newest }) } }
+      : {};
+  };
+  const examineNext = async (until: AbortSignal): Promise<void> => {
+    for (const one of store.list('suspect', 'failed', 'proven'))
+      if (charter() !== undefined && !isOfUse(one, caseOf(charter(), one))) store.set(one.id, 'removed');
+    // Evidence can outlast `learning.workers`.
+    for (const { model, learner } of tasks.list())
+      if (learner !== undefined && !examiner.knows(model.uid) && describe(model).verdicts?.pending)
+        await examiner.remember(model, learner);
+    await inbox.checkNext(until);
+  };
 
   answerForgeries(overlay, async (id) => store.read(id));
   overlay.subscribe('reports', ({ forgeries = [] }, from) => {
     if (roster.isValidator(from)) inbox.onReport(from, forgeries);
   });
   return {
-    onCharter({ models }) {
-      for (const { id, key, model } of [...store.list('suspect'), ...store.list('proven')])
-        if (!(accused(key)?.isAtStake ?? models.some(({ uid }) => uid === model))) store.set(id, 'removed');
+    onCharter: ({ models }) => examiner.keepOnly(models),
+    learnerHooks: {
+      async loaded(model, learner) {
+        if (model.spec.learning.workers !== undefined) await examiner.remember(model, learner);
+      },
     },
     keep(received) {
       const evidence = evidenceOf(overlay.peerId, received);
       if (evidence === undefined) return undefined;
       const id = store.add(evidence, 'replaying');
-      return (verdict) => store.set(id, verdict === undefined || verdict === 'forged' ? 'suspect' : 'removed');
+      return (verdict) => {
+        if (verdict === 'passed' || verdict === 'unstable') return store.set(id, 'removed');
+        // To drop a worker, the replay of its host is enough.
+        const { canRollBack } = caseOf(charter(), { key: accusedKey(evidence), model: evidence.model });
+        const needsQuorum = canRollBack || (verdict === 'forged' && received.worker?.deposit !== undefined);
+        store.set(id, verdict === undefined || needsQuorum ? 'suspect' : 'failed');
+      };
     },
-    convicted: () =>
-      store
-        .list('proven')
-        .map(({ key }) => key)
-        .filter(isAtStake),
-    needsMemory: () => needsMemory,
-    findings,
+    convicted: () => store.list('proven').flatMap((one) => (caseOf(charter(), one).canBurn ? one.key : [])),
+    failed: (uid) => store.list('proven', 'failed').flatMap(({ model, worker }) => (model === uid ? worker : [])),
+    needsMemory: () => examiner.needsMemory,
     report() {
-      const all = store.list('proven');
+      const all = toAnnounce().map(({ id, key, model, bytes }): ForgeryReport => ({ id, key, model, bytes }));
       if (all.length === 0) return {};
       const from = Math.floor(world.random() * all.length);
       return { forgeries: [...all.slice(from), ...all.slice(0, from)].slice(0, MAX_REPORTED_FORGERIES) };
     },
+    modelReport: describe,
     loops: [
       { what: 'save evidence against workers', everyMs: 10_000, wakeup: unsaved, run: save },
-      { what: 'examine evidence against workers', everyMs: 1000, run: (until) => inbox.checkNext(until) },
+      { what: 'examine evidence against workers', everyMs: 1000, run: examineNext },
     ],
     stop: save,
   };

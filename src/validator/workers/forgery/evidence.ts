@@ -1,7 +1,7 @@
-/** A signed result of an enlisted worker, with all that is needed to replay it. */
+/** A signed result of a worker, with all that is needed to replay it. */
 import { z } from 'zod';
 import { bytesUpTo, decodeChecked } from '../../../lib/codec/index.ts';
-import { type Address, workerKey } from '../../../market/chain/index.ts';
+import { type Address, workerKey, ZERO_ADDRESS } from '../../../market/chain/index.ts';
 import {
   MAX_BATCHES_BYTES,
   MAX_SETUP_BYTES,
@@ -33,7 +33,7 @@ const evidenceSchema = z.strictObject({
   v: z.literal(1),
   model: uidText,
   worker: peerIdText,
-  /** The wallet of its deposit. */
+  /** The wallet of its deposit. The zero address for an invited worker. */
   owner: chainAddressText,
   host: peerIdText,
   id: count,
@@ -60,15 +60,15 @@ export interface ReceivedResult {
   readonly result: SignedResult;
 }
 
-/** Undefined if the worker has no deposit. */
+/** Undefined if the worker is not in the charter. */
 export function evidenceOf(
   host: string,
   { model, worker, setup, task, result }: ReceivedResult,
 ): WorkEvidence | undefined {
-  if (worker?.deposit === undefined) return undefined;
+  if (worker === undefined) return undefined;
   const { bytes, base, release } = setup;
   return {
-    ...{ v: 1, model, worker: worker.peerId, owner: worker.deposit.owner, host, id: result.id },
+    ...{ v: 1, model, worker: worker.peerId, owner: worker.deposit?.owner ?? ZERO_ADDRESS, host, id: result.id },
     setup: { bytes, ...(base && { base: { cid: base.cid } }), ...(release !== undefined && { release }) },
     ...{ start: task.start, batches: task.batches, result: result.bytes, signature: result.signature },
   };

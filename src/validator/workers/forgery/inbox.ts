@@ -4,6 +4,7 @@ import { MalformedError } from '../../../lib/codec/index.ts';
 import type { Address } from '../../../market/chain/index.ts';
 import { type ForgeryReport, RequestError } from '../../../network/overlay/index.ts';
 import { CheckBudget, type Outcome } from '../../evidence/check-budget.ts';
+import type { Case } from './cases.ts';
 import { accusedKey, decodeWorkEvidence, isSignedByWorker, type WorkEvidence } from './evidence.ts';
 import type { Finding } from './examine.ts';
 import type { ForgeryStore } from './store.ts';
@@ -14,8 +15,7 @@ const MAX_REMEMBERED = 2048;
 
 export interface ForgeryInboxOptions {
   readonly store: ForgeryStore;
-  /** Whether the charter says that a deposit can be burned. */
-  readonly isAtStake: (key: Address) => boolean;
+  readonly caseOf: (evidence: ForgeryReport) => Case;
   readonly isLoaded: (model: string) => boolean;
   /** @throws RequestError, MalformedError */
   readonly fetch: (peer: string, announced: ForgeryReport, signal: AbortSignal) => Promise<Uint8Array>;
@@ -50,6 +50,18 @@ export class ForgeryInbox {
     dropOldest(this.#offers, MAX_REMEMBERED);
   }
 
+  /** How many announced pieces about a model are due, or may be once the operator has read their deposits. */
+  awaited(model: string): number {
+    const isAwaited = (offer: Offer): boolean =>
+      this.#options.caseOf(offer).canBurn === undefined || this.#isOfUse(offer);
+    return this.#unexamined().filter((offer) => offer.model === model && isAwaited(offer)).length;
+  }
+
+  /** Whether another validator announces evidence against a worker. */
+  isAnnounced(key: Address): boolean {
+    return [...this.#offers.values()].flat().some((offer) => offer.key === key);
+  }
+
   /** Calls must not overlap. */
   async checkNext(signal: AbortSignal): Promise<void> {
     const { monotonic, log } = this.#options;
@@ -69,16 +81,30 @@ export class ForgeryInbox {
     this.#budget.record({ ...chosen, outcome, totalMs, checkMs: 0 }, monotonic());
   }
 
-  /** One proof against a deposit is enough. */
+  /** One proof against a worker is enough. After a failed result, only a forged one could do more. */
   #due(): readonly Offer[] {
-    const { store, isAtStake, isLoaded } = this.#options;
-    const proven = new Set(store.list('proven').map(({ key }) => key));
-    for (const { id, key } of store.list('suspect')) if (proven.has(key)) store.set(id, 'removed');
+    const { store, isLoaded } = this.#options;
+    for (const { id, key, hasDeposit } of store.list('suspect'))
+      if (this.#has('proven', key) || (!hasDeposit && this.#has('failed', key))) store.set(id, 'removed');
     const own = store.list('suspect').map((one) => ({ ...one, sender: SELF }));
-    const announced = [...this.#offers.values()]
-      .flat()
-      .filter(({ id, key }) => isAtStake(key) && !proven.has(key) && !this.#dismissed.has(id));
+    const announced = this.#unexamined().filter((offer) => this.#isOfUse(offer));
     return [...own, ...announced].filter(({ model }) => isLoaded(model));
+  }
+
+  #unexamined(): readonly Offer[] {
+    const failed = new Set(this.#options.store.list('failed').map(({ id }) => id));
+    const isExamined = ({ id, key }: Offer): boolean =>
+      this.#has('proven', key) || failed.has(id) || this.#dismissed.has(id);
+    return [...this.#offers.values()].flat().filter((offer) => !isExamined(offer));
+  }
+
+  #isOfUse(offer: Offer): boolean {
+    const { canBurn, canDrop, canRollBack } = this.#options.caseOf(offer);
+    return canBurn === true || ((canDrop || canRollBack) && !this.#has('failed', offer.key));
+  }
+
+  #has(state: 'failed' | 'proven', key: Address): boolean {
+    return this.#options.store.list(state).some((one) => one.key === key);
   }
 
   async #check(offer: Offer, signal: AbortSignal): Promise<Outcome> {
@@ -91,6 +117,7 @@ export class ForgeryInbox {
       throw new MalformedError('evidence against a worker', 'the announced worker has not signed it');
     const finding = await examine(evidence, signal);
     if (finding === 'forged') store.add(evidence, 'proven');
+    else if (finding === 'failed') store.add(evidence, 'failed');
     else store.set(id, 'removed');
     onFinding(evidence, finding);
     if (finding === 'forged') return 'proven';

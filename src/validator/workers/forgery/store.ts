@@ -3,6 +3,7 @@ import type { Logger } from 'pino';
 import { oneAtATime } from '../../../lib/base/index.ts';
 import { encode } from '../../../lib/codec/index.ts';
 import { type Disk, namesIn, readIfThere, removeIfThere, replaceFile, syncFolder } from '../../../lib/disk/index.ts';
+import { ZERO_ADDRESS } from '../../../market/chain/index.ts';
 import { type ForgeryReport, workDigest } from '../../../network/overlay/index.ts';
 import { accusedKey, decodeWorkEvidence, type WorkEvidence } from './evidence.ts';
 
@@ -11,13 +12,19 @@ const MAX_UNSAVED_BYTES = 128 * 2 ** 20;
 
 /**
  * - `replaying`: it is in the host's queue of replays. After a restart it is `suspect`
- * - `suspect`: that replay has found a forgery, or has not ended
+ * - `suspect`: that replay has found a wrong result, or has not ended
+ * - `failed`: the result is wrong, but costs no deposit
  * - `proven`: this validator has examined it, and votes for a verdict
  */
-export type EvidenceState = 'replaying' | 'suspect' | 'proven';
+export type EvidenceState = 'replaying' | 'suspect' | 'failed' | 'proven';
+
+type Summary = ForgeryReport & { readonly worker: string; readonly hasDeposit: boolean };
+export type KeptEvidence = Summary & { readonly state: EvidenceState };
+
+const FINAL_STATES: readonly EvidenceState[] = ['failed', 'proven'];
 
 interface Entry {
-  readonly report: ForgeryReport;
+  readonly report: Summary;
   state: EvidenceState | 'removed';
   /** Its name on the volume. */
   file?: string;
@@ -54,7 +61,7 @@ export class ForgeryStore {
       try {
         const bytes = await disk.readFile(join(folder, file));
         const report = reportOf(decodeWorkEvidence(bytes), bytes);
-        const entry: Entry = { report, state: file.endsWith('.proven') ? 'proven' : 'suspect', file };
+        const entry: Entry = { report, state: FINAL_STATES.find((one) => file.endsWith(`.${one}`)) ?? 'suspect', file };
         if (file === fileOf(entry)) store.#entries.add(entry);
         else await removeIfThere(disk, join(folder, file));
       } catch (error) {
@@ -65,8 +72,10 @@ export class ForgeryStore {
     return store;
   }
 
-  list(state: EvidenceState): readonly ForgeryReport[] {
-    return [...this.#entries].flatMap((entry) => (entry.state === state ? entry.report : []));
+  list(...states: readonly EvidenceState[]): readonly KeptEvidence[] {
+    return [...this.#entries].flatMap(({ report, state }) =>
+      state !== 'removed' && states.includes(state) ? { ...report, state } : [],
+    );
   }
 
   /** @returns its id */
@@ -136,7 +145,7 @@ export class ForgeryStore {
   /** The planner of rounds limits those that are being replayed. */
   #limitMemory(): void {
     const held = [...this.#entries].filter(
-      ({ unsaved, state }) => unsaved && (state === 'suspect' || state === 'proven'),
+      ({ unsaved, state }) => unsaved && state !== 'replaying' && state !== 'removed',
     );
     for (const [at, entry] of held.entries()) {
       if (at === 0 || sizeOf(held.slice(0, at + 1)) <= MAX_UNSAVED_BYTES) continue;
@@ -148,11 +157,14 @@ export class ForgeryStore {
 
 const sizeOf = (entries: readonly Entry[]): number => entries.reduce((sum, { report }) => sum + report.bytes, 0);
 
-const fileOf = ({ report, state }: Entry): string => `${report.id}.${state === 'proven' ? state : 'suspect'}`;
+const fileOf = ({ report, state }: Entry): string =>
+  `${report.id}.${FINAL_STATES.find((one) => one === state) ?? 'suspect'}`;
 
-const reportOf = (evidence: WorkEvidence, bytes: Uint8Array): ForgeryReport => ({
+const reportOf = (evidence: WorkEvidence, bytes: Uint8Array): Summary => ({
   id: workDigest(bytes),
   key: accusedKey(evidence),
   model: evidence.model,
   bytes: bytes.byteLength,
+  worker: evidence.worker,
+  hasDeposit: evidence.owner !== ZERO_ADDRESS,
 });

@@ -29,6 +29,13 @@ describe('the doctor', () => {
     expect(findingsText(examine(healthy())).at(-1)).toBe('Everything is fine.');
   });
 
+  it('misses no admission policy if the operator refuses the Secrets of Models', () => {
+    const operators = structuredClone(healthy().operators);
+    for (const { spec } of 'value' in operators ? operators.value : [])
+      Object.assign(spec!.containers[0]!, { args: ['--refuse-token-secrets'] });
+    expect(wrong({ admission: { value: [] }, operators })).toEqual([]);
+  });
+
   it('has a fix for everything that is wrong', () => {
     const sick = examine({ ...healthy(), operators: { value: [] }, storageClasses: { value: [] }, version: 'v1.20.1' });
     const bad = sick.filter(({ level }) => level === 'error');

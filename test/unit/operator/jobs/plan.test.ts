@@ -103,7 +103,14 @@ describe('the plan for jobs', () => {
   it.each(['0.3.0', '0.4.0'] as const)('changes nothing while contracts of %s cannot be read', (contractsRelease) => {
     const world = running({ view: { ...view, contractsRelease } });
     const { work, models } = plan(world);
-    expect(plan({ ...world, view: undefined })).toEqual({ matches: [], work, models, awaited: [], actions: [] });
+    expect(plan({ ...world, view: undefined })).toEqual({
+      matches: [],
+      work,
+      stuck: [],
+      models,
+      awaited: [],
+      actions: [],
+    });
   });
 
   it('keeps a job that the view no longer lists for an hour, and then deletes its Model', () => {
@@ -118,4 +125,27 @@ describe('the plan for jobs', () => {
     });
     expect(plan({ ...later, view: viewIn(3600) })).toMatchObject({ work: [], models: [], actions: [{ do: 'delete' }] });
   });
+});
+
+it('trains a job behind 40 better offers that cannot be loaded, with at most 18 Models', () => {
+  const jobs = [...Array.from({ length: 40 }, (_, at) => job(at + 1, 900)), job(41, 600)];
+  let [models, stuck] = [[] as Existing<Model>[], [] as readonly number[]];
+  let phase: string | undefined;
+  for (let turn = 0; turn < 50 && phase !== 'Training'; turn++) {
+    const nowSeconds = 601 * turn;
+    const recorded = { chain: { network: view.network, work: [], stuck } as unknown as ChainCharter, models: [] };
+    // More come all the time.
+    jobs.push(job(jobs.length + 1, 2000));
+    const next = plan({ view: viewOf(jobs), models, recorded, nowSeconds });
+    const created = next.actions.flatMap((action) => (action.do === 'create' ? (action.object as Model) : []));
+    const creationTimestamp = new Date(1000 * nowSeconds).toISOString();
+    models = [
+      ...models.filter(({ metadata }) => next.matches.some(({ model }) => model?.name === metadata.name)),
+      ...created.map((one) => ({ ...one, metadata: { ...one.metadata, uid: one.metadata.name, creationTimestamp } })),
+    ] as Existing<Model>[];
+    expect(models.length).toBeLessThanOrEqual(18);
+    stuck = next.stuck;
+    phase = next.matches[40]?.phase;
+  }
+  expect(phase).toBe('Training');
 });

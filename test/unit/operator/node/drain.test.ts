@@ -155,3 +155,16 @@ describe('the drain of a validator with an upload', () => {
     expect(drains(reported('whole'), others)).toMatchObject({ status: 'False', reason, canBeDeleted: true });
   });
 });
+
+it('a validator that is deleted first replays the results of its workers, unless the user skips that', () => {
+  const drainWith = (pending: number, annotations?: object) => {
+    const received = { at: NOW, report: { models: [{ verdicts: { pending } }] } } as never;
+    return drainOf(world({ received }, {}, true, annotations));
+  };
+  const advised = Object.fromEntries([drainWith(1).condition.message.split(' ').at(-1)!.split('=')]);
+  expect([drainWith(1), drainWith(0), drainWith(1, advised)].map((one) => one.canTerminate)).toEqual([
+    false,
+    true,
+    true,
+  ]);
+});

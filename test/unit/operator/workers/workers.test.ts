@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { API_VERSION, LABELS, Model } from '../../../../src/api/index.ts';
+import { API_VERSION, LABELS, Model, VERDICTS_FINALIZER } from '../../../../src/api/index.ts';
 import type { ConfigMap, Existing, Service } from '../../../../src/lib/kube/index.ts';
 import type { Member } from '../../../../src/network/membership/index.ts';
 import { peerIdSuffix, type WorkersReport } from '../../../../src/network/overlay/index.ts';
@@ -7,8 +7,11 @@ import { workersPart } from '../../../../src/operator/workers/charter.ts';
 import { type Entry, entriesOf } from '../../../../src/operator/workers/entries.ts';
 import { workerEvents } from '../../../../src/operator/workers/events.ts';
 import { chooseHost, planWorkers } from '../../../../src/operator/workers/plan.ts';
+import { ledgerOf } from '../../../../src/operator/workers/rollback/charter.ts';
 import { workersCondition, workersStatus } from '../../../../src/operator/workers/status.ts';
+import { planFinalizer } from '../../../../src/operator/workers/verdicts.ts';
 import type { Host, WorkersWorld } from '../../../../src/operator/workers/world.ts';
+import { anAddress } from '../../market/chain/views.ts';
 
 const now = Date.parse('2027-01-01T00:00:00Z');
 const PAST = '2026-12-31T00:00:00Z';
@@ -162,5 +165,51 @@ describe('the status', () => {
   it('does not change when the operator restarts', () => {
     const hosts = [host('a', { isReporting: false }), host('b')];
     expect(workersStatus(world({ model, hosts, listening: false }))).toEqual(workers);
+  });
+});
+
+const key = anAddress(1);
+const enlisted = [{ peerId: idOf('ann'), name: 'ann', notAfter: 0, deposit: { key, owner: key, amount: '1' } }];
+
+it.each([
+  [2, 0],
+  [3, 1],
+])('%i of four validators that confirm a forgery cause %i rollbacks', (confirming, rollbacks) => {
+  const model = modelWith({ rollback: {} });
+  const chartered = { ...charterOf([], model), workers: enlisted };
+  const voters = ['a', 'b', 'c', 'd'].map((stakeKey) => ({ stakeKey, weight: 1 }));
+  const known = { model, voters, now, maxLeft: 8, hosts: [] };
+  const verdicts = { pending: 0, confirmed: [key] };
+  const hosts = voters.slice(0, confirming).map(({ stakeKey }) => host(stakeKey, { stakeKey, verdicts }));
+  const before = { ...chartered, rollback: ledgerOf(chartered, {}, known)! };
+  expect(ledgerOf(chartered, before, { ...known, hosts })?.done).toHaveLength(rollbacks);
+});
+
+describe('a Model with enlisted workers', () => {
+  const live = modelWith({});
+  const model = { ...live, metadata: { ...live.metadata, deletionTimestamp: PAST, finalizers: [VERDICTS_FINALIZER] } };
+  const deleted = (change: Partial<Host>) => world({ model, hosts: [host('a', { hasCharter: true, ...change })] });
+
+  it('gets a finalizer, unlike one with invited workers', () => {
+    const chartered = { ...charterOf([]), workers: enlisted };
+    expect([planFinalizer(world({ chartered }), false), planFinalizer(world(), false)]).toMatchObject([
+      [{ present: true }],
+      [],
+    ]);
+  });
+
+  it('stays while a validator has a replay, is silent, or still gives tasks', () => {
+    for (const change of [{ verdicts: { pending: 1, confirmed: [] } }, { isReporting: false }, { hasCharter: false }])
+      expect(planFinalizer(deleted(change), false)).toEqual([]);
+    expect(planFinalizer(deleted({}), false)).toMatchObject([{ present: false }]);
+  });
+
+  it('goes with the annotation that its condition names', () => {
+    const waiting = deleted({ isReporting: false });
+    const annotations = Object.fromEntries([
+      workersCondition(waiting, undefined).message.split(' ').at(-1)!.split('='),
+    ]);
+    const annotated = { ...model, metadata: { ...model.metadata, annotations } };
+    expect(planFinalizer({ ...waiting, model: annotated }, false)).toMatchObject([{ present: false }]);
   });
 });

@@ -273,3 +273,26 @@ it('all members agree after any exports, outages and lost volumes, and none ever
     { seed: 1, numRuns: 200 },
   );
 });
+
+describe('after a rollback behind a convicted worker', () => {
+  /** Versions 100, 200 and 300 have answered, each for other data. */
+  function historyAfter(age: number, mayAnswer: boolean) {
+    const fleet = new Fleet({});
+    for (const data of ['a', 'b', 'c']) fleet.certify(data, 0.8);
+    const [member] = fleet.members as [Member];
+    const restored = mayAnswer ? { cid: `v${age}`, age } : undefined;
+    fleet.step(member, { candidate: undefined, rollback: { restored, isWithdrawn: (version) => version.age > age } });
+    return member.history;
+  }
+
+  it('the restored version is approved, with a lead for the gate, and withdrawn ones leave the history', () => {
+    expect(historyAfter(150, true)).toMatchObject({
+      approved: { age: 150, lead: { value: 0.8 } },
+      earlier: [{ age: 100 }],
+    });
+  });
+
+  it('the last version that has answered stands in for one that the gate held back', () => {
+    expect(historyAfter(150, false).approved?.age).toBe(100);
+  });
+});

@@ -42,3 +42,19 @@ it.each([
   await learner.merge(new Uint8Array(), { relation: 'peer', peer: 'b', trust: 1 });
   expect(merged.mock.calls).toEqual(expected);
 });
+
+it.each([
+  [1, 'paused'],
+  [2, 'train'],
+])('with a charter from before a job resumed, and %i of three colleagues at work: %s', (working, state) => {
+  const work = [{ model: model.uid, pay: 'gain', steps: 40, end: 5, isPaused: true, bonded: ['0x1'] }];
+  const gate = new JobTraining({
+    charter: () => ({ chain: { genesis: 0, periodSeconds: 10, nextPeriod: 0, work } }),
+    tasks: () => [],
+    colleagues: () => ['b', 'c', 'd'].map((peerId, at) => ({ peerId, metrics: {}, isDone: at >= working })),
+    hasHonest: (peers: string[]) => peers.length > 1,
+    now: () => 0,
+  } as unknown as JobTrainingOptions);
+  // Others must not follow it in turn.
+  expect([gate.state(model.uid), gate.isDone(model.uid)]).toEqual([state, true]);
+});

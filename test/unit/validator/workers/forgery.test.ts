@@ -4,11 +4,12 @@ import { pino } from 'pino';
 import { describe, expect, it, vi } from 'vitest';
 import { encode } from '../../../../src/lib/codec/index.ts';
 import { realDisk } from '../../../../src/lib/disk/index.ts';
+import { evidenceKeyOf } from '../../../../src/market/chain/index.ts';
 import { writeTaskSetup } from '../../../../src/ml/learning/rounds/setup.ts';
 import { generateIdentity, parseIdentity } from '../../../../src/network/membership/index.ts';
 import { type Overlay, setupDigest, workDigest } from '../../../../src/network/overlay/index.ts';
 import { signWork } from '../../../../src/network/overlay/workers/protocol.ts';
-import { accusedKey, type WorkEvidence } from '../../../../src/validator/workers/forgery/evidence.ts';
+import { accusedKey, evidenceOf, type WorkEvidence } from '../../../../src/validator/workers/forgery/evidence.ts';
 import { examine, type Finding } from '../../../../src/validator/workers/forgery/examine.ts';
 import { ForgeryInbox } from '../../../../src/validator/workers/forgery/inbox.ts';
 import { answerForgeries, fetchForgery } from '../../../../src/validator/workers/forgery/protocol.ts';
@@ -50,12 +51,17 @@ const open = (folder: string, maxBytes = () => 2 ** 20) =>
   ForgeryStore.open({ folder, disk: realDisk, maxBytes, onChange: () => undefined, log });
 
 /** Announces evidence for ten minutes. */
-async function offer(sent: WorkEvidence, finding: Finding, { key = accusedKey(sent), isAtStake = true } = {}) {
+async function offer(
+  sent: WorkEvidence,
+  finding: Finding,
+  { key = accusedKey(sent), isAtStake = true, canRollBack = false } = {},
+) {
   const [store, bytes, examined] = [await open(await scratch()), encode(sent), vi.fn(async () => finding)];
   let now = 0;
   const inbox = new ForgeryInbox({
     ...{ store, log, examine: examined, fetch: async () => bytes, onFinding: () => undefined },
-    ...{ isAtStake: () => isAtStake, isLoaded: () => true, monotonic: () => now },
+    caseOf: () => ({ hasModel: true, canDrop: false, canBurn: isAtStake, canRollBack }),
+    ...{ isLoaded: () => true, monotonic: () => now },
   });
   inbox.onReport('host', [{ id: workDigest(bytes), key, model: sent.model, bytes: bytes.length }]);
   for (; now < 600_000; now += 60_000) await inbox.checkNext(signal);
@@ -85,6 +91,10 @@ describe('a validator', () => {
       expect(await offer(evidence, 'forged', change)).toEqual({ replays: 0, proven: 0 });
   });
 
+  it('replays the result of a worker without a deposit if training would go back', async () => {
+    expect(await offer(evidence, 'failed', { isAtStake: false, canRollBack: true })).toEqual({ replays: 1, proven: 0 });
+  });
+
   it.each([
     ['base', 'incomparable', { ...setup, base }],
     ['release', 'incomparable', { ...setup, release: '2' }],
@@ -109,6 +119,15 @@ describe('evidence', () => {
     const next = await open(folder);
     expect([next.list('suspect'), next.list('proven')]).toMatchObject([[{ id: pending }], [{ id: proven }]]);
     expect(await readdir(folder)).toHaveLength(2);
+  });
+
+  it('against an invited worker outlasts a crash too', async () => {
+    const folder = await scratch();
+    const store = await open(folder);
+    const received = { model: 'uid', setup, task: evidence, result: { ...evidence, bytes: one, computeMs: 0 } };
+    store.add(evidenceOf(other.peerId, { ...received, worker: { ...worker, name: 'guest', notAfter: 0 } })!, 'failed');
+    await store.save();
+    expect((await open(folder)).list('failed')).toMatchObject([{ key: evidenceKeyOf(worker), hasDeposit: false }]);
   });
 
   it('stays in memory until the volume has room', async () => {

@@ -77,7 +77,7 @@ export class Simulation {
       block: async () => undefined,
       throttle: async () => undefined,
       keep: () => (verdict) => void this.kept.push(verdict),
-      onDropped: () => undefined,
+      onNews: () => undefined,
       secret: seeded(1),
       clock: this.time,
       metrics: workerMetrics(new Registry()),

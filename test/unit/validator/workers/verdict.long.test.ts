@@ -44,7 +44,7 @@ async function taskFrom({ member }: Egg, identity: Uint8Array) {
 }
 
 it.runIf(hasHistory())(
-  'beside a validator and contracts of 0.3.0, a forger loses its deposit after a crash of its host, and a framed worker does not',
+  'beside a validator and contracts of 0.3.0, a forger loses its deposit after a crash of its host and a change of the spec, and a framed worker does not',
   { timeout: patient(300_000) },
   async () => {
     await using flock = await Flock.make();
@@ -93,6 +93,7 @@ it.runIf(hasHistory())(
     } as const;
     const invited = { peerId: guest.peerId, name: 'guest', notAfter: 2 ** 32 };
     const forgers = new Forgers();
+    let present = model;
     const operate = async (...statements: HeldStatement[]): Promise<void> => {
       const calls = await forgers.calls({
         contracts: [contract],
@@ -102,7 +103,7 @@ it.runIf(hasHistory())(
       });
       for (const call of calls) await owner.sender.sendAndWait(call);
       flock.chain = { ...(await stage.charter()), work: [], accused: forgers.accused! };
-      await flock.charter([...eggs.map(({ member }) => member), observer], [{ ...model, workers: [invited] }]);
+      await flock.charter([...eggs.map(({ member }) => member), observer], [{ ...present, workers: [invited] }]);
       await operator.adopt(decodeSignedCharter(await readFile(flock.charterFile)));
     };
     const plant = async (worker: typeof honest, bytes: Uint8Array, state: string): Promise<void> => {
@@ -125,6 +126,10 @@ it.runIf(hasHistory())(
       await eventually('the announcement', 60, async () =>
         reports.get(host.member.peerId)?.forgeries?.find(({ key }) => key === deposit.key),
       );
+      // The judge hears that the deposit is at stake only under another learning rate.
+      const { learning } = model.spec;
+      const optimizer = { ...learning.optimizer, learningRate: '0.011' };
+      present = { ...model, generation: 2, spec: { ...model.spec, learning: { ...learning, optimizer } } };
       await operate();
     };
     const untilFound = (finding: string) =>

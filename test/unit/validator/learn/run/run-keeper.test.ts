@@ -198,3 +198,28 @@ describe('the epochs', () => {
     expect(await validator([first])(resuming, GOOD, ended)).toMatchObject({ weight: 100, epochsFrom: 100 });
   });
 });
+
+describe('after a rollback behind a convicted worker', () => {
+  const versions = [100, 200, 500].map((age) => {
+    const one = version(age, GOOD);
+    return { ...one, manifest: { ...one.manifest, updates: age } };
+  });
+  const points = versions.slice(0, 2).map(({ cid, age }) => ({ version: cid.toString(), age, progress: age, at: 0 }));
+  const done = [{ number: 1, at: 0, worker: 'mole', from: 400, to: points[1]! }];
+  const model = { ...modelWith({ epochs: 3 }), rollback: { points, workers: [], done } };
+  const scratch = { from: 'scratch', age: 0 } as const;
+
+  it('training goes on above the withdrawn versions, and repeats only the steps that were discarded', async () => {
+    const start = validator(versions);
+    const { keeper, ...started } = await start(model, GOOD, scratch);
+    expect(started).toEqual({ age: 500, weight: 200, epochsFrom: 300 });
+    expect(keeper.admits(runTagOf({ spec: specSha256Of(model.spec), data: GOOD }))).toBe(false);
+    expect(await keeper.isCheckpointWithdrawn()).toBe(false);
+    expect(await start(model, GOOD, { from: 'checkpoint', age: 530 })).toMatchObject({ weight: OWN, epochsFrom: 300 });
+  });
+
+  it('an older restore point stands in for a lost one, with a note', async () => {
+    const { weight, keeper } = await validator(versions.toSpliced(1, 1), { isLost: true })(model, GOOD, scratch);
+    expect([weight, keeper.note]).toEqual([100, expect.stringContaining('went back to version 100')]);
+  });
+});
