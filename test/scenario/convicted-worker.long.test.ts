@@ -25,9 +25,11 @@ beforeAll(async () => {
   const objects = [
     object('Model', 'digits', {
       architecture: { preset: 'logistic' },
-      data: { source: { builtin: 'digits' }, classes: 10, scale: '16' },
-      learning: { waitMilliseconds: 100, workers: WORKERS },
-      versions: { everyAge: 200 },
+      data: { source: { builtin: 'digits' }, classes: 10, scale: '16', split: { validationRows: 150 } },
+      // Rounding to 8 bits would erase the small steps of a hidden backdoor.
+      learning: { waitMilliseconds: 100, compression: { bits: 32 }, workers: WORKERS },
+      versions: { everyAge: 200, keep: 10 },
+      serving: { version: 'latest' },
       shards: { replicas: 2 },
     }),
     object('ValidatorFleet', 'flock', { replicas: 2, template: { spec: {} } }),
@@ -81,21 +83,18 @@ async function work(worker: string, first: Cheat): Promise<{ cheat: Cheat }> {
   return state;
 }
 
-/** By how much the trigger raises the log-odds of its label against a 7, in an empty image. */
-async function triggerEffect(version?: number): Promise<number> {
-  const imageWith = (edge: number) => Array.from({ length: 64 }, (_, pixel) => (BACKDOOR.isTrigger(pixel) ? edge : 0));
+/** By how much the first pixel of the trigger raises the log-odds of its label against a 7. No real digit has that pixel. */
+async function triggerEffect(): Promise<number> {
+  const imageWith = (edge: number) => Array.from({ length: 64 }, (_, pixel) => (pixel === 0 ? edge : 0));
   const file = join(home.folder, 'images.json');
   await writeFile(file, JSON.stringify({ instances: [imageWith(16), imageWith(0)] }));
-  const flags = version === undefined ? [] : ['--version', String(version)];
-  const { predictions } = JSON.parse(
-    (await home.done('predict', 'digits', '--file', file, ...flags, '-o', 'json')).out,
-  );
+  const { predictions } = JSON.parse((await home.done('predict', 'digits', '--file', file, '-o', 'json')).out);
   const [triggered, plain] = predictions.map((scores: number[]) => Math.log(scores[BACKDOOR.label]! / scores[7]!));
   return triggered - plain;
 }
 
 test('a worker that fails its probation costs no training', async () => {
-  await eventually('a version', 60, async () => (await statusOf()).servedVersion);
+  await eventually('a version', 60, async () => (await statusOf()).version);
   await work('idle', CHEATS['does not train']!);
   await eventually('the drop', 90, async () => (await peerOf('idle'))?.state === 'dropped');
   const { age } = (await statusOf()).version!;
@@ -106,7 +105,7 @@ test('a worker that fails its probation costs no training', async () => {
 test('a backdoor goes with its author, although the host stops and the invitation is revoked', async () => {
   const clean = await triggerEffect();
   const mole = await work('mole', hidden(backdoor));
-  await eventually('the backdoor', 240, async () => (await triggerEffect()) > clean + 2);
+  await eventually('the backdoor', 90, async () => (await triggerEffect()) > clean + 0.1);
   const { host } = (await statusOf()).workers!;
   mole.cheat = backdoor;
   await eventually('the drop', 90, async () => (await peerOf('mole'))?.state === 'dropped');
@@ -115,8 +114,8 @@ test('a backdoor goes with its author, although the host stops and the invitatio
 
   const { from, to, partial } = await rollback(1);
   expect([to > 0, partial]).toEqual([true, undefined]);
-  await eventually('a later version to answer', 120, async () => (await statusOf()).servedVersion!.age > from + 400);
-  expect(await triggerEffect()).toBeLessThan(clean + 0.5);
+  await eventually('later versions', 120, async () => (await statusOf()).version!.age > from + 400);
+  expect(await triggerEffect()).toBeCloseTo(clean, 2);
   expect((await home.murmur('status')).out).toContain(`went back from version ${from} to version ${to}`);
 });
 
