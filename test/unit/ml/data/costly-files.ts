@@ -156,7 +156,8 @@ export const LONG: readonly CostlyFile[] = [
     () => ({ file: packed('', tar({ a: Buffer.alloc(0) }).subarray(0, 512)) }),
     /more than 256 MiB/,
   ],
-  ['empty members of a zip', () => ({ file: zip(named(65_000, String, '')) }), /without tables/],
+  ['empty members of a zip', () => ({ file: zip(named(65_000, (i) => `${i}.exe`, '')) }), /without tables/],
+  ['members of a zip without endings', () => ({ file: zip(named(65_000, String, '')) }), /more than 10000 tables/],
   [
     'many tables without labels',
     () => ({ file: zip(named(10_000, (i) => `${i}/X_train.txt`, '')) }),
