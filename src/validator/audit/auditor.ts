@@ -2,7 +2,7 @@ import type { Logger } from 'pino';
 import type { Random } from '../../lib/base/index.ts';
 import { LearnerStoppedError } from '../../ml/learning/index.ts';
 import { type AuditOutcome, drawClaims, type Findings, findingsOf, Suspicion } from '../../network/audit/index.ts';
-import { type Charter, isForeign, jobOf, type Member, wireName } from '../../network/membership/index.ts';
+import { type Charter, isForeign, jobOf, type Member, rollbacksOf, wireName } from '../../network/membership/index.ts';
 import type { Report } from '../../network/overlay/index.ts';
 import { type Admission, admit } from './admit.ts';
 import { type AuditBook, keyOf, type Subject } from './audit-book.ts';
@@ -157,11 +157,21 @@ export class Auditor {
     const { examine, monotonic, on, log } = this.#options;
     const { task, counter } = sample;
     const { outcome, why, milliseconds } = await examine(sample, this.#stop.signal);
+    // The sender has stopped its learner for the same reason, and its states went with it.
+    if (outcome === 'unanswered' && this.#hasEnded(task)) throw new LearnerStoppedError('the training has ended');
     if (milliseconds !== undefined) budget.spent(milliseconds, { task, auditors, now: monotonic() });
     on.audit(task.model.name, outcome);
     if (outcome !== 'passed')
       log.info({ validator: sender.name, model: task.model.name, counter, outcome, why }, 'an audit has failed');
     return outcome;
+  }
+
+  /** Whether the charter has ended the training of a task. On a busy machine, the own learner stops much later. */
+  #hasEnded({ model }: AuditedTask): boolean {
+    const charter = this.#options.charter();
+    const present = charter?.models.find(({ uid }) => uid === model.uid);
+    if (charter === undefined || present === undefined || jobOf(charter, model.uid)?.isClosed === true) return true;
+    return present.generation > model.generation || rollbacksOf(present) > rollbacksOf(model);
   }
 
   #watch(subject: Subject): Watched {

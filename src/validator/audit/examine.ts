@@ -17,6 +17,8 @@ import { AUDIT_PROTOCOL, maxOpenedBytes, type Opened } from './protocol.ts';
 
 /** The pauses before further attempts. On a busy machine, an answer can wait for minutes behind steps and evaluations. */
 const RETRY_MS: readonly number[] = [500, 2000, 8000];
+/** A validator also refuses when a charter has ended its training. That charter reaches the auditor within this time. */
+const CHARTER_LAG_MS = 2000;
 
 export interface ExamineOptions extends Pick<World, 'sleep' | 'monotonic'> {
   readonly request: Overlay['request'];
@@ -109,6 +111,7 @@ async function fetchOpening(
     return { signed, ...(await attempt(RETRY_MS)) };
   } catch (error) {
     signal.throwIfAborted();
+    if (error instanceof RequestError && error.kind === 'refused') await sleep(CHARTER_LAG_MS, signal);
     if (error instanceof RequestError) return { outcome: 'unanswered', why: error.message };
     if (error instanceof MalformedError) return { outcome: 'invalid', why: error.message };
     throw error;

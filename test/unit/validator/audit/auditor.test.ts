@@ -337,3 +337,17 @@ it.each([
   expect(found()).toMatchObject({ claimed: 1400 * STEPS, failed: 0 });
   expect(Math.round((found().audited - before) / STEPS / 10)).toBe(percent);
 });
+
+it.each([
+  ['the end of a job', { chain: { work: [{ model: MODEL.uid, isClosed: true }] } }, 0],
+  ['a new spec', { models: [{ ...MODEL, generation: MODEL.generation + 1 }] }, 0],
+  ['a rollback', { models: [{ ...MODEL, rollback: { done: [{ number: 1 }] } }] }, 0],
+  ['any other charter', { seq: CHARTER.seq + 1 }, STEPS],
+])('a draw that is refused just before %s counts only if the training goes on', async (_, change, steps) => {
+  const charter = { ...CHARTER };
+  const { commit, hear, found, sender } = pair({ sleep: async () => void Object.assign(charter, change) }, charter);
+  const commitment = await commit(1);
+  sender.openClaim = () => Promise.reject(new LearnerStoppedError('stopped'));
+  await hear(commitment);
+  expect(found()).toMatchObject({ claimed: steps, failed: steps });
+});
