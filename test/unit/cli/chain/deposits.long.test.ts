@@ -104,15 +104,15 @@ describe('a network of one owner', () => {
       join(folder, 'forged.json'),
       JSON.stringify({ ...file, transactions: file.transactions.toReversed() }),
     );
-    await fails('chain connect forged.json --withdrawal-address $OWNER', 'cannot be trusted');
+    await fails('chain connect forged.json --withdrawal-address owner.json', 'cannot be trusted');
     cluster.models = [{ metadata: { name: 'digits' }, spec: { network: 'default' }, status: { version: {} } }];
-    await fails('chain connect market.json --withdrawal-address $OWNER', 'kubectl delete model digits');
+    await fails('chain connect market.json --withdrawal-address owner.json', 'kubectl delete model digits');
     cluster.models = [];
     expect([cluster.network, cluster.secrets.size]).toEqual([undefined, 0]);
   });
 
   it('is connected with a new gas account', async () => {
-    const { out } = await succeeds('chain connect market.json --withdrawal-address $OWNER --min-price 5');
+    const { out } = await succeeds('chain connect market.json --withdrawal-address owner.json --min-price 5');
     expect(out).toContain(cluster.gasAccount);
     expect(cluster.network?.spec.chain).toMatchObject({
       ...chain.deployment,
@@ -203,8 +203,8 @@ describe('a joint network', () => {
     expect(err).not.toMatch(/^!/m);
     expect(proposed().chain).toMatchObject({ chainId, contracts, accepts: { minPrice: '5' } });
 
-    await fails('chain connect market.json --withdrawal-address $OWNER --min-price 5', 'part of the agreement');
-    await succeeds('chain connect market.json --withdrawal-address $OWNER');
+    await fails('chain connect market.json --withdrawal-address owner.json --min-price 5', 'part of the agreement');
+    await succeeds('chain connect market.json --withdrawal-address owner.json');
     expect(joint.network?.spec).toMatchObject({ owner: 'a', chain: { contracts } });
   });
 });
