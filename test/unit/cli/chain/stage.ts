@@ -33,8 +33,10 @@ function merged(before: unknown, patch: unknown): unknown {
 
 /** Writes a keystore that opens at once. */
 export async function writeWallet(folder: string, name: string, secret = generateStakeKey()): Promise<Address> {
-  await writeFile(join(folder, name), await encryptKeystore(secret, PASSWORD, { key: 'wallet', cost: 2 }));
-  return addressOfAccount(secret);
+  const address = addressOfAccount(secret);
+  const keystore = await encryptKeystore(secret, PASSWORD, { key: 'wallet', address: address.slice(2), cost: 2 });
+  await writeFile(join(folder, name), keystore);
+  return address;
 }
 
 /** The commands in a page of the docs, without the name of the program. */

@@ -33,7 +33,9 @@ export async function deployWithHolder(options: Omit<TestOptions, 'founders'>, p
   return {
     ...{ ...market, key, bytes },
     challenge: (index: number) => sender.sendAndWait({ do: 'challenge', job: 1, key, index }),
-    /** No time passes with these blocks. */
-    mine: (blocks: number) => market.anvil.request('anvil_mine', blocks, 0),
+    /** No time passes with these blocks. On a busy machine, a single request for all would time out. */
+    async mine(blocks: number): Promise<void> {
+      for (let left = blocks; left > 0; left -= 100) await market.anvil.request('anvil_mine', Math.min(left, 100), 0);
+    },
   };
 }

@@ -56,11 +56,11 @@ it.each([...OLD, undefined])(
     await stage.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'gas' }, data });
     const { chainId, contracts } = market.deployment;
     const chain = { chainId, contracts, rpc: proxy.rpc, gasAccount: { secretRef: { name: 'gas' } } };
-    const follow = (change = {}) =>
+    const follow = (change = {}, annotations = {}) =>
       stage.apply({
         apiVersion: API_VERSION,
         kind: 'Network',
-        metadata: { name: 'default' },
+        metadata: { name: 'default', annotations },
         spec: { chain: { ...chain, ...change } },
       });
     await follow();
@@ -74,6 +74,12 @@ it.each([...OLD, undefined])(
     await untilBonds('ChallengeUnanswered');
     await untilEvent('ChallengeUnanswered');
     await follow({ chainId: chainId + 1 });
+    const [, annotation, value] = await stage.until('the Network waits for the end of the storage', async () => {
+      const message = findCondition(await network(), 'ChainConnected')?.message ?? '';
+      return /paid storage for the jobs 1.*kubectl annotate net default -n \S+ (\S+)=(\S+)/.exec(message) ?? undefined;
+    });
+    await untilBonds('ChallengeUnanswered');
+    await follow({ chainId: chainId + 1 }, { [annotation!]: value });
     await untilEvent('BondsLeftBehind');
     await untilBonds('CannotAnswer');
     await follow();
