@@ -7,7 +7,7 @@ import { aJob, anAddress, aView } from '../../market/chain/views.ts';
 import { a, aSpec, useOf } from './worlds.ts';
 
 const spec = aSpec({
-  accepts: { minPrice: '1', maxWeights: 1000, maxJobs: 1 },
+  accepts: { minPrice: '1', maxWeights: 1000, maxJobs: 1, hosts: [] },
   workers: { contract: anAddress(9), price: '1', budget: '5' },
 });
 const metadata = { name: 'flock', namespace: 'ns', uid: 'uid', finalizers: [DEBTS_FINALIZER] };
