@@ -116,7 +116,8 @@ export const withoutLocalFields = (spec: Json): Json =>
 export function withLocalFields(given: Json, localSpec: object | undefined): ModelSpec {
   const agreedSpec = fromAgreed(given);
   const isNewer = readSpec(agreedSpec).problem !== undefined;
-  const spec = LOCAL_FIELDS.reduce((before, path) => {
+  const setFields = LOCAL_FIELDS.filter((path) => fieldAt(localSpec, path) !== undefined);
+  const spec = setFields.reduce((before, path) => {
     const after = withValue(before, path, fieldAt(localSpec, path));
     return isNewer || ModelSpec.safeParse(after).success ? after : before;
   }, withoutLocalFields(agreedSpec));
