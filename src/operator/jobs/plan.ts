@@ -57,7 +57,9 @@ export function planJobs(world: JobsWorld): JobsPlan {
     const spec = recordedSpec(before.find((job) => job.id === id)?.model);
     return readSpec(spec).problem === undefined ? undefined : spec;
   };
-  const progress = progressOf(world, scope, recorded?.chain?.network === name ? recorded.chain.stuck : []);
+  // A new deployment can have the same name, and numbers its jobs anew.
+  const isSameDeployment = view === undefined || view.genesis === recorded?.chain?.genesis;
+  const progress = progressOf(world, scope, isSameDeployment ? recorded?.chain?.stuck : []);
   const matched = view === undefined ? [] : matchJobs({ ...world, view, isJoint, newerSpecOf, ...progress });
   const listed = view === undefined ? before : charterJobs(matched, { view, accepts, uidOf, recorded: before });
   const byId = new Map(matched.map((match) => [match.job.id, match]));

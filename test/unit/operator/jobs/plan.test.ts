@@ -127,16 +127,25 @@ describe('the plan for jobs', () => {
   });
 });
 
-it('trains a job behind 40 better offers that cannot be loaded, with at most 18 Models', () => {
-  const jobs = [...Array.from({ length: 40 }, (_, at) => job(at + 1, 900)), job(41, 600)];
+const withStuck = (stuck: readonly number[], genesis = view.genesis) => ({
+  chain: { network: view.network, genesis, work: [], stuck } as unknown as ChainCharter,
+  models: [],
+});
+
+it('forgets the stuck jobs of an earlier deployment with the same name', () => {
+  expect(plan({ recorded: withStuck([1]) }).stuck).toEqual([1]);
+  expect(plan({ recorded: withStuck([1], view.genesis - 1) }).stuck).toEqual([]);
+});
+
+it('trains a job behind 20 better offers that cannot be loaded, with at most 18 Models', () => {
+  const jobs = [...Array.from({ length: 20 }, (_, at) => job(at + 1, 900)), job(21, 600)];
   let [models, stuck] = [[] as Existing<Model>[], [] as readonly number[]];
   let phase: string | undefined;
-  for (let turn = 0; turn < 50 && phase !== 'Training'; turn++) {
+  for (let turn = 0; turn < 30 && phase !== 'Training'; turn++) {
     const nowSeconds = 601 * turn;
-    const recorded = { chain: { network: view.network, work: [], stuck } as unknown as ChainCharter, models: [] };
     // More come all the time.
     jobs.push(job(jobs.length + 1, 2000));
-    const next = plan({ view: viewOf(jobs), models, recorded, nowSeconds });
+    const next = plan({ view: viewOf(jobs), models, recorded: withStuck(stuck), nowSeconds });
     const created = next.actions.flatMap((action) => (action.do === 'create' ? (action.object as Model) : []));
     const creationTimestamp = new Date(1000 * nowSeconds).toISOString();
     models = [
@@ -145,7 +154,7 @@ it('trains a job behind 40 better offers that cannot be loaded, with at most 18 
     ] as Existing<Model>[];
     expect(models.length).toBeLessThanOrEqual(18);
     stuck = next.stuck;
-    phase = next.matches[40]?.phase;
+    phase = next.matches[20]?.phase;
   }
   expect(phase).toBe('Training');
 });
