@@ -242,6 +242,8 @@ describe.runIf(helm.found)('the chart', () => {
       for (const plural of ['validatornodes', 'modelshards', 'models'])
         await must(watched, GROUP, plural, [...read, ...write]);
       for (const plural of ['validatorfleets', 'networks']) await must(watched, GROUP, plural, read);
+      // For the finalizer of a Network with debts.
+      await must(watched, GROUP, 'networks', ['patch']);
       for (const plural of ['validatornodes', 'validatorfleets', 'models', 'modelshards']) {
         await must(watched, GROUP, `${plural}/status`, ['patch']);
       }
@@ -280,7 +282,7 @@ describe.runIf(helm.found)('the chart', () => {
       await mustNot(watched, '', 'pods/exec', ['create', 'get']);
       await mustNot(watched, 'apps', 'deployments', ['create', 'get']);
       await mustNot(watched, GROUP, 'validatorfleets', ['delete', 'create', 'patch']);
-      await mustNot(watched, GROUP, 'networks', ['delete', 'create', 'patch']);
+      await mustNot(watched, GROUP, 'networks', ['delete', 'create', 'update']);
       await mustNot(undefined, '', 'nodes', ['patch', 'delete']);
       await mustNot(undefined, 'rbac.authorization.k8s.io', 'clusterroles', ['create', 'bind', 'escalate']);
       await mustNot(undefined, 'apiextensions.k8s.io', 'customresourcedefinitions', ['create', 'delete']);

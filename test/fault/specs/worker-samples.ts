@@ -11,6 +11,7 @@ const alongside = {
 export const WORKER_SAMPLES: Readonly<Record<string, Sample>> = {
   'Model.learning.workers.admit': { valid: ['Invited', 'Enlisted'], nonsense: ['Anybody'], alongside },
   'Model.learning.workers.max': { valid: [4], alongside },
+  'Model.learning.workers.rollback.windowSeconds': { valid: [3600], alongside },
   'Model.learning.workers.address': { valid: ['a.example:4004'], nonsense: ['a.example', 'a:65536'], alongside },
   'Model.learning.workers.service.type': { valid: ['LoadBalancer'], alongside },
   'Model.learning.workers.service.nodePort': { valid: [30_404], alongside },
