@@ -33,7 +33,7 @@ export interface MatchOptions {
   readonly newerSpecOf?: (job: ChainJob) => ModelSpec | undefined;
   /** Jobs that have a Model here. It is kept even if the job has lost its place, since its work can still be paid. */
   readonly present?: ReadonlySet<number>;
-  /** Jobs that have not begun to train for a long time. They leave their place to others. */
+  /** Jobs that had their chance and have not begun to train, also ended ones. They leave their place to others. */
   readonly stuck?: ReadonlySet<number>;
 }
 

@@ -12,6 +12,8 @@ import { hasMinPrice, offerOf } from './policy.ts';
 export const MAX_SPARE_MODELS = 8;
 /** If more are stuck, they take turns of this length. */
 const SPARE_TURN_SECONDS = 3600;
+/** A new job lets so many later ones go first in vain. After that, their offers no longer count against it. */
+const MAX_OVERTAKERS = 8;
 /** A job should begin to train within this time. */
 export const STUCK_SECONDS = 600;
 /** A statement lists each key's pay for each job. About 2,000 entries fit into a transaction, and jobs that have just ended need room too. */
@@ -26,7 +28,7 @@ const PATIENCE_PERIODS = 2;
 export interface PlacesOptions {
   readonly view: ChainView;
   readonly accepts: Accepts;
-  /** Jobs that have not begun to train for a long time. They leave their place to others. */
+  /** Jobs that had their chance and have not begun to train, also ended ones. They leave their place to others. */
   readonly stuck?: ReadonlySet<number> | undefined;
 }
 
@@ -74,18 +76,24 @@ export function expiringPlaces(jobs: readonly ChainJob[], options: PlacesOptions
   const { view, accepts } = options;
   const commitment: Rank = (job) => commitmentOf(job, view);
   const merits: readonly Rank[] = [(job) => paidRate(job, view), commitment];
-  const queue = ranked(candidatesOf(jobs, options), ...merits, orderOf(view, offerOf));
+  const order = orderOf(view, offerOf);
+  const byOffer = ranked(candidatesOf(jobs, options), ...merits, order);
   const count = placeCount(view, accepts);
   // Owners can differ in what is stuck, so the trial does not depend on it.
-  const trial = trialOf(queue.slice(0, count), queue.slice(count), options);
+  const trial = trialOf(byOffer.slice(0, count), byOffer.slice(count), options);
+  const queue = ranked(byOffer, ...merits, seniorityOf(options), order);
   const { stuck = [], others = [] } = Object.groupBy(queue, (job) => (isStuck(job, options) ? 'stuck' : 'others'));
   if (stuck.length <= MAX_SPARE_MODELS) return [...firstOf(queue, options), ...trial];
-  // Offers have proved worthless, so new jobs go by their age. Then none waits for jobs that came after it.
-  const placed = ranked(others, ...merits).slice(0, count);
   // All owners draw the same ones, since a job is trained only while two have loaded it.
   const turn = Math.floor(view.block.time / SPARE_TURN_SECONDS);
   const trying = ranked(stuck, (job) => lotOf(job, turn, view)).slice(0, MAX_SPARE_MODELS);
-  return [...placed, ...trying, ...trial];
+  return [...others.slice(0, count), ...trying, ...trial];
+}
+
+/** Ids grow with time. If the jobs 5 to 13 were stuck, the new jobs 3 and 4 come before all later ones, and in this order. */
+function seniorityOf({ stuck = new Set(), view }: PlacesOptions): Rank {
+  const overtaker = [...stuck].sort((a, b) => b - a)[MAX_OVERTAKERS] ?? 0;
+  return (job) => (commitmentOf(job, view) === 2 ? 0 : Math.max(0, overtaker - job.id));
 }
 
 /** One owner must not be able to block a place with a bond for a job that cannot be trained. */

@@ -91,10 +91,7 @@ export function planJobs(world: JobsWorld): JobsPlan {
   return {
     matches: matches.map((match) => (match.model && isTaken(match.model) ? blocked(match) : match)),
     work,
-    stuck: [...progress.stuck]
-      .filter((id) => byId.get(id)?.phase !== 'Ended')
-      .sort((a, b) => a - b)
-      .slice(-MAX_STUCK_JOBS),
+    stuck: view === undefined ? (recorded?.chain?.stuck ?? []) : stuckToRecord(progress, byId),
     models: present,
     awaited: (network.quorum !== undefined && recorded?.models.filter(isAwaited)) || [],
     actions: view === undefined ? [] : planJobModels(wanted, network, models, isTaken),
@@ -113,13 +110,12 @@ function recordedScope({ recorded, models }: JobsWorld): string {
   return isUsed ? scope : network;
 }
 
+/** Ids of jobs. `present` ones have a Model, and that of a `starting` one is young and not trained yet. */
+type Progress = Record<'present' | 'starting' | 'stuck', ReadonlySet<number>>;
+
 /** @param recorded the jobs that were stuck. They stay so without a Model, and with a new one, until that is trained */
-function progressOf(
-  { models, nowSeconds }: JobsWorld,
-  scope: string,
-  recorded: readonly number[] = [],
-): Record<'present' | 'stuck', Set<number>> {
-  const [present, stuck] = [new Set<number>(), new Set(recorded)];
+function progressOf({ models, nowSeconds }: JobsWorld, scope: string, recorded: readonly number[] = []): Progress {
+  const [present, starting, stuck] = [new Set<number>(), new Set<number>(), new Set(recorded)];
   for (const model of models) {
     const id = jobIdOf(model);
     if (id === undefined || !isModelOf(model, { name: jobModelName(id), uid: jobUid(id, scope) })) continue;
@@ -127,8 +123,19 @@ function progressOf(
     const age = nowSeconds - Date.parse(model.metadata.creationTimestamp ?? '') / 1000;
     if ((model.status?.updates ?? 0) > 0) stuck.delete(id);
     else if (age > STUCK_SECONDS) stuck.add(id);
+    else starting.add(id);
   }
-  return { present, stuck };
+  return { present, starting, stuck };
+}
+
+/** A job whose Model goes before it was trained counts too. Otherwise false jobs could replace each other before any is stuck. */
+function stuckToRecord({ starting, stuck }: Progress, matches: ReadonlyMap<number, Match>): readonly number[] {
+  const dropped = [...starting].filter((id) => matches.get(id)?.model === undefined);
+  const isRunning = (id: number): boolean => (matches.get(id)?.phase ?? 'Ended') !== 'Ended';
+  return [...new Set([...stuck, ...dropped])]
+    .sort((a, b) => Number(isRunning(b)) - Number(isRunning(a)) || b - a)
+    .slice(0, MAX_STUCK_JOBS)
+    .sort((a, b) => a - b);
 }
 
 const blocked = ({ job, phase }: Match): Match => ({
