@@ -1,8 +1,9 @@
 /** Which Models fit into a charter. A charter is signed as a whole, so each is encoded, decoded and measured alone before. Pure. */
-import { pinOf, VERDICTS_FINALIZER } from '../../api/index.ts';
+import { pinOf } from '../../api/index.ts';
 import { roundTrip } from '../../lib/codec/index.ts';
 import { type CharterModel, MAX_CHARTER_MODELS, MAX_MODEL_LABELS } from '../../network/membership/index.ts';
 import type { Model } from '../kinds.ts';
+import { awaitsVerdicts } from '../objects/waits.ts';
 
 /** Space for the specs, labels and pins of all models in a charter. The whole charter has to fit into a ConfigMap. */
 export const MAX_MODELS_BYTES = 512 * 1024;
@@ -32,9 +33,7 @@ export function fittingModels(models: readonly Model[], rules: readonly RoomRule
     `${rules.some((rule) => rule.comesLast?.(model)) ? 1 : 0} ${model.metadata.creationTimestamp ?? ''} ${model.metadata.name}`;
   let left = MAX_MODELS_BYTES;
   return models
-    .filter(
-      ({ metadata }) => metadata.deletionTimestamp === undefined || metadata.finalizers?.includes(VERDICTS_FINALIZER),
-    )
+    .filter((model) => model.metadata.deletionTimestamp === undefined || awaitsVerdicts(model))
     .toSorted((a, b) => (rankOf(a) < rankOf(b) ? -1 : 1))
     .filter((model) => {
       const bytes = charterBytesOf(model);

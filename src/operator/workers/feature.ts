@@ -15,6 +15,7 @@ import type { Feature } from '../context/feature.ts';
 import { Model, ValidatorNode } from '../kinds.ts';
 import type { ModelPart } from '../model/part.ts';
 import { labelledNetwork, networkIdOf, networkKey } from '../objects/network-key.ts';
+import { awaitsVerdicts } from '../objects/waits.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
 import { perform } from '../reconcile/perform.ts';
 import { labelled, lookup, watched } from '../watch/watched.ts';
@@ -27,7 +28,7 @@ import { workerMetrics } from './metrics.ts';
 import { planWorkers } from './plan.ts';
 import { type GuardedModel, ledgerOf, rollbacksPart } from './rollback/charter.ts';
 import { workersCondition, workersStatus } from './status.ts';
-import { awaitsVerdicts, planFinalizer, whyNotDeleted } from './verdicts.ts';
+import { planFinalizer, whyNotDeleted } from './verdicts.ts';
 import type { WorkersWorld } from './world.ts';
 
 /** Workers: admits invited and enlisted ones by the charter, gives them an address, pays them, and shows what they do. */
@@ -47,7 +48,9 @@ export function workersFeature(deps: ChainDependencies, client: FollowerTools['c
       const deleted = models.filter(({ metadata }) => metadata.deletionTimestamp).map((model) => modelUid(model));
       const entries = entriesIn(stores, keyText(network)).filter((entry) => !deleted.includes(entry.modelUid));
       const hostOf = (model: string): string | undefined => hostBehindService(stores, network.namespace, model);
-      const guarded = models.flatMap((model) => guardedModel(stores, model, deps) ?? []);
+      const guarded = models
+        .filter(isGuarded)
+        .map((model) => ({ model, voters: votersOf(model, deps), hosts: hostsOf(stores, model, deps) }));
       return [
         workersPart(entries, hostOf, deps.now(), employers.stateOf(stores, network)),
         rollbacksPart(guarded, deps.now()),
@@ -77,17 +80,16 @@ function hostBehindService(stores: Stores, namespace: string, model: string): st
   return name && stores.of(ValidatorNode).get({ namespace, name })?.metadata.deletionTimestamp ? NO_HOST : name;
 }
 
-function guardedModel(stores: Stores, model: Model, deps: Dependencies): GuardedModel | undefined {
-  if (model.spec.learning.workers?.rollback === undefined) return undefined;
-  const voters = deps.reports.voters(networkIdOf(model), modelUid(model)) ?? [];
-  return { model, voters, hosts: hostsOf(stores, model, deps) };
-}
+const isGuarded = ({ spec }: Model): boolean => spec.learning.workers?.rollback !== undefined;
+
+const votersOf = (model: Model, { reports }: Dependencies): GuardedModel['voters'] =>
+  reports.voters(networkIdOf(model), modelUid(model)) ?? [];
 
 /** Reports wake Models, but not their networks. */
-function wakeForLedger(stores: Stores, { model, chartered, now }: WorkersWorld, deps: Dependencies): void {
-  const guarded = guardedModel(stores, model, deps);
-  if (guarded === undefined || chartered === undefined) return;
-  const next = ledgerOf(chartered, chartered, { ...guarded, now, maxLeft: MAX_WORKERS });
+function wakeForLedger({ model, hosts, chartered, now }: WorkersWorld, deps: Dependencies): void {
+  if (!isGuarded(model) || chartered === undefined) return;
+  const voters = votersOf(model, deps);
+  const next = ledgerOf(chartered, chartered, { model, voters, hosts, now, maxLeft: MAX_WORKERS });
   if (!deepEqual(next, chartered.rollback))
     deps.reports.networks.wake(networkKey(model.metadata.namespace, model.spec.network));
 }
@@ -119,7 +121,7 @@ async function reconcileWorkers(
     chartered: deps.reports.of(network)?.charter.models.find((one) => one.uid === uid),
     listening: deps.reports.isListening(network),
   };
-  wakeForLedger(stores, world, deps);
+  wakeForLedger(world, deps);
   const isNamespaceEnding = lookup.isTerminating(stores, key.namespace);
   const isEnding = model.metadata.deletionTimestamp !== undefined || isNamespaceEnding;
   const actions = [...(isEnding ? [] : planWorkers(world)), ...planFinalizer(world, isNamespaceEnding)];

@@ -1,11 +1,9 @@
 /** Keeps a Model until the results of its enlisted workers are examined, since validators need it for that. Pure. See ADR 89. */
 import { ANNOTATIONS, VERDICTS_FINALIZER } from '../../api/index.ts';
 import { Model } from '../kinds.ts';
+import { awaitsVerdicts, isWaitSkipped } from '../objects/waits.ts';
 import { type Action, finalizerChange } from '../reconcile/action.ts';
 import type { WorkersWorld } from './world.ts';
-
-export const awaitsVerdicts = ({ metadata }: Model): boolean =>
-  metadata.finalizers?.includes(VERDICTS_FINALIZER) === true;
 
 const hasDeposits = ({ chartered }: WorkersWorld): boolean =>
   chartered?.workers?.some(({ deposit }) => deposit !== undefined) === true;
@@ -21,7 +19,7 @@ function awaitedHosts(world: WorkersWorld): readonly string[] {
 
 export function planFinalizer(world: WorkersWorld, isNamespaceEnding: boolean): readonly Action[] {
   const { model } = world;
-  const isSkipped = isNamespaceEnding || model.metadata.annotations?.[ANNOTATIONS.skipWait] === model.metadata.uid;
+  const isSkipped = isNamespaceEnding || isWaitSkipped(model);
   const isNeeded = (hasDeposits(world) || awaitsVerdicts(model)) && awaitedHosts(world).length > 0;
   return finalizerChange(Model, model, VERDICTS_FINALIZER, isNeeded && !isSkipped);
 }

@@ -147,7 +147,12 @@ function afterPause({ workers, done }: RollbackLedger, point: RestorePoint): Rol
   };
 }
 
-/** The oldest point goes only once the next one is as old as the window. Until then, the one between the closest neighbours does. */
+/**
+ * Drops one point if there are too many, so that the others still cover the window as evenly as they can.
+ *
+ * Take a window of 60 minutes. Of points that are 80, 60, 40, 20 and 0 minutes old, the oldest goes, since the next one covers the window.
+ * Of 50, 30, 10, 5 and 0, the oldest is still needed. Dropping 30, 10 or 5 would leave a gap of 40, 25 or 10 minutes, so 5 goes.
+ */
 function thinned(points: readonly RestorePoint[], { now, windowSeconds }: RollbackWorld): readonly RestorePoint[] {
   if (points.length <= MAX_RESTORE_POINTS) return points;
   const timeOf = (at: number): number => points[at]?.at ?? now;

@@ -52,8 +52,9 @@ export class ForgeryInbox {
 
   /** How many announced pieces about a model are due, or may be once the operator has read their deposits. */
   awaited(model: string): number {
+    const failed = this.#accused('failed');
     const isAwaited = (offer: Offer): boolean =>
-      this.#options.caseOf(offer).canBurn === undefined || this.#isOfUse(offer);
+      this.#options.caseOf(offer).canBurn === undefined || this.#isOfUse(offer, failed);
     return this.#unexamined().filter((offer) => offer.model === model && isAwaited(offer)).length;
   }
 
@@ -84,27 +85,29 @@ export class ForgeryInbox {
   /** One proof against a worker is enough. After a failed result, only a forged one could do more. */
   #due(): readonly Offer[] {
     const { store, isLoaded } = this.#options;
+    const [proven, failed] = [this.#accused('proven'), this.#accused('failed')];
     for (const { id, key, hasDeposit } of store.list('suspect'))
-      if (this.#has('proven', key) || (!hasDeposit && this.#has('failed', key))) store.set(id, 'removed');
+      if (proven.has(key) || (!hasDeposit && failed.has(key))) store.set(id, 'removed');
     const own = store.list('suspect').map((one) => ({ ...one, sender: SELF }));
-    const announced = this.#unexamined().filter((offer) => this.#isOfUse(offer));
+    const announced = this.#unexamined().filter((offer) => this.#isOfUse(offer, failed));
     return [...own, ...announced].filter(({ model }) => isLoaded(model));
   }
 
   #unexamined(): readonly Offer[] {
     const failed = new Set(this.#options.store.list('failed').map(({ id }) => id));
-    const isExamined = ({ id, key }: Offer): boolean =>
-      this.#has('proven', key) || failed.has(id) || this.#dismissed.has(id);
+    const proven = this.#accused('proven');
+    const isExamined = ({ id, key }: Offer): boolean => proven.has(key) || failed.has(id) || this.#dismissed.has(id);
     return [...this.#offers.values()].flat().filter((offer) => !isExamined(offer));
   }
 
-  #isOfUse(offer: Offer): boolean {
+  #isOfUse(offer: Offer, failed: ReadonlySet<string>): boolean {
     const { canBurn, canDrop, canRollBack } = this.#options.caseOf(offer);
-    return canBurn === true || ((canDrop || canRollBack) && !this.#has('failed', offer.key));
+    return canBurn === true || ((canDrop || canRollBack) && !failed.has(offer.key));
   }
 
-  #has(state: 'failed' | 'proven', key: Address): boolean {
-    return this.#options.store.list(state).some((one) => one.key === key);
+  /** The keys of the workers with such evidence against them. */
+  #accused(state: 'failed' | 'proven'): ReadonlySet<string> {
+    return new Set(this.#options.store.list(state).map(({ key }) => key));
   }
 
   async #check(offer: Offer, signal: AbortSignal): Promise<Outcome> {
