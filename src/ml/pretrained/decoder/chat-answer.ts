@@ -101,6 +101,8 @@ function answered(
   const own = writer.write([...before, { ...answer, reasoning: thought && answer.reasoning }], writing);
   const unmarked = (text: string): string => text.replaceAll(writing.mark, '');
   const rest = new ThoughtParser(state).push(unmarked(own.text.slice(prompt.text.length)), true);
+  // A template may trim or escape the content. This throws if it leaves it out.
+  if (!rest.text.includes(content.trim())) frameOf(writer, before, writing);
   if (own.text.startsWith(prompt.text) && rest.reasoning === thought && rest.text.includes(unmarked(calls)))
     return { prompt, whole: own, notes };
 

@@ -124,9 +124,32 @@ describe.each(models)('$family', async (recorded) => {
   });
 });
 
-it('two calls in one answer are refused for a model that can write only one', async () => {
-  const llama = await open(MADE_UP.models.find(({ family }) => family === 'llama')!);
+const LLAMA = MADE_UP.models.find(({ family }) => family === 'llama')!;
+
+it('a model that can write only one call learns two only in messages of their own', async () => {
+  const llama = await open(LLAMA);
   const { messages, tools } = MADE_UP.chats.tools!;
   const doubled = messages.map((one) => ({ ...one, tool_calls: one.tool_calls?.concat(one.tool_calls) ?? [] }));
   await expect(learned(llama, { messages: doubled, tools: tools! })).rejects.toThrow('one call at a time');
+
+  const split = messages.flatMap((one) => (one.tool_calls ? [one, one] : one));
+  const { turns } = await learned(llama, { messages: split, tools: tools! });
+  const calls = split.flatMap(({ tool_calls = [] }) => tool_calls.map((call) => call.function));
+  expect(turns.flatMap((turn) => parsed(llama, turn).call ?? [])).toEqual(calls);
+});
+
+it('a template that writes no answers is refused, until the Model brings another', async () => {
+  const files = { ...LLAMA.files, 'chat_template.jinja': '{{ messages[0].content }}' };
+  const mute = await open({ ...LLAMA, files });
+  const chat = {
+    messages: [
+      { role: 'user', content: 'Who sings?' },
+      { role: 'assistant', content: 'A wren.' },
+    ],
+  };
+  await expect(learned(mute, chat)).rejects.toThrow('architecture.pretrained.chatTemplate');
+
+  const mended = await mute.withChatTemplate(LLAMA.files['chat_template.jinja']!);
+  const { turns } = await learned(mended, chat);
+  expect(turns.map((turn) => parsed(mended, turn).content)).toEqual(['A wren.']);
 });
