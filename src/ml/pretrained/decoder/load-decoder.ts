@@ -1,10 +1,9 @@
 import { totalmem } from 'node:os';
 import type { LayerRange, Lora } from '../../../api/index.ts';
-import { FLOAT_BYTES } from '../../graph/index.ts';
 import { type LoadModelOptions, loadSession } from '../checkpoint/index.ts';
 import type { Network } from './network.ts';
 import { loadDeviceStepper } from './steps/device-stepper.ts';
-import { type CacheType, PagePool } from './steps/page-pool.ts';
+import { type CacheType, PagePool, tokenBytes } from './steps/page-pool.ts';
 import { pagedStepper } from './steps/paged-stepper.ts';
 import { serialStepper } from './steps/serial-stepper.ts';
 import type { Stepper } from './steps/types.ts';
@@ -26,7 +25,7 @@ export async function loadDecoder(
   });
   return {
     ...stepper,
-    cacheBytesPerToken: 2 * layers * heads.keys * heads.size * FLOAT_BYTES[poolTypeOf(network, options) ?? 'float32'],
+    cacheBytesPerToken: tokenBytes(heads, layers, poolTypeOf(network, options)),
   };
 }
 

@@ -10,6 +10,10 @@ const ARRAYS = { float32: Float32Array, float16: Float16Array } as const;
 export type CacheType = keyof typeof ARRAYS;
 type Floats = Float32Array | Float16Array;
 
+/** The size of one token's keys and values in so many layers. */
+export const tokenBytes = ({ keys, size }: Heads, layers: number, type: CacheType = 'float32'): number =>
+  2 * layers * keys * size * FLOAT_BYTES[type];
+
 export const pagesFor = (tokens: number): number => Math.ceil(tokens / PAGE_TOKENS);
 
 /** Only the pool changes these fields. */
@@ -30,11 +34,11 @@ export class PagePool {
   readonly #pages: Page[] = [];
 
   /** @param maxBytes only addresses are reserved for them */
-  constructor({ keys, size }: Heads, layers: number, maxBytes: number, type: CacheType = 'float32') {
-    this.blocks = 2 * layers * keys;
-    this.pageBytes = this.blocks * PAGE_TOKENS * size * FLOAT_BYTES[type];
+  constructor(heads: Heads, layers: number, maxBytes: number, type: CacheType = 'float32') {
+    this.blocks = 2 * layers * heads.keys;
+    this.pageBytes = PAGE_TOKENS * tokenBytes(heads, layers, type);
     this.#type = type;
-    this.#size = size;
+    this.#size = heads.size;
     this.#buffer = new ArrayBuffer(0, { maxByteLength: maxBytes });
   }
 
