@@ -14,6 +14,7 @@ import { patient } from '../time-limits.ts';
 import { jsonLines, modelFolder, TEXTS } from '../unit/ml/learning/lora/engines.ts';
 import { MockHub } from '../unit/ml/pretrained/mock-hub.ts';
 import { condition, eventually, Home } from './cluster.ts';
+import { lossSteps } from './losses.ts';
 
 const object = (kind: string, name: string, spec: object): string =>
   JSON.stringify({ apiVersion: 'murmuration.dev/v1alpha1', kind, metadata: { name }, spec });
@@ -39,6 +40,7 @@ beforeAll(async () => {
 }, patient(180_000));
 afterAll(() => home.remove());
 
+const { loseVolumes } = lossSteps(() => home);
 const statusOf = async (name = 'digits') => (await home.find(Model, name))!.status!;
 const peerOf = async (worker: string) => (await statusOf()).workers?.peers.find(({ name }) => name === worker);
 const rollback = (number: number, name = 'digits') =>
@@ -102,7 +104,7 @@ test('a worker that fails its probation costs no training', async () => {
   expect((await statusOf()).workers?.rollbacks).toBeUndefined();
 });
 
-test('a backdoor goes with its author, although the host stops and the invitation is revoked', async () => {
+test('a backdoor goes with its author, although the host stops, the invitation is revoked and a volume is lost', async () => {
   const clean = await triggerEffect();
   const mole = await work('mole', hidden(backdoor));
   await eventually('the backdoor', 90, async () => (await triggerEffect()) > clean + 0.1);
@@ -114,6 +116,7 @@ test('a backdoor goes with its author, although the host stops and the invitatio
 
   const { from, to, partial } = await rollback(1);
   expect([to > 0, partial]).toEqual([true, undefined]);
+  await loseVolumes([host!]);
   await eventually('later versions', 120, async () => (await statusOf()).version!.age > from + 400);
   expect(await triggerEffect()).toBeCloseTo(clean, 2);
   expect((await home.murmur('status')).out).toContain(`went back from version ${from} to version ${to}`);
