@@ -51,7 +51,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'unit/validator/users/user-requests.long',
       'unit/ml/downloads/buckets.long',
       'unit/ml/serving/vllm.long',
-      'scenario/{rollback,two-owners,hiring}.long',
+      'scenario/{rollback,hiring}.long',
       'vulkan/same-results',
     ],
     sources: [],
@@ -191,7 +191,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   joint: {
     about: 'networks of several owners, and users who contribute rows',
-    tests: ['unit/validator/{joint,users}/*', 'unit/cli/user/*', 'scenario/joint.long'],
+    tests: ['unit/validator/{joint,users}/*', 'unit/cli/user/*', 'scenario/{joint,two-owners}.long'],
     sources: [
       'src/network/joint',
       'src/network/overlay/joint',
