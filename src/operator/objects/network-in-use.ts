@@ -1,11 +1,13 @@
 /** A Network stays with a deployment until its debts there are paid. Pure. See ADR 127. */
 import { ChainSpec, DEBTS_FINALIZER } from '../../api/index.ts';
-import { deepEqual } from '../../lib/base/index.ts';
 import { jsonIfValid } from '../../lib/codec/index.ts';
 import type { Existing } from '../../lib/kube/index.ts';
-import { deploymentOf } from '../../market/chain/index.ts';
 import type { Network } from '../kinds.ts';
 import { isWaitSkipped } from './waits.ts';
+
+/** Addresses may be written in any letter case. The core may not import `deploymentOf` from the market. */
+const deploymentIn = ({ chainId, contracts: { stakes, jobs, storage, governance } }: ChainSpec): string =>
+  [chainId, stakes, jobs, storage, governance].join().toLowerCase();
 
 /** The chain that a Network would leave, by its deletion or by its spec, if it had no debts there. */
 export function chainBeingLeft(network: Network): ChainSpec | undefined {
@@ -14,7 +16,7 @@ export function chainBeingLeft(network: Network): ChainSpec | undefined {
   if (recorded === undefined) return undefined;
   const isDeleted = metadata.deletionTimestamp !== undefined;
   if (isDeleted && metadata.finalizers?.includes(DEBTS_FINALIZER) !== true) return undefined;
-  if (spec.chain === undefined || !deepEqual(deploymentOf(spec.chain), deploymentOf(recorded))) return recorded;
+  if (spec.chain === undefined || deploymentIn(spec.chain) !== deploymentIn(recorded)) return recorded;
   // Its endpoint and its gas account can still be corrected.
   return isDeleted ? spec.chain : undefined;
 }
