@@ -14,10 +14,8 @@ import { patient } from '../time-limits.ts';
 import { jsonLines, modelFolder, TEXTS } from '../unit/ml/learning/lora/engines.ts';
 import { MockHub } from '../unit/ml/pretrained/mock-hub.ts';
 import { condition, eventually, Home } from './cluster.ts';
-import { lossSteps } from './losses.ts';
+import { lossSteps, object } from './losses.ts';
 
-const object = (kind: string, name: string, spec: object): string =>
-  JSON.stringify({ apiVersion: 'murmuration.dev/v1alpha1', kind, metadata: { name }, spec });
 const WORKERS = { admit: 'Invited', rollback: {} };
 
 let home: Home;

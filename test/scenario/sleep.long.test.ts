@@ -1,7 +1,7 @@
 /** Follows docs/operations/sleep.md with real validators, servers and commands. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { withConnection } from '../../src/client/cluster/connection.ts';
 import type { ClientIo } from '../../src/client/io.ts';
 import { PersistentVolumeClaim, Pod } from '../../src/lib/kube/index.ts';
@@ -32,8 +32,12 @@ const changeFleet = (name: string, spec: object) => home.client.patch(ValidatorF
 const changeModel = (name: string, spec: object) => home.client.patch(Model, { namespace, name }, { spec });
 const servers = (name: string, more: object = {}): string =>
   object('ValidatorFleet', name, { replicas: 1, template: { spec: { role: 'server' } }, ...more });
-const ageOf = async (name: string): Promise<number> =>
-  (await home.status('flock-0')).models.find((one) => one.name === name)!.age;
+/** The age of each validator's weights, once both have loaded the only Model. */
+const ages = (): Promise<readonly number[]> =>
+  eventually('both validators to have loaded the Model', 60, async () => {
+    const models = await Promise.all(['flock-0', 'flock-1'].map(async (pod) => (await home.status(pod)).models[0]!));
+    return models.every(({ startedFrom }) => startedFrom !== undefined) && models.map(({ age }) => age);
+  });
 const stakeKeys = async () =>
   (await home.client.list(ValidatorNode, { namespace })).items.flatMap(({ status }) => status?.stake?.publicKey ?? []);
 let keys: readonly string[];
@@ -62,11 +66,15 @@ test('a suspended Model answers, and goes on where it stopped after its fleet wa
   await home.apply(
     object('Model', 'digits', { data: { source: { builtin: 'digits' }, scale: '16' }, versions: { everyAge: 100 } }),
   );
+  onTestFinished(async () => {
+    await home.client.delete(Model, { namespace, name: 'digits' });
+  });
   await modelWhere('digits', 'to be served', ({ status }) => status?.servedVersion);
   await changeModel('digits', { suspend: true });
   await hasReason('digits', 'Learning', 'Suspended');
   await home.done('predict', 'digits', '--file', 'samples/seven.json');
-  const age = await ageOf('digits');
+  const before = await ages();
+  const age = Math.max(...before);
 
   await changeFleet('flock', { suspend: true });
   await untilPods('');
@@ -74,11 +82,14 @@ test('a suspended Model answers, and goes on where it stopped after its fleet wa
   expect(refused.err).toContain('The fleet flock is suspended.');
   await shell(commandIn(refused.err.trim()));
   await modelWhere('digits', 'to be ready', (model) => condition(model, 'Ready').status === 'True');
-  expect(await ageOf('digits')).toBe(age);
+  // Validators can stop at 280 and 300, and certify the weights of 300. The first one then starts from that version.
+  const certified = (await home.find(Model, 'digits'))!.status!.version!.age;
+  const after = await ages();
+  expect(Math.max(...after)).toBe(age);
+  for (const [at, own] of before.entries()) expect([own, Math.max(own, certified)]).toContain(after[at]);
 
   await changeModel('digits', { suspend: false });
   await modelWhere('digits', 'to have a later version', ({ status }) => status!.version!.age > age + 100);
-  await home.client.delete(Model, { namespace, name: 'digits' });
 });
 
 test('a fleet without Models sleeps, wakes for a new one, and keeps its last pods that answer', async () => {
