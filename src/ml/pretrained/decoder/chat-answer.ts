@@ -9,6 +9,9 @@ import type { AnswerTokens, ChatMessage } from './types.ts';
 /** Shows where a template puts the content of a message. */
 const PLACEHOLDER = 'PLACEHOLDER0OF0THE0ANSWER';
 
+const NO_ANSWERS =
+  'The chat template does not write the answers of the assistant. Create a new Model whose architecture.pretrained.chatTemplate does.';
+
 const NOTES = {
   rewritten:
     'The chat template writes a finished answer in another way than the model is asked for it. ' +
@@ -101,8 +104,9 @@ function answered(
   const own = writer.write([...before, { ...answer, reasoning: thought && answer.reasoning }], writing);
   const unmarked = (text: string): string => text.replaceAll(writing.mark, '');
   const rest = new ThoughtParser(state).push(unmarked(own.text.slice(prompt.text.length)), true);
-  // A template may trim or escape the content. This throws if it leaves it out.
-  if (!rest.text.includes(content.trim())) frameOf(writer, before, writing);
+  // A template may escape the content, so only a second look tells whether it leaves it out.
+  if (!rest.text.includes(content.trim()) && !writesAnswers(writer, before, writing))
+    throw new BadInputError(NO_ANSWERS);
   if (own.text.startsWith(prompt.text) && rest.reasoning === thought && rest.text.includes(unmarked(calls)))
     return { prompt, whole: own, notes };
 
@@ -113,6 +117,11 @@ function answered(
   return { prompt, whole: { text, tokens: writer.encode(text, 'first', writing) }, notes: [...notes, NOTES.rewritten] };
 }
 
+function writesAnswers(writer: ChatWriter, before: readonly ChatMessage[], writing: Writing): boolean {
+  const textWith = (content: string): string => writer.write([...before, { role: 'assistant', content }], writing).text;
+  return textWith('a') !== textWith('b');
+}
+
 /** The white space that the template writes before the content of an answer, and all that it writes after it. */
 function frameOf(
   writer: ChatWriter,
@@ -121,10 +130,7 @@ function frameOf(
 ): Record<'opening' | 'closing', string> {
   const { text } = writer.write([...before, { role: 'assistant', content: PLACEHOLDER }], writing);
   const at = text.lastIndexOf(PLACEHOLDER);
-  if (at < 0)
-    throw new BadInputError(
-      'The chat template does not write the answers of the assistant. Create a new Model whose architecture.pretrained.chatTemplate does.',
-    );
+  if (at < 0) throw new BadInputError(NO_ANSWERS);
   const head = text.slice(0, at);
   return { opening: head.slice(head.trimEnd().length), closing: text.slice(at + PLACEHOLDER.length) };
 }

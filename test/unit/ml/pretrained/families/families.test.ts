@@ -153,3 +153,14 @@ it('a template that writes no answers is refused, until the Model brings another
   const { turns } = await learned(mended, chat);
   expect(turns.map((turn) => parsed(mended, turn).content)).toEqual(['A wren.']);
 });
+
+it('answers are learned as a template has changed them', async () => {
+  const template = '{% for message in messages %}{{ message.content | lower }}{{ eos_token }}{% endfor %}';
+  const quiet = await open({ ...LLAMA, files: { ...LLAMA.files, 'chat_template.jinja': template } });
+  const messages = [
+    { role: 'user', content: 'Who sings?' },
+    { role: 'assistant', content: 'A Wren.' },
+  ];
+  const { turns } = await learned(quiet, { messages });
+  expect(turns.map((turn) => parsed(quiet, turn).content)).toEqual(['a wren.']);
+});
