@@ -1,6 +1,7 @@
-import { type DeviceTensor, FLOAT_BYTES, isOnDevice, type Tensor } from '../../graph/index.ts';
+import { type DeviceTensor, isOnDevice, type Tensor } from '../../graph/index.ts';
 import { cacheNames, type Heads } from './attention.ts';
 import type { FedCache } from './key-value-cache.ts';
+import { tokenBytes } from './steps/page-pool.ts';
 
 /** Like KeyValueCache, but on a device. Its tensors never change: each step replaces them by longer ones. */
 export class DeviceCache implements FedCache {
@@ -30,7 +31,7 @@ export class DeviceCache implements FedCache {
   }
 
   bytesFor(tokens: number): number {
-    return tokens * this.#axes.size * this.#heads.keys * this.#heads.size * FLOAT_BYTES.float32;
+    return tokens * tokenBytes(this.#heads, this.#layers.length);
   }
 
   truncate(tokens: number): void {

@@ -1,6 +1,7 @@
 import { free } from '../../../lib/base/index.ts';
-import { FLOAT_BYTES, type Tensor } from '../../graph/index.ts';
+import type { Tensor } from '../../graph/index.ts';
 import { cacheNames, type Heads } from './attention.ts';
+import { tokenBytes } from './steps/page-pool.ts';
 import type { SequenceCache } from './steps/types.ts';
 
 /** The cache grows by this many slots. Unused ones are masked, so that it need not be copied for each token. */
@@ -58,7 +59,7 @@ export class KeyValueCache implements FedCache {
   }
 
   bytesFor(tokens: number): number {
-    return slotsFor(tokens) * this.#parts.length * this.#heads.keys * this.#heads.size * FLOAT_BYTES.float32;
+    return slotsFor(tokens) * tokenBytes(this.#heads, this.#layers.length);
   }
 
   truncate(tokens: number): void {
