@@ -106,10 +106,23 @@ export interface ChainCharter {
   readonly accused?: readonly AccusedDeposit[];
   /** For the operator: the jobs that have not begun to train in time. Absent if there are none. */
   readonly stuck?: readonly number[];
+  /** For the operator too. Absent if there are none. */
+  readonly interrupted?: readonly InterruptedJob[];
+}
+
+/** A job that has lost its place before it began to train, and before its time for that was up. */
+export interface InterruptedJob {
+  readonly id: number;
+  /** How long it had had a place when it last lost one. */
+  readonly seconds: number;
+  /** Present while it has a place again: since when, in Unix seconds. */
+  readonly resumedAt?: number;
 }
 
 /** Older ones are forgotten, and so tried again. */
 export const MAX_STUCK_JOBS = 2048;
+/** Enough for the 128 untried jobs of a view, and for the last ones that have ended. */
+export const MAX_INTERRUPTED_JOBS = 144;
 
 /** The job that a model is trained for. */
 export const jobOf = (charter: { readonly chain?: ChainCharter }, uid: string): CharterJob | undefined =>
@@ -184,6 +197,11 @@ export const chainCharterSchema: z.ZodType<ChainCharter> = z.object({
   maxWeights: count.exactOptional(),
   workerContracts: z.array(chainAddressText).max(MAX_WORKER_CONTRACTS).readonly().exactOptional(),
   stuck: z.array(count).max(MAX_STUCK_JOBS).readonly().exactOptional(),
+  interrupted: z
+    .array(z.object({ id: count, seconds: count, resumedAt: count.exactOptional() }))
+    .max(MAX_INTERRUPTED_JOBS)
+    .readonly()
+    .exactOptional(),
   accused: z
     .array(z.object({ key: chainAddressText, isAtStake: z.boolean() }))
     .max(MAX_ACCUSED)

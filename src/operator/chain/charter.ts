@@ -26,7 +26,7 @@ export interface ChainCharterWorld {
   readonly nodes: readonly ValidatorNode[];
   /** Undefined: those of the recorded charter stay. */
   readonly work?: readonly CharterJob[] | undefined;
-  readonly stuck?: readonly number[] | undefined;
+  readonly starts?: Pick<ChainCharter, 'stuck' | 'interrupted'> | undefined;
 }
 
 /** Adds the facts of the chain to a charter. With one owner, deposits also give the weights. */
@@ -45,8 +45,8 @@ export function chainCharterOf(world: ChainCharterWorld): ChainCharter | undefin
   const { live, recorded, policy, accused = recorded?.accused ?? [] } = world.use;
   const facts = live === undefined ? recorded : factsOf(live);
   if (facts === undefined || policy === undefined) return recorded;
-  const { withdrawal: _, accused: _before, stuck: _stuck, ...rest } = facts;
-  const { stuck = recorded?.stuck ?? [] } = world;
+  const { withdrawal: _, accused: _before, stuck: _stuck, interrupted: _interrupted, ...rest } = facts;
+  const { stuck = [], interrupted = [] } = world.starts ?? recorded ?? {};
   const workerContracts = (recorded?.workerContracts ?? [])
     .filter((contract) => contract !== policy.workerContract)
     .concat(policy.workerContract ?? [])
@@ -57,6 +57,7 @@ export function chainCharterOf(world: ChainCharterWorld): ChainCharter | undefin
     ...(workerContracts.length > 0 && { workerContracts }),
     ...(accused.length > 0 && { accused }),
     ...(stuck.length > 0 && { stuck }),
+    ...(interrupted.length > 0 && { interrupted }),
     keys: withWanted(facts.keys, world),
     work: world.work ?? recorded?.work ?? [],
     hosts: policy.accepts?.hosts ?? [],

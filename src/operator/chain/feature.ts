@@ -27,7 +27,7 @@ export function chainFeature(deps: ChainDependencies): Feature {
       const used = await readChainUse(stores, deps, authority, key.namespace, key.name);
       if (used.use.isNameUnknown) return 'wait';
       const jobs = readJobs(stores, key, used, deps.now());
-      return [chainPart({ ...used, nodes, work: jobs?.work, stuck: jobs?.stuck }), jobsPart(jobs)];
+      return [chainPart({ ...used, nodes, work: jobs?.work, starts: jobs?.starts }), jobsPart(jobs)];
     },
     model: { part: (_, model) => jobModelPart(model, chartered.charterOf(networkIdOf(model))) },
     node: {

@@ -1,7 +1,15 @@
 import { createHash } from 'node:crypto';
 import type { Accepts, JobStatus, ModelSpec } from '../../api/index.ts';
 import { type Address, type ChainJob, type ChainView, formatAmount, keptSeconds } from '../../market/chain/index.ts';
-import { commitmentOf, expiringPlaces, lastingPlaces, MAX_SPARE_MODELS, placeCount, ranked } from './places.ts';
+import {
+  commitmentOf,
+  expiringPlaces,
+  lastingPlaces,
+  MAX_SPARE_MODELS,
+  type PlacesOptions,
+  placeCount,
+  ranked,
+} from './places.ts';
 import { budgetRefusalOf, minPriceOf, offerOf, refusalOf, specOfJob } from './policy.ts';
 
 /** Models of running jobs that have paid, and have lost their place. */
@@ -19,11 +27,13 @@ export interface Match {
   readonly job: ChainJob;
   readonly phase: JobStatus['phase'];
   readonly message?: string;
+  /** A job can have a place and still wait, for example for its price. */
+  readonly hasPlace?: boolean;
   /** Present while the job should have a Model. */
   readonly model?: JobModel;
 }
 
-export interface MatchOptions {
+export interface MatchOptions extends Pick<PlacesOptions, 'stuck' | 'interrupted'> {
   readonly view: ChainView;
   readonly accepts: Accepts | undefined;
   readonly isJoint?: boolean;
@@ -33,8 +43,6 @@ export interface MatchOptions {
   readonly newerSpecOf?: (job: ChainJob) => ModelSpec | undefined;
   /** Jobs that have a Model here. It is kept even if the job has lost its place, since its work can still be paid. */
   readonly present?: ReadonlySet<number>;
-  /** Jobs that had their chance and have not begun to train, also ended ones. They leave their place to others. */
-  readonly stuck?: ReadonlySet<number>;
 }
 
 export const jobModelName = (id: number): string => `job-${id}`;
@@ -59,10 +67,11 @@ export function matchJobs(options: MatchOptions): Match[] {
   const placed = placesOf(options);
   const kept = new Set(keptModels(placed, options));
   return view.jobs.map((job) => {
-    const hasModel = placed.has(job.id) || kept.has(job);
+    const hasPlace = placed.has(job.id);
+    const hasModel = hasPlace || kept.has(job);
     const spec = hasModel ? (specOfJob(job) ?? options.newerSpecOf?.(job)) : undefined;
     const model = spec && { name: jobModelName(job.id), uid: jobUid(job.id, scopeOf(view)), spec };
-    return { job, ...phaseOf(job, placed.has(job.id), model !== undefined, options), ...(model && { model }) };
+    return { job, hasPlace, ...phaseOf(job, hasPlace, model !== undefined, options), ...(model && { model }) };
   });
 }
 
@@ -84,11 +93,11 @@ function whyRefused(job: ChainJob, options: MatchOptions): string | undefined {
 
 /** The jobs that have one of the places. */
 function placesOf(options: MatchOptions): ReadonlySet<number> {
-  const { view, accepts, stuck } = options;
+  const { view, accepts } = options;
   if (accepts === undefined || view.openedAt === 0) return new Set();
   const jobs = view.jobs.filter((job) => !hasEnded(job, view) && whyRefused(job, options) === undefined);
   const places = doPlacesExpire(options) ? expiringPlaces : lastingPlaces;
-  return new Set(places(jobs, { view, accepts, stuck }).map(({ id }) => id));
+  return new Set(places(jobs, { ...options, accepts }).map(({ id }) => id));
 }
 
 /** The jobs that have a Model without a place. Each trial can leave one behind, so the number of those that still run is limited. */

@@ -30,6 +30,8 @@ export interface PlacesOptions {
   readonly accepts: Accepts;
   /** Jobs that had their chance and have not begun to train, also ended ones. They leave their place to others. */
   readonly stuck?: ReadonlySet<number> | undefined;
+  /** Jobs that have lost a place before they were trained or stuck, also ended ones. */
+  readonly interrupted?: ReadonlyMap<number, unknown> | undefined;
 }
 
 type Rank = (job: ChainJob) => bigint | number;
@@ -90,9 +92,9 @@ export function expiringPlaces(jobs: readonly ChainJob[], options: PlacesOptions
   return [...others.slice(0, count), ...trying, ...trial];
 }
 
-/** Ids grow with time. If the jobs 5 to 13 were stuck, the new jobs 3 and 4 come before all later ones, and in this order. */
-function seniorityOf({ stuck = new Set(), view }: PlacesOptions): Rank {
-  const overtaker = [...stuck].sort((a, b) => b - a)[MAX_OVERTAKERS] ?? 0;
+/** Ids grow with time. If the jobs 5 to 13 had a place in vain, the new jobs 3 and 4 come before all later ones, and in this order. */
+function seniorityOf({ stuck = new Set(), interrupted = new Map(), view }: PlacesOptions): Rank {
+  const overtaker = [...stuck, ...interrupted.keys()].sort((a, b) => b - a)[MAX_OVERTAKERS] ?? 0;
   return (job) => (commitmentOf(job, view) === 2 ? 0 : Math.max(0, overtaker - job.id));
 }
 

@@ -1,14 +1,14 @@
 import { type Accepts, modelUid, readSpec } from '../../api/index.ts';
 import type { Existing } from '../../lib/kube/index.ts';
 import type { Address, ChainView } from '../../market/chain/index.ts';
-import { type Charter, type CharterJob, type CharterModel, MAX_STUCK_JOBS } from '../../network/membership/index.ts';
+import type { Charter, CharterJob, CharterModel } from '../../network/membership/index.ts';
 import type { Model } from '../kinds.ts';
 import type { Action } from '../reconcile/action.ts';
 import { charterJobs } from './charter-jobs.ts';
 import { type JobModel, jobModelName, jobUid, type Match, matchJobs, scopeOf } from './match.ts';
 import { isModelOf, type JobNetwork, jobIdOf, jobSpecOf, planJobModels } from './models.ts';
-import { STUCK_SECONDS } from './places.ts';
 import { type Applicant, jobsWithRoom, withoutRoom } from './room.ts';
+import { type RecordedStarts, startsOf, startsToRecord } from './starts.ts';
 
 /** What the jobs of a network depend on. */
 export interface JobsWorld {
@@ -29,8 +29,7 @@ export interface JobsPlan {
   readonly matches: readonly Match[];
   /** `Charter.chain.work`. */
   readonly work: readonly CharterJob[];
-  /** `Charter.chain.stuck`. */
-  readonly stuck: readonly number[];
+  readonly starts: RecordedStarts;
   /** The Models for the charter, with the specs of their jobs whatever the objects say. */
   readonly models: readonly Model[];
   /** In a joint network: models whose Model was deleted. They stay as they were until it is created again, so that their versions are kept. */
@@ -59,8 +58,9 @@ export function planJobs(world: JobsWorld): JobsPlan {
   };
   // A new deployment can have the same name, and numbers its jobs anew.
   const isSameDeployment = view === undefined || view.genesis === recorded?.chain?.genesis;
-  const progress = progressOf(world, scope, isSameDeployment ? recorded?.chain?.stuck : []);
-  const matched = view === undefined ? [] : matchJobs({ ...world, view, isJoint, newerSpecOf, ...progress });
+  const { stuck = [], interrupted = [] } = (isSameDeployment ? recorded?.chain : undefined) ?? {};
+  const starts = startsOf(models, scope, { stuck, interrupted }, world.nowSeconds);
+  const matched = view === undefined ? [] : matchJobs({ ...world, view, isJoint, newerSpecOf, ...starts });
   const listed = view === undefined ? before : charterJobs(matched, { view, accepts, uidOf, recorded: before });
   const byId = new Map(matched.map((match) => [match.job.id, match]));
   const wantedBy = ({ id, model: uid }: CharterJob): JobModel | undefined => {
@@ -91,7 +91,7 @@ export function planJobs(world: JobsWorld): JobsPlan {
   return {
     matches: matches.map((match) => (match.model && isTaken(match.model) ? blocked(match) : match)),
     work,
-    stuck: view === undefined ? (recorded?.chain?.stuck ?? []) : stuckToRecord(progress, byId),
+    starts: view === undefined ? { stuck, interrupted } : startsToRecord(starts, byId, world.nowSeconds),
     models: present,
     awaited: (network.quorum !== undefined && recorded?.models.filter(isAwaited)) || [],
     actions: view === undefined ? [] : planJobModels(wanted, network, models, isTaken),
@@ -108,34 +108,6 @@ function recordedScope({ recorded, models }: JobsWorld): string {
     return model === wanted.uid || models.some((one) => isModelOf(one, wanted));
   });
   return isUsed ? scope : network;
-}
-
-/** Ids of jobs. `present` ones have a Model, and that of a `starting` one is young and not trained yet. */
-type Progress = Record<'present' | 'starting' | 'stuck', ReadonlySet<number>>;
-
-/** @param recorded the jobs that were stuck. They stay so without a Model, and with a new one, until that is trained */
-function progressOf({ models, nowSeconds }: JobsWorld, scope: string, recorded: readonly number[] = []): Progress {
-  const [present, starting, stuck] = [new Set<number>(), new Set<number>(), new Set(recorded)];
-  for (const model of models) {
-    const id = jobIdOf(model);
-    if (id === undefined || !isModelOf(model, { name: jobModelName(id), uid: jobUid(id, scope) })) continue;
-    present.add(id);
-    const age = nowSeconds - Date.parse(model.metadata.creationTimestamp ?? '') / 1000;
-    if ((model.status?.updates ?? 0) > 0) stuck.delete(id);
-    else if (age > STUCK_SECONDS) stuck.add(id);
-    else starting.add(id);
-  }
-  return { present, starting, stuck };
-}
-
-/** A job whose Model goes before it was trained counts too. Otherwise false jobs could replace each other before any is stuck. */
-function stuckToRecord({ starting, stuck }: Progress, matches: ReadonlyMap<number, Match>): readonly number[] {
-  const dropped = [...starting].filter((id) => matches.get(id)?.model === undefined);
-  const isRunning = (id: number): boolean => (matches.get(id)?.phase ?? 'Ended') !== 'Ended';
-  return [...new Set([...stuck, ...dropped])]
-    .sort((a, b) => Number(isRunning(b)) - Number(isRunning(a)) || b - a)
-    .slice(0, MAX_STUCK_JOBS)
-    .sort((a, b) => a - b);
 }
 
 const blocked = ({ job, phase }: Match): Match => ({

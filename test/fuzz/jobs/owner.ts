@@ -96,7 +96,7 @@ export async function startOwner(accepts: Accepts, quorum?: string): Promise<(vi
   return async (view) => {
     const plan = converge(view);
     const use = useOf(view, { spec });
-    const onChain = { use, terms: undefined, nodes: [], work: plan.work };
+    const onChain = { use, terms: undefined, nodes: [], work: plan.work, starts: plan.starts };
     const parts = [jointPart(undefined, authority.peerId), chainPart(onChain), jobsPart(plan)];
     const shards = models()
       .flatMap((model) => planModel({ model, shards: [], namespaceTerminating: false }))

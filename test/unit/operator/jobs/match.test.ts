@@ -32,7 +32,12 @@ describe('matching', () => {
     ['not in a format', { spec: Uint8Array.of(1) }, ACCEPTS],
   ] as const)('refuses with "%s"', (words, more, accepts) => {
     const [match] = matchJobs({ view: viewOf([job(1, 600, more)]), accepts });
-    expect(match).toEqual({ job: expect.anything(), phase: 'Refused', message: expect.stringContaining(words) });
+    expect(match).toEqual({
+      job: expect.anything(),
+      hasPlace: false,
+      phase: 'Refused',
+      message: expect.stringContaining(words),
+    });
   });
 
   it('waits for the price and for the deposits of the founders', () => {

@@ -14,7 +14,8 @@ import { deployForTest, TOKEN } from '../../market/chain/anvil.ts';
 
 const NODES = ['flock-0', 'flock-1'];
 
-it('takes a job from its submission to the deletion of its Model', async () => {
+/** A network with one place, a job that it accepts, and one that it refuses. Its validators report this age of every model. */
+async function startNetwork(age: number) {
   const plane = await startEmbeddedPlane();
   onTestFinished(plane.stop);
   await installKinds(plane);
@@ -25,7 +26,7 @@ it('takes a job from its submission to the deletion of its Model', async () => {
   const jobs = async () => (await stage.get(Network, 'default'))?.status?.chain?.jobs ?? [];
   stage.kubelet.onRunning = ({ metadata }) => {
     const models = (charter()?.chain?.work ?? []).flatMap(({ model: uid, isPaused }) =>
-      uid === undefined ? [] : { uid, age: 10, loss: 1, accuracy: 0.5, divergence: 0, ...(isPaused && { isPaused }) },
+      uid === undefined ? [] : { uid, age, loss: 1, accuracy: 0.5, divergence: 0, ...(isPaused && { isPaused }) },
     );
     overlay()?.report(metadata.name, { votes: 2, models });
   };
@@ -44,13 +45,13 @@ it('takes a job from its submission to the deletion of its Model', async () => {
   const untilFinal = (what: string, check: () => Promise<unknown>) =>
     stage.until(what, async () => Boolean((await market.finalize()) ?? (await check())));
   for (const key of keys) await market.deposit(key, { operator: gas.address });
-  for (const source of [{ builtin: 'digits' }, { configMap: { name: 'ours' } }]) {
-    await market.owner.sender.sendAndWait({
+  const submit = (source: object, price = 5n) =>
+    market.owner.sender.sendAndWait({
       ...{ do: 'submit', salt: toHex(randomBytes(32)), maxFee: 0, funds: 10n * TOKEN, peerId: 'buyer' },
-      terms: { pay: 'audits', work: 1000, periods: 100, firstPrice: 5n * TOKEN, maxPrice: 9n * TOKEN },
+      terms: { pay: 'audits', work: 1000, periods: 100, firstPrice: price * TOKEN, maxPrice: 9n * TOKEN },
       spec: encodeJobSpec({ data: { source } }),
     });
-  }
+  for (const source of [{ builtin: 'digits' }, { configMap: { name: 'ours' } }]) await submit(source);
   const data = { 'account.key': btoa(toHex(gas.secret)) };
   await stage.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'gas' }, data });
   const { chainId, contracts } = market.deployment;
@@ -59,7 +60,28 @@ it('takes a job from its submission to the deletion of its Model', async () => {
     ...{ apiVersion: 'murmuration.dev/v1alpha1', kind: 'Network', metadata: { name: 'default' } },
     spec: { chain: { rpc: market.rpc, chainId, contracts, accepts, gasAccount: { secretRef: { name: 'gas' } } } },
   });
+  return { stage, market, keys, gas, accepts, charter, jobs, tokens, submit, untilFinal };
+}
 
+it('remembers a job that is outbid before it trains, and gives it its place back', async () => {
+  const { market, charter, submit, untilFinal } = await startNetwork(0);
+  const interrupted = () => charter()?.chain?.interrupted ?? [];
+  await untilFinal('the job has a Model', async () => charter()?.models[0]);
+
+  await submit({ builtin: 'digits' }, 9n);
+  await untilFinal('it is outbid', async () => interrupted()[0]);
+  const [outbid] = interrupted();
+  expect(outbid).toEqual({ id: 1, seconds: expect.any(Number) });
+
+  await market.owner.sender.sendAndWait({ do: 'cancel', job: 3 });
+  await market.skipPeriods(2);
+  await untilFinal('it has its place again', async () => interrupted()[0]?.resumedAt);
+  expect(interrupted()[0]).toMatchObject(outbid!);
+  expect(charter()?.chain?.work[0]).toMatchObject({ id: 1, isPaused: false });
+});
+
+it('takes a job from its submission to the deletion of its Model', async () => {
+  const { stage, market, keys, gas, accepts, charter, jobs, tokens, untilFinal } = await startNetwork(10);
   await untilFinal('the job is trained without a bond', async () => charter()?.models[0] && (await jobs())[0]?.message);
   expect(await jobs()).toMatchObject([
     { id: 1, model: 'job-1', phase: 'Training', message: expect.stringContaining(gas.address) },

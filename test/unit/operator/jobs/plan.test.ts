@@ -1,24 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { ModelSpec, modelUid } from '../../../../src/api/index.ts';
 import type { Existing } from '../../../../src/lib/kube/index.ts';
-import type { ChainJob } from '../../../../src/market/chain/index.ts';
 import type { ChainCharter } from '../../../../src/network/membership/index.ts';
-import { MAX_STUCK_JOBS } from '../../../../src/network/membership/index.ts';
-import { type JobsPlan, type JobsWorld, planJobs } from '../../../../src/operator/jobs/plan.ts';
+import type { JobsWorld } from '../../../../src/operator/jobs/plan.ts';
 import type { Model } from '../../../../src/operator/kinds.ts';
-import { ACCEPTS, job, viewOf } from './fixtures.ts';
+import { job, plan, viewOf } from './fixtures.ts';
 
 const view = viewOf([job(1, 600)]);
-
-function plan(more: Partial<JobsWorld>): JobsPlan {
-  const { models = [] } = more;
-  return planJobs({
-    ...{ network: { namespace: 'test', name: 'flock' }, view, accepts: ACCEPTS, ourKeys: [], models },
-    ...{ recorded: undefined, nowSeconds: 0 },
-    hasModel: (name) => models.some(({ metadata }) => metadata.name === name),
-    ...more,
-  });
-}
 
 /** The world after the Model of job 1 was created, and a charter was recorded. */
 function running(more: Partial<JobsWorld> = {}) {
@@ -108,7 +96,7 @@ describe('the plan for jobs', () => {
     expect(plan({ ...world, view: undefined })).toEqual({
       matches: [],
       work,
-      stuck: [],
+      starts: { stuck: [], interrupted: [] },
       models,
       awaited: [],
       actions: [],
@@ -126,69 +114,5 @@ describe('the plan for jobs', () => {
       actions: [],
     });
     expect(plan({ ...later, view: viewIn(3600) })).toMatchObject({ work: [], models: [], actions: [{ do: 'delete' }] });
-  });
-});
-
-const withStuck = (stuck: readonly number[], genesis = view.genesis) => ({
-  chain: { network: view.network, genesis, work: [], stuck } as unknown as ChainCharter,
-  models: [],
-});
-
-it('forgets the stuck jobs of an earlier deployment with the same name', () => {
-  expect(plan({ recorded: withStuck([1]) }).stuck).toEqual([1]);
-  expect(plan({ recorded: withStuck([1], view.genesis - 1) }).stuck).toEqual([]);
-});
-
-/** Plans once a turn, while no Model is ever trained. @returns the turns in which a job has a place */
-function turnsWithPlace(id: number, turnSeconds: number, jobsIn: (turn: number) => ChainJob[]): number[] {
-  let [models, stuck] = [[] as Existing<Model>[], [] as readonly number[]];
-  const turns: number[] = [];
-  for (let turn = 0; turn < 40; turn++) {
-    const nowSeconds = turnSeconds * turn;
-    const next = plan({ view: viewOf(jobsIn(turn)), models, recorded: withStuck(stuck), nowSeconds });
-    const created = next.actions.flatMap((action) => (action.do === 'create' ? (action.object as Model) : []));
-    const creationTimestamp = new Date(1000 * nowSeconds).toISOString();
-    models = [
-      ...models.filter(({ metadata }) => next.matches.some(({ model }) => model?.name === metadata.name)),
-      ...created.map((one) => ({ ...one, metadata: { ...one.metadata, uid: one.metadata.name, creationTimestamp } })),
-    ] as Existing<Model>[];
-    expect(models.length).toBeLessThanOrEqual(18);
-    stuck = next.stuck;
-    if (next.matches.some((match) => match.job.id === id && match.phase === 'Training')) turns.push(turn);
-  }
-  return turns;
-}
-
-const idsFrom = (first: number, length: number) => Array.from({ length }, (_, at) => first + at);
-
-describe('better offers that cannot be loaded', () => {
-  it('delay a job by those before it and nine later ones, while more come all the time', () => {
-    const jobsIn = (turn: number) => [
-      ...idsFrom(1, 20).map((id) => job(id, 900)),
-      job(21, 600),
-      ...idsFrom(22, turn + 1).map((id) => job(id, 2000)),
-    ];
-    expect(turnsWithPlace(21, 601, jobsIn)[0]).toBeLessThanOrEqual(29);
-  });
-
-  it.each<[string, (id: number, newest: number) => ChainJob[]]>([
-    ['end', (id, newest) => [job(id, 900, id < newest ? { end: 0 } : {})]],
-    ['leave the view', (id, newest) => (id < newest ? [] : [job(id, 900)])],
-    ['outbid each other', (id) => [job(id, 900 + id)]],
-  ])('keep no job out if they %s before they are stuck', (_, falseJob) => {
-    const jobsIn = (turn: number) => [job(1, 600), ...idsFrom(2, turn + 1).flatMap((id) => falseJob(id, turn + 2))];
-    const turns = turnsWithPlace(1, 10, jobsIn);
-    expect(turns[0]).toBeGreaterThan(8);
-    expect(turns).toEqual(expect.arrayContaining(idsFrom(20, 20)));
-  });
-
-  it('leave the order of later jobs as governance has set it', () => {
-    const { matches } = plan({ view: viewOf([job(31, 600), job(32, 900)]), recorded: withStuck(idsFrom(1, 30)) });
-    expect(matches.map(({ phase }) => phase)).toEqual(['Waiting', 'Training']);
-  });
-
-  it('are forgotten first if they no longer run', () => {
-    const { stuck } = plan({ recorded: withStuck([1, ...idsFrom(10, MAX_STUCK_JOBS)]) });
-    expect(stuck).toEqual([1, ...idsFrom(11, MAX_STUCK_JOBS - 1)]);
   });
 });
