@@ -28,7 +28,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
     about: 'what CI runs: the real API server, Helm on kind, the upgrade, and the shortest real run of each feature',
     tests: [
       // Installation and upgrade.
-      'apiserver/{api,cli,embedded,kube}/*',
+      'apiserver/{api,embedded,kube}/*',
+      'apiserver/cli/!(kubeconfig)',
       'e2e/helm',
       'package/install',
       'scenario/upgrade.long',
@@ -41,7 +42,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       // Unit tests that take too long for `make test`, but only seconds.
       'unit/**/*.medium',
       // The shortest real run of each feature.
-      'unit/validator/{lora,pipeline,privacy,adapters}.long',
+      'unit/validator/{lora,pipeline,privacy}.long',
       'unit/python/package.long',
       'unit/validator/audit/audits.long',
       'unit/validator/backup/restore.long',
@@ -51,7 +52,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'unit/validator/users/user-requests.long',
       'unit/ml/downloads/buckets.long',
       'unit/ml/serving/vllm.long',
-      'scenario/{rollback,hiring}.long',
+      'scenario/rollback.long',
       'vulkan/same-results',
     ],
     sources: [],
@@ -118,7 +119,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'unit/{worker,validator/workers,operator/workers,network/overlay/workers,ml/learning/rounds}/**/*',
       'unit/market/chain/workers.long',
       'unit/cli/chain/enlisting.long',
-      'scenario/{lending,make-workers,hiring-faults,hiring-end,convicted-worker}.long',
+      'scenario/{lending,make-workers,hiring,hiring-faults,hiring-end,convicted-worker}.long',
     ],
     sources: [
       'src/worker',
@@ -210,6 +211,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'unit/ml/{graph,pretrained,pipeline,inference,serving}/**/*',
       'unit/ml/learning/{lora,privacy}/*',
       'unit/validator/{pretrained,estimate,http,serving,learn/embeddings}/*',
+      'unit/validator/{adapters,split-learning}.long',
       'unit/cli/{train,pull}/*',
       'scenario/{private-lora,second-file}.long',
     ],
@@ -259,7 +261,12 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   commands: {
     about: 'the packed package, the embedded cluster with kubectl and Prometheus, and the workflows',
-    tests: ['package/*', 'scenario/{kubectl,recovery}.long', 'unit/{cli,client,embedded,workflows}/**/*'],
+    tests: [
+      'package/*',
+      'apiserver/cli/kubeconfig',
+      'scenario/{kubectl,recovery}.long',
+      'unit/{cli,client,embedded,workflows}/**/*',
+    ],
     sources: [
       'src/cli',
       'src/client',
