@@ -10,7 +10,7 @@ const MORE_INPUTS = 'The model needs more rows, or inputs that say more.';
 
 export interface DoubtOptions {
   readonly model: Pick<Model, 'metadata' | 'spec'>;
-  readonly found: Pick<FileInspection, 'kind' | 'rows'>;
+  readonly found: Pick<FileInspection, 'kind' | 'rows' | 'classes' | 'classRows'>;
   /** Completes the words of a command. */
   readonly command: (words: string) => string;
 }
@@ -43,17 +43,25 @@ function adviceFor(reason: string, evaluation: ModelEvaluation, options: DoubtOp
   return [];
 }
 
-function missedClassAdvice(missed: ClassFigures, testRows: number, { model }: DoubtOptions): readonly string[] {
+function missedClassAdvice(missed: ClassFigures, testRows: number, { model, found }: DoubtOptions): readonly string[] {
   if (model.spec.learning.classWeights !== undefined)
     return [
       'The Model has class weights already. It needs a higher weight or more rows of such a class, or inputs that say more.',
     ];
   // At the share of a class, a threshold chooses it whenever the inputs make it more likely than it is anyway.
-  const threshold = `${missed.name}=${Number((missed.rows / testRows).toPrecision(2))}`;
+  const threshold = `${missed.name}=${Number(shareOf(missed, testRows, found).toPrecision(2))}`;
   return [
     'To make rare classes count more, train again with --class-weights balanced and another --name.',
     `Or give predict and evaluate --threshold ${quoted(threshold)}`,
   ];
+}
+
+/** The share of a class in the file, if more rows were counted there. Among the held-out rows, a rare class can have twice its share by chance. */
+function shareOf({ name, rows }: ClassFigures, testRows: number, found: DoubtOptions['found']): number {
+  const { classes, classRows = [] } = found;
+  const counted = classRows.reduce((sum, count) => sum + count, 0);
+  const ofClass = classRows[classes.indexOf(name)] ?? 0;
+  return counted > testRows && ofClass > 0 ? ofClass / counted : rows / testRows;
 }
 
 function rareClassAdvice(

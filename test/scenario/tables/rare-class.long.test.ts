@@ -63,6 +63,8 @@ test('the advised command measures on further rows', { timeout }, async () => {
 
 test('with the advised threshold, evaluate and predict choose the rare class', { timeout }, async () => {
   const flags = advised(/give predict and evaluate (--threshold \S+)/);
+  // 23 of the 1500 rows are fraud, but 9 of the 300 held-out ones.
+  expect(flags).toEqual(['--threshold', 'fraud=0.015']);
   const [plain, lowered] = [
     await fraudIn('evaluate', 'payments', later),
     await fraudIn('evaluate', 'payments', later, ...flags),

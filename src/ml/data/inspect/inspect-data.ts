@@ -21,6 +21,7 @@ import { readFile, sourceOf } from '../read-file.ts';
 import type { TableSpec } from '../table-spec.ts';
 import { allBut } from '../text/text-columns.ts';
 import { UNUSED_CLASS_NAMES } from '../typed/class-labels.ts';
+import { countClassRows } from './class-rows.ts';
 import { inspectTable } from './inspect-table.ts';
 import type { Inspection, InspectOptions } from './inspection.ts';
 
@@ -51,9 +52,10 @@ export async function inspectData(
     images: (images, labels) => inspectImages(images, labels, spec, context),
     async arrays(read) {
       const table = await read();
+      const classRows = countClassRows(table.labels, table.classes);
       table.close();
       const { rows, shape, classes, schema, notes = [] } = table;
-      return { kind: 'arrays', ...labelled(classes, schema?.classes), rows, shape, notes };
+      return { kind: 'arrays', ...labelled(classes, schema?.classes), classRows, rows, shape, notes };
     },
   });
   if (options.isSettled === true || spec.classLabels !== undefined || !found.notes.includes(UNUSED_CLASS_NAMES))
@@ -111,18 +113,22 @@ async function inspectImages(
   const folders = new ClassFolders(source.name, spec);
   const decoder = new ImageDecoder(source, context);
   const sizes: Size[] = [];
-  const { left } = await visitImages(folders, layout, source, context, async (entry) => {
+  const provisional: number[] = [];
+  const { left } = await visitImages(folders, layout, source, context, async (entry, label) => {
     const { height, width } = (await decoder.check(entry)).header;
     sizes.push({ height, width });
+    provisional.push(label);
     context.onProgress?.({ file: source.name, step: 'reading', rows: sizes.length });
     return undefined;
   });
   const usual = medianOf(sizes);
   if (usual === undefined) throw noImages(source.name, left);
-  const { classes, names } = layout.table?.labels ?? folders.finish();
+  const { classes, names, relabelled } = layout.table?.labels ?? folders.finish();
+  const final = provisional.map((label) => relabelled?.[label] ?? label);
   return {
     kind: 'images',
     ...labelled(classes, names),
+    classRows: countClassRows(final, classes),
     rows: sizes.length,
     shape: [usual.height, usual.width],
     notes: [...left, ...(source.embedded?.labels.notes ?? [])],

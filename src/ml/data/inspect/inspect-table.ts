@@ -8,6 +8,7 @@ import type { CellTable } from '../text/cell-table.ts';
 import { indexOfColumn } from '../text/column-names.ts';
 import { type CsvOptions, noRows, openedTable, readCells } from '../text/csv.ts';
 import { isPlace } from '../text/text-columns.ts';
+import { countClassRows } from './class-rows.ts';
 import { columnsIn, guessLabel } from './column-roles.ts';
 import { dependenceNotes } from './dependent-rows.ts';
 import { hasOverlookedHeader } from './doubtful-headers.ts';
@@ -86,6 +87,7 @@ async function inspectRows(
     : table;
   const read = await (wanted.text === undefined ? readCells : readTextExamples)(sample, wanted, context);
   const texts = 'digests' in read ? await sampleTexts(read) : undefined;
+  const classRows = countClassRows(read.labels, read.classes);
   let ofSplit: readonly string[];
   try {
     ofSplit = splitNotes('digests' in read ? read.digests : read, { ...options, rows });
@@ -99,6 +101,7 @@ async function inspectRows(
     rows: isSampled ? Math.round((rows * read.rows) / records.length) : read.rows,
     // `data.classes` can be more than the classes that have a name.
     classes: classNames(read.schema?.classes, read.schema?.classes?.length ?? read.classes),
+    classRows,
     columns: wanted.text ?? read.schema?.columns.map(({ name = '' }) => name) ?? [],
     ...('shape' in read && { shape: read.shape, ...suggestArchitecture(read) }),
     ...(texts && { texts }),

@@ -23,6 +23,8 @@ export interface Inspection {
   readonly rows: number;
   /** Empty unless the task is classification. */
   readonly classes: readonly string[];
+  /** The number of rows of each class. Of a large table, only a sample is counted. */
+  readonly classRows?: readonly number[];
   /** Names of a table's feature columns. */
   readonly columns?: readonly string[];
   /** Of a record, or the usual height and width of the images. */

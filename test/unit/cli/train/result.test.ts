@@ -26,7 +26,15 @@ async function evaluationOf(columns: Columns, split: object = {}): Promise<Model
 
 function printed(evaluation: ModelEvaluation, flags: { output?: 'json' } = {}, model = modelAt({})): string {
   const io = fakeIo();
-  const found = { kind: 'table', task: 'classification', data: {}, rows: ROWS, notes: [], classes: [] } as const;
+  const found = {
+    kind: 'table',
+    task: 'classification',
+    data: {},
+    rows: ROWS,
+    notes: [],
+    classes: ['fraud', 'ok'],
+    classRows: [28, 772],
+  } as const;
   const cluster = { flags: {}, isNew: false };
   const run = { settings: { file: 'rare.csv', ...flags }, cluster, earlier: undefined, found, isPretrained: false };
   printResult(run, { model, ending: 'served', evaluation, seconds: {} }, io);
@@ -44,7 +52,7 @@ describe('the result for a rare class that is never predicted', () => {
 
   it('warns, and names the flags that help', () => {
     const text = printed(rare);
-    expect(text).toMatch(/^! The model never predicts the class "fraud".*--class-weights balanced.*fraud=0\.0\d+$/m);
+    expect(text).toMatch(/^! The model never predicts the class "fraud".*--class-weights balanced.*fraud=0\.035$/m);
     expect(text).toMatch(/^! There are too few rows to judge the class "fraud".*--test-rows 400.*evaluate rows/m);
   });
 
