@@ -28,6 +28,7 @@ export { filesIn } from './images/image-files.ts';
 export { decodePhoto } from './images/photo.ts';
 export { cubic, type Resampling, resampled } from './images/resample.ts';
 export { smallerPhoto } from './images/smaller-photo.ts';
+export { countClassRows } from './inspect/class-rows.ts';
 export { formatToRead, inspectData } from './inspect/inspect-data.ts';
 export type { Inspection } from './inspect/inspection.ts';
 export { reviewTable } from './inspect/review-table.ts';

@@ -1,9 +1,10 @@
 /** Compares two sets of predictions for the same rows. Pure. */
+import { countClassRows } from '../../data/index.ts';
 import { type RowSums, type Statistic, totalOf } from './bootstrap.ts';
 import { type Estimate, estimatesOf, type Figure, including, wilsonInterval } from './estimates.ts';
 import { BY_ROW, type Resampling, unitsOf } from './resampling.ts';
 import { classOfF1, isError, metricsOf, type ScoreName } from './row-metrics.ts';
-import { countsOf, type ScoredRows } from './scored-rows.ts';
+import type { ScoredRows } from './scored-rows.ts';
 
 /** Five rows that all favour one side do so by chance in one case of 16, but a bootstrap would call that clear. */
 const MIN_DIFFERENT = 6;
@@ -72,7 +73,7 @@ function unseenMarginsOf(rows: ScoredRows): Partial<Record<ScoreName, number>> {
     const margins = counts.filter((count) => count > 0).map(unseenAmong);
     return Math.sqrt(margins.reduce((sum, margin) => sum + margin ** 2, 0)) / Math.max(1, margins.length);
   };
-  const counts = countsOf(rows.actual, rows.classes.length);
+  const counts = countClassRows(rows.actual, rows.classes.length);
   return {
     accuracy: unseenAmong(rows.actual.length),
     balancedAccuracy: ofMean(counts),

@@ -32,13 +32,6 @@ export function rowsAt(rows: ScoredRows, indexes: readonly number[]): ScoredRows
   };
 }
 
-/** For each class, how often it occurs. */
-export function countsOf(labels: readonly number[], classes: number): number[] {
-  const counts = new Array<number>(classes).fill(0);
-  for (const label of labels) counts[label] = (counts[label] as number) + 1;
-  return counts;
-}
-
 /** Of the two values in the middle, it is the lower one. */
 export const medianOf = (values: readonly number[]): number =>
   Float64Array.from(values).sort()[(values.length - 1) >> 1] as number;

@@ -1,9 +1,10 @@
 /** How well a model does on some rows: metrics with confidence intervals, beside those of a trivial model, and for each class. Pure. */
+import { countClassRows } from '../../data/index.ts';
 import { type Statistic, totalOf } from './bootstrap.ts';
 import { type Estimate, estimatesOf, type Figure, including, wilsonInterval } from './estimates.ts';
 import { BY_ROW, type Resampling, unitsOf } from './resampling.ts';
 import { type ClassScoreName, classOfF1, isError, metricsOf, type ScoreName, valuesOf } from './row-metrics.ts';
-import { type ClassRows, countsOf, medianOf, type QuantityRows, type ScoredRows } from './scored-rows.ts';
+import { type ClassRows, medianOf, type QuantityRows, type ScoredRows } from './scored-rows.ts';
 
 /** With more classes, their figures get no intervals. */
 const MAX_CLASSES_WITH_INTERVALS = 100;
@@ -116,7 +117,7 @@ function widenedByRecalls(found: Estimate, classes: readonly ClassScores[]): Est
 }
 
 function classCounts({ classes, actual, predicted }: ClassRows): readonly ClassScores[] {
-  const [labelled, chosen] = [countsOf(actual, classes.length), countsOf(predicted, classes.length)];
+  const [labelled, chosen] = [countClassRows(actual, classes.length), countClassRows(predicted, classes.length)];
   return classes.map((name, label) => ({ name, rows: labelled[label] ?? 0, predicted: chosen[label] ?? 0 }));
 }
 
@@ -127,7 +128,7 @@ interface Baseline extends Pick<Scores, 'baseline'> {
 /** Always the most frequent class, with the shares of the classes as probabilities. */
 function classBaseline(rows: ClassRows): Baseline {
   const { actual, classes } = rows;
-  const counts = countsOf(actual, classes.length);
+  const counts = countClassRows(actual, classes.length);
   const usual = counts.indexOf(counts.reduce((most, count) => Math.max(most, count)));
   const values = valuesOf({
     ...rows,
