@@ -60,8 +60,10 @@ const ageOf = ({ metadata: { creationTimestamp } }: Model, nowSeconds: number): 
 
 /**
  * The time of a job runs only while it has a place, or anybody could get a job set aside by outbidding it. It does not start anew
- * either, or two false jobs could keep a place by outbidding each other in turn. The result changes only when a job gains or loses
- * a place, is stuck, or trains, since each change makes a new charter.
+ * either, or two false jobs could keep a place by outbidding each other in turn. For example, a job that is outbid after 200 of its
+ * 600 seconds has 400 left when it gets a place again.
+ *
+ * The result changes only when a job gains or loses a place, is stuck, or trains, since each change makes a new charter.
  */
 export function startsToRecord(
   starts: Starts,
@@ -75,11 +77,10 @@ export function startsToRecord(
     return before === undefined ? [] : [{ ...before, resumedAt: before.resumedAt ?? Math.floor(nowSeconds) }];
   });
   const ids = interrupted.map(({ id }) => id);
+  const kept = new Set(remembered(ids, MAX_INTERRUPTED_JOBS, matches));
   return {
     stuck: remembered([...starts.stuck], MAX_STUCK_JOBS, matches),
-    interrupted: remembered(ids, MAX_INTERRUPTED_JOBS, matches).flatMap((id) =>
-      interrupted.filter((one) => one.id === id),
-    ),
+    interrupted: interrupted.filter(({ id }) => kept.has(id)).sort((a, b) => a.id - b.id),
   };
 }
 
