@@ -46,6 +46,12 @@ describe('better offers that cannot be loaded', () => {
     expect(turnsWithPlace(3, plansOf(12, 601, jobsIn))).toEqual([11]);
   });
 
+  it('keep no job out if more of them are before it than a network has Models', () => {
+    const older = idsFrom(1, 20).map((id) => job(id, 900));
+    const jobsIn = (turn: number) => [...older, job(21, 600), ...idsFrom(22, turn).map((id) => job(id, 2000))];
+    expect(turnsWithPlace(21, plansOf(30, 601, jobsIn))).toEqual([29]);
+  });
+
   it.each<[string, (id: number, newest: number) => ChainJob[]]>([
     ['end', (id, newest) => [job(id, 900, id < newest ? { end: 0 } : {})]],
     ['leave the view', (id, newest) => (id < newest ? [] : [job(id, 900)])],
