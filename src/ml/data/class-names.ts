@@ -58,7 +58,7 @@ export class ClassNames {
   /** Number of rows with each label. */
   readonly #counts: number[] = [];
   /** Classes by name, in any letter case if that is unambiguous. */
-  readonly #known: ReadonlyMap<string, number> | undefined;
+  readonly #known: ClassLookup | undefined;
   /** The distinct labels: 1 and 1.0 are the same. */
   readonly #distinct = new Set<string | number>();
   #count = 0;
@@ -152,8 +152,8 @@ export class ClassNames {
   }
 
   #classOf(text: string): number {
-    const found = this.#known?.get(text) ?? this.#known?.get(foldedLabel(text)) ?? -1;
-    if (found >= 0) return found;
+    const found = this.#known?.(text);
+    if (found !== undefined) return found;
     const { file, names = [] } = this.#options;
     throw new DataError(
       'LabelOutOfRange',
@@ -298,7 +298,16 @@ const foldedLabel = (name: string): string => {
   return Number.isNaN(value) ? folded(name) : String(value);
 };
 
-function knownBy(names: readonly string[], mayBeNumbers: boolean): ReadonlyMap<string, number> {
+/** Returns the class of a label, or undefined if it has none. */
+type ClassLookup = (label: string) => number | undefined;
+
+/** Finds labels, as the cells of a table spell them, among the names of its classes. */
+export function classLookup(names: readonly string[], decimal: Decimal): ClassLookup {
+  const classOf = knownBy(names, false);
+  return (label) => classOf(plainLabel(label, decimal));
+}
+
+function knownBy(names: readonly string[], mayBeNumbers: boolean): ClassLookup {
   const known = new Map<string, number>();
   if (mayBeNumbers && names.every((name) => Number.isNaN(numberIn(name)))) {
     for (const label of names.keys()) known.set(String(label), label);
@@ -312,5 +321,5 @@ function knownBy(names: readonly string[], mayBeNumbers: boolean): ReadonlyMap<s
   for (const key of twice) known.delete(key);
   // An exact match is preferred to one in another letter case.
   for (const [i, name] of names.entries()) known.set(name, i);
-  return known;
+  return (label) => known.get(label) ?? known.get(foldedLabel(label));
 }

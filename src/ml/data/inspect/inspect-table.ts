@@ -8,7 +8,7 @@ import type { CellTable } from '../text/cell-table.ts';
 import { indexOfColumn } from '../text/column-names.ts';
 import { type CsvOptions, noRows, openedTable, readCells } from '../text/csv.ts';
 import { isPlace } from '../text/text-columns.ts';
-import { countClassRows } from './class-rows.ts';
+import { countClassRows, LabelCounts } from './class-rows.ts';
 import { columnsIn, guessLabel } from './column-roles.ts';
 import { dependenceNotes } from './dependent-rows.ts';
 import { hasOverlookedHeader } from './doubtful-headers.ts';
@@ -71,7 +71,11 @@ async function inspectRows(
   const present = options.isSettled === true && given.ignore ? { ignore: stillIgnored(table, given, context) } : {};
   const { source, layout } = openedTable(table, { ...given, ...present, label }, context);
   const review = new RowReview(table, layout, given);
-  const { rows, records } = await sampleTable(source, layout, context, (record) => review.add(record));
+  const labels = new LabelCounts();
+  const { rows, records } = await sampleTable(source, layout, context, (record) => {
+    review.add(record);
+    labels.add(record.cells[layout.labelAt] ?? '');
+  });
   const isSampled = !isWhole && records.length < rows;
   const guess: Guess = isSettled
     ? { task: given.task === 'regression' ? given.task : 'classification', data: present, notes: [] }
@@ -87,7 +91,11 @@ async function inspectRows(
     : table;
   const read = await (wanted.text === undefined ? readCells : readTextExamples)(sample, wanted, context);
   const texts = 'digests' in read ? await sampleTexts(read) : undefined;
-  const classRows = countClassRows(read.labels, read.classes);
+  // `data.classes` can be more than the classes that have a name.
+  const classes = classNames(read.schema?.classes, read.schema?.classes?.length ?? read.classes);
+  const classRows = isSampled
+    ? labels.ofClasses(classes, table.dialect.decimal)
+    : countClassRows(read.labels, read.classes);
   let ofSplit: readonly string[];
   try {
     ofSplit = splitNotes('digests' in read ? read.digests : read, { ...options, rows });
@@ -99,8 +107,7 @@ async function inspectRows(
     ...guess,
     kind: wanted.text === undefined ? 'table' : 'texts',
     rows: isSampled ? Math.round((rows * read.rows) / records.length) : read.rows,
-    // `data.classes` can be more than the classes that have a name.
-    classes: classNames(read.schema?.classes, read.schema?.classes?.length ?? read.classes),
+    classes,
     classRows,
     columns: wanted.text ?? read.schema?.columns.map(({ name = '' }) => name) ?? [],
     ...('shape' in read && { shape: read.shape, ...suggestArchitecture(read) }),

@@ -23,7 +23,7 @@ export interface Inspection {
   readonly rows: number;
   /** Empty unless the task is classification. */
   readonly classes: readonly string[];
-  /** The number of rows of each class. Of a large table, only a sample is counted. */
+  /** The number of rows of each class, or no numbers if they were not counted. */
   readonly classRows?: readonly number[];
   /** Names of a table's feature columns. */
   readonly columns?: readonly string[];

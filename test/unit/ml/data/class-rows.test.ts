@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { DEFAULT_DATA_LIMITS, inspectData, type TableSpec } from '../../../../src/ml/data/index.ts';
+import { LabelCounts } from '../../../../src/ml/data/inspect/class-rows.ts';
 import { npy, zip } from './data-files.ts';
 import { jpeg } from './images/jpeg-files.ts';
 import { scratch } from './read-data.ts';
@@ -21,4 +22,36 @@ it.each<[string, string, Buffer, Partial<TableSpec>]>([
   const spec: TableSpec = { ...fields, format: 'auto' };
   const found = await inspectData(file, name, { spec }, { limits: DEFAULT_DATA_LIMITS, scratch });
   expect(found).toMatchObject({ kind, classRows: [2, 10] });
+});
+
+/** 2000 rows, of which a sample holds only some. Every hundredth has the rare class, in each of its spellings in turn. */
+function largeTable(rare: readonly string[], usual: string): Buffer {
+  const rows = Array.from({ length: 2000 }, (_, row) => {
+    const label = row % 100 === 0 ? rare[(row / 100) % rare.length] : usual;
+    return `${row % 7},5;${'x'.repeat(5000)};${label}`;
+  });
+  return Buffer.from(['amount;remark;verdict', ...rows, '1,5;without a label;'].join('\n'));
+}
+
+it.each<[string, string[], string]>([
+  ['names in two Unicode forms', ['gef\u00e4lscht', 'gefa\u0308lscht'], 'ok'],
+  ['names that differ in letter case', ['OK'], 'ok'],
+  ['class numbers', ['0', '0,0'], '1'],
+  ['other numbers', ['-1'], '+1'],
+])('the rows of a large table are all counted: %s', async (_, rare, usual) => {
+  const spec: TableSpec = { format: 'auto', label: 'verdict', ignore: ['remark'], missing: 'drop' };
+  const found = await inspectData(largeTable(rare, usual), 'a.csv', { spec }, { limits: DEFAULT_DATA_LIMITS, scratch });
+  expect(found.notes).toContainEqual(expect.stringMatching(/^A sample of \d+ rows/));
+  expect(found.classRows).toEqual([20, 1980]);
+});
+
+it.each([
+  ['too many', Array.from({ length: 10_000 }, (_, label) => String(label))],
+  ['too long', ['x'.repeat(1001)]],
+])('labels that are %s to be counted give no numbers', (_, further) => {
+  const counts = new LabelCounts();
+  for (const label of LABELS) counts.add(label);
+  expect(counts.ofClasses(['fraud', 'ok'], 'point')).toEqual([2, 10]);
+  for (const label of further) counts.add(label);
+  expect(counts.ofClasses(['fraud', 'ok'], 'point')).toEqual([]);
 });
