@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Existing } from '../../../../src/lib/kube/index.ts';
 import type { ChainJob } from '../../../../src/market/chain/index.ts';
-import { type ChainCharter, MAX_STUCK_JOBS } from '../../../../src/network/membership/index.ts';
+import { type ChainCharter, type CharterModel, MAX_STUCK_JOBS } from '../../../../src/network/membership/index.ts';
 import type { JobsPlan } from '../../../../src/operator/jobs/plan.ts';
 import type { RecordedStarts } from '../../../../src/operator/jobs/starts.ts';
 import type { Model } from '../../../../src/operator/kinds.ts';
@@ -96,6 +96,25 @@ it('passing time does not change the charter, whether an interrupted job waits o
   expect(plans[2]!.starts).toEqual(plans[1]!.starts);
   expect(plans[3]!.starts).not.toEqual(plans[2]!.starts);
   expect(plans[4]!.starts).toEqual(plans[3]!.starts);
+});
+
+it('a job whose time runs out during an outage of the chain stays in training, and the next one joins it', () => {
+  const jobs = [job(1, 900), job(2, 600)];
+  const before = plansOf(2, 1, () => jobs)[1]!;
+  const models = before.models as Existing<Model>[];
+  const recorded = {
+    chain: { ...charterWith(before.starts).chain, work: before.work },
+    models: models.map(({ spec }) => ({ uid: before.work[0]!.model, spec }) as CharterModel),
+  };
+
+  const during = plan({ view: undefined, models, recorded, nowSeconds: 3600 });
+  expect(during.work).toMatchObject([{ id: 1, isPaused: false }]);
+  expect(during.models).toEqual(before.models);
+  expect(during.starts).toEqual(before.starts);
+
+  const after = plan({ view: viewOf(jobs), models, recorded, nowSeconds: 3601 });
+  expect(after.starts.stuck).toEqual([1]);
+  expect(after.matches.map(({ phase }) => phase)).toEqual(['Training', 'Training']);
 });
 
 it('a job that trains is forgotten', () => {
