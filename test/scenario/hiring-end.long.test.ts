@@ -56,7 +56,11 @@ describe('an owner who hires strangers, and then deletes everything', () => {
       async () => condition(await home().find(Network, 'default'), 'Ready').reason === 'DebtsUnpaid',
     );
     await eventually('the end of the Model', 120, async () => (await home().find(Model, 'digits')) === undefined);
-    await eventually('the end of the Network', 120, async () => (await home().find(Network, 'default')) === undefined);
+    await eventually('the end of the Network', 120, async () => {
+      const network = await home().find(Network, 'default');
+      if (network !== undefined) throw new Error(condition(network, 'Ready').message);
+      return true;
+    });
 
     const [work, forger] = [await depositOf('work'), await depositOf('forger')];
     expect(forger.state).toBe('Slashed');

@@ -35,6 +35,7 @@ export interface HiringRound extends Pick<Hiring, 'network' | 'models' | 'existi
  *
  * Guarantees:
  * - A total is in the record before it is paid, and each period adds at most its budget to the totals.
+ *   Periods without a budget together add at most the rest of the last one.
  * - A failure here does not hold up the network's other transactions.
  * - A contract that the spec no longer names is served until its debts are paid and its offers closed.
  */

@@ -23,7 +23,7 @@ export type Account = Readonly<z.output<typeof account>>;
 export const ledgerSchema = z.object({
   contract: chainAddressText,
   period: count,
-  /** The highest of this period, since work may have been handed out under it. */
+  /** The highest of this period, since work may have been handed out under it. After hiring has ended, the rest of the last one. */
   budget: payAmount,
   /** By the key of the deposit. */
   accounts: z.record(z.string(), account),
@@ -96,9 +96,13 @@ export function withWaiting(ledger: Ledger, waiting: readonly WorkerDeposit[]): 
   return { ...ledger, accounts };
 }
 
-/** When a period has ended, its pay is due. */
+/**
+ * When a period has ended, its pay is due. A period without a budget keeps the rest of the last one, for work that was handed out under it.
+ * For example, hiring ends after 20 of 100 tokens, and a task for 10 is still being replayed. It is counted against the other 80.
+ */
 export function inPeriod(ledger: Ledger, period: number, budget: bigint): Ledger {
   if (period <= ledger.period) return { ...ledger, budget: most(ledger.budget, budget) };
   const accounts = Object.entries(ledger.accounts).map(([key, one]) => [key, { ...one, due: one.earned }] as const);
-  return { ...ledger, period, budget, accounts: Object.fromEntries(accounts) };
+  const limit = budget > 0n ? budget : most(0n, ledger.budget - spentOf(ledger));
+  return { ...ledger, period, budget: limit, accounts: Object.fromEntries(accounts) };
 }

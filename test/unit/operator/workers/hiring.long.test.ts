@@ -262,6 +262,35 @@ describe('the pay of enlisted workers', () => {
     expect([market.paid, market.offers[0]!.price]).toEqual([30n, 0n]);
   });
 
+  describe.each<[string, Partial<HiringRound>, boolean]>([
+    ['the budget is 0', { spec: { ...SPEC, budget: '0' } }, true],
+    ['the terms are removed', { spec: undefined }, false],
+  ])('after %s', (_, given, isOwing) => {
+    it('includes a task whose checks end in a later period', async () => {
+      const market = await open();
+      market.work(20n);
+      const release = market.payrolls[0]!.reserve(ANN, 10n);
+      market.given = given;
+      for (const periods of [0, 1, 1]) await market.step(periods);
+      expect([market.paid, market.employer.reserved, market.work(1n)]).toEqual([20n, 10n, 0n]);
+      release(true);
+      market.restart();
+      for (const periods of [0, 1, 0]) await market.step(periods);
+      expect([market.paid, market.employer.reserved, market.employer.isOwing]).toEqual([30n, 0n, isOwing]);
+    });
+
+    it('stays within the last budget if a host lies', async () => {
+      const market = await open();
+      market.work(20n);
+      const release = market.payrolls[0]!.reserve(ANN, 9000n);
+      market.given = given;
+      await market.step(1);
+      release(true);
+      for (let period = 0; period < 5; period++) await market.step(1);
+      expect(market.paid).toBe(100n);
+    });
+  });
+
   it('is no longer offered by an earlier gas account when training ends', async () => {
     const market = Object.assign(await open(), { account: at(9004), finished: ['0xa'] });
     expect([await market.step(), await market.step()]).toEqual([['closeOffer'], []]);
