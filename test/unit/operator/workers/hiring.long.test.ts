@@ -279,6 +279,20 @@ describe('the pay of enlisted workers', () => {
       expect([market.paid, market.employer.reserved, market.employer.isOwing]).toEqual([30n, 0n, isOwing]);
     });
 
+    it('waits for a new budget where it exceeds the rest of the last one', async () => {
+      const market = await open();
+      market.work(95n);
+      const release = market.payrolls[0]!.reserve(ANN, 10n);
+      market.given = given;
+      await market.step(1);
+      release(true);
+      for (let period = 0; period < 3; period++) await market.step(1);
+      expect([market.paid, market.employer.isOwing]).toEqual([100n, true]);
+      market.given = {};
+      await market.step(1);
+      expect(market.paid).toBe(105n);
+    });
+
     it('stays within the last budget if a host lies', async () => {
       const market = await open();
       market.work(20n);
