@@ -36,7 +36,7 @@ spec:
   template:
     spec:
       network: gpu
-      image: murmuration-gpu:0.5.0
+      image: murmuration-gpu:0.6.0
       resources:
         requests:
           cpu: "1"

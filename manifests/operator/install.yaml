@@ -7724,7 +7724,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   podSelector:
     matchLabels:
@@ -7774,7 +7774,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   podSelector:
     matchExpressions:
@@ -7822,7 +7822,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   podSelector:
     matchExpressions:
@@ -7841,7 +7841,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   podSelector:
     matchLabels:
@@ -7862,7 +7862,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   podSelector:
     matchExpressions:
@@ -7910,7 +7910,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   podSelector:
     matchExpressions:
@@ -7929,7 +7929,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   podSelector:
     matchLabels:
@@ -7950,7 +7950,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   minAvailable: 1
   selector:
@@ -7969,7 +7969,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -7981,7 +7981,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 rules:
   - apiGroups:
       - murmuration.dev
@@ -8096,7 +8096,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 rules:
   - apiGroups:
       - murmuration.dev
@@ -8137,7 +8137,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
     rbac.authorization.k8s.io/aggregate-to-view: "true"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
@@ -8165,7 +8165,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
@@ -8213,7 +8213,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 rules:
   - apiGroups:
       - murmuration.dev
@@ -8266,7 +8266,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -8285,7 +8285,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -8305,7 +8305,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 rules:
   - apiGroups:
       - coordination.k8s.io
@@ -8367,7 +8367,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -8387,7 +8387,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   selector:
     app.kubernetes.io/name: murmuration
@@ -8409,7 +8409,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   replicas: 2
   selector:
@@ -8428,7 +8428,7 @@ spec:
         app.kubernetes.io/instance: murmuration
         app.kubernetes.io/name: murmuration
         app.kubernetes.io/part-of: murmuration
-        app.kubernetes.io/version: 0.5.0
+        app.kubernetes.io/version: 0.6.0
     spec:
       serviceAccountName: murmuration
       automountServiceAccountToken: true
@@ -8442,7 +8442,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: murmuration:0.5.0
+          image: murmuration:0.6.0
           imagePullPolicy: IfNotPresent
           args:
             - operator

@@ -8,7 +8,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   failurePolicy: Fail
   matchConstraints:
@@ -70,7 +70,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.5.0
+    app.kubernetes.io/version: 0.6.0
 spec:
   policyName: murmuration-secrets
   validationActions:

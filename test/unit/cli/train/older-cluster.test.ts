@@ -51,7 +51,7 @@ describe('validators of release 0.4.0', () => {
       refusedFields({ serving: { gate: {} } }, nodesOf(version), network).map(({ path }) => path);
     expect(refused('v0.4.1', 'default')).toEqual(['serving.gate']);
     expect(refused('0.4.0', 'other')).toEqual([]);
-    expect(['0.5.0', '0.10.0', 'latest'].flatMap((version) => refused(version, 'default'))).toEqual([]);
+    expect(['0.5.0', '0.6.0', '0.10.0', 'latest'].flatMap((version) => refused(version, 'default'))).toEqual([]);
   });
 
   it('are recognised by a status that refuses the split', () => {
