@@ -27,8 +27,8 @@ import {
 
 const RELEASES = readdirSync(join(import.meta.dirname, 'recorded')).filter((release) => existsSync(filesOf(release)));
 
-test('the files of 0.4.0 are recorded', () => {
-  expect(RELEASES).toContain('0.4.0');
+test('the files of 0.4.0 and 0.5.0 are recorded', () => {
+  expect(RELEASES).toEqual(expect.arrayContaining(['0.4.0', '0.5.0']));
 });
 
 describe.each(RELEASES)('what release %s has written', (release) => {
@@ -100,12 +100,12 @@ describe.each(RELEASES)('what release %s has written', (release) => {
     });
   });
 
-  // After a rollback, that release reads the file up to the checksum. So a conversion may change its bytes only together with its name.
-  test.each<string>(converted.forms)('weights in %s keep their name and bytes, and get a checksum', async (form) => {
+  // After a rollback, 0.4.0 reads the file up to the checksum. So a conversion may change its bytes only together with its name.
+  test.each<string>(converted.forms)('weights in %s keep their name and bytes, and have a checksum', async (form) => {
     const cache = await copyOf('converted', form);
     const file = await CONVERSIONS[form]!(matrixOf(release), cache);
     expect(await readdir(cache)).toEqual([basename(file)]);
-    const weights = (await readFile(file)).subarray(0, -CHECKSUM_BYTES);
+    const weights = (await readFile(file)).subarray(0, release === '0.4.0' ? -CHECKSUM_BYTES : undefined);
     expect(weights.equals(await readFile(recorded('converted', form, basename(file))))).toBe(true);
   });
 

@@ -5,7 +5,13 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { startValidator } from '../../../src/validator/index.ts';
 
-export const COMMITS = { '0.1.0': '0c13d63', '0.2.0': '81f9569', '0.3.0': '8a40d344', '0.4.0': '5d98ab3b' } as const;
+export const COMMITS = {
+  '0.1.0': '0c13d63',
+  '0.2.0': '81f9569',
+  '0.3.0': '8a40d344',
+  '0.4.0': '5d98ab3b',
+  '0.5.0': 'b8d87560',
+} as const;
 export type Release = keyof typeof COMMITS;
 /** The last release. A test about the behaviour of one particular release names that release instead. */
 export const PREVIOUS: Release = '0.4.0';
@@ -19,6 +25,7 @@ export const hasHistory = (): boolean =>
 /** Unpacks a release, which then runs with the packages of this checkout. Returns its folder `src`. */
 export async function unpack(release: Release, into: string): Promise<string> {
   const parts = ['src', 'data', 'crds', 'charts', 'manifests', 'package.json'];
+  if (release >= '0.5.0') parts.push('python');
   const archive = execFileSync('git', ['archive', COMMITS[release], ...parts], { cwd: ROOT, maxBuffer: 2 ** 28 });
   await mkdir(into, { recursive: true });
   execFileSync('tar', ['-x', '-C', into], { input: archive });

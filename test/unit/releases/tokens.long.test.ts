@@ -15,13 +15,14 @@ import type { Release } from './sources.ts';
 
 const recordedBy = (release: Release) =>
   JSON.parse(readFileSync(new URL(`recorded/${release}/tokens.json`, import.meta.url), 'utf8'));
+const WITH_SAME_TOKENS = ['0.4.0', '0.5.0'] as const;
 const scratch = scratchFolder();
 
 describe.each(Object.keys(TRAININGS) as Training[])('%s', (name) => {
   const old = recordedBy('0.3.0').trainings[name];
 
-  it('has the terms, update, validation loss and embeddings of 0.4.0', async () => {
-    const recorded = recordedBy('0.4.0').trainings[name];
+  it.each(WITH_SAME_TOKENS)('has the terms, update, validation loss and embeddings of %s', async (release) => {
+    const recorded = recordedBy(release).trainings[name];
     const { compared } = await observeTraining(name, scratch);
     expect(compared).toEqual({ ...recorded, loss: expect.closeTo(recorded.loss, 5) });
   });
@@ -75,9 +76,11 @@ describe('a receipt', async () => {
 
   const names = Object.keys(REQUESTS) as (keyof typeof REQUESTS)[];
 
-  it.each(names)('for %s is that of 0.4.0', async (name) => {
-    const { old, current } = await receiptsFor(name, '0.4.0');
-    expect(current).toEqual({ ...old, validator: current.validator });
+  describe.each(WITH_SAME_TOKENS)('is that of %s', (release) => {
+    it.each(names)('for %s', async (name) => {
+      const { old, current } = await receiptsFor(name, release);
+      expect(current).toEqual({ ...old, validator: current.validator });
+    });
   });
 
   it.each(['a harmless chat', 'an ordinary text'] as const)('for %s is that of 0.3.0', async (name) => {
@@ -94,7 +97,7 @@ describe('a receipt', async () => {
     },
   );
 
-  describe.each(['0.3.0', '0.4.0'] as const)('of %s or of this checkout', (release) => {
+  describe.each(['0.3.0', ...WITH_SAME_TOKENS] as const)('of %s or of this checkout', (release) => {
     it.each(names)('for %s convicts only forgers', async (name) => {
       const { signer, all } = await receiptsFor(name, release);
       const findings = [];
