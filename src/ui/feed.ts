@@ -24,7 +24,7 @@ import { Broadcast } from './broadcast.ts';
 import { CurveReader, type ReadCurves } from './curve-reader.ts';
 import type { PageState, Trouble } from './page-state.ts';
 import { troubleOf } from './trouble.ts';
-import { type CoreEvent, type Listed, type Problem, viewOf } from './view.ts';
+import { type CoreEvent, type Listed, viewOf } from './view.ts';
 
 /** What the page shows and where it comes from. */
 export interface FeedOptions {
@@ -33,7 +33,6 @@ export interface FeedOptions {
   /** Name of the cluster, for the title. */
   readonly cluster: string;
   readonly namespace: string;
-  readonly problemsOf: (listed: Listed, now: number) => readonly Problem[];
   readonly readCurves: ReadCurves;
   readonly clock: Clock;
   readonly random: Random;
@@ -176,13 +175,13 @@ export class Feed {
   }
 
   #publish(): void {
-    const { cluster, namespace, problemsOf, clock } = this.#options;
+    const { cluster, namespace, clock } = this.#options;
     const listed = this.#listed();
     const trouble = Object.values(kinds)
       .map((kind) => this.#troubles.get(kind as AnyKind))
       .find((one) => one !== undefined);
     const events = this.#stores.get(eventKind as AnyKind)?.list() ?? [];
-    const view = listed && viewOf(listed, events as readonly CoreEvent[], problemsOf(listed, clock.now()));
+    const view = listed && viewOf(listed, events as readonly CoreEvent[], clock.now());
     this.#hasContent = view !== undefined;
     const noEvents = this.#troubles.get(eventKind as AnyKind);
     const state: PageState = {

@@ -49,7 +49,7 @@ export async function startPage(
 }
 
 /** Options of the page that the operator serves to everybody with a token. */
-export interface SharedOptions extends Pick<FeedOptions, 'problemsOf' | 'clock' | 'random'> {
+export interface SharedOptions extends Pick<FeedOptions, 'clock' | 'random'> {
   /** Address and CA of the cluster. Its credentials are never used. */
   readonly cluster: ClusterConfig;
   readonly listen: ListenAddress;
@@ -65,7 +65,7 @@ const sharedIntervals: Intervals = { stateMs: 2000, checkMs: 15_000, curvesMs: 3
 
 /** Serves the page to everybody who has a token of the cluster, until it is closed. @throws if it cannot listen */
 export async function startSharedPage(options: SharedOptions): Promise<RunningPage> {
-  const { clock, random, log, problemsOf, readCurves, listen } = options;
+  const { clock, random, log, readCurves, listen } = options;
   const transport = new HttpTransport({ config: withoutCredentials(options.cluster), clock });
   const now = (): number => clock.monotonic();
   const clientOf = (token: string): Client =>
@@ -78,7 +78,6 @@ export async function startSharedPage(options: SharedOptions): Promise<RunningPa
         client: clientOf(token),
         cluster: '',
         namespace,
-        problemsOf,
         readCurves: readCurves({ transport: asViewer(transport, token), namespace }),
         clock,
         random,

@@ -12,6 +12,8 @@ import {
   mainMetricOf,
   type Network,
   NODE_CONDITIONS,
+  type Problem,
+  problemsOf,
   REASONS,
   roundOfVersion,
   trainingMetricsOf,
@@ -50,16 +52,6 @@ export interface Listed {
   readonly networks?: readonly Network[];
 }
 
-/** A condition that needs attention. */
-export interface Problem {
-  readonly kind: string;
-  readonly name: string;
-  readonly reason: string;
-  readonly message: string;
-  /** RFC 3339. */
-  readonly since: string;
-}
-
 /** An event of the core group, which more viewers may read than those of events.k8s.io. Both groups have the same objects. */
 export interface CoreEvent extends KubeObject {
   readonly involvedObject?: { readonly apiVersion?: string; readonly kind?: string; readonly name?: string };
@@ -76,12 +68,13 @@ export interface CoreEvent extends KubeObject {
 const MAX_EVENTS = 50;
 const ourGroup = 'murmuration.dev/';
 
-/** @param problems what `murmur status` lists as problems of these objects */
+/** @param now milliseconds since the epoch */
 export function viewOf(
   listed: Listed,
   events: readonly CoreEvent[],
-  problems: readonly Problem[],
+  now: number,
 ): Pick<PageState, 'verdict' | 'problems' | 'networks' | 'events'> {
+  const problems = problemsOf(listed, now);
   const troubled = new Map(problems.map((problem) => [`${problem.kind}/${problem.name}`, problem]));
   const shards = Map.groupBy(listed.shards, ({ spec }) => spec.modelRef.name);
   const nodes = Map.groupBy(listed.nodes, ({ spec }) => spec.network);

@@ -26,7 +26,7 @@ beforeAll(async () => {
   const config = await loadKubeConfig({ kubeconfig: api.kubeconfig }, { env: {}, folder: '/' });
   const { client } = stack.adopt(connect(config, namespace, stop.signal), ({ close }) => close());
   const page = await startPage({
-    ...{ client, transport: { request } as Transport, cluster: 'test', namespace, problemsOf: () => [] },
+    ...{ client, transport: { request } as Transport, cluster: 'test', namespace },
     ...{ readCurves: async () => [], clock: systemClock, random: Math.random, signal: stop.signal, port: 0 },
   });
   stack.defer(page.close);

@@ -1,6 +1,5 @@
 import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { problemsOf } from '../../src/cli/fleet/problems.ts';
 import { connect as connectTo } from '../../src/client/cluster/connection.ts';
 import { loadKubeConfig } from '../../src/client/cluster/find-kubeconfig.ts';
 import { silent, systemClock } from '../../src/lib/base/index.ts';
@@ -35,7 +34,6 @@ async function serve(
     transport,
     cluster: markup,
     namespace,
-    problemsOf,
     readCurves: async () => [{ validator: markup, points }],
     clock: systemClock,
     random: Math.random,
@@ -223,7 +221,6 @@ it('lets people sign in where it is served by the operator', async () => {
     cluster: await loadKubeConfig({ kubeconfig: api.kubeconfig }, { env: {}, folder: '/' }),
     listen: { host: '127.0.0.1', port: 0 },
     namespace: 'default',
-    problemsOf,
     readCurves: () => async () => [],
     clock: systemClock,
     random: Math.random,

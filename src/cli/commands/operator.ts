@@ -70,16 +70,14 @@ async function servePage(
 ): Promise<RunningPage | undefined> {
   const listen = parseListenAddress(uiAddress);
   if (listen === undefined) return undefined;
-  const [{ startSharedPage }, { curvesFor }, { problemsOf }] = await Promise.all([
+  const [{ startSharedPage }, { curvesFor }] = await Promise.all([
     import('../../ui/index.ts'),
     import('../plot/curves-for-page.ts'),
-    import('../fleet/problems.ts'),
   ]);
   const page = await startSharedPage({
     cluster,
     listen,
     namespace,
-    problemsOf,
     readCurves: (where) => curvesFor(where, Date.now),
     clock: systemClock,
     random: Math.random,

@@ -3,7 +3,6 @@ import { failed, reasonOf, usageError } from '../../client/errors.ts';
 import { aborted, systemClock } from '../../lib/base/index.ts';
 import { startPage } from '../../ui/index.ts';
 import type { ClusterFlags } from '../flags.ts';
-import { problemsOf } from '../fleet/problems.ts';
 import type { Io } from '../io.ts';
 import { curvesFor } from '../plot/curves-for-page.ts';
 
@@ -24,7 +23,6 @@ export async function ui(flags: UiFlags, io: Io): Promise<void> {
       transport,
       cluster: `cluster ${embedded ?? server.replace(/^https?:\/\//, '')}`,
       namespace,
-      problemsOf,
       readCurves: curvesFor(connection, io.now),
       clock: systemClock,
       random: Math.random,

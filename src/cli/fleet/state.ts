@@ -19,7 +19,9 @@ import {
   type ModelStatus,
   mainMetricOf,
   NODE_CONDITIONS,
+  type Problem,
   parseMetrics,
+  problemsOf,
   REASONS,
   readyText,
   type TaskName,
@@ -39,7 +41,6 @@ import { compareNames, defined } from '../../lib/base/index.ts';
 import { type ChainLine, chainLines } from './chain-line.ts';
 import { type NetworkLine, networkLine } from './network-line.ts';
 import { type PretrainedLine, pretrainedLine } from './pretrained-line.ts';
-import { type Problem, problemsOf } from './problems.ts';
 
 /** One ValidatorFleet. */
 export interface FleetLine {

@@ -1,9 +1,8 @@
 /** Formats the state of fleets as text. Pure. */
-import { headlineOf, isHigherBetter, rollbackText } from '../../api/index.ts';
+import { headlineOf, isHigherBetter, type Problem, rollbackText } from '../../api/index.ts';
 import { count, duration, measure, part, plural, share } from '../../client/numbers.ts';
 import { cut } from '../../lib/base/index.ts';
 import type { NetworkLine } from '../fleet/network-line.ts';
-import type { Problem } from '../fleet/problems.ts';
 import type { FleetState, ModelLine, ValidatorLine } from '../fleet/state.ts';
 import { bar } from './bar.ts';
 import { chainText } from './chain-summary.ts';

@@ -1,10 +1,9 @@
 /** Looks at a Model that `train` has written, again and again, for as long as it makes progress. */
-import { isServer, type Model, REASONS } from '../../api/index.ts';
+import { isServer, type Model, modelReasons, type Problem, REASONS } from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { type Listed, listFleets } from '../../client/cluster/list.ts';
 import { failed, reasonOf } from '../../client/errors.ts';
 import { deepEqual } from '../../lib/base/index.ts';
-import { modelReasons, type Problem } from '../fleet/problems.ts';
 import { type FleetState, fleetState } from '../fleet/state.ts';
 import type { Io } from '../io.ts';
 import { problemsText } from '../render/fleet.ts';

@@ -1,5 +1,6 @@
 /** Shows the fleet while it learns: a live table on a terminal, else one line every 10 s. */
 
+import type { Problem } from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { toCommandError } from '../../client/cluster/connection.ts';
 import { listFleets, listNetworks } from '../../client/cluster/list.ts';
@@ -14,7 +15,6 @@ import {
   ServiceUnavailable,
   TooManyRequests,
 } from '../../lib/kube/index.ts';
-import type { Problem } from '../fleet/problems.ts';
 import { type FleetState, fleetState } from '../fleet/state.ts';
 import type { Io } from '../io.ts';
 import { fleetLineText, fleetText, problemsText } from '../render/fleet.ts';

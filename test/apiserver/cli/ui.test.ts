@@ -48,7 +48,7 @@ it('the page works in a cluster without the kind Network', async () => {
       ? list({ ...kind, plural: 'absent' }, options).finally(refused.resolve)
       : list(kind, options);
   const page = await startPage({
-    ...{ client, transport, cluster: 'old', namespace, problemsOf: () => [], readCurves: async () => [] },
+    ...{ client, transport, cluster: 'old', namespace, readCurves: async () => [] },
     ...{ clock: systemClock, random: Math.random, signal: stop.signal, port: 0 },
   });
   await refused.promise;

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { problemsOf } from '../../../src/cli/fleet/problems.ts';
 import { type CoreEvent, type Listed, viewOf } from '../../../src/ui/view.ts';
 import {
   badExportStatus,
@@ -17,7 +16,7 @@ import {
 const nothing: Listed = { fleets: [], nodes: [], models: [], shards: [] };
 const view = (listed: Partial<Listed>, events: readonly CoreEvent[] = []) => {
   const all = { ...nothing, ...listed };
-  return viewOf(all, events, problemsOf(all, now));
+  return viewOf(all, events, now);
 };
 const converged = { conditions: [condition('Converged', 'True', 'TargetReached')], updates: 9, accuracy: '0.957' };
 const event = (name: string, time: string, apiVersion = 'murmuration.dev/v1alpha1'): CoreEvent => ({

@@ -3,6 +3,7 @@ import {
   type Condition,
   DEFAULT_CODE_TIMEOUT_SECONDS,
   findCondition,
+  GRACE_PERIOD_MS,
   MODEL_CONDITIONS,
   type Model,
   REASONS,
@@ -13,7 +14,6 @@ import type { Connection } from '../../../client/cluster/connection.ts';
 import { timedOut } from '../../../client/errors.ts';
 import { duration } from '../../../client/numbers.ts';
 import { printable } from '../../../client/pod/exchange.ts';
-import { GRACE_PERIOD_MS } from '../../fleet/problems.ts';
 import type { Io } from '../../io.ts';
 import { roundText } from '../../render/fleet.ts';
 import { metricsText } from '../../render/metrics.ts';

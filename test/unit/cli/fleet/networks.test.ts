@@ -36,7 +36,7 @@ describe('a Network in the state of a namespace', () => {
   it('is no problem while it waits for its first agreement, and the page asks for no Model', () => {
     const waiting = ['Ready', 'Agreed', 'Settled'].map((type) => condition(type, 'False', 'WaitingForSignatures'));
     expect(reasonsOf(...waiting)).toEqual([]);
-    expect(viewOf(listedWith(waiting), [], []).verdict?.title).toBe('No agreement with other owners is in force.');
+    expect(viewOf(listedWith(waiting), [], now).verdict?.title).toBe('No agreement with other owners is in force.');
   });
 
   it('is a problem once an owner has been missing for a minute, however long it has not been ready', () => {

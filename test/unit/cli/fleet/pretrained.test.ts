@@ -65,22 +65,22 @@ describe('the status of pretrained models', () => {
     expect(fleetState(listed(downloading(40)), now).problems).toEqual([]);
     expect(textOf(listed(downloading(40)))).toContain('test/minilm, commit 1110a243fdf4, license apache-2.0');
     expect(textOf(listed(downloading(40)))).toMatch(/download {2}▕█{8} {12}▏ 40 % of 90 MB from the hub/);
-    expect(viewOf(listed(downloading(40)), [], []).verdict?.title).toBe('minilm is being downloaded.');
+    expect(viewOf(listed(downloading(40)), [], now).verdict?.title).toBe('minilm is being downloaded.');
   });
 
   it('shows a model without data as ready, and without metrics or curves', () => {
     expect(fleetState(listed(ready), now).verdict).toBe('serving');
     expect(textOf(listed(ready))).not.toMatch(/accuracy|loss/i);
-    expect(viewOf(listed(ready), [], []).verdict).toMatchObject({ mood: 'good', title: 'minilm is ready.' });
+    expect(viewOf(listed(ready), [], now).verdict).toMatchObject({ mood: 'good', title: 'minilm is ready.' });
     expect(() => chooseMetrics(ready, undefined)).toThrow('has no learning curves');
   });
 
   it('shows the embedding of rows, and perplexity for generation', () => {
     expect(textOf(embedding(40))).toContain('flock-0: embedding a.csv, 40 %');
-    expect(viewOf(embedding(40), [], []).verdict?.title).toBe('The validators are embedding a.csv, 40 %.');
+    expect(viewOf(embedding(40), [], now).verdict?.title).toBe('The validators are embedding a.csv, 40 %.');
     const helper = listed(pretrained({ pretrained: stored, updates: 9, metrics: { perplexity: '21.4' } }, LORA));
     expect(textOf(helper)).toContain('minilm   perplexity 21.4');
-    expect(viewOf(helper, [], []).networks[0]?.models[0]?.mainMetric).toBe('perplexity');
+    expect(viewOf(helper, [], now).networks[0]?.models[0]?.mainMetric).toBe('perplexity');
   });
 
   it('has a problem with a fix if the hub refuses', () => {

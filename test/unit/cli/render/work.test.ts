@@ -33,7 +33,7 @@ describe('audited work', () => {
   });
 
   it('is on the web page', () => {
-    const [network] = viewOf(listed, [], []).networks;
+    const [network] = viewOf(listed, [], now).networks;
     const all = network!.validators.flatMap((one) => one.work ?? []);
     expect(totalWorkText(all)).toBe('900 steps claimed, 20 audited, 2 failed, 720 credited');
     expect(network?.models[0]?.warnings).toEqual(['Audits: Remove the GPU.']);

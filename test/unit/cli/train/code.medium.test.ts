@@ -5,12 +5,12 @@ import { parse } from 'yaml';
 import {
   codeMemoryBytes,
   codeVolumeBytes,
+  GRACE_PERIOD_MS,
   MAX_CODE_WEIGHTS,
   Model,
   ValidatorFleet,
 } from '../../../../src/api/index.ts';
 import { checkModels } from '../../../../src/cli/doctor/check-models.ts';
-import { GRACE_PERIOD_MS } from '../../../../src/cli/fleet/problems.ts';
 import { fleetState } from '../../../../src/cli/fleet/state.ts';
 import { chooseMetrics } from '../../../../src/cli/plot/choose-metrics.ts';
 import { fleetText } from '../../../../src/cli/render/fleet.ts';

@@ -102,7 +102,7 @@ describe('murmur rollback', () => {
 
   it('pins the earlier version with the command that the web page advises', async () => {
     const before = modelAt(PROMOTED);
-    const { networks } = viewOf({ models: [before], fleets: [], nodes: [], shards: [] }, [], []);
+    const { networks } = viewOf({ models: [before], fleets: [], nodes: [], shards: [] }, [], 0);
     const advised = networks[0]!.models[0]!.rollbackCommand!;
     const { murmur, patches } = await clusterWith(before, [modelAt({ ...ROLLED_BACK, generation: 3 })]);
     expect((await murmur(advised.replace(/^murmur /, ''))).code).toBe(0);

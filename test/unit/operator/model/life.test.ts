@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { findCondition, Model, type ModelStatus } from '../../../../src/api/index.ts';
-import { problemsOf } from '../../../../src/cli/fleet/problems.ts';
+import { findCondition, Model, type ModelStatus, problemsOf } from '../../../../src/api/index.ts';
 import type { ModelReport } from '../../../../src/network/overlay/index.ts';
 import { generateStakeKey, publicKeyOf, votingSetOf } from '../../../../src/network/trust/index.ts';
 import { type Learner, type ModelWorld, modelStatus } from '../../../../src/operator/model/status.ts';

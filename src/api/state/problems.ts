@@ -9,8 +9,9 @@ import {
   NODE_CONDITIONS,
   REASONS,
   UNTRAINABLE,
-} from '../../api/index.ts';
-import type { Listed } from '../../client/cluster/list.ts';
+} from '../conditions.ts';
+import type { Model } from '../model/model.ts';
+import type { ValidatorNode } from '../validator-node.ts';
 
 /** What is wrong with one object, as its condition says. */
 export interface Problem {
@@ -76,51 +77,88 @@ interface Resource extends Conditioned {
   readonly metadata: { readonly namespace?: string | undefined; readonly name: string };
 }
 
+interface Resources {
+  readonly models: readonly Model[];
+  readonly fleets: readonly Resource[];
+  readonly nodes: readonly ValidatorNode[];
+  readonly shards: readonly Resource[];
+  readonly networks?: readonly Resource[];
+}
+
 /**
  * Problems of all listed objects, models first. If several objects report the same problem, only its origin is listed:
  * a fleet that is not ready because of its validators is left out.
  * @param now milliseconds since the epoch
  */
-export function problemsOf(listed: Listed, now: number): readonly Problem[] {
-  const objects: readonly Resource[] = [...listed.models, ...listed.fleets, ...listed.nodes, ...listed.shards];
-  const own = objects.flatMap((object) =>
-    [
-      problemOf(object, now),
-      separateProblemOf(object, NODE_CONDITIONS.Trusted),
-      separateProblemOf(object, NODE_CONDITIONS.OwnDataFit),
-      separateProblemOf(object, MODEL_CONDITIONS.BackedUp),
-      separateProblemOf(object, MODEL_CONDITIONS.Promoted),
-      workersProblemOf(object),
-      lostVersionOf(object),
-      codeProblemOf(object, now),
-      servingProblemOf(object),
-    ].filter((one) => one !== undefined),
-  );
-  const all = [...own, ...(listed.networks ?? []).flatMap((network) => networkProblemsOf(network, now))];
+export function problemsOf(
+  { models, fleets, nodes, shards, networks = [] }: Resources,
+  now: number,
+): readonly Problem[] {
+  const ofModels = models.flatMap((model) => modelProblemsOf(model, nodes, now));
+  const others = [
+    ...[...fleets, ...nodes, ...shards].flatMap((object) =>
+      [
+        readinessFaultOf(object, now),
+        ifFalse(object, NODE_CONDITIONS.Trusted),
+        ifFalse(object, NODE_CONDITIONS.OwnDataFit),
+      ].flatMap((one) => (one === undefined ? [] : toProblem(object, one))),
+    ),
+    ...networks.flatMap((network) => networkProblemsOf(network, now)),
+  ];
+  const all = [...ofModels, ...others];
   return all.filter((problem) => {
     const origin = modelReasons.has(problem.reason) ? 'Model' : 'ValidatorNode';
     const begins = all.some(
       (one) => one.kind === origin && one.reason === problem.reason && one.namespace === problem.namespace,
     );
-    return !begins || problem.kind === origin;
+    return !begins || problem.kind === origin || problem.kind === 'Model';
   });
 }
 
-function problemOf(object: Resource, now: number): Problem | undefined {
+/** Reasons of a Model that repeat those of a validator. Others, such as Forbidden, are about the Model's own objects. */
+const repeatedReasons: readonly string[] = [REASONS.NoReports, REASONS.VolumeFull];
+
+function modelProblemsOf(model: Model, nodes: readonly ValidatorNode[], now: number): readonly Problem[] {
+  const members = nodes.filter(
+    ({ metadata, spec }) => metadata.namespace === model.metadata.namespace && spec.network === model.spec.network,
+  );
+  const isRepeated = ({ reason }: Condition): boolean =>
+    repeatedReasons.includes(reason) && members.some((node) => readinessFaultOf(node, now)?.reason === reason);
+  const workers = ifFalse(model, MODEL_CONDITIONS.WorkersReady);
+  return [
+    ...blockingConditionsOf(model, now).filter((one) => !isRepeated(one)),
+    ifFalse(model, MODEL_CONDITIONS.BackedUp),
+    ifFalse(model, MODEL_CONDITIONS.Promoted),
+    workers?.reason === REASONS.Pending ? undefined : workers,
+    missingCodeOf(model, members, now),
+  ].flatMap((one) => (one === undefined ? [] : toProblem(model, one)));
+}
+
+/** The conditions that need attention because a Model cannot train or answer. The first is the gravest. */
+export const blockingConditionsOf = (model: Conditioned, now: number): readonly Condition[] =>
+  [readinessFaultOf(model, now), lostVersionOf(model), codeFaultOf(model, now), servingFaultOf(model)].filter(
+    (one) => one !== undefined,
+  );
+
+function readinessFaultOf(object: Conditioned, now: number): Condition | undefined {
   const ready = findCondition(object, COMMON_CONDITIONS.Ready);
   const stalled = findCondition(object, COMMON_CONDITIONS.Stalled);
-  const saved = findCondition(object, NODE_CONDITIONS.Checkpointed);
   const bad = [
     stalled?.status === 'True' ? stalled : undefined,
     ready?.status === 'True' ? undefined : ready,
-    saved?.status === 'False' ? saved : undefined,
+    ifFalse(object, NODE_CONDITIONS.Checkpointed),
   ].find((one) => one !== undefined);
-  return bad !== undefined && needsAttention(bad, now) ? toProblem(object, bad) : undefined;
+  return bad !== undefined && needsAttention(object, bad, now) ? bad : undefined;
 }
 
-const needsAttention = ({ reason, lastTransitionTime }: Condition, now: number): boolean =>
-  !normalReasons.has(reason) &&
-  !(transientReasons.has(reason) && now - Date.parse(lastTransitionTime) < GRACE_PERIOD_MS);
+/** Whether a condition that does not hold is a problem by now. */
+export function needsAttention(object: Conditioned, condition: Condition, now: number): boolean {
+  if (!transientReasons.has(condition.reason)) return !normalReasons.has(condition.reason);
+  // After a sleep, Ready has been False all night. Reconciling tells when the start began.
+  const reconciling = findCondition(object, COMMON_CONDITIONS.Reconciling);
+  const starts = reconciling?.status === 'True' ? [condition, reconciling] : [condition];
+  return !starts.some(({ lastTransitionTime }) => now - Date.parse(lastTransitionTime) < GRACE_PERIOD_MS);
+}
 
 /**
  * Each has its own condition, and its own time: Ready has been False since before the first agreement, and can be True while an owner is
@@ -134,47 +172,53 @@ function networkProblemsOf(network: Resource, now: number): readonly Problem[] {
   const stalled = findCondition(network, COMMON_CONDITIONS.Stalled);
   const all = [...bad, ...(stalled?.status === 'True' ? [stalled] : [])];
   return all
-    .filter((one) => one === all.find(({ reason }) => reason === one.reason) && needsAttention(one, now))
+    .filter((one) => one === all.find(({ reason }) => reason === one.reason) && needsAttention(network, one, now))
     .map((one) => toProblem(network, one));
 }
 
-/** A condition that is a problem of its own, whatever else is wrong with the object. */
-function separateProblemOf(object: Resource, type: string): Problem | undefined {
+function ifFalse(object: Conditioned, type: string): Condition | undefined {
   const condition = findCondition(object, type);
-  return condition?.status === 'False' ? toProblem(object, condition) : undefined;
-}
-
-function workersProblemOf(object: Resource): Problem | undefined {
-  const problem = separateProblemOf(object, MODEL_CONDITIONS.WorkersReady);
-  return problem?.reason === REASONS.Pending ? undefined : problem;
+  return condition?.status === 'False' ? condition : undefined;
 }
 
 const codeReasons: readonly string[] = [REASONS.CodeFailed, REASONS.RuntimeRefused, REASONS.WaitingForCode];
 
 /** Code that does not train: a problem also while the Model is Ready, because it has a version to pull. */
-function codeProblemOf(object: Resource, now: number): Problem | undefined {
+function codeFaultOf(object: Conditioned, now: number): Condition | undefined {
   const learning = findCondition(object, MODEL_CONDITIONS.Learning);
-  if (learning === undefined || !codeReasons.includes(learning.reason) || !needsAttention(learning, now))
+  if (learning === undefined || !codeReasons.includes(learning.reason) || !needsAttention(object, learning, now))
     return undefined;
-  return problemOf(object, now)?.reason === learning.reason ? undefined : toProblem(object, learning);
+  return readinessFaultOf(object, now)?.reason === learning.reason ? undefined : learning;
+}
+
+/**
+ * Code that trains without one of its validators. That validator knows for how long it has waited, but not why or for which Model. The
+ * message of the Model names it, and says why.
+ */
+function missingCodeOf(model: Model, members: readonly ValidatorNode[], now: number): Condition | undefined {
+  const learning = findCondition(model, MODEL_CONDITIONS.Learning);
+  if (learning?.status !== 'True') return undefined;
+  const named = members.find(({ metadata }) => learning.message.includes(` ${metadata.name}: `));
+  const waiting = named && codeFaultOf(named, now);
+  return waiting && { ...waiting, message: learning.message };
 }
 
 /** A lost version: a problem of its own, also while new validators make the Model ready. */
-function lostVersionOf(object: Resource): Problem | undefined {
+function lostVersionOf(object: Conditioned): Condition | undefined {
   const replicated = findCondition(object, MODEL_CONDITIONS.Replicated);
   const isListed = [COMMON_CONDITIONS.Ready, MODEL_CONDITIONS.Serving].some(
     (type) => findCondition(object, type)?.message === replicated?.message,
   );
-  return replicated?.reason === REASONS.VersionLost && !isListed ? toProblem(object, replicated) : undefined;
+  return replicated?.reason === REASONS.VersionLost && !isListed ? replicated : undefined;
 }
 
 /** Why a model is not served as its spec says. Missing validators are left to the other conditions. */
-function servingProblemOf(object: Resource): Problem | undefined {
+function servingFaultOf(object: Conditioned): Condition | undefined {
   const serving = findCondition(object, MODEL_CONDITIONS.Serving);
   if (serving?.status !== 'False' || normalReasons.has(serving.reason) || transientReasons.has(serving.reason))
     return undefined;
   const isListed = serving.reason === findCondition(object, COMMON_CONDITIONS.Ready)?.reason;
-  return isListed ? undefined : toProblem(object, serving);
+  return isListed ? undefined : serving;
 }
 
 const toProblem = ({ kind, metadata }: Resource, { reason, message, lastTransitionTime }: Condition): Problem => ({
