@@ -84,3 +84,6 @@ export const names = {
 
 /** Labels of the ConfigMaps with charters. */
 export const charterLabels = { ...managed, 'app.kubernetes.io/component': 'charter' } as const;
+
+/** Zone label of a Kubernetes node. */
+export const ZONE = 'topology.kubernetes.io/zone';

@@ -22,6 +22,9 @@ const GRACE_SECONDS = 5;
 /** Leaves room for a suffix within the 63 characters of a host name. */
 const MAX_PREFIX_LENGTH = 54;
 
+/** Without it, Karpenter moves the pod to save a node, and the code loses the state of its optimizer. */
+const DO_NOT_DISRUPT = 'karpenter.sh/do-not-disrupt';
+
 const MOUNTS = [
   { name: 'murmuration', mountPath: CODE_FILES.folder },
   { name: 'token', mountPath: posix.dirname(CODE_FILES.token), readOnly: true },
@@ -63,7 +66,12 @@ export function buildTrainingPod(world: CodeWorld, trainer: Trainer, runtime: Ru
         [LABELS.trainingModel]: model.metadata.name,
         [LABELS.trainingFor]: validator,
       },
-      annotations: { ...extra?.annotations, [ANNOTATIONS.podHash]: hash, [FAILURES]: String(failures) },
+      annotations: {
+        [DO_NOT_DISRUPT]: 'true',
+        ...extra?.annotations,
+        [ANNOTATIONS.podHash]: hash,
+        [FAILURES]: String(failures),
+      },
       ownerReferences: [ownerReference(model)],
     },
     spec: withPullSecrets(spec, setting.pullSecrets),

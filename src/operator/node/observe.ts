@@ -12,7 +12,7 @@ import {
   controllerOf,
   type Existing,
   keyOf,
-  type Node,
+  Node,
   PersistentVolumeClaim,
   Pod,
   type ReconcileContext,
@@ -37,6 +37,7 @@ import type { Refusal } from '../reconcile/refusal.ts';
 import type { ValidatorReports } from '../reports/validator-reports.ts';
 import { candidatesOf } from '../shard/candidates.ts';
 import { lookup } from '../watch/watched.ts';
+import { allHaveZones } from './children/placement-hints.ts';
 import { confirmedBy, forceDeletedPod, type TerminatedPods } from './force-deleted-pod.ts';
 import { keyHolder } from './key-holder.ts';
 import type { KeySecret } from './keys.ts';
@@ -108,6 +109,7 @@ export async function observeNode(
     failed: deps.podFailures.of(node.metadata.uid, pod, now),
     kubeNode: kubeNodeName === undefined ? undefined : findKubeNode(kubeNodeName),
     authorityProblem: deps.authority.problem,
+    hasZones: pod === undefined && allHaveZones(stores.of(Node).list()),
     setting,
     place:
       setting && needsPlace({ node, pod }) ? placeOfNode({ node, pod }, siblingsOf(context, node), setting) : undefined,

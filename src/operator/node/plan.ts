@@ -22,6 +22,7 @@ import { inPlace } from '../queue/queued-pod.ts';
 import type { Action, KeyKind } from '../reconcile/action.ts';
 import { deletion } from '../reconcile/action.ts';
 import { buildKeySecret } from './children/key-secret.ts';
+import { withPlacementHints } from './children/placement-hints.ts';
 import { buildPod, type PodSetting, plannedPodHash } from './children/pod.ts';
 import { lacksPullSecret } from './children/pull-secrets.ts';
 import { buildReservation } from './children/reservation.ts';
@@ -137,7 +138,8 @@ function planPod(world: NodeWorld): readonly Action[] {
     if (world.volume?.metadata.deletionTimestamp !== undefined || isVolumeTaken(world)) return [];
     if (world.forceDeleted !== undefined && !isProtected(world)) return [];
     if (needsPlace(world) && world.place === undefined) return [];
-    const object = inPlace(buildPod(node, setting, world.volume?.metadata.uid), world.place);
+    const built = buildPod(node, setting, world.volume?.metadata.uid);
+    const object = inPlace(withPlacementHints(built, node, world.hasZones), world.place);
     return [{ do: 'create', kind: Pod, object }];
   }
   // This holds on a lost node too: the pod is not replaced until it is gone, or a user confirms that it has stopped.

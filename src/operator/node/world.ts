@@ -39,6 +39,8 @@ export interface NodeWorld {
   readonly failed?: FailedPod | undefined;
   /** The Node that the pod runs on. */
   readonly kubeNode: Existing<Node> | undefined;
+  /** Whether every Node has a zone. Only looked up while the validator has no pod. */
+  readonly hasZones?: boolean;
   /** Undefined while there is no authority key: no pod is created without it. */
   readonly setting: PodSetting | undefined;
   /** Whether a Model names it in `data.ownFiles`. */

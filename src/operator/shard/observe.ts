@@ -2,6 +2,7 @@ import { findCondition, type ModelShardStatus, REASONS } from '../../api/index.t
 import { parseQuantity } from '../../lib/base/index.ts';
 import type { Report } from '../../network/overlay/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
+import { ZONE } from '../labels.ts';
 import { isWanted, numberedCidOf } from '../objects/shard.ts';
 import { isConvicted } from '../objects/stake.ts';
 import { areAllStopped } from '../objects/stopped.ts';
@@ -19,8 +20,6 @@ import { reportedStage } from './stage-status.ts';
 import { placementKey, type ShardWorld, shardStatus } from './status.ts';
 
 const GIB = 2 ** 30;
-/** Zone label of a Kubernetes node. */
-const ZONE = 'topology.kubernetes.io/zone';
 /** Share of a volume that is left free for checkpoints, charters and the file system. */
 const MARGIN = 0.1;
 /**

@@ -56,6 +56,13 @@ describe('a training pod', () => {
     expect(names.map((name) => name.length)).toEqual([63, 63]);
   });
 
+  it('is not moved by Karpenter, unless its template allows it', () => {
+    const name = 'karpenter.sh/do-not-disrupt';
+    const movable = withRuntime({ podTemplate: { metadata: { annotations: { [name]: 'false' } } } });
+    const pods = created(worldOf({ trainers: [movable, trainer('b')] }));
+    expect(pods.map(({ metadata }) => metadata.annotations?.[name])).toEqual(['false', 'true']);
+  });
+
   it('leaves the pod of the validator as it is', () => {
     const hashOf = (runtimes: unknown): string => plannedPodHash(trainer('a', { runtimes }).node, SETTING);
     expect(hashOf([{ name: 'other', image: 'other:1' }])).toBe(hashOf(undefined));
