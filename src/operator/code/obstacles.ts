@@ -52,19 +52,27 @@ function whyNoPod(world: CodeWorld, trainer: Trainer): string {
     : 'The training pod is being created.';
 }
 
+/** The words are those of pkg/kubelet/eviction/helpers.go. */
+const OUT_OF_DISK = /ephemeral[- ](local )?storage/;
+
 /** One pod can be evicted or killed for no fault of the code. */
-function endedObstacle(pod: Pod, { failures, replaceAt, exit }: EndedPod): Obstacle {
+function endedObstacle(pod: Pod, { failures, replaceAt, exit, stopMessage }: EndedPod): Obstacle {
   const { name } = pod.metadata;
   const count = failures === 1 ? '' : ` ${failures} pods in a row have ended.`;
   const next = `${count} The next pod starts at ${new Date(replaceAt).toISOString().slice(11, 19)} UTC.`;
-  if (exit === undefined || pod.status?.message !== undefined)
-    return waiting(
-      `Pod ${name} was stopped: ${quoted(pod.status?.message)}.${next} See kubectl describe pod ${nameOf(pod)}`,
-    );
+  const reason = failures === 1 ? REASONS.WaitingForCode : REASONS.CodeFailed;
+  const stopped = `Pod ${name} was stopped: ${quoted(stopMessage)}.${next}`;
+  if (OUT_OF_DISK.test(stopMessage ?? ''))
+    return {
+      reason,
+      message: `${stopped} Downloads and /tmp are on the disk of the node. Raise ephemeral-storage in resources.requests and resources.limits of the runtime.`,
+    };
+  if (exit === undefined || stopMessage !== undefined)
+    return waiting(`${stopped} See kubectl describe pod ${nameOf(pod)}`);
   const message = exit.isOutOfMemory
     ? `Container ${exit.container} of pod ${name} has run out of memory.${next} Raise resources.limits.memory of the runtime.`
     : `Container ${exit.container} of pod ${name} has ended with exit code ${exit.code} before the training was over.${next} ${logsOf(pod, exit.container)}`;
-  return { reason: failures === 1 ? REASONS.WaitingForCode : REASONS.CodeFailed, message };
+  return { reason, message };
 }
 
 function whyNotRunning(pod: Pod): string {

@@ -9,7 +9,7 @@ import { isStopped, mustStop } from '../objects/stopped.ts';
 import { type Applicant, isMisplaced, placesOf } from '../queue/groups.ts';
 import { inPlace, type Place, placeOf, roleOf } from '../queue/queued-pod.ts';
 import { type Action, deletion } from '../reconcile/action.ts';
-import { earlierFailures, endOf } from './ended-pod.ts';
+import { earlierFailures, endOf, hasCodeSucceeded, planSidecarStop } from './ended-pod.ts';
 import { buildTrainingPod, trainingPodHash } from './pod.ts';
 import { isFinished } from './run.ts';
 import { chooseRuntime } from './runtime.ts';
@@ -55,12 +55,14 @@ function planTrainer(world: CodeWorld, { trainer, runtime }: Duty, place: Place 
   const deletions = pods.filter((pod) => pod !== current).map((pod) => deletion(Pod, pod));
   // A quota may have no room for both pods, so an outdated one goes first.
   if (deletions.length > 0) return deletions;
-  if (!mayStart(world, trainer) || awaitedPredecessor(world, trainer) !== undefined) return [];
+  const stop = current === undefined ? [] : planSidecarStop(current);
+  if (!mayStart(world, trainer) || awaitedPredecessor(world, trainer) !== undefined) return stop;
   if (current === undefined) return [create(0)];
   if (isMisplaced(current, place)) return [deletion(Pod, current), create(earlierFailures(current))];
   const end = endOf(current);
   const isDue = end !== undefined && world.now >= end.replaceAt && !isDismissed(trainer, current);
-  return isDue ? [create(end.failures)] : [];
+  const holdsPlace = runtime.queue !== undefined && !isPodTerminal(current);
+  return isDue && !holdsPlace ? [...stop, create(end.failures)] : stop;
 }
 
 function runtimeToRun(world: CodeWorld, { node }: Trainer): Runtime | undefined {
@@ -91,7 +93,7 @@ export function currentPod(world: CodeWorld, trainer: Trainer): Existing<Pod> | 
   const fitting = podsOf(world, trainer)
     .filter((pod) => podHashOf(pod) === hash && controllerOf(pod)?.uid === world.model.metadata.uid)
     .toSorted((a, b) => (orderOf(a) < orderOf(b) ? -1 : 1));
-  return fitting.find((pod) => !isPodTerminal(pod)) ?? fitting.at(-1);
+  return fitting.find((pod) => endOf(pod) === undefined) ?? fitting.at(-1);
 }
 
 /** In how many ms the next successor is due; undefined if none is waiting. */
@@ -101,7 +103,8 @@ export function untilNextPod(world: CodeWorld): number | undefined {
 }
 
 /** Whether the code has ended because its validator needs it no more. */
-export const isDismissed = ({ hasEnded }: Trainer, pod: Pod): boolean => hasEnded && pod.status?.phase === 'Succeeded';
+export const isDismissed = ({ hasEnded }: Trainer, pod: Pod): boolean =>
+  hasEnded && (pod.status?.phase === 'Succeeded' || hasCodeSucceeded(pod));
 
 /** No GPU is taken for a validator that cannot use it. One that is leaving keeps its pod, since it still votes. */
 const mayStart = ({ isChartered }: CodeWorld, trainer: Trainer): boolean =>

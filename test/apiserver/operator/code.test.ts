@@ -54,6 +54,23 @@ it('replaces only the training pod when the runtime changes', async () => {
   expect((await stage.get(Pod, 'flock-0'))?.metadata.uid).toBe(before?.metadata.uid);
 });
 
+it('stops and replaces a pod that a sidecar keeps running after its code was killed', async () => {
+  const selector = { labels: { [LABELS.trainingModel]: 'own' } };
+  const { metadata } = await stage.until('the training pod runs', async () => {
+    const { items } = await stage.client.list(Pod, { namespace: stage.namespace, selector });
+    return items.find(({ status }) => status?.phase === 'Running');
+  });
+  const terminated = { exitCode: 137, reason: 'OOMKilled', finishedAt: new Date().toISOString() };
+  const code = { name: 'code', image: 'trainer:2', imageID: '', ready: false, restartCount: 0, state: { terminated } };
+  await stage.client.patchStatus(Pod, stage.key(metadata.name), { containerStatuses: [code] });
+  await stage.until(
+    'it has a deadline',
+    async () => (await stage.get(Pod, metadata.name))?.spec?.activeDeadlineSeconds,
+  );
+  await stage.until('it is gone', async () => (await stage.get(Pod, metadata.name)) === undefined);
+  await untilImages('trainer:2');
+});
+
 it('deletes the pod after the last round, and tells the validators', async () => {
   const certified = { cid: `bafyrei${'a'.repeat(52)}`, age: 5, chunks: 1, bytes: 60, at: Date.now(), voters: 1 };
   said = { age: 5, rounds: 5, hasEnded: true, certified };
