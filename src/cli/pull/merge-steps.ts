@@ -20,13 +20,15 @@ export async function mergeSteps(spec: ModelSpec, options: PullOptions, context:
   const scratch = `${out}.adapter.part`;
   await rm(scratch, { recursive: true, force: true });
   const adapter = pullSteps({ ...options, ...(await targetFolder(scratch, out)), format: 'peft' }, context);
+  const warnings: string[] = [];
+  const warn = (message: string): void => void warnings.push(message);
   const merge: Step = {
     name: 'merge',
     async run(report) {
       const pulled = await adapter.outcome();
       report.begin();
       const onProgress = (done: number, of: number): void => report.say(`${done} of ${of} matrices`);
-      const edit = (folder: string) => mergePulled(pulled, folder, { signal, onProgress });
+      const edit = (folder: string) => mergePulled(pulled, folder, { signal, onProgress, warn });
       const from = await choose(options, connection, signal);
       const { manifest, got } = await pullBase(
         { ...options, version: undefined, edit },
@@ -41,6 +43,15 @@ export async function mergeSteps(spec: ModelSpec, options: PullOptions, context:
   return {
     steps: [...adapter.steps.filter(({ name }) => name !== 'folder'), merge],
     version: adapter.version,
-    outcome: async () => ({ ...(await adapter.outcome()), folder: out, format: 'transformers', merged: true }),
+    async outcome() {
+      const pulled = await adapter.outcome();
+      return {
+        ...pulled,
+        folder: out,
+        format: 'transformers',
+        merged: true,
+        warnings: [...pulled.warnings, ...warnings],
+      };
+    },
   };
 }

@@ -10,6 +10,8 @@ import { json } from './model-files.ts';
 import type { Pulled } from './pull-version.ts';
 
 const HEAD_FILES = ['head.safetensors', 'head_config.json'];
+/** The share of an adapter's change that rounding may take without a warning. */
+const MAX_LOST = 0.05;
 
 /**
  * @param base a folder with the verified files
@@ -19,10 +21,15 @@ const HEAD_FILES = ['head.safetensors', 'head_config.json'];
 export async function mergePulled(
   { folder, task, model, namespace, version, signedBy }: Pulled,
   base: string,
-  options: Parameters<typeof mergeAdapter>[2],
+  options: Parameters<typeof mergeAdapter>[2] & { readonly warn: (message: string) => void },
 ): Promise<PulledFile> {
   try {
-    await mergeAdapter(await readAdapter({ folder }), base, options);
+    const lost = await mergeAdapter(await readAdapter({ folder }), base, options);
+    if (lost > MAX_LOST)
+      options.warn(
+        `The weights of the base have too few bits for so small a change: the merged model lacks ${Math.round(100 * lost)} % of it. ` +
+          'Leave out --merge to get the whole adapter.',
+      );
   } catch (error) {
     throw error instanceof PretrainedError ? failed(error.message) : error;
   }

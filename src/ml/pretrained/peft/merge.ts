@@ -1,6 +1,6 @@
 /** Adds an adapter to the weights of its base, as `merge_and_unload` of peft does. */
 import { open } from 'node:fs/promises';
-import { FLOAT_BYTES, type FloatType, readFloats } from '../../graph/index.ts';
+import { FLOAT_BYTES, type FloatType, readFloats, toFloat32 } from '../../graph/index.ts';
 import { openCheckpoint } from '../checkpoint/index.ts';
 import { withWeights } from './fit.ts';
 import type { AdaptedModule } from './read.ts';
@@ -16,14 +16,16 @@ export interface MergeOptions {
 
 /**
  * Changes the files in place, so it needs no room on the disk. They keep their types. After an error, some weights are merged.
+ * @returns the share of the adapter's change that was lost. For example, bfloat16 rounds 1 + 0.001 to 1
  * @throws PretrainedError, the disk's error, or the signal's reason
  */
 export async function mergeAdapter(
   adapter: readonly AdaptedModule[],
   folder: string,
   { signal, onProgress, pieceWeights = PIECE_WEIGHTS }: MergeOptions,
-): Promise<void> {
+): Promise<number> {
   const modules = await withWeights(adapter, await openCheckpoint(folder));
+  let [wanted, kept] = [0, 0];
   for (const [done, { weight, isConv1D, a, b, rank, outputs, scale }] of modules.entries()) {
     onProgress?.(done, modules.length);
     const [rows = 0, columns = 1] = weight.shape;
@@ -33,14 +35,28 @@ export async function mergeAdapter(
     for (let from = 0; from < rows; from += step) {
       signal.throwIfAborted();
       const to = Math.min(rows, from + step);
-      const piece = readFloats(weight, from * columns, to * columns);
+      const base = readFloats(weight, from * columns, to * columns);
+      const piece = base.slice();
       addProduct(piece, left.subarray(from * rank, to * rank), right, rank, scale);
-      const bytes = new Uint8Array(narrowed(piece, weight.dtype).buffer);
+      const bytes = new Uint8Array(narrowed(piece.slice(), weight.dtype).buffer);
+      wanted += productOfChanges(base, piece, piece);
+      kept += productOfChanges(base, piece, toFloat32(bytes, weight.dtype));
       const position = weight.offset + from * columns * FLOAT_BYTES[weight.dtype];
       for (let at = 0; at < bytes.length; )
         at += (await file.write(bytes, at, bytes.length - at, position + at)).bytesWritten;
     }
   }
+  return wanted === 0 ? 0 : 1 - kept / wanted;
+}
+
+/** The dot product of a - base and b - base. */
+function productOfChanges(base: Float32Array, a: Float32Array, b: Float32Array): number {
+  let sum = 0;
+  for (let at = 0; at < base.length; at++) {
+    const from = base[at] as number;
+    sum += ((a[at] as number) - from) * ((b[at] as number) - from);
+  }
+  return sum;
 }
 
 const transposed = (matrix: Float32Array, rows: number): Float32Array =>

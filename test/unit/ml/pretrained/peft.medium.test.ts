@@ -2,6 +2,7 @@ import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { Lora } from '../../../../src/api/index.ts';
+import { mergePulled } from '../../../../src/client/pull/merge.ts';
 import { loadOnnxRuntime } from '../../../../src/ml/graph/index.ts';
 import {
   adaptedTensors,
@@ -67,6 +68,20 @@ describe.each(['llama', 'gpt2'] as const)('an adapter of %s', (name) => {
     await mergeAdapter(await read(name), folder, { signal, pieceWeights: 150 });
     expect(await lossOf(folder, [], { rank: 1 })).toBeCloseTo(RECORDED[name].mergedLoss, 4);
   });
+});
+
+it.each([
+  [1, []],
+  [0.0003, [expect.stringMatching(/lacks \d\d % of it. Leave out --merge/)]],
+])('warns if a merge into bfloat16 loses much of an adapter that is scaled by %f', async (factor, expected) => {
+  const folder = await copyOf(adapterFolder('llama'));
+  const file = join(folder, 'adapter_config.json');
+  const config = JSON.parse(await readFile(file, 'utf8'));
+  await writeFile(file, JSON.stringify({ ...config, alpha_pattern: {}, lora_alpha: factor * config.lora_alpha }));
+  const warnings: string[] = [];
+  const pulled = { folder, task: 'generation' } as Parameters<typeof mergePulled>[0];
+  await mergePulled(pulled, await copyOf(modelFolder('llama')), { signal, warn: (message) => warnings.push(message) });
+  expect(warnings).toEqual(expected);
 });
 
 it('adapts the layers with all-linear that peft does', async () => {
