@@ -1,11 +1,10 @@
 /** The request and the reply of LEARN_PROTOCOL. They are sent in every round, so the usual ones avoid the general encoder and decoder. */
 import { z } from 'zod';
 import { bytesUpTo, Hole, Template } from '../lib/codec/index.ts';
+import { MAX_LEARN_BYTES } from '../ml/learning/index.ts';
 import { count, uidText } from '../network/membership/index.ts';
 import { type Codec, checkedCborCodec, versioned, type WithoutVersion } from '../network/protocol/index.ts';
 
-/** 64 MiB: a model of 16 million weights in float32, or four times as many in int8. */
-const MAX_LEARN_BYTES = 64 * 1024 * 1024;
 /** The number of forms of requests that are remembered. A model has one, or a few if it is sent in parts. */
 const MAX_FORMS = 64;
 

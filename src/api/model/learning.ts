@@ -70,7 +70,7 @@ const compression = withRules(
       .literal([8, 32])
       .default(8)
       .describe(
-        'Bits per weight when a model is sent: 8 (scaled integers) or 32 (floats). With code, 8 rounds only the difference to the round before.',
+        'Bits per weight when a model is sent: 8 (scaled integers) or 32 (floats). Weights for which 8 are too few get 32. With code, 8 rounds only the difference to the round before.',
       ),
     partitions: integer(2, 1024)
       .optional()

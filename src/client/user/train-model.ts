@@ -29,7 +29,7 @@ export interface OwnModelOptions {
 export interface TrainedModel {
   readonly age: number;
   readonly loss: number;
-  /** Compressed weights. */
+  /** The weights. Those of a large model are compressed. */
   readonly frame: Uint8Array;
 }
 
@@ -76,7 +76,7 @@ export class OwnModel {
         { cause: error },
       );
     });
-    const frame = await learner.frame();
+    const frame = await learner.frame(MAX_USER_PAYLOAD_BYTES);
     if (frame.byteLength <= MAX_USER_PAYLOAD_BYTES) return { age, loss, frame };
     throw new UserError(
       'data',

@@ -95,6 +95,8 @@ export interface Updated {
   readonly rows?: number;
   /** With `code`: the number of rounds of the run, if it is known. */
   readonly rounds?: number;
+  /** With `code`: this update was the last round of the local code. */
+  readonly isLast?: true;
 }
 
 /** The sender of a message. */

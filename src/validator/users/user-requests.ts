@@ -147,7 +147,7 @@ export class UserRequests {
       case 'model':
         return this.#merge(question.frame, context);
       case 'weights': {
-        const frame = await learner.frame();
+        const frame = await learner.frame(MAX_USER_PAYLOAD_BYTES);
         if (frame.byteLength > MAX_USER_PAYLOAD_BYTES)
           throw new Refusal(
             'too-large',

@@ -74,6 +74,14 @@ test.each([
   expect(trained.accuracy).toBeGreaterThan(0.85);
 });
 
+test('a large variance of BatchNorm does not spoil the weights beside it', async () => {
+  const code = 'test/code/scripts/raw-columns/train.py';
+  const trained = await trainAndPull({ name: 'raw', python: await torchPython(), code, check: code });
+  // With 32 bits, the loss is 0.25.
+  expect(trained.loss).toBeLessThan(0.27);
+  expect(trained.accuracy).toBeGreaterThan(0.9);
+});
+
 test('the sample of preferences makes SmolLM2 prefer brief answers', async () => {
   const python = await trlPython();
   const download = `

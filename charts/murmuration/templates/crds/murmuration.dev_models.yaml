@@ -1404,7 +1404,7 @@ spec:
                       properties:
                         bits:
                           default: 8
-                          description: "Bits per weight when a model is sent: 8 (scaled integers) or 32 (floats). With code, 8 rounds only the difference to the round before."
+                          description: "Bits per weight when a model is sent: 8 (scaled integers) or 32 (floats). Weights for which 8 are too few get 32. With code, 8 rounds only the difference to the round before."
                           type: integer
                           enum:
                             - 8

@@ -56,6 +56,10 @@ export class FederatedStrategy implements Strategy {
     return { way, age: own.age, base: this.#base, change: difference(own.flat, this.#start) };
   }
 
+  counterpart(own: LocalModel, from: Relation): Float32Array {
+    return from === 'peer' ? this.#start : own.flat;
+  }
+
   interpret(_own: LocalModel, payload: Payload, from: Relation): Candidate | string {
     const { way, age, base, weights, change, part } = payload;
     if (part !== undefined) return 'it belongs to another strategy';

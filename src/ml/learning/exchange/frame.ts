@@ -1,12 +1,15 @@
 import { z } from 'zod';
 import { allFinite, decodeChecked, encode, MalformedError } from '../../../lib/codec/index.ts';
 import { describe, type Layout, type Slot, sameTensor } from '../model/weight-layout.ts';
-import { CODECS, type Codec, type Pack, UNPACK, WEIGHT_CODECS } from './compression.ts';
+import { CODECS, type Codec, type Pack, packFloat32, UNPACK, WEIGHT_CODECS } from './compression.ts';
 import { type Part, type Payload, rangeOf } from './strategy.ts';
 import { decodeWhole, encodeWhole } from './whole-frame.ts';
 
 /** Highest valid age: 31 years at 1000 updates a second. */
 export const MAX_AGE = 1e12;
+
+/** The largest frame between validators: a model of 16 million weights in float32, or four times as many in int8. */
+export const MAX_LEARN_BYTES = 64 * 1024 * 1024;
 
 /** Bytes of a frame besides its weights: keys, names, shapes. */
 const OVERHEAD_BYTES = 1024;
@@ -58,6 +61,12 @@ export interface Packing {
 export interface FramePacking {
   readonly weights: Packing & { readonly codec: (typeof WEIGHT_CODECS)[number] };
   readonly change: Packing;
+}
+
+/** The same with floats in place of 8 bits. */
+export function withFloats({ change }: FramePacking): FramePacking {
+  const weights = { codec: 'f32', pack: packFloat32 } as const;
+  return { weights, change: change.codec === 'int8' ? weights : change };
 }
 
 /** Another format for the messages of one model. */
@@ -120,7 +129,7 @@ export function decodeAnyFrame(bytes: Uint8Array, model: string, layout: Layout,
 }
 
 /** The tensors, and pieces of tensors, within a part; offsets count from the start of the part. */
-function slotsOf(layout: Layout, part: Part | undefined): readonly Slot[] {
+export function slotsOf(layout: Layout, part: Part | undefined): readonly Slot[] {
   if (part === undefined) return layout.slots;
   const [from, to] = rangeOf(part, layout.size);
   return layout.slots.flatMap((slot) => {
@@ -143,6 +152,7 @@ function payloadOf(frame: Frame, layout: Layout): Payload {
   return {
     ...payload,
     ...(hasWeights ? { weights: unpack(frame.tensors, slotsOf(layout, part), frame.codec) } : {}),
+    ...(hasWeights && frame.codec === 'int8' && { scales: frame.tensors.map(({ scale = 0 }) => scale) }),
     ...(change === undefined ? {} : { change: unpack(change.tensors, layout.slots, change.codec) }),
   };
 }

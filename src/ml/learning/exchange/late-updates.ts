@@ -1,3 +1,4 @@
+import { difference } from './outer.ts';
 import type { Candidate, LocalModel, Payload, Relation, Strategy, Way } from './strategy.ts';
 
 /** Weights that are younger by more updates than this count no more than in gossip. */
@@ -29,6 +30,10 @@ export class KeepingLateUpdates implements Strategy {
   outgoing(own: LocalModel, way: Way): Payload | undefined {
     this.#isUnsent = false;
     return this.#gossip.outgoing(own, way);
+  }
+
+  counterpart({ flat }: LocalModel, from: Relation): Float32Array {
+    return this.#isUnsent && from !== 'peer' ? difference(flat, this.#update) : flat;
   }
 
   interpret(own: LocalModel, payload: Payload, from: Relation): Candidate | string {

@@ -46,6 +46,10 @@ export class OuterStrategy implements Strategy {
     return { way: 'peer', age: own.age, weights: this.#slow, change: difference(own.flat, this.#slow) };
   }
 
+  counterpart(): Float32Array {
+    return this.#slow;
+  }
+
   interpret(own: LocalModel, payload: Payload): Candidate | string {
     const { way, weights, change, part } = payload;
     if (way !== 'peer' || weights === undefined || change === undefined || part !== undefined) {

@@ -3,17 +3,29 @@ import { mergeInto } from '../model/weight-layout.ts';
 import type { BlendTerms, MergeOutcome, Sender } from '../types.ts';
 import { ageAmongOwners, believableAge } from './believable-age.ts';
 import { ErrorFeedback } from './compression.ts';
-import { decodeFrame, encodeFrame, type FramePacking, type Framing, maxFrameBytes } from './frame.ts';
+import {
+  decodeFrame,
+  encodeFrame,
+  type FramePacking,
+  type Framing,
+  MAX_LEARN_BYTES,
+  maxFrameBytes,
+  slotsOf,
+  withFloats,
+} from './frame.ts';
 import { growthLimit } from './growth-limit.ts';
 import { FAR, type Judge } from './guard.ts';
 import { mergeShare } from './merge.ts';
 import type { Outliers } from './outliers.ts';
+import { isTooCoarse, RoundingError } from './rounding.ts';
 import { RunningAverage } from './running-average.ts';
-import type { LocalModel, Payload, Strategy, Way } from './strategy.ts';
+import { type LocalModel, type Payload, type Relation, rangeOf, type Strategy, type Way } from './strategy.ts';
 import { lossAfterMerge, type Trainee } from './trainee.ts';
 
 /** From this share on, a merge replaces the local model, and its running average starts again. */
 const TAKEOVER_SHARE = 0.9;
+const TOO_COARSE =
+  'Some weights are too small for 8 bits beside the others of their tensor, and a message has no room for 32. What they learn is not shared.';
 const EQUAL: Sender = { relation: 'peer', trust: 1 };
 
 export interface ParticipantOptions {
@@ -39,8 +51,10 @@ export interface ParticipantOptions {
    * @param isJoint whether models of other owners have been merged
    */
   readonly isDrifting: (isJoint: boolean) => boolean;
-  /** Called with each message that holds the weights, or a part of them, exactly as the last update has left them. */
+  /** Called with each message that holds the weights, or a part of them, exactly as the last update has left them, and in the form of `packing`. */
   readonly sentTrained?: ((payload: Payload, frame: Uint8Array) => void) | undefined;
+  /** Gets each warning once. */
+  readonly warn?: (message: string) => void;
 }
 
 /**
@@ -53,6 +67,9 @@ export class Participant {
   readonly #options: Omit<ParticipantOptions, 'start'>;
   readonly #errorFeedback = new ErrorFeedback();
   readonly #average: RunningAverage;
+  /** It stays the same for all merges after an update or a message. Only then do the merges of a round keep the mean of the fleet. */
+  #roundingError: RoundingError | undefined;
+  readonly #advised = new Set<string>();
   #loss = Number.NaN;
   /** When the local weights were last merged with another model; `just`: since they were trained. Loaded weights count as merged earlier. */
   #merged: 'never' | 'just' | 'earlier' = 'never';
@@ -85,6 +102,7 @@ export class Participant {
     this.#merged = age > 0 ? 'earlier' : 'never';
     this.#isAsTrained = false;
     this.#errorFeedback.clear();
+    this.#roundingError = undefined;
     this.#options.strategy.reset(this.own);
     this.#options.outliers?.reset(flat);
   }
@@ -92,6 +110,7 @@ export class Participant {
   /** See Learner.update. @throws TrainingDivergedError; weights and age are then as before */
   update(): { readonly age: number; readonly loss: number } {
     const { strategy, trainee } = this.#options;
+    this.#roundingError = undefined;
     if (strategy.prepare(this.own)) {
       if (this.own.age > 0) this.#observe();
       if (this.#merged === 'just') this.#merged = 'earlier';
@@ -110,6 +129,7 @@ export class Participant {
     this.own.age += steps;
     if (steps > 0) this.#options.strategy.trained(this.own, steps);
     this.#isAsTrained = false;
+    this.#roundingError = undefined;
   }
 
   /** See Learner.message. */
@@ -117,15 +137,17 @@ export class Participant {
     const { strategy } = this.#options;
     const payload = strategy.outgoing(this.own, way);
     if (payload === undefined) return undefined;
+    this.#roundingError = undefined;
     const { change } = payload;
+    const isExact = this.#needsFloats(payload);
     if (change === undefined) {
-      const frame = this.#encode(payload);
-      if (this.#isAsTrained && payload.weights?.buffer === this.own.flat.buffer)
+      const frame = this.#encode(payload, isExact);
+      if (this.#isAsTrained && !isExact && payload.weights?.buffer === this.own.flat.buffer)
         this.#options.sentTrained?.(payload, frame);
       return frame;
     }
     const wanted = this.#errorFeedback.add(change);
-    const bytes = this.#encode({ ...payload, change: wanted });
+    const bytes = this.#encode({ ...payload, change: wanted }, isExact);
     const sent = this.#decode(bytes);
     if (typeof sent !== 'string' && sent.change !== undefined) this.#errorFeedback.keep(wanted, sent.change);
     return bytes;
@@ -140,6 +162,7 @@ export class Participant {
     const age = foreign === undefined ? believed : ageAmongOwners(this.own.age, decoded.age, foreign.provenAge);
     const payload = { ...decoded, age };
     const { strategy, guard, outliers, trainee } = this.#options;
+    this.#addRoundingError(payload, relation);
     const interpreted = strategy.interpret(this.own, payload, relation);
     if (typeof interpreted === 'string') return this.#refused(`Message refused: ${interpreted}.`);
     const candidate =
@@ -176,9 +199,13 @@ export class Participant {
   }
 
   /** See Learner.frame. */
-  frame(): Uint8Array {
+  frame(maxBytes = 0): Uint8Array {
     const { flat, age } = this.own;
-    return this.#encode({ way: 'peer', age, weights: flat });
+    const { layout } = this.#options.trainee;
+    const fits = maxFrameBytes(layout) <= maxBytes;
+    if (!fits && this.#hasEightBits && isTooCoarse(flat, layout.slots))
+      this.#warn('Let users share their data instead of models.');
+    return this.#encode({ way: 'peer', age, weights: flat }, fits);
   }
 
   /** See Learner.blend. */
@@ -214,16 +241,52 @@ export class Participant {
   #decodeWhole(bytes: Uint8Array): Readonly<LocalModel> | string {
     const payload = this.#decode(bytes);
     if (typeof payload === 'string') return payload;
-    const { way, age, weights, change, part } = payload;
+    const { way, age, weights, change, part, scales } = payload;
     if (way !== 'peer' || weights === undefined || change !== undefined || part !== undefined) {
       return 'the frame does not hold all weights and nothing else';
     }
+    if (scales !== undefined)
+      new RoundingError(this.own.flat, this.#options.trainee.layout.slots).addTo(weights, scales);
     return { flat: weights, age };
   }
 
-  #encode(payload: Payload): Uint8Array {
+  /** Changes the weights of a received payload in place, if they were rounded. */
+  #addRoundingError({ weights, scales, part }: Payload, from: Relation): void {
+    if (weights === undefined || scales === undefined) return;
+    const { strategy, trainee } = this.#options;
+    const slots = slotsOf(trainee.layout, part);
+    if (part === undefined) {
+      this.#roundingError ??= new RoundingError(strategy.counterpart?.(this.own, from) ?? this.own.flat, slots);
+      this.#roundingError.addTo(weights, scales);
+    } else {
+      new RoundingError(this.own.flat.subarray(...rangeOf(part, trainee.layout.size)), slots).addTo(weights, scales);
+    }
+  }
+
+  /** Whether 8 bits are too few for the weights, and a message has room for 32. */
+  #needsFloats({ weights = this.own.flat, part }: Payload): boolean {
+    const { trainee, strategy } = this.#options;
+    const slots = slotsOf(trainee.layout, part);
+    if (!this.#hasEightBits || !isTooCoarse(weights, slots)) return false;
+    const fits = maxFrameBytes({ slots, size: weights.length }, strategy.models) <= MAX_LEARN_BYTES;
+    if (!fits) this.#warn('Use strategy: gossip, with more learning.compression.partitions.');
+    return fits;
+  }
+
+  get #hasEightBits(): boolean {
+    return this.#options.framing === undefined && this.#options.packing.weights.codec === 'int8';
+  }
+
+  #warn(advice: string): void {
+    if (!this.#advised.has(advice)) this.#options.warn?.(`${TOO_COARSE} ${advice}`);
+    this.#advised.add(advice);
+  }
+
+  #encode(payload: Payload, isExact: boolean): Uint8Array {
     const { uid, trainee, packing, framing } = this.#options;
-    return framing?.encode(payload) ?? encodeFrame(uid, payload, trainee.layout, packing);
+    return (
+      framing?.encode(payload) ?? encodeFrame(uid, payload, trainee.layout, isExact ? withFloats(packing) : packing)
+    );
   }
 
   #decode(bytes: Uint8Array): Payload | string {

@@ -27,6 +27,8 @@ export interface Payload {
   readonly part?: Part | undefined;
   /** Weights of the part, or all weights. */
   readonly weights?: Float32Array | undefined;
+  /** In a received message whose weights have 8 bits: the step to which each tensor was rounded. */
+  readonly scales?: readonly number[] | undefined;
   /** How training has changed all weights. */
   readonly change?: Float32Array | undefined;
   /** Age of the weights that `change` started from. */
@@ -62,6 +64,8 @@ export interface Strategy {
   reset(own: LocalModel): void;
   /** What to send now; undefined for nothing. Its arrays are valid until the next call. */
   outgoing(own: LocalModel, way: Way): Payload | undefined;
+  /** The own weights that correspond to those which this sender sends. Default: `own.flat`. */
+  counterpart?(own: LocalModel, from: Relation): Float32Array;
   /** Interprets a payload without changing anything; a string says why it cannot be used. */
   interpret(own: LocalModel, payload: Payload, from: Relation): Candidate | string;
   /** Merges it. @param strength 0..1: how far to move towards it; below 1 if it is clipped or its sender has a low reputation */

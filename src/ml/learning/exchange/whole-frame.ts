@@ -68,12 +68,12 @@ export function decodeWhole(bytes: Uint8Array, model: string, layout: Layout): P
     const found = template.match(bytes);
     if (found === undefined) continue;
     const { numbers, offsets } = found;
-    const weights =
-      codec === 'int8'
-        ? int8Weights(bytes, offsets, numbers.slice(hasBase ? 2 : 1), layout)
-        : float32Weights(bytes, offsets, layout);
+    const scales = codec === 'int8' ? numbers.slice(hasBase ? 2 : 1) : undefined;
+    const weights = scales ? int8Weights(bytes, offsets, scales, layout) : float32Weights(bytes, offsets, layout);
     const base = hasBase ? numbers[1] : undefined;
-    return weights && { way: 'peer', age: numbers[0] as number, part: undefined, base, weights };
+    return (
+      weights && { way: 'peer', age: numbers[0] as number, part: undefined, base, weights, ...(scales && { scales }) }
+    );
   }
   return undefined;
 }

@@ -40,6 +40,7 @@ export class BuiltInModel implements Trainable {
   readonly stepContext: StepContext;
   readonly #oversight: Oversight;
   readonly #epochs: Prepared['epochs'];
+  readonly #log: Prepared['options']['log'];
   readonly #reference: Sample;
   /** The index of this validator's part at the start. */
   readonly #firstIndex: number;
@@ -54,6 +55,7 @@ export class BuiltInModel implements Trainable {
     this.tables = prepared.tables;
     this.#oversight = prepared.oversight ?? fullOversight(compiled, spec);
     this.#epochs = prepared.epochs;
+    this.#log = options.log;
     this.#firstIndex = options.partition.index;
     this.evaluator = new Evaluator(compiled);
 
@@ -84,7 +86,7 @@ export class BuiltInModel implements Trainable {
   }
 
   exchange(train: Trainee['train']): Exchange {
-    return this.#oversight.exchange({
+    const exchange = this.#oversight.exchange({
       reference: this.rows.reference,
       sampleOf: this.rows.sampleOf,
       evaluator: this.evaluator,
@@ -92,6 +94,7 @@ export class BuiltInModel implements Trainable {
       train,
       validators: () => this.validators,
     });
+    return { ...exchange, warn: (message) => this.#log?.('warn', message, { model: this.init.name }) };
   }
 
   test(weights: Float32Array): Evaluation {

@@ -1,8 +1,11 @@
 /**
- * Sends a frame in a quarter of its bytes, as its difference to the frame before it, which the receiver has kept. See ADR 112.
+ * Sends a frame in about a quarter of its bytes, as its difference to the frame before it, which the receiver has kept. See ADRs 112 and 128.
  *
- * A difference has the count of its numbers in four bytes, then blocks, and then the end of the frame as it is. A block is a scale
- * (float32) and up to 128 steps (int8). Each number of the frame is that of the earlier frame plus its steps times the scale.
+ * A difference has the count of its numbers in four bytes, then pieces of up to 2048 blocks, and then the end of the frame as it is. A block
+ * is a scale (float32) and up to 128 steps (int8). Each number of the frame is that of the earlier frame plus its steps times the scale.
+ *
+ * The largest change in a block sets its scale. Beside a variance that has grown by 1e9, a weight of 0.1 would be lost. So a number that is small
+ * against the scale, or has changed by less than one step, gets the mark -128, and follows the blocks of its piece as a float32.
  */
 import { seeded } from '../../../lib/base/index.ts';
 import { MalformedError } from '../../../lib/codec/index.ts';
@@ -15,6 +18,9 @@ export const MIN_ROUNDED_BYTES = 64 * 1024;
 
 const BLOCK = 128;
 const MAX_STEPS = 127;
+const UNROUNDED = -128;
+/** A number of fewer steps is not rounded. So none changes by more than a sixteenth, and a variance of BatchNorm stays positive. */
+const MIN_STEPS = 16;
 const COUNT_BYTES = 4;
 const SCALE_BYTES = 4;
 /** So many numbers are in memory at a time. */
@@ -38,7 +44,7 @@ export async function differenceOf(frame: Uint8Array, base: Frame, files: Files,
     yield new Uint8Array(Uint32Array.of(numbers.length).buffer);
     for (let from = 0; from < numbers.length; from += PIECE) {
       const piece = numbers.subarray(from, from + PIECE);
-      yield roundToSteps(piece, numbersAt(earlier, from, piece.length), random);
+      yield* roundToSteps(piece, numbersAt(earlier, from, piece.length), random);
     }
     yield end;
   }
@@ -50,27 +56,37 @@ export async function restoreFrame(difference: Frame, base: Frame, files: Files,
   using received = openFrame(difference);
   using earlier = openFrame(base);
   const count = new DataView(bytesAt(received, 0, COUNT_BYTES).buffer).getUint32(0, true);
-  const endBytes = difference.byteLength - COUNT_BYTES - blockBytesOf(count);
-  // The end is read at once, so it must not stand for the numbers.
-  const isPossible = endBytes >= 0 && endBytes <= maxBytes - 4 * count && endBytes <= Math.max(count, 4 * PIECE);
-  if (!isPossible || 4 * count > base.byteLength)
-    throw new MalformedError('the difference', `it cannot have ${count} numbers in ${difference.byteLength} bytes`);
+  const impossible = (): MalformedError =>
+    new MalformedError('the difference', `it cannot have ${count} numbers in ${difference.byteLength} bytes`);
+  if (4 * count > base.byteLength) throw impossible();
+  let position = COUNT_BYTES;
+  const next = (length: number): Uint8Array<ArrayBuffer> => {
+    if (length < 0 || position + length > difference.byteLength) throw impossible();
+    position += length;
+    return bytesAt(received, position - length, length);
+  };
   function* pieces(): Generator<Uint8Array> {
     for (let from = 0; from < count; from += PIECE) {
       const numbers = numbersAt(earlier, from, Math.min(PIECE, count - from));
-      addSteps(numbers, bytesAt(received, COUNT_BYTES + blockBytesOf(from), blockBytesOf(numbers.length)));
+      const unrounded = addSteps(numbers, next(blockBytesOf(numbers.length)));
+      const floats = new Float32Array(next(4 * unrounded.length).buffer);
+      for (let i = 0; i < floats.length; i++) numbers[unrounded[i] as number] = floats[i] as number;
       yield new Uint8Array(numbers.buffer);
     }
-    yield bytesAt(received, difference.byteLength - endBytes, endBytes);
+    const endBytes = difference.byteLength - position;
+    // The end is read at once, so it must not stand for the numbers.
+    if (endBytes > Math.min(maxBytes - 4 * count, Math.max(count, 4 * PIECE))) throw impossible();
+    yield next(endBytes);
   }
-  return await files.collect(4 * count + endBytes, pieces());
+  return await files.collect(4 * count, pieces());
 }
 
-/** Moves each number to a whole count of steps from its base. @returns the blocks */
-function roundToSteps(numbers: Float32Array, base: Float32Array, random: () => number): Uint8Array {
+/** Moves each number to a whole count of steps from its base, unless the steps are too large for it. @returns the blocks, and those numbers */
+function roundToSteps(numbers: Float32Array, base: Float32Array, random: () => number): readonly Uint8Array[] {
   const blocks = new Uint8Array(blockBytesOf(numbers.length));
   const view = new DataView(blocks.buffer);
   const signed = new Int8Array(blocks.buffer);
+  const unrounded: number[] = [];
   for (let from = 0, at = 0; from < numbers.length; from += BLOCK) {
     const to = Math.min(from + BLOCK, numbers.length);
     let largest = 0;
@@ -78,34 +94,44 @@ function roundToSteps(numbers: Float32Array, base: Float32Array, random: () => n
     const scale = Math.fround(largest / MAX_STEPS);
     view.setFloat32(at, scale, true);
     at += SCALE_BYTES;
-    // Rounding at random keeps the mean. Otherwise a change of less than half a step would be lost in every round.
+    // Rounding at random keeps the mean.
     const offset = random();
-    for (let i = from; i < to; i++) {
+    for (let i = from; i < to; i++, at++) {
       const wanted = numbers[i] as number;
       const earlier = base[i] as number;
       const exact = scale === 0 ? 0 : (wanted - earlier) / scale;
+      if (wanted !== earlier && (Math.abs(exact) < 1 || Math.abs(wanted) < MIN_STEPS * scale)) {
+        signed[at] = UNROUNDED;
+        unrounded.push(wanted);
+        continue;
+      }
       // The sum is positive, so cutting off its fraction rounds it down.
       let steps = ((exact + offset + BLOCK) | 0) - BLOCK;
       if (steps > MAX_STEPS) steps = MAX_STEPS;
       if (steps < -MAX_STEPS) steps = -MAX_STEPS;
-      // A small variance of BatchNorm must not become negative.
-      if ((earlier + steps * scale) * wanted < 0) steps = exact | 0;
-      signed[at++] = steps;
+      signed[at] = steps;
       numbers[i] = earlier + steps * scale;
     }
   }
-  return blocks;
+  return [blocks, new Uint8Array(Float32Array.from(unrounded).buffer)];
 }
 
-function addSteps(numbers: Float32Array, blocks: Uint8Array): void {
+/** @returns the positions of the numbers that follow the blocks as floats */
+function addSteps(numbers: Float32Array, blocks: Uint8Array): readonly number[] {
   const view = new DataView(blocks.buffer);
   const signed = new Int8Array(blocks.buffer);
+  const unrounded: number[] = [];
   for (let from = 0, at = 0; from < numbers.length; from += BLOCK) {
     const to = Math.min(from + BLOCK, numbers.length);
     const scale = view.getFloat32(at, true);
     at += SCALE_BYTES;
-    for (let i = from; i < to; i++) numbers[i] = (numbers[i] as number) + (signed[at++] as number) * scale;
+    for (let i = from; i < to; i++) {
+      const steps = signed[at++] as number;
+      if (steps === UNROUNDED) unrounded.push(i);
+      else numbers[i] = (numbers[i] as number) + steps * scale;
+    }
   }
+  return unrounded;
 }
 
 const numbersAt = (file: StoredFile, from: number, count: number): Float32Array<ArrayBuffer> =>

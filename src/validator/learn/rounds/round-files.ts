@@ -66,13 +66,16 @@ export class RoundFiles {
   }
 
   /** @throws the disk's error */
-  async begin(byteLength: number): Promise<GrowingFrame> {
+  async begin(): Promise<GrowingFrame> {
     const disk = this.#disk;
-    const frame = { byteLength, file: path.join(this.#folder, randomBytes(8).toString('hex')), disk, holders: 1 };
+    const frame = { byteLength: 0, file: path.join(this.#folder, randomBytes(8).toString('hex')), disk, holders: 1 };
     await disk.mkdir(this.#folder, { recursive: true });
     const opened: DiskFile = await disk.open(frame.file, 'wx');
     return {
-      append: (part) => opened.writeFile(part),
+      async append(part) {
+        await opened.writeFile(part);
+        frame.byteLength += part.length;
+      },
       finish: () => opened.close().then(() => frame),
       abandon: () =>
         opened
@@ -82,10 +85,10 @@ export class RoundFiles {
     };
   }
 
-  /** Joins pieces that have this many bytes in all. @throws the disk's error */
-  async collect(byteLength: number, pieces: Iterable<Uint8Array>): Promise<Frame> {
-    if (byteLength <= ROUND_PART_BYTES) return Buffer.concat([...pieces]);
-    const growing = await this.begin(byteLength);
+  /** Joins pieces that have at least this many bytes in all. @throws the disk's error, or that of `pieces` */
+  async collect(minBytes: number, pieces: Iterable<Uint8Array>): Promise<Frame> {
+    if (minBytes <= ROUND_PART_BYTES) return Buffer.concat([...pieces]);
+    const growing = await this.begin();
     try {
       for (const piece of pieces) await growing.append(piece);
       return await growing.finish();

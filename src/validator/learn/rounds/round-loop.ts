@@ -51,6 +51,7 @@ export class RoundLoop {
   readonly #deadline: Deadline;
   readonly #standIns = new StandIns();
   #age = 0;
+  #hasTrainedLast = false;
   /** It is behind `#age` during a round. */
   #settledAge = 0;
   /** The age at which no validator had rounds left. */
@@ -132,6 +133,7 @@ export class RoundLoop {
     const trained = await learner.update(1);
     const milliseconds = monotonic() - began;
     this.#age = trained.age;
+    this.#hasTrainedLast = trained.isLast === true;
     rowWeights?.trained(trained.rows);
     const ahead = this.#deadline.trained();
     // Partners that have sent the last round have given this validator up, and take no more changes.
@@ -154,7 +156,7 @@ export class RoundLoop {
     const { model, monotonic } = this.#options;
     const since = monotonic();
     const receiving = step.filter((circle) => circle !== 'followers');
-    if (sentByMost === undefined) await this.#post.send(receiving, this.#present());
+    if (sentByMost === undefined) await this.#post.send(receiving, this.#present(), this.#hasTrainedLast);
     else await this.#post.sendChange(this.#roundAt(sentByMost));
     await this.#waitWhile(() => this.#awaitsPartners(step, since), signal);
     // A short round would replace the message before that attempt.
@@ -221,6 +223,7 @@ export class RoundLoop {
     await this.#post.send(
       circles.filter((circle) => hasSkipped || circle === 'followers'),
       this.#present(),
+      this.#hasTrainedLast,
     );
     return settled;
   }

@@ -38,12 +38,15 @@ export class RoundPost {
     for (const { message } of others.flatMap((mail) => mail.take(age, () => true))) discardFrame(message.bytes);
   }
 
-  /** Sends the present weights. Those of the last round are never rounded, so that a run ends with an exact average. */
-  async send(circles: readonly Circle[], round: Round): Promise<void> {
+  /**
+   * Sends the present weights. Those of the last round are never rounded, so that a run ends with an exact average.
+   * @param hasEnded whether the local code has no further round. A loop that names no number of rounds says so only at its end
+   */
+  async send(circles: readonly Circle[], round: Round, hasEnded = false): Promise<void> {
     const { learner, model } = this.#options;
     const posts = circles.map((circle) => ({ circle, receivers: this.#receiversOf(circle, round) }));
     const [wanted, ...others] = posts.filter(({ receivers }) => receivers.length > 0);
-    const mayRound = model.spec.learning.compression.bits === 8 && !round.isLast;
+    const mayRound = model.spec.learning.compression.bits === 8 && !round.isLast && !hasEnded;
     const last = wanted && this.mails[wanted.circle].sent;
     const base = mayRound && others.length === 0 && last?.isBase ? last.bytes : undefined;
     const made = wanted && (await learner.message(base));

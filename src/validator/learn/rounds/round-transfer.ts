@@ -16,6 +16,12 @@ type RoundHead = Omit<RoundPart, 'id' | 'base' | 'bytes' | 'offset' | 'part'>;
 /** A frame keeps its id when it is sent again, so that the receiver can go on where it was. */
 const ids = new WeakMap<Frame, string>();
 
+/**
+ * Names the base of a difference that may have unrounded numbers. Release 0.5.0 would misread those. It knows no frame of this name, and so
+ * asks for the whole one. Its own differences name the plain id.
+ */
+const baseNameOf = (id: string): string => `${id}/2`;
+
 function idOf(frame: Frame): string {
   const id = ids.get(frame) ?? randomBytes(8).toString('hex');
   ids.set(frame, id);
@@ -37,7 +43,7 @@ export async function sendRound(
   /** Sends the parts that the peer asks for, one at a time. @returns false if it lacks the base */
   const send = async (frame: Frame, base?: Frame): Promise<boolean> => {
     using opened = openFrame(frame);
-    const fields = { ...head, ...(base && { base: idOf(base) }), bytes: frame.byteLength };
+    const fields = { ...head, ...(base && { base: baseNameOf(idOf(base)) }), bytes: frame.byteLength };
     const memory = new Uint8Array(Math.min(fields.bytes, ROUND_PART_BYTES));
     for (let offset = 0; offset < fields.bytes; ) {
       const part = memory.subarray(0, opened.read(offset, memory));
@@ -49,7 +55,8 @@ export async function sendRound(
     }
     return true;
   };
-  if (difference !== undefined && (await send(difference.bytes, difference.base))) return difference.bytes.byteLength;
+  const isShorter = difference !== undefined && difference.bytes.byteLength < whole.byteLength;
+  if (isShorter && (await send(difference.bytes, difference.base))) return difference.bytes.byteLength;
   await send(whole);
   return whole.byteLength;
 }
@@ -112,7 +119,8 @@ export class RoundArrivals {
       throw new Refusal('malformed', `a part of ${part.length} bytes cannot be at byte ${offset} of ${bytes}`);
     if (this.#writing.has(peer)) throw new Refusal('busy', 'the previous part is still being written');
     const kept = this.#bases.get(peer);
-    if (sent.base !== undefined && sent.base !== kept?.id) return { next: 0, lacksBase: true };
+    const names = kept === undefined ? [] : [kept.id, baseNameOf(kept.id)];
+    if (sent.base !== undefined && !names.includes(sent.base)) return { next: 0, lacksBase: true };
     this.#writing.add(peer);
     try {
       const taken = await this.#write(peer, sent);
@@ -148,7 +156,7 @@ export class RoundArrivals {
       await this.#abandon(peer);
       if (offset > 0) return { next: 0 };
       if (part.length === bytes) return { next: bytes, frame: part };
-      arriving = { id, bytes, growing: await this.#files.begin(bytes), received: 0 };
+      arriving = { id, bytes, growing: await this.#files.begin(), received: 0 };
       this.#arriving.set(peer, arriving);
     }
     if (offset !== arriving.received) return { next: arriving.received };

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { type Disk, realDisk } from '../../../../src/lib/disk/index.ts';
 import type { Requester } from '../../../../src/network/protocol/index.ts';
-import { differenceOf } from '../../../../src/validator/learn/rounds/round-difference.ts';
+import { differenceOf, restoreFrame } from '../../../../src/validator/learn/rounds/round-difference.ts';
 import { discardFrame, type Frame, RoundFiles, readFrame } from '../../../../src/validator/learn/rounds/round-files.ts';
 import { type Message, RoundMail } from '../../../../src/validator/learn/rounds/round-mail.ts';
 import { RoundArrivals, sendRound } from '../../../../src/validator/learn/rounds/round-transfer.ts';
@@ -121,7 +121,7 @@ describe('the difference to an earlier frame', () => {
   it('has a quarter of the bytes, and gives the receiver exactly what the sender has rounded', async () => {
     const { requests, bytes, difference, received, frames, expectFiles } = await sendTwo(530_001, true);
     expect([requests, Buffer.compare(received, bytes)]).toEqual([[0], 0]);
-    expect(difference.bytes.byteLength / bytes.length).toBeCloseTo(0.258, 3);
+    expect(difference.bytes.byteLength / bytes.length).toBeCloseTo(0.263, 3);
     const exact = waves(530_001, 0.001);
     expect(numbersOf(received).every((number, at) => Math.abs(number - exact[at]!) < 0.001 / 120)).toBe(true);
     for (const frame of frames) discardFrame(frame);
@@ -133,20 +133,41 @@ describe('the difference to an earlier frame', () => {
     expect([requests, Buffer.compare(received, bytes)]).toEqual([[0, 0], 0]);
   });
 
-  it('keeps the mean of changes below one step, and makes no positive number negative', async () => {
+  it('keeps the mean of rounded changes', async () => {
     const { files } = await setUp();
     const blocks = (block: readonly number[]) =>
       Float32Array.from({ length: 256_000 }, (_, at) => block[at % 128] ?? 0);
-    const frame = frameOf(blocks([127, 0.1, 0.1]));
-    await differenceOf(frame, frameOf(blocks([0, 0, 0.5])), files, 1);
-    const column = (at: number) => numbersOf(frame).filter((_, index) => index % 128 === at);
-    expect(column(1).reduce((sum, number) => sum + number) / 2000).toBeCloseTo(0.1, 1);
-    expect(Math.min(...column(2))).toBeGreaterThan(0);
+    const frame = frameOf(blocks([127, 20.1]));
+    await differenceOf(frame, frameOf(blocks([])), files, 1);
+    const rounded = numbersOf(frame).filter((_, index) => index % 128 === 1);
+    expect(new Set(rounded)).toEqual(new Set([20, 21]));
+    expect(rounded.reduce((sum, number) => sum + number) / 2000).toBeCloseTo(20.1, 1);
+  });
+
+  it.each([
+    ['a weight beside a variance of 5e9', [4e9, 0.1], [5e9, 0.11]],
+    ['a change of less than a step', [0, 1000], [127, 1000.1]],
+    ['a variance that falls almost to 0', [0, 10.5], [127, 0.001]],
+  ])('does not round %s', async (_, before, after) => {
+    const { files } = await setUp();
+    const base = frameOf(Float32Array.from(before));
+    const difference = await differenceOf(frameOf(Float32Array.from(after)), base, files, 1);
+    const restored = await readFrame(await restoreFrame(difference, base, files, base.length));
+    expect(numbersOf(restored)[1]).toBe(Math.fround(after[1]!));
+  });
+
+  it('is not sent if it is longer than the frame', async () => {
+    const { send, frames } = await setUp();
+    const base = frameOf(waves(10, 0));
+    await send(base, undefined, { isBase: true });
+    expect(await send(base.slice(), undefined, { difference: { bytes: BYTES, base } })).toEqual([0]);
+    expect(frames).toEqual([base, base]);
   });
 
   it.each([
     ['more numbers than it has bytes', Uint8Array.of(2, 0, 0, 0, 1)],
     ['more numbers than its base', Uint8Array.of(100, ...new Uint8Array(120))],
+    ['a mark without its number', Uint8Array.of(1, 0, 0, 0, 0, 0, 0, 0, 128, 0)],
     ['no count', Uint8Array.of(0)],
   ])('is refused with %s', async (_, part) => {
     const { receive, frames } = await setUp();

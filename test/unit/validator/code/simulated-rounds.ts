@@ -7,6 +7,7 @@ import type { NamedTensor, Snapshot } from '../../../../src/ml/learning/index.ts
 import { createCodeEngine } from '../../../../src/ml/learning/thread/code/code-engine.ts';
 import type { CallCode } from '../../../../src/ml/learning/thread/code/remote-code.ts';
 import type { RoundReport } from '../../../../src/validator/learn/rounds/patience.ts';
+import { differenceOf, restoreFrame } from '../../../../src/validator/learn/rounds/round-difference.ts';
 import { RoundLoop, type RoundLoopOptions } from '../../../../src/validator/learn/rounds/round-loop.ts';
 import type { Message } from '../../../../src/validator/learn/rounds/round-mail.ts';
 
@@ -15,6 +16,7 @@ const REPORT_MS = 2_000;
 const MIN_SLEEP_MS = 400;
 /** A round moves the weight of a member this far towards 1. */
 const STEP = 0.5;
+const IN_MEMORY = { collect: async (_: number, pieces: Iterable<Uint8Array>) => Buffer.concat([...pieces]) };
 
 export interface Member {
   /** How long its code needs for a round. */
@@ -30,6 +32,12 @@ export interface Member {
   readonly lie?: (message: Message & { readonly bytes: Uint8Array }) => Message | undefined;
 }
 
+export interface SimulatedTask {
+  readonly start: Float32Array;
+  trained(weights: Float32Array, member: number): Float32Array;
+  loss(weights: Float32Array): number;
+}
+
 export interface Schedule {
   readonly seed: number;
   readonly members: readonly Member[];
@@ -37,6 +45,11 @@ export interface Schedule {
   /** Fields of `spec.code`. */
   readonly code?: object;
   readonly fanout?: number;
+  readonly bits?: 8 | 32;
+  /** The code names no number of rounds, and says so when it has ended. */
+  readonly isOpenEnded?: boolean;
+  /** Default: each member learns the weight with its index. */
+  readonly task?: SimulatedTask;
   readonly maxDelayMs?: number;
   /** The share of attempts to send that fail. */
   readonly loss?: number;
@@ -50,6 +63,8 @@ export interface Simulated {
   report?: RoundReport | undefined;
   /** The rounds that its code has begun. */
   readonly trained: number[];
+  /** The rounds that it has sent with 8 bits. */
+  readonly rounded: number[];
   evaluations: number;
   /** When it has settled the last round. */
   endedAt?: number;
@@ -59,13 +74,13 @@ export interface Simulated {
 
 /** Each member can learn only the weight with its index, so all weights approach 1 only if all work is merged. Rejects if a loop does. */
 export async function simulate(schedule: Schedule, limitMs = 1_200_000): Promise<readonly Simulated[]> {
-  const { members, rounds, fanout = 7, maxDelayMs = 20, loss = 0 } = schedule;
+  const { members, rounds, fanout = 7, maxDelayMs = 20, loss = 0, bits = 8, isOpenEnded } = schedule;
   const [clock, random] = [new VirtualClock(), seeded(schedule.seed)];
-  const written = { code: { runtime: 'local', ...schedule.code }, learning: { fanout } };
+  const written = { code: { runtime: 'local', ...schedule.code }, learning: { fanout, compression: { bits } } };
   const spec = TrainingSpec.parse(completeSpec(ModelSpec.parse(written), { written }));
   const model = { uid: `seed-${schedule.seed}`, name: 'model', generation: 1, probeSeed: 1, spec };
   const ids = members.map((_, at) => String(at));
-  const states: Simulated[] = members.map(() => ({ trained: [], evaluations: 0, weights: new Map() }));
+  const states: Simulated[] = members.map(() => ({ trained: [], rounded: [], evaluations: 0, weights: new Map() }));
   const stops = new Set<AbortController>();
   const errors: unknown[] = [];
   const crashed = new Set<number>();
@@ -73,7 +88,7 @@ export async function simulate(schedule: Schedule, limitMs = 1_200_000): Promise
   const start = (at: number, resume?: Snapshot): void => {
     const [{ roundMs, crash, lie }, state, stop] = [members[at]!, states[at]!, new AbortController()];
     stops.add(stop);
-    const engine = createCodeEngine(codeOf(at, members.length, rounds, state), {
+    const engine = createCodeEngine(codeOf(at, schedule, state), {
       ...{ model, partition: { index: at, of: members.length } },
       ...(resume && { resume }),
     });
@@ -96,13 +111,26 @@ export async function simulate(schedule: Schedule, limitMs = 1_200_000): Promise
         await clock.sleep(roundMs(round), stop.signal);
         return engine.update(1);
       },
-      message: async () => ({ bytes: engine.message()! }),
+      async message(base) {
+        const bytes = engine.message()!;
+        if (base === undefined) return { bytes };
+        state.rounded.push(state.trained.at(-1)!);
+        const difference = await differenceOf(bytes, base, IN_MEMORY, state.rounded.length * members.length + at);
+        return { bytes: await restoreFrame(difference, base, IN_MEMORY, bytes.length) };
+      },
       change: async () => engine.change(),
       merge: async (frame, sender) => engine.merge(copyOf(frame), sender),
       mergeAgain: async (frame, share) => engine.mergeAgain(copyOf(frame), share),
     };
     state.loop = new RoundLoop({
-      ...{ model, learner, self: ids[at]!, members: () => ids, joint: () => undefined, plannedRounds: rounds },
+      ...{
+        model,
+        learner,
+        self: ids[at]!,
+        members: () => ids,
+        joint: () => undefined,
+        plannedRounds: isOpenEnded ? undefined : rounds,
+      },
       ...{ firstAge: () => 0, provenAge: () => 0, trust: () => 1, waitMilliseconds: 10, monotonic: () => clock.now },
       sleep: (milliseconds, signal) => clock.sleep(Math.max(milliseconds, MIN_SLEEP_MS), signal),
       reportOf: (peer) => states[Number(peer)]!.report,
@@ -140,20 +168,27 @@ export async function simulate(schedule: Schedule, limitMs = 1_200_000): Promise
   return states;
 }
 
-function codeOf(at: number, members: number, rounds: number, state: Simulated): CallCode {
+const oneWeightEach = (members: number): SimulatedTask => ({
+  start: new Float32Array(members),
+  trained: (weights, at) => weights.with(at, weights[at]! + STEP * (1 - weights[at]!)),
+  loss: (weights) => weights.reduce((sum, weight) => sum + (1 - weight) ** 2, 0),
+});
+
+function codeOf(at: number, schedule: Schedule, state: Simulated): CallCode {
+  const { members, rounds, isOpenEnded = false, task = oneWeightEach(members.length) } = schedule;
   let trained: readonly NamedTensor[] = [];
-  const tensorsOf = (data: Float32Array): NamedTensor[] => [{ name: 'w', shape: [members], data }];
+  const tensorsOf = (data: Float32Array): NamedTensor[] => [{ name: 'w', shape: [data.length], data }];
   const code = {
-    start: () => ({ tensors: tensorsOf(new Float32Array(members)), rounds }),
+    start: () => ({ tensors: tensorsOf(task.start.slice()), ...(!isOpenEnded && { rounds }) }),
     check: () => undefined,
     begin([{ data }]: [NamedTensor], round: number) {
       state.trained.push(round);
-      trained = tensorsOf(data.with(at, data[at]! + STEP * (1 - data[at]!)));
+      trained = tensorsOf(task.trained(data, at));
     },
-    trained: () => ({ tensors: trained, loss: 0, isFinished: false }),
+    trained: () => ({ tensors: trained, loss: 0, isFinished: isOpenEnded && state.trained.at(-1) === rounds }),
     evaluate([{ data }]: [NamedTensor]) {
       state.evaluations++;
-      return { loss: data.reduce((sum, weight) => sum + (1 - weight) ** 2, 0), metrics: {}, otherMetrics: {} };
+      return { loss: task.loss(data), metrics: {}, otherMetrics: {} };
     },
   };
   return ((method: keyof typeof code, ...given: unknown[]) => Reflect.apply(code[method], code, given)) as CallCode;

@@ -36,7 +36,7 @@ export function createCodeEngine(
       steps: ({ train }) => ({
         train,
         update: (run, leased) =>
-          leased === 0 ? settle(core, model) : { ...run(), ...rowsOf(model, weighsByRows(init.spec)) },
+          leased === 0 ? settle(core, model) : described(run(), model, weighsByRows(init.spec)),
       }),
       onLoad() {
         model.settledAge = core.age;
@@ -85,8 +85,11 @@ export function createCodeEngine(
   return { ...handlers, ...facts, maxMessageBytes, code: model.facts };
 }
 
-const rowsOf = ({ rows }: CodeModel, isWeighed: boolean): Pick<Updated, 'rows'> =>
-  isWeighed && rows !== undefined ? { rows } : {};
+const described = (trained: Updated, model: CodeModel, isWeighed: boolean): Updated => ({
+  ...trained,
+  ...(isWeighed && model.rows !== undefined && { rows: model.rows }),
+  ...(model.endsBy(trained.age) && { isLast: true }),
+});
 
 function settle(core: Core, model: CodeModel): Updated {
   const { flat, age } = core.participant.own;

@@ -101,7 +101,11 @@ export class CodeModel implements Trainable {
   }
 
   get hasEnded(): boolean {
-    return this.rounds !== undefined && this.#roundOf(this.settledAge) >= this.rounds;
+    return this.endsBy(this.settledAge);
+  }
+
+  endsBy(age: number): boolean {
+    return this.rounds !== undefined && this.#roundOf(age) >= this.rounds;
   }
 
   get isTraining(): boolean {

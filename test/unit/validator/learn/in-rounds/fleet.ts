@@ -2,7 +2,7 @@
 import { VirtualClock } from '../../../../../bench/learning/clock.ts';
 import { learningOf } from '../../../../../bench/learning/simulator.ts';
 import { oneAtATime, seeded } from '../../../../../src/lib/base/index.ts';
-import { Participant } from '../../../../../src/ml/learning/exchange/participant.ts';
+import { Participant, type ParticipantOptions } from '../../../../../src/ml/learning/exchange/participant.ts';
 import { createRouting, createStrategy, packingOf } from '../../../../../src/ml/learning/exchange/strategies.ts';
 import { STEADY } from '../../../../../src/ml/learning/index.ts';
 import { layoutOf } from '../../../../../src/ml/learning/model/weight-layout.ts';
@@ -51,10 +51,16 @@ export class TestFleet {
   };
   readonly #ids: readonly string[];
   readonly #older: readonly number[];
+  readonly #replaced: (member: number) => Partial<ParticipantOptions>;
   readonly #failures: unknown[] = [];
 
-  /** @param older those that do not know rounds, as validators of release 0.4.0 */
-  constructor(size: number, older: readonly number[] = []) {
+  /** @param older those that do not know rounds, as validators of release 0.4.0 @param replaced gives them another task */
+  constructor(
+    size: number,
+    older: readonly number[] = [],
+    replaced = (_member: number): Partial<ParticipantOptions> => ({}),
+  ) {
+    this.#replaced = replaced;
     this.#ids = Array.from({ length: size }, (_, index) => String(index));
     this.#older = older;
     for (let index = 0; index < size; index++) this.restart(index);
@@ -111,6 +117,7 @@ export class TestFleet {
           return { steps: 1, loss: 1 };
         },
       },
+      ...this.#replaced(index),
     });
     const [inTurn, random] = [oneAtATime(), seeded(index + 1)];
     const after = (milliseconds: number) => new Promise<void>((resolve) => clock.at(clock.now + milliseconds, resolve));

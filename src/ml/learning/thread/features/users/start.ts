@@ -13,7 +13,7 @@ export function startUsers({ model }: FeatureContext): ExtensionFor<typeof userO
   });
   return {
     handlers: (core) => ({
-      frame: () => core.participant.frame(),
+      frame: (maxBytes) => core.participant.frame(maxBytes),
       blend: (bytes, terms) => core.participant.blend(bytes, terms),
       adopt(bytes) {
         core.forgetEvaluation();
