@@ -33,7 +33,16 @@ export { formatToRead, inspectData } from './inspect/inspect-data.ts';
 export type { Inspection } from './inspect/inspection.ts';
 export { reviewTable } from './inspect/review-table.ts';
 export { splitNotes } from './inspect/split-notes.ts';
-export { type Cell, featuresOf, type Instance, isToken, MAX_INSTANCES, overflowMessage } from './instances.ts';
+export {
+  type Cell,
+  featuresOf,
+  type Instance,
+  isToken,
+  MAX_INSTANCES,
+  overflowMessage,
+  type UnusedColumnsSpec,
+  withoutUnused,
+} from './instances.ts';
 export { concatTables, memoryTable } from './joined-tables.ts';
 export { concatLabels, labelsAt } from './label-arrays.ts';
 export { classNames, indexOfName, listed, listedUpTo } from './names.ts';

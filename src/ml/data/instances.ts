@@ -1,9 +1,12 @@
+import type { ModelData } from '../../api/index.ts';
 import { isRecord } from '../../lib/base/index.ts';
 import { BadInputError } from './errors.ts';
 import { expectedValue, featuresIn, widthOf, writeCell, writeFill } from './features.ts';
 import { folded } from './names.ts';
 import type { SourceColumn, TableSchema } from './schema.ts';
+import { isPlace } from './text/text-columns.ts';
 import { isMissing } from './text/values.ts';
+import { ignoring } from './typed/typed-table.ts';
 
 /** Maximum number of records in one call of `predict`. */
 export const MAX_INSTANCES = 4096;
@@ -58,6 +61,27 @@ export function featuresOf(instances: readonly Instance[], shape: InstanceShape)
 /** The message for an instance that overflows when it is scaled, or in a layer of the model. */
 export const overflowMessage = (i: number, { model }: InstanceShape): string =>
   `Instance ${i} has values so large that model ${model} overflows float32. Send values in the range of its training data.`;
+
+/** What a spec says about the columns that are not features. */
+export type UnusedColumnsSpec = Pick<ModelData, 'ignore' | 'schema'>;
+
+/**
+ * Gives a function that removes from a record the columns that training leaves out, so that a row can be sent as it was in the file. A
+ * version from before a change of the spec may still take such a column, and keeps it.
+ */
+export function withoutUnused(
+  spec: UnusedColumnsSpec | undefined,
+  schema: TableSchema | undefined,
+): (instance: unknown) => unknown {
+  const names = schema?.columns.flatMap(({ name }) => name ?? []) ?? [];
+  const { ignore = [] } = spec ?? {};
+  // In these two cases the spec does not have their names.
+  const isAnyOther = spec?.schema?.columns !== undefined || ignore.some(isPlace);
+  if (names.length === 0 || (ignore.length === 0 && !isAnyOther)) return (instance) => instance;
+  const [isTaken, isIgnored] = [ignoring(names), ignoring(ignore)];
+  const stays = ([name]: [string, unknown]): boolean => isTaken(name) || !(isAnyOther || isIgnored(name));
+  return (instance) => (isRecord(instance) ? Object.fromEntries(Object.entries(instance).filter(stays)) : instance);
+}
 
 /** The values of a record in the order of the table's features. The record may also have a label, which is ignored. */
 function valuesByName(

@@ -1,3 +1,4 @@
+import type { UnusedColumnsSpec } from '../data/index.ts';
 import type { ModelDescription } from '../learning/index.ts';
 import { instancesIn } from './request-body.ts';
 import type { Answer, LayersServable, VersionName } from './types.ts';
@@ -15,9 +16,16 @@ export const versionedAnswer = (version: VersionName, fields: object): Answer =>
   served: labelOf(version),
 });
 
-/** @throws BadInputError, and what `predict` throws */
-export async function predictAnswer({ version, description, predict }: LayersServable, body: string): Promise<Answer> {
-  const { instances, resultField } = instancesIn(body, description);
+/**
+ * @param data not for signed answers: others repeat those without the spec, and would refuse the columns that it leaves out
+ * @throws BadInputError, and what `predict` throws
+ */
+export async function predictAnswer(
+  { version, description, predict }: LayersServable,
+  body: string,
+  data?: UnusedColumnsSpec,
+): Promise<Answer> {
+  const { instances, resultField } = instancesIn(body, description, data);
   const predictions = await predict(instances);
   return versionedAnswer(version, { [resultField]: predictions, classes: description.schema?.classes });
 }

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { errorMessage, isRecord } from '../../lib/base/index.ts';
-import { BadInputError, type Instance, MAX_INSTANCES } from '../data/index.ts';
+import { BadInputError, type Instance, MAX_INSTANCES, type UnusedColumnsSpec, withoutUnused } from '../data/index.ts';
 import type { ModelDescription } from '../learning/index.ts';
 import { flattened } from './tensors.ts';
 
@@ -38,17 +38,19 @@ export interface PredictRequest {
 export function instancesIn(
   body: string,
   { shape, schema }: Pick<ModelDescription, 'shape' | 'schema'>,
+  data?: UnusedColumnsSpec,
 ): PredictRequest {
   const columns = schema?.columns ?? [];
   const { batch, resultField } = batchIn(body, (name) => columns.some((column) => column.name === name), ROW);
   const values = columns.some(({ kind }) => kind === 'text') ? ValuesWithText : Values;
+  const used = withoutUnused(data, schema);
   return {
     resultField,
     instances: batch.map((instance, i) => {
       const row = flattened(typeof instance === 'object' && instance !== null ? instance : [instance], i, shape);
       // The usual case needs no schema, which would take longer than the prediction.
       if (Array.isArray(row) && row.every((value) => typeof value === 'number')) return row;
-      return checked<Instance>(columns.length > 0 ? values : Numbers, row, `instance ${i}`, ROW);
+      return checked<Instance>(columns.length > 0 ? values : Numbers, used(row), `instance ${i}`, ROW);
     }),
   };
 }
