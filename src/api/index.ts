@@ -146,7 +146,7 @@ export {
 export { fieldAt, withValue } from './rules.ts';
 export { TRUNCATED_HEADER } from './serving-headers.ts';
 export * from './stake-key-reservation.ts';
-export { MODEL_PHASES, type ModelPhase, type ModelState, modelStateOf } from './state/model-state.ts';
+export { MODEL_PHASES, type ModelPhase, type ModelState, modelStateOf, whyUnready } from './state/model-state.ts';
 export { GRACE_PERIOD_MS, modelReasons, type Problem, problemsOf } from './state/problems.ts';
 export * from './user-entry.ts';
 export * from './validator-fleet.ts';

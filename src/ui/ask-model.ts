@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { chooseValidators } from '../client/cluster/choose.ts';
 import { CommandError, reasonOf } from '../client/errors.ts';
-import { errorIn, keyHeaders, parseJson, readBytes, send } from '../client/pod/exchange.ts';
+import { errorIn, keyHeaders, ProxyForbidden, parseJson, readBytes, send } from '../client/pod/exchange.ts';
 import { type Client, Forbidden, type Transport } from '../lib/kube/index.ts';
 import { kinds } from './feed.ts';
 import type { ModelRoute } from './page-state.ts';
@@ -67,20 +67,16 @@ export async function askModel(
   const request = { ...target, accept: '*/*', headers: keyHeaders(apiKey), isSlow: isPost, signal };
   const reasons: string[] = [];
   for (const pod of await podsOf(viewer, model, signal)) {
-    const answer = await send({ ...viewer, pod }, request).catch(
-      (error: unknown) => void reasons.push(reasonOf(error)),
-    );
+    const answer = await send({ ...viewer, pod }, request).catch((error: unknown) => {
+      if (error instanceof ProxyForbidden) throw new Refusal(403, error.message);
+      reasons.push(reasonOf(error));
+    });
     if (answer === undefined) continue;
     const { status, body } = answer;
     if (status === 200) return body;
     const bytes = await readBytes(body, MAX_ERROR_BYTES);
     const reason = errorIn(bytes) ?? `Its status was ${status}.`;
     if (status === 401) throw new Refusal(401, `Type the right API key of model ${model}.`);
-    if (status === 403)
-      throw new Refusal(
-        403,
-        `This needs the permission to ${isPost ? 'create' : 'get'} pods/proxy in namespace ${viewer.namespace}.`,
-      );
     if (status === 400 || status === 413)
       throw new Refusal(status, reason, coded.safeParse(parseJson(bytes)).data?.error.code);
     reasons.push(reason);

@@ -1,12 +1,14 @@
 /** Reads learning curves periodically while the page has viewers. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { isTrained, type Model, trainingMetricsOf } from '../api/index.ts';
+import { ProxyForbidden } from '../client/pod/exchange.ts';
 import { type Clock, pause } from '../lib/base/index.ts';
 import type { Broadcast } from './broadcast.ts';
 import type { CurvePoint, ModelCurves } from './page-state.ts';
 import type { Listed } from './view.ts';
 
-/** Fetches a model's learning curves from its validators. Empty if that is forbidden or fails. */
+/** Fetches a model's learning curves from its validators. Empty if they have none or do not answer. @throws ProxyForbidden */
 export type ReadCurves = (model: Model, listed: Listed, signal: AbortSignal) => Promise<ModelCurves['lines']>;
 
 export interface CurveReaderOptions {
@@ -47,7 +49,11 @@ export class CurveReader {
   async #read(model: Model, listed: Listed): Promise<void> {
     const { read, to, signal } = this.#options;
     // Validators that do not answer are no reason to stop: the next reading may succeed.
-    const lines = await read(model, listed, signal).catch(() => []);
+    let isForbidden = false;
+    const lines = await read(model, listed, signal).catch((error: unknown) => {
+      isForbidden = error instanceof ProxyForbidden;
+      return [];
+    });
     if (signal.aborted) return;
     const name = model.metadata.name;
     const { target } = model.spec.learning;
@@ -57,6 +63,7 @@ export class CurveReader {
       ...(target === undefined ? {} : { target: { metric: target.metric, value: Number(target.value) } }),
       lines: lines.length > 0 ? lines.map((line) => ({ ...line, points: downsample(line.points) })) : [fromStatus],
       isFromStatus: lines.length === 0,
+      ...(isForbidden ? { isForbidden } : {}),
     };
     to.send(name, JSON.stringify(curves));
   }

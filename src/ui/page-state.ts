@@ -9,6 +9,7 @@ import type {
   MetricName,
   Metrics,
   ModelEvaluation,
+  ModelState,
   Residuals,
   TaskName,
   VersionFigures,
@@ -47,13 +48,15 @@ export interface ModelMetadata {
   readonly contextLength?: number;
 }
 
-/** ready: works. waiting: starts, is paused or leaves. troubled: needs attention. */
-export type Health = 'ready' | 'waiting' | 'troubled';
+/** ready: works. waiting: starts, is paused or leaves. stopped: its fleet wants no pods. troubled: needs attention. */
+export type Health = 'ready' | 'waiting' | 'stopped' | 'troubled';
 
 /** One ValidatorNode. Measurements that are not known yet are absent. */
 export interface ShownValidator {
   readonly name: string;
   readonly health: Health;
+  /** A validator can be ready and have a problem, such as a checkpoint that fails. */
+  readonly isReady: boolean;
   /** Reason and message of condition Ready, or of the problem, unless all is well. */
   readonly reason?: string;
   readonly message?: string;
@@ -111,6 +114,7 @@ export interface ShownShard {
 export interface ShownModel extends VersionsOfModel {
   readonly name: string;
   readonly health: Health;
+  readonly state: ModelState;
   readonly isConverged: boolean;
   readonly task: TaskName;
   readonly classes?: ClassSummary;
@@ -328,4 +332,6 @@ export interface ModelCurves {
   readonly lines: readonly { readonly validator: string; readonly points: readonly CurvePoint[] }[];
   /** true: validators could not be asked. The only line has what the Model's status has said since the page was started. */
   readonly isFromStatus: boolean;
+  /** Set if the reason is that the permission for the pod proxy is missing. */
+  readonly isForbidden?: true;
 }

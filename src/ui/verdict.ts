@@ -1,7 +1,9 @@
 /** Summarizes the status of a namespace in two sentences. Pure. */
+
 import { duration, plural } from './page/format.ts';
 import { metricLabel } from './page/metric-labels.ts';
 import { metricTitle, metricValue } from './page/metrics.ts';
+import { isAtRest, standingOf } from './page/standing.ts';
 import type { ShownModel, ShownNetwork, ShownProblem, Verdict } from './page-state.ts';
 
 export function verdictOf(networks: readonly ShownNetwork[], problems: readonly ShownProblem[]): Verdict {
@@ -16,7 +18,7 @@ export function verdictOf(networks: readonly ShownNetwork[], problems: readonly 
       commands: ['kubectl apply -f manifests/validator.yaml', 'murmur ui --namespace NAME'],
     };
   }
-  const ready = validators.filter(({ health }) => health === 'ready').length;
+  const ready = validators.filter(({ isReady }) => isReady).length;
   const wanted = Math.max(
     validators.length,
     fleets.reduce((sum, fleet) => sum + fleet.wanted, 0),
@@ -28,7 +30,8 @@ export function verdictOf(networks: readonly ShownNetwork[], problems: readonly 
     return { mood: 'bad', title, text: [...models.flatMap(stillAnswersText), readyText].join(' ') };
   }
   if (ready === 0 && fleets.length > 0 && fleets.every((fleet) => fleet.wanted === 0)) {
-    return { mood: 'good', title: 'The validators are scaled to zero.', text: 'Their volumes and keys are kept.' };
+    const rest = models.some(({ state }) => state.phase === 'Asleep') ? 'asleep' : 'scaled to zero';
+    return { mood: 'good', title: `The validators are ${rest}.`, text: 'Their volumes and keys are kept.' };
   }
   const [only] = models;
   const text = [...(models.length === 1 && only !== undefined ? [progressOf(only)] : []), readyText].join(' ').trim();
@@ -44,7 +47,7 @@ export function verdictOf(networks: readonly ShownNetwork[], problems: readonly 
       title: `${arriving.name} is being downloaded.`,
       text: `${arriving.pretrained?.download}. ${readyText}`,
     };
-  if (models.every(({ isServingOnly, health }) => isServingOnly && health === 'ready'))
+  if (models.every(({ state }) => state.phase === 'Serving'))
     return { mood: 'good', title: models.length === 1 ? `${only.name} is ready.` : 'All models are ready.', text };
   // What training has reached says little while another version answers.
   const pinned = models.find(({ passedOver }) => passedOver !== undefined);
@@ -63,9 +66,28 @@ export function verdictOf(networks: readonly ShownNetwork[], problems: readonly 
     const title = models.length === 1 ? `${only.name} has finished its rounds.` : 'All models are trained.';
     return { mood: 'good', title, text };
   }
-  const learning = models.filter(({ updates, isConverged, code }) => updates > 0 && !isConverged && !code?.isCompleted);
+  if (
+    models.every(
+      (model) =>
+        isAtRest(model) ||
+        model.state.phase === 'Serving' ||
+        (model.state.phase === 'Trained' && model.plateau === undefined),
+    )
+  )
+    return {
+      mood: 'good',
+      title: models.length === 1 ? `${only.name} ${standingOf(only)}.` : 'No model is being trained.',
+      text,
+    };
+  const learning = models.filter(
+    ({ state, isConverged, plateau }) =>
+      !isConverged && (state.phase === 'Training' || (state.phase === 'Trained' && plateau !== undefined)),
+  );
   const [first] = learning;
   const loading = models.find((model) => model.loading !== undefined)?.loading;
+  const waiting = models.find(({ state }) => state.phase === 'Waiting');
+  if (first === undefined && loading === undefined && waiting !== undefined && ready > 0 && ready === wanted)
+    return { mood: 'busy', title: `${waiting.name} ${standingOf(waiting)}.`, text };
   if (first === undefined) return { mood: 'busy', title: `The validators are ${loading ?? 'starting'}.`, text };
   const improving = learning.filter(({ plateau }) => plateau === undefined);
   const [next] = improving;

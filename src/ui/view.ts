@@ -1,4 +1,5 @@
 /** Turns the listed objects into what the page shows. Pure. */
+
 import {
   findCondition,
   headlineOf,
@@ -10,6 +11,7 @@ import {
   type Model,
   type ModelShard,
   mainMetricOf,
+  modelStateOf,
   type Network,
   NODE_CONDITIONS,
   type Problem,
@@ -24,6 +26,7 @@ import {
   wantedReplicasOf,
   whyUnaudited,
 } from '../api/index.ts';
+import { isStopped } from '../client/cluster/stopped.ts';
 import { defined } from '../lib/base/index.ts';
 import type { KubeObject } from '../lib/kube/index.ts';
 import { layersText } from '../ml/pipeline/index.ts';
@@ -93,7 +96,7 @@ export function viewOf(
       name,
       validators: (nodes.get(name) ?? []).map((node) => validatorOf(node, troubled)).sort(byName),
       models: (models.get(name) ?? [])
-        .map((model) => modelOf(model, shards.get(model.metadata.name) ?? [], problems, nodes.get(name) ?? []))
+        .map((model) => modelOf(model, shards.get(model.metadata.name) ?? [], problems, nodes.get(name) ?? [], now))
         .sort(byName),
       fleets: (fleets.get(name) ?? []).map(fleetOf).sort(byName),
       ...defined({ joint: joint.get(name), market: marketIn(name) }),
@@ -112,7 +115,8 @@ function validatorOf(node: ValidatorNode, troubled: ReadonlyMap<string, Problem>
   const cause = problem ?? (isReady ? undefined : ready);
   return defined({
     name: metadata.name,
-    health: healthOf(isReady, problem),
+    health: problem === undefined && isStopped(node) ? 'stopped' : healthOf(isReady, problem),
+    isReady,
     reason: cause?.reason,
     message: cause?.message,
     machine: status?.nodeName,
@@ -146,6 +150,7 @@ function modelOf(
   shards: readonly ModelShard[],
   problems: readonly Problem[],
   nodes: readonly ValidatorNode[],
+  now: number,
 ): ShownModel {
   const { metadata, spec, status } = model;
   const { version, target: standing } = status ?? {};
@@ -160,6 +165,7 @@ function modelOf(
   return defined({
     name: metadata.name,
     health: healthOf(isReady, own[0]),
+    state: modelStateOf(model, nodes, now),
     isOnlyHeldBack: (isReady && promoted?.status === 'False' && own.length === 1) || undefined,
     isConverged: findCondition(model, 'Converged')?.status === 'True',
     task: spec.task ?? 'classification',

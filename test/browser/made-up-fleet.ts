@@ -129,6 +129,7 @@ export async function makeUp(api: TestApi, namespace: string, wish: MadeUp): Pro
         condition('Ready', true, 'Reconciled'),
         condition('Converged', isConverged, isConverged ? 'TargetReached' : 'BelowTarget'),
       ],
+      observedGeneration: 1,
       accuracy: isConverged ? '0.957' : '0.874',
       loss: '0.141',
       updates: 8420,

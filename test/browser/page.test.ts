@@ -2,11 +2,12 @@ import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { connect as connectTo } from '../../src/client/cluster/connection.ts';
 import { loadKubeConfig } from '../../src/client/cluster/find-kubeconfig.ts';
+import { ProxyForbidden } from '../../src/client/pod/exchange.ts';
 import { silent, systemClock } from '../../src/lib/base/index.ts';
-import { type CurvePoint, type RunningPage, startPage, startSharedPage } from '../../src/ui/index.ts';
+import { type CurvePoint, type ReadCurves, type RunningPage, startPage, startSharedPage } from '../../src/ui/index.ts';
 import { apiServer, type TestApi } from '../apiserver/harness.ts';
 import { patient } from '../time-limits.ts';
-import { badExportStatus, HOSTILE_FILE } from '../unit/cli/fleet/objects.ts';
+import { badExportStatus, condition, HOSTILE_FILE } from '../unit/cli/fleet/objects.ts';
 import { Browser, type Screen } from './browser.ts';
 import { makeUp } from './made-up-fleet.ts';
 
@@ -25,6 +26,7 @@ let large: RunningPage;
 async function serve(
   namespace: string,
   pointAt = (part: number): CurvePoint => [part * 100_000, part, 1 - part],
+  readCurves?: ReadCurves,
 ): Promise<RunningPage> {
   const config = await loadKubeConfig({ kubeconfig: api.kubeconfig }, { env: {}, folder: '/' });
   const { client, transport, close } = connectTo(config, namespace, stop.signal);
@@ -34,7 +36,7 @@ async function serve(
     transport,
     cluster: markup,
     namespace,
-    readCurves: async () => [{ validator: markup, points }],
+    readCurves: readCurves ?? (async () => [{ validator: markup, points }]),
     clock: systemClock,
     random: Math.random,
     signal: stop.signal,
@@ -96,6 +98,8 @@ describe('the page, with 1000 validators', () => {
     await browser.press('Tab');
     expect(await browser.value('document.activeElement.textContent')).toBe('Skip to the list of validators');
     await browser.press('Tab');
+    expect(await browser.value('document.querySelector(document.activeElement.hash).ariaLabel')).toBe('Model digits');
+    await browser.press('Tab');
     expect(await browser.value('document.activeElement.role')).toBe('slider');
     await browser.press('End');
     expect(await browser.value("document.querySelector('.details h3').textContent")).toBe('flock-999');
@@ -134,6 +138,26 @@ it('follows what happens in the cluster', async () => {
   await makeUp(api, namespace, { validators: 4 });
   await browser.until("document.querySelector('h1').textContent === 'digits has reached its target.'");
   await browser.until("document.querySelectorAll('.flock .dot.ready').length === 4");
+});
+
+it('begins with why a Model has not begun, and asks for a permission only if it is missing', async () => {
+  const namespace = await api.namespace('page');
+  const conditions = [condition('Ready', 'False', 'InProgress', 0, markup)];
+  await makeUp(api, namespace, {
+    validators: 3,
+    status: { conditions, updates: 0, accuracy: undefined, loss: undefined, version: undefined },
+  });
+  let isAllowed = true;
+  const page = await serve(namespace, undefined, async () =>
+    isAllowed ? [] : Promise.reject(new ProxyForbidden('get', namespace)),
+  );
+  await browser.open(page.url, desk);
+  await browser.until("document.querySelector('.chart .hint')?.textContent === 'No measurements yet.'");
+  const line = await browser.value<string>("document.querySelector('.overview li').innerText");
+  expect(line).toMatch(/^digits\s+has not begun to learn/);
+  expect(line).toContain(markup);
+  isAllowed = false;
+  await browser.until("document.querySelector('.chart .hint').textContent.includes('pods/proxy')");
 });
 
 it('shows a regression with its served version, and no accuracy', async () => {

@@ -106,7 +106,13 @@ export const PARTS: Readonly<Record<string, Part>> = {
   sleep: {
     about: 'suspended Models and fleets, and fleets that sleep and wake',
     tests: ['scenario/sleep*'],
-    sources: ['src/operator/fleet', 'src/ml/serving/demand.ts', 'src/client/cluster/wake.ts'],
+    sources: [
+      'src/operator/fleet',
+      'src/ml/serving/demand.ts',
+      'src/client/cluster/wake.ts',
+      'src/client/cluster/stopped.ts',
+      'src/client/predict/restart.ts',
+    ],
   },
   queues: {
     about: 'groups of pods with the real Kueue, which is compiled once',

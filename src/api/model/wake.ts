@@ -1,6 +1,8 @@
 import { ANNOTATIONS } from '../names.ts';
 import type { Model } from './model.ts';
 
-/** The command for a shell that wakes all fleets of a Model. */
-export const wakeCommand = ({ metadata: { name, namespace } }: Pick<Model, 'metadata'>): string =>
-  `kubectl annotate mdl ${name} -n ${namespace} --overwrite ${ANNOTATIONS.wake}=$(date +%s)`;
+/** The command for a shell that wakes all fleets of a Model. @param where the flags that select its cluster and namespace */
+export const wakeCommand = (
+  { metadata: { name, namespace } }: Pick<Model, 'metadata'>,
+  where = `-n ${namespace}`,
+): string => `kubectl annotate mdl ${name} ${where} --overwrite ${ANNOTATIONS.wake}=$(date +%s)`;

@@ -118,15 +118,26 @@ function explained(symptom: ModelState, members: readonly Member[], now: number)
     members.some((one) => isTrue(one, 'Ready'))
   )
     return symptom;
-  const causes = members.flatMap((node) => {
+  const cause = whyUnready(members, now);
+  if (cause === undefined || cause.phase === 'ScaledToZero') return symptom;
+  return symptom.phase === 'Blocked' ? { ...cause, phase: 'Blocked' } : cause;
+}
+
+/** What these validators mean for a Model that needs them: the most telling cause among those that are not ready. */
+export function whyUnready(nodes: readonly Member[], now: number): ModelState | undefined {
+  const causes = nodes.flatMap((node) => {
     const ready = findCondition(node, 'Ready');
-    if (ready === undefined || ready.status === 'True' || restOf(ready) !== undefined) return [];
-    const message = `${node.metadata.name}: ${ready.message}`;
-    return [{ reason: ready.reason, message, isGrave: needsAttention(node, ready, now) }];
+    if (ready === undefined || ready.status === 'True') return [];
+    const phase = restOf(ready) ?? (needsAttention(node, ready, now) ? 'Blocked' : 'Waiting');
+    return stateOf(phase, { ...ready, message: `${node.metadata.name}: ${ready.message}` });
   });
-  // A validator without peers suffers from the fault of another one.
-  const own = causes.filter(({ reason }) => reason !== REASONS.NoPeers && reason !== REASONS.NoReports);
-  const cause = own.find(({ isGrave }) => isGrave) ?? own.find(({ reason }) => !SYMPTOMS.has(reason)) ?? causes[0];
-  if (cause === undefined) return symptom;
-  return { phase: cause.isGrave ? 'Blocked' : symptom.phase, reason: cause.reason, message: cause.message };
+  return causes.sort((a, b) => rankOf(a) - rankOf(b))[0];
+}
+
+function rankOf({ phase, reason }: ModelState): number {
+  if (phase === 'ScaledToZero') return 4;
+  // A validator without peers usually suffers from the fault of another one.
+  if (reason === REASONS.NoPeers || reason === REASONS.NoReports) return 3;
+  if (phase === 'Blocked') return 0;
+  return SYMPTOMS.has(reason) ? 2 : 1;
 }

@@ -1,4 +1,5 @@
 import { withConnection } from '../../client/cluster/connection.ts';
+import { askWhyStopped } from '../../client/cluster/stopped.ts';
 import { failed, reasonOf, usageError } from '../../client/errors.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import type { ClusterFlags } from '../flags.ts';
@@ -36,7 +37,7 @@ export async function logs(flags: LogsFlags, io: Io): Promise<void> {
   const tail = flags.tail ?? (since === undefined ? DEFAULT_TAIL : undefined);
   await withConnection(flags, io, async (connection) => {
     const { transport, where } = connection;
-    const { validators, training } = await chooseLogs(connection, flags, io.signal);
+    const { validators, training, stopped = [] } = await chooseLogs(connection, flags, io.signal);
     const findTraining = (): Promise<readonly Log[]> => trainingLogs(connection, training, io.signal);
     // Training pods are replaced, and never restarted.
     if (previous === true && validators.length === 0) {
@@ -56,10 +57,17 @@ export async function logs(flags: LogsFlags, io: Io): Promise<void> {
         throw failed(none, `To keep the output of the next run, start this before it: ${follow.join(' ')}`);
       io.note(`${none} Waiting for a training pod.`);
     }
+    const running = logs.filter(({ request }) => !stopped.some(({ metadata }) => metadata.name === request.pod));
+    const why = await askWhyStopped(connection, stopped, io.signal);
+    if (why !== undefined) {
+      const message = `${why.message} Logs are deleted with their pods.`;
+      if (running.length === 0 && flags.follow !== true) throw failed(message, why.fix);
+      io.note(`${message} ${why.fix}`);
+    }
     const print = printer(flags, logs, io);
     const refusals: string[] = [];
     const positions = new Map<string, Position>();
-    const sources = logs.map((log) => ({
+    const sources = running.map((log) => ({
       name: log,
       lines: readLines(transport, { ...log.request, previous, tail, ...seconds(since) }, io.signal),
     }));
@@ -70,7 +78,7 @@ export async function logs(flags: LogsFlags, io: Io): Promise<void> {
       print(line.name, line.text);
     }
     if (io.signal.aborted) return;
-    if (flags.follow !== true && refusals.length === logs.length) {
+    if (flags.follow !== true && refusals.length === running.length) {
       throw failed(`No log could be read. ${refusals.join('; ')}`, `See why: murmur status ${where}`);
     }
     for (const refusal of refusals) io.err.write(`${refusal}\n`);

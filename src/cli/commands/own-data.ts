@@ -32,7 +32,11 @@ export async function ownData(flags: OwnDataFlags, io: Io): Promise<void> {
     await runStep(
       'upload',
       io,
-      (report) => giveOwnData({ ...flags, connection, node, reading, onProgress: byteProgress(report, io) }, io),
+      (report) =>
+        giveOwnData(
+          { ...flags, connection, node, reading, onProgress: byteProgress(report, io) },
+          { ...io, note: report.note },
+        ),
       ({ sentBytes }) => (sentBytes === 0 ? `${node} has these data already` : `${bytes(sentBytes)} sent to ${node}`),
     );
     io.out.write(`Keep ${flags.file}, since the cluster has no second copy. See how it fits: murmur status ${where}\n`);

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { withConnection } from '../../client/cluster/connection.ts';
 import { listedKinds } from '../../client/cluster/list.ts';
+import { askWhyStopped } from '../../client/cluster/stopped.ts';
 import { failed, reasonOf, withSource } from '../../client/errors.ts';
 import { exchange, fetchJson, MAX_JSON_BYTES, type Pod, refusalOf } from '../../client/pod/exchange.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
@@ -24,6 +25,8 @@ export async function peers(flags: PeersFlags, io: Io): Promise<void> {
     const { client, transport, namespace, where } = connection;
     const { items } = await client.list(listedKinds.nodes, { namespace, signal: io.signal });
     const node = chooseNode(items, flags.validator, connection);
+    const stopped = await askWhyStopped(connection, [node], io.signal);
+    if (stopped !== undefined) throw stopped;
     const { name } = node.metadata;
     const pod = { transport, namespace, pod: node.status?.podName ?? name };
     const status = await fetchJson(pod, '/status', statusSchema, io.signal);

@@ -1,9 +1,10 @@
 import { writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import { versionsOfModel } from '../../api/index.ts';
+import { selectable, trains, versionsOfModel } from '../../api/index.ts';
 import { chooseModel, runningFor } from '../../client/cluster/choose.ts';
 import { withConnection } from '../../client/cluster/connection.ts';
 import { listFleets } from '../../client/cluster/list.ts';
+import { whyStopped } from '../../client/cluster/stopped.ts';
 import { failed, fileReason, usageError } from '../../client/errors.ts';
 import { plural } from '../../client/numbers.ts';
 import { compareNames, defined } from '../../lib/base/index.ts';
@@ -56,9 +57,15 @@ export async function plot(flags: PlotFlags, io: Io): Promise<void> {
       const asked = running.slice(0, MAX_VALIDATORS);
       const { curves, refusals } = await askCurves({ transport, namespace }, model, asked, between, io.signal);
       if (curves.length === 0) {
-        throw failed(
-          `No validator has a learning history of model ${model}. ${refusals.map((one) => `${one}. `).join('')}`.trim(),
-          `Try again after a few seconds of training, or check the fleet: murmur status ${where}`,
+        const trainers = listed.nodes.filter(
+          (node) => node.spec.network === found.spec.network && trains(selectable(node), found.spec),
+        );
+        throw (
+          whyStopped(trainers, listed, where) ??
+          failed(
+            `No validator has a learning history of model ${model}. ${refusals.map((one) => `${one}. `).join('')}`.trim(),
+            `Try again after a few seconds of training, or check the fleet: murmur status ${where}`,
+          )
         );
       }
       const missing = metrics.filter((metric) =>

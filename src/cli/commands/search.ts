@@ -2,6 +2,7 @@ import { type Model, trainingMetricsOf, versionsOfModel } from '../../api/index.
 import { type Location, runningIn } from '../../client/cluster/choose.ts';
 import { withConnection } from '../../client/cluster/connection.ts';
 import { listFleets } from '../../client/cluster/list.ts';
+import { whyStopped } from '../../client/cluster/stopped.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { type Found, type FoundModel, searchNetwork } from '../../client/search/search-network.ts';
 import { defined } from '../../lib/base/index.ts';
@@ -37,11 +38,14 @@ export async function search(flags: SearchFlags, io: Io): Promise<void> {
     );
     const silent = answers.flatMap((answer) => ('refusals' in answer ? [answer] : []));
     const found = answers.flatMap((answer) => ('models' in answer ? [answer] : []));
-    if (found.length === 0) throw noAnswerError(silent, there);
+    if (found.length === 0) throw whyStopped(listed.nodes, listed, there.where) ?? noAnswerError(silent, there);
     for (const { network, refusals } of silent) {
+      const members = listed.nodes.filter(({ spec }) => spec.network === network);
+      const stopped = whyStopped(members, listed, there.where);
       io.err.write(
         `Network ${network} could not be searched: ${refusals.join('; ') || 'none of its validators is running'}.\n`,
       );
+      if (stopped !== undefined) io.note(`${stopped.message} ${stopped.fix}`);
     }
     return { found, listed, there };
   });

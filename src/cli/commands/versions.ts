@@ -39,7 +39,7 @@ export const versions = (flags: VersionsFlags, io: Io): Promise<void> =>
     if (!isObserved(model)) io.note('The operator has not seen the last change of the Model yet.');
     if (flags.output === 'json') return printJson(io.out, 'VersionList', versionsJson(model));
     const list = versionsTable(model, { now: io.now(), isWide: flags.output === 'wide' });
-    io.out.write(`${[...list, ...situationText(model, connection.where)].join('\n')}\n`);
+    io.out.write(`${[...list, ...situationText(model, connection.where, io.now())].join('\n')}\n`);
   });
 
 /** Pins an earlier version. */
@@ -70,7 +70,8 @@ async function change(flags: ChangeFlags, io: Io, planOf: (model: Model, options
         changed: patch !== undefined && !flags.dryRun,
         patch,
       });
-    else if (patch !== undefined) io.out.write(flags.dryRun ? patchText(before, patch) : resultText(model, connection));
+    else if (patch !== undefined)
+      io.out.write(flags.dryRun ? patchText(before, patch) : resultText(model, connection, io.now()));
   };
   await withConnection(flags, io, run).catch((error: unknown) => {
     throw io.signal.aborted
@@ -120,10 +121,10 @@ const follow = (connection: Connection, options: GoalOptions, io: Io): Promise<M
 const patchText = ({ metadata }: Model, patch: object): string =>
   `# Merge this into the Model ${metadata.name}. null removes a field.\n${yamlText(patch)}`;
 
-function resultText(model: Model, { where }: Connection): string {
+function resultText(model: Model, { where }: Connection, now: number): string {
   const effect = model.spec.code === undefined ? 'answers' : 'can be pulled';
   const lines = isUnattended(model)
     ? [`The Model is changed, but no validator runs. The version ${effect} once one is started.`]
-    : situationText(model, where);
+    : situationText(model, where, now);
   return `${lines.join('\n')}\n`;
 }

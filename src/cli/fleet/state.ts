@@ -16,8 +16,10 @@ import {
   MODEL_CONDITIONS,
   type Model,
   type ModelShard,
+  type ModelState,
   type ModelStatus,
   mainMetricOf,
+  modelStateOf,
   NODE_CONDITIONS,
   type Problem,
   parseMetrics,
@@ -59,6 +61,8 @@ export interface ModelLine extends VersionsOfModel {
   readonly name: string;
   readonly network: string;
   readonly ready: boolean;
+  /** What it is doing, and why. */
+  readonly state: ModelState;
   readonly converged: boolean;
   readonly task: TaskName;
   readonly classes?: ClassSummary;
@@ -181,7 +185,7 @@ export interface FleetState {
 
 /** @param now milliseconds since the epoch */
 export function fleetState(listed: Listed, now: number): FleetState {
-  const models = listed.models.map((model) => modelLine(model, listed.shards)).sort(byName);
+  const models = listed.models.map((model) => modelLine(model, listed, now)).sort(byName);
   const fleets = listed.fleets.map(fleetLine).sort(byName);
   const validators = listed.nodes.map(validatorLine).sort(byName);
   const problems = problemsOf(listed, now);
@@ -230,7 +234,7 @@ function privacyOf({ spec, status }: Model): ModelLine['privacy'] {
   return { epsilon: Number(epsilon), delta: Number(delta), steps, spentEpsilon: Number(spentEpsilon), spentSteps };
 }
 
-function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
+function modelLine(model: Model, { nodes, shards }: Listed, now: number): ModelLine {
   // Until the operator has seen a changed spec, the status is about the earlier one.
   const isCurrent = (model.status?.observedGeneration ?? Number.POSITIVE_INFINITY) >= (model.metadata.generation ?? 0);
   const { status } = model;
@@ -246,6 +250,7 @@ function modelLine(model: Model, shards: readonly ModelShard[]): ModelLine {
     ...objectKeyOf(model),
     network: model.spec.network,
     ready: isCurrent && isReady(model),
+    state: modelStateOf(model, nodes, now),
     converged: converged?.status === 'True',
     task: model.spec.task ?? 'classification',
     classes: status?.classes,

@@ -1,7 +1,9 @@
 /** Turns the names and the container of `murmur logs` into logs of validators and of training pods. */
-import { findCondition, LABELS, MODEL_CONDITIONS, type Model, REASONS } from '../../api/index.ts';
+
+import { findCondition, LABELS, MODEL_CONDITIONS, type Model, REASONS, type ValidatorNode } from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { listedKinds } from '../../client/cluster/list.ts';
+import { isStopped } from '../../client/cluster/stopped.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import { Forbidden, NotFound } from '../../lib/kube/index.ts';
@@ -9,6 +11,13 @@ import { chooseNodes } from '../fleet/choose-nodes.ts';
 import type { Log, TrainingChoice } from './training-logs.ts';
 
 export type LogContainer = 'validator' | 'signer' | 'vllm' | 'code';
+
+interface ChosenLogs {
+  readonly validators: readonly Log[];
+  readonly training: TrainingChoice;
+  /** Those of the validators that have no pod on purpose. */
+  readonly stopped?: readonly ValidatorNode[];
+}
 
 /** Maximum number of validators whose logs are read at once. Each needs its own connection. */
 const MAX_VALIDATORS = 64;
@@ -22,7 +31,7 @@ export async function chooseLogs(
   connection: Connection,
   { names, container }: { readonly names: readonly string[]; readonly container: LogContainer },
   signal: AbortSignal,
-): Promise<{ readonly validators: readonly Log[]; readonly training: TrainingChoice }> {
+): Promise<ChosenLogs> {
   const { client, namespace } = connection;
   const { items } = await client.list(listedKinds.nodes, { namespace, signal });
   const isOfNodes = (name: string): boolean =>
@@ -52,7 +61,7 @@ export async function chooseLogs(
     name,
     request: { namespace, pod: status?.podName ?? name, container },
   }));
-  return { validators, training: { models, validators: [] } };
+  return { validators, training: { models, validators: [] }, stopped: nodes.filter(isStopped) };
 }
 
 /** Says why the chosen Models have no training pod, and so no output. */

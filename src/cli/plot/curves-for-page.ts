@@ -6,7 +6,7 @@ import type { CurvePoint, ReadCurves } from '../../ui/index.ts';
 import { askCurves, type Curve, MAX_VALIDATORS } from './fetch-curves.ts';
 
 /**
- * The learning curves of a model's validators. Empty if they cannot be fetched, which needs the permission to get pods/proxy.
+ * The learning curves of a model's validators.
  * @param now unix ms
  */
 export const curvesFor =

@@ -1,6 +1,8 @@
 /** Formats the state of fleets as text. Pure. */
+
 import { headlineOf, isHigherBetter, type Problem, rollbackText } from '../../api/index.ts';
 import { count, duration, measure, part, plural, share } from '../../client/numbers.ts';
+import { printable } from '../../client/pod/exchange.ts';
 import { cut } from '../../lib/base/index.ts';
 import type { NetworkLine } from '../fleet/network-line.ts';
 import type { FleetState, ModelLine, ValidatorLine } from '../fleet/state.ts';
@@ -83,9 +85,12 @@ function detailsText(model: ModelLine, width: number): readonly string[] {
     const used = `${count(spentSteps)} of ${plural(steps, 'step')}`;
     lines.push(`  privacy   epsilon ${spentEpsilon} of ${epsilon} at delta ${delta}  (${used})`);
   }
-  // A URL that is cut cannot be copied.
+  // A URL or a command that is cut cannot be copied. The cause of a blocked Model is among the problems.
   return [
     ...lines.map((line) => cut(line, width)),
+    ...(model.state.phase === 'Waiting' && pretrained?.download === undefined
+      ? [`  waiting   ${printable(model.state.message)}`]
+      : []),
     ...(serving?.url === undefined ? [] : [`  URL       ${serving.url}`]),
   ];
 }
@@ -200,17 +205,21 @@ export function plateauText({
 }
 
 function progressText(model: ModelLine): string {
-  if (model.asleep) return 'asleep';
-  if (model.suspended) return 'suspended';
+  const { phase, reason } = model.state;
+  if (phase === 'Blocked') return `blocked: ${reason}`;
+  if (phase === 'Asleep') return 'asleep';
+  if (phase === 'Suspended') return 'suspended';
+  if (phase === 'ScaledToZero') return 'scaled to zero';
   const plateau = plateauText(model);
   if (model.converged) {
     const after = model.timeToTarget ?? model.convergedAfter;
     const converged = after === undefined ? 'converged' : `converged after ${duration(after)}`;
     return plateau === undefined ? converged : `${converged}, ${plateau}`;
   }
-  if (model.scaledToZero) return 'scaled to zero';
   if ((model.updates ?? 0) === 0 && !model.code?.completed) return 'starting';
   if (plateau !== undefined) return plateau;
+  if (phase === 'Waiting') return 'waiting';
+  if (phase === 'Trained') return 'trained';
   if (model.code !== undefined) return model.code.round ? roundText(model.code.round, model.code.rounds) : 'starting';
   return model.timeLeft === undefined ? 'learning' : `learning, about ${duration(model.timeLeft)} left`;
 }

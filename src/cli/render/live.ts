@@ -27,7 +27,7 @@ export class LiveBlock {
   draw(lines: readonly string[]): void {
     // Terminals report 0 if they do not know their height.
     const rows = this.#terminal.rows === 0 ? undefined : this.#terminal.rows;
-    this.#replace(withinRows(lines, (rows ?? 24) - 1));
+    this.#replace(withinRows(rowsOf(lines, this.#terminal.columns || undefined), (rows ?? 24) - 1));
   }
 
   /** Draws all of `lines`, even if they exceed the window, and ends the block: later output goes below. */
@@ -42,6 +42,12 @@ export class LiveBlock {
     this.#terminal.write(`${up}\r${body}${csi}0J`);
     this.#drawn = lines.length;
   }
+}
+
+/** A long message takes several rows, and the next drawing has to go up by all of them. */
+function rowsOf(lines: readonly string[], columns: number | undefined): readonly string[] {
+  const row = new RegExp(`.{1,${columns ?? ''}}`, 'gu');
+  return lines.flatMap((line) => line.match(row) ?? '');
 }
 
 function withinRows(lines: readonly string[], rows: number): readonly string[] {

@@ -29,11 +29,11 @@ export function pretrainedText(pretrained: PretrainedLine): readonly string[] {
 }
 
 /** The state of a model that is not being trained: it has no data, or its base is not stored yet. Else undefined. */
-export function storingText({ pretrained, servingOnly, ready, scaledToZero, asleep }: ModelLine): string | undefined {
+export function storingText({ pretrained, servingOnly, ready, state }: ModelLine): string | undefined {
   if (pretrained === undefined || (!servingOnly && pretrained.base !== undefined)) return undefined;
-  if (asleep) return 'asleep';
+  if (state.phase === 'Asleep') return 'asleep';
   if (ready) return 'ready';
-  if (scaledToZero) return 'scaled to zero';
+  if (state.phase === 'ScaledToZero') return 'scaled to zero';
   if (pretrained.download !== undefined) return `downloading ${downloadText(pretrained.download)}`;
   return pretrained.base === undefined ? 'waiting for its files' : 'stored, not ready yet';
 }

@@ -1,7 +1,9 @@
 /** Collects diagnostics of a fleet. It never reads Secrets or ConfigMaps. */
-import { isTrue, KINDS, NODE_CONDITIONS, PORTS, type ValidatorNode } from '../../api/index.ts';
+
+import { findCondition, isTrue, KINDS, NODE_CONDITIONS, PORTS, type ValidatorNode } from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { clientKind, listedKinds } from '../../client/cluster/list.ts';
+import { isStopped } from '../../client/cluster/stopped.ts';
 import { reasonOf } from '../../client/errors.ts';
 import { exchange, MAX_JSON_BYTES, printable, refusalOf } from '../../client/pod/exchange.ts';
 import {
@@ -97,7 +99,13 @@ export async function collect(connection: Connection, lines: number, io: Io): Pr
   }
   return { pieces: pieces.toSorted((a, b) => a.name.localeCompare(b.name, 'en')), missing };
 
-  async function validator({ metadata: { name }, spec, status }: ValidatorNode): Promise<void> {
+  async function validator(node: ValidatorNode): Promise<void> {
+    const {
+      metadata: { name },
+      spec,
+      status,
+    } = node;
+    if (isStopped(node)) return void missing.push(`${name} has no pod: ${findCondition(node, 'PodReady')?.message}`);
     const pod = status?.podName ?? name;
     await Promise.all([logOf(namespace, pod, 'validator'), logOf(namespace, pod, 'signer')]);
     if (spec.vllm !== undefined) await logOf(namespace, pod, 'vllm');

@@ -1,4 +1,5 @@
 /** Chooses the validators that train a Model. Pure. */
+
 import {
   API_VERSION,
   DEFAULT_NETWORK,
@@ -8,6 +9,7 @@ import {
   type ValidatorNode,
 } from '../../api/index.ts';
 import type { Listed } from '../../client/cluster/list.ts';
+import { resumeAdvice } from '../../client/cluster/stopped.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { parseQuantity } from '../../lib/base/index.ts';
 import type { ManifestObject } from '../up/manifest.ts';
@@ -84,9 +86,6 @@ export const newFleet = ({
 });
 
 /** @param object such as `vf flock` */
-export const resumeAdvice = (object: string, where = ''): string =>
-  `Resume it: kubectl patch ${object} --type merge -p '{"spec":{"suspend":false}}' ${where}`.trim();
-
 /** @throws CommandError if the user has to choose a network, or to provide validators */
 export function chooseFleet({ fleets, nodes, networks = [] }: Listed, options: FleetOptions): FleetChoice {
   const { isOwnCluster, needs = NO_NEEDS, machineBytes = Number.POSITIVE_INFINITY } = options;

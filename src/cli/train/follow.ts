@@ -1,4 +1,5 @@
 /** Follows a Model until it no longer improves. */
+
 import {
   completeSpec,
   everyAgeOf,
@@ -14,6 +15,7 @@ import type { Connection } from '../../client/cluster/connection.ts';
 import type { Listed } from '../../client/cluster/list.ts';
 import { CommandError, timedOut } from '../../client/errors.ts';
 import { duration, plural } from '../../client/numbers.ts';
+import { ProxyForbidden } from '../../client/pod/exchange.ts';
 import { ONLY_SERVED } from '../../client/predict/fetch-evaluation.ts';
 import { presentEvaluation } from '../../client/train/ask-validators.ts';
 import { heightAfterLoss } from '../../network/membership/index.ts';
@@ -124,11 +126,14 @@ async function measure(
 ): Promise<Pick<Trained, 'evaluation'> | undefined> {
   const cid = finalVersionOf(model);
   if (cid === undefined) return {};
-  const result = await presentEvaluation(connection, model, listed, cid, io);
+  const result = await presentEvaluation(connection, model, listed, cid, io).catch((error: unknown) => {
+    if (!(error instanceof ProxyForbidden)) throw error;
+  });
+  if (result === undefined) return {};
   if ('value' in result) return { evaluation: result.value };
   // Validators of release 0.4.0 tell nothing about the best version while another one is pinned.
-  const isUntold = model.status?.serving?.policy === 'pinned' && result.refusal.startsWith(ONLY_SERVED);
-  return isUntold || result.refusal.startsWith('403') ? {} : undefined;
+  const isUntold = model.status?.serving?.policy === 'pinned' && result.code === ONLY_SERVED;
+  return isUntold ? {} : undefined;
 }
 
 /** Updates count only until the second version is overdue: without certified versions, they would never end. */

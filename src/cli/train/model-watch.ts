@@ -1,7 +1,9 @@
 /** Looks at a Model that `train` has written, again and again, for as long as it makes progress. */
-import { isServer, type Model, modelReasons, type Problem, REASONS } from '../../api/index.ts';
+
+import { isServer, type Model, modelReasons, modelStateOf, type Problem, REASONS } from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { type Listed, listFleets } from '../../client/cluster/list.ts';
+import { WaitNotes } from '../../client/cluster/wait-notes.ts';
 import { failed, reasonOf } from '../../client/errors.ts';
 import { deepEqual } from '../../lib/base/index.ts';
 import { type FleetState, fleetState } from '../fleet/state.ts';
@@ -52,6 +54,7 @@ export class ModelWatch {
    */
   async *looks({ client, namespace }: Connection, timeout: number): AsyncGenerator<Look, void> {
     const io = this.#io;
+    const notes = new WaitNotes({ now: io.now, note: this.#report.note });
     for (; io.now() - this.#advancedAt < timeout; await io.wait(POLL_MS, io.signal)) {
       const listed = await listFleets(client, namespace, io.signal).catch((error: unknown) => {
         if (!isTransient(error)) throw error;
@@ -59,7 +62,11 @@ export class ModelWatch {
       });
       if (listed === undefined) continue;
       const model = currentOf(this.#written, listed);
-      if (!isObserved(model)) continue;
+      if (!isObserved(model)) {
+        if (model.metadata.generation === this.#written.metadata.generation)
+          notes.see(modelStateOf(model, listed.nodes, io.now()));
+        continue;
+      }
       const nodes = listed.nodes.filter(({ spec }) => spec.network === model.spec.network && !isServer({ spec }));
       yield { model, listed, state: fleetState({ models: [model], nodes, fleets: [], shards: [] }, io.now()) };
     }

@@ -1,12 +1,13 @@
 /** What `train` does about a Model that is suspended or asleep. */
+
 import type { Model } from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { listedKinds } from '../../client/cluster/list.ts';
+import { resumeAdvice } from '../../client/cluster/stopped.ts';
 import { wake } from '../../client/cluster/wake.ts';
 import { failed } from '../../client/errors.ts';
 import { keyOf } from '../../lib/kube/index.ts';
 import type { Io } from '../io.ts';
-import { resumeAdvice } from './fleet.ts';
 
 /** Wakes the validators, which must say what they serve before they get a new export. @throws CommandError if it is suspended */
 export async function readyToTrain(connection: Connection, earlier: Model, io: Io): Promise<void> {

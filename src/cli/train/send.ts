@@ -23,7 +23,11 @@ export async function sendData(
   const { network } = written.model.spec;
   const send = (report: Report) => {
     report.say('waiting for a validator');
-    return sendUpload(packed, { connection, network, onProgress: byteProgress(report, io) }, io);
+    return sendUpload(
+      packed,
+      { connection, network, onProgress: byteProgress(report, io) },
+      { ...io, note: report.note },
+    );
   };
   try {
     await runStep('upload', io, send, ({ sentBytes }) =>

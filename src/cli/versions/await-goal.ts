@@ -1,7 +1,9 @@
 /** Waits until all validators answer with the version that a rollback or a promotion has chosen. */
-import { findCondition, MODEL_CONDITIONS, type Model, REASONS } from '../../api/index.ts';
+
+import { findCondition, isTrue, MODEL_CONDITIONS, type Model, REASONS } from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { listedKinds } from '../../client/cluster/list.ts';
+import { readState, WaitNotes } from '../../client/cluster/wait-notes.ts';
 import { isAsleep } from '../../client/cluster/wake.ts';
 import { failed, reasonOf, timedOut } from '../../client/errors.ts';
 import { duration } from '../../client/numbers.ts';
@@ -31,12 +33,14 @@ export const isUnattended = (model: Model): boolean =>
 
 /** @returns the Model as it is at the end @throws CommandError */
 export async function awaitGoal(
-  { client, where }: Connection,
+  connection: Connection,
   { written, goal, timeout }: GoalOptions,
   report: Report,
   io: Io,
 ): Promise<Model> {
   const { name } = written.metadata;
+  const { client, where } = connection;
+  const notes = new WaitNotes({ now: io.now, note: report.note });
   const watch = new ServingWatch();
   let stage = 'the operator has not seen the change yet';
   for (const end = io.now() + timeout; io.now() < end; await io.wait(POLL_MS, io.signal)) {
@@ -48,6 +52,7 @@ export async function awaitGoal(
         stage = isReached(model, goal) ? `${servingText(model)} serve it` : 'validators have not loaded it yet';
       }
       report.say(stage);
+      if (!isTrue(model, 'Ready') || !isObserved(model)) notes.see(await readState(connection, model, io));
     } catch (error) {
       if (!isTransient(error)) throw error;
       report.say(`${reasonOf(error)} Trying again.`);

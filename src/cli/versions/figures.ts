@@ -52,7 +52,7 @@ export function heldBackText(model: Model): readonly string[] {
   const { age, comparison } = heldBack;
   const verdict = `Version ${age} ${verdictText(model)}.`;
   const isCode = model.spec.code !== undefined;
-  const answers = isCode ? stillPulledText(servedVersion) : stillAnswersText(servedVersion);
+  const answers = isCode ? stillPulledText(servedVersion) : `${stillAnswersText(servedVersion)}${whenText(model)}`;
   if (comparison === undefined) return [verdict, `${answers}.`];
   const { metric, value, baseline, needed, served } = comparison;
   const shown = (text: string): string => metricValue(metric, Number(text));
@@ -61,6 +61,13 @@ export function heldBackText(model: Model): readonly string[] {
     `${verdict} Its ${metricLabel(metric, model.status?.classes)} is ${shown(value)} (baseline ${shown(baseline)}), and the gate asks for ${limit}.`,
     `${answers}. It had ${shown(served.value)} (baseline ${shown(served.baseline)}) ${isCode ? 'with its own code' : 'on its own data'}.`,
   ];
+}
+
+/** Follows "Version 500 answers" while no pod runs that could. */
+export function whenText(model: Model): string {
+  const { reason } = findCondition(model, MODEL_CONDITIONS.Serving) ?? {};
+  if (reason === REASONS.Asleep) return ' once the pods are awake';
+  return reason === REASONS.ScaledToZero ? ' once the pods run again' : '';
 }
 
 type Numbered = Pick<StoredVersionStatus, 'age'> | undefined;

@@ -5,6 +5,7 @@ import {
   type Model,
   mainMetricOf,
   metricLabel,
+  modelStateOf,
   parseMetrics,
   roundOfVersion,
   type StoredVersionStatus,
@@ -15,7 +16,7 @@ import { printable } from '../../client/pod/exchange.ts';
 import { defined } from '../../lib/base/index.ts';
 import { metricValue } from '../render/metrics.ts';
 import { type Column, table } from '../render/table.ts';
-import { heldBackJson, heldBackText } from './figures.ts';
+import { heldBackJson, heldBackText, whenText } from './figures.ts';
 import {
   candidateOf,
   hasHistory,
@@ -88,7 +89,7 @@ export function versionsTable(model: Model, { now, isWide = false }: TableOption
 }
 
 /** Says what answers, and what can be done next. @param where the flags that select the cluster */
-export function situationText(model: Model, where: string): readonly string[] {
+export function situationText(model: Model, where: string, now: number): readonly string[] {
   const { lostVersion, version } = model.status ?? {};
   const isWithoutHistory = isTrained(model.spec) && version !== undefined && !hasHistory(model);
   return [
@@ -96,10 +97,16 @@ export function situationText(model: Model, where: string): readonly string[] {
       ? []
       : [`Version ${lostVersion.age} is lost: no validator has it any more. See what to do: murmur status ${where}`]),
     ...answeringText(model, where),
+    ...restText(model, now),
     ...(isWithoutHistory
       ? ['The operator lists no earlier versions. For a history, upgrade it and the validators.']
       : []),
   ];
+}
+
+function restText(model: Model, now: number): readonly string[] {
+  const { phase, message } = modelStateOf(model, [], now);
+  return phase === 'Asleep' || phase === 'ScaledToZero' ? [message] : [];
 }
 
 function answeringText(model: Model, where: string): readonly string[] {
@@ -120,14 +127,14 @@ function answeringText(model: Model, where: string): readonly string[] {
   if (serving?.policy === 'latest') {
     const stored =
       version === undefined ? '' : ` To serve a stored version: murmur rollback ${name} --to ${version.age} ${where}`;
-    return [`The weights in training answer, since serving.version is latest.${stored}`];
+    return [`The weights in training answer${whenText(model)}, since serving.version is latest.${stored}`];
   }
   if (version === undefined && lostVersion === undefined)
     return [`The Model ${name} has no certified version yet. See its progress: murmur status ${where}`];
   if (servedVersion === undefined) return [`No version answers.${lostVersion === undefined ? ` ${seeWhy}` : ''}`];
   const previous = previousVersionOf(model);
   const back = previous === undefined ? '' : ` To go back to version ${previous.age}: murmur rollback ${name} ${where}`;
-  return [`Version ${servedVersion.age} answers.${back}`];
+  return [`Version ${servedVersion.age} answers${whenText(model)}.${back}`];
 }
 
 /** A Model with code answers no requests. Its pin and its gate choose the version that `murmur pull` downloads. */
@@ -152,7 +159,7 @@ function pinnedText(model: Model, pin: string, where: string): readonly string[]
   const pinned = storedVersionNamed(model, pin);
   const state =
     pinned !== undefined && pinned.cid === model.status?.servedVersion?.cid
-      ? `Version ${pinned.age} answers, ${why}.`
+      ? `Version ${pinned.age} answers${whenText(model)}, ${why}.`
       : `Version ${numberOf(model, pin)} is pinned, but ${pinned === undefined ? 'is not stored' : 'does not answer yet'}.`;
   const goal = candidate === undefined || candidate.cid === pin ? 'remove the pin' : `serve version ${candidate.age}`;
   return [`${state} To ${goal}: murmur promote ${model.metadata.name} ${where}`];

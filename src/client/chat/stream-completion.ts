@@ -1,7 +1,15 @@
 /** Reads a completion from one validator, as server-sent events in OpenAI's format. */
 import { z } from 'zod';
-import { reasonOf } from '../errors.ts';
-import { errorIn, keyHeaders, parseJson, type Result, readBytes, refusalOf, send } from '../pod/exchange.ts';
+import {
+  errorIn,
+  keyHeaders,
+  parseJson,
+  type Result,
+  readBytes,
+  refusedWith,
+  send,
+  unanswered,
+} from '../pod/exchange.ts';
 import { count, printableText } from '../pod/shapes.ts';
 import { INFERENCE_TIMEOUT_MS, type Server } from '../predict/servers.ts';
 
@@ -59,7 +67,7 @@ export async function streamCompletion(server: Server, request: CompletionReques
     });
     if (answer.status !== 200) {
       const bytes = await readBytes(answer.body, MAX_EVENT_LENGTH);
-      return { refusal: refusalOf(answer.status, bytes), code: coded.safeParse(parseJson(bytes)).data?.error.code };
+      return { ...refusedWith(answer.status, bytes), code: coded.safeParse(parseJson(bytes)).data?.error.code };
     }
     for await (const data of dataOf(answer.body)) {
       silence.refresh();
@@ -85,8 +93,8 @@ export async function streamCompletion(server: Server, request: CompletionReques
     }
     throw new Error('the connection was closed');
   } catch (error) {
-    signal.throwIfAborted();
-    return all.text === '' ? { refusal: reasonOf(error) } : { value: { ...all, failure: reasonOf(error) } };
+    const refused = unanswered(error, signal);
+    return all.text === '' ? refused : { value: { ...all, failure: refused.refusal } };
   } finally {
     clearTimeout(silence);
     stop.abort();

@@ -1,17 +1,10 @@
 /** Selects the validators to ask: those of the model's network, ready ones first. Pure. */
-import {
-  findCondition,
-  isTrue,
-  type Model,
-  NODE_CONDITIONS,
-  REASONS,
-  selectable,
-  trains,
-  wakeCommand,
-} from '../../api/index.ts';
+
+import { findCondition, isTrue, type Model, NODE_CONDITIONS, selectable, trains } from '../../api/index.ts';
 import { failed, usageError } from '../errors.ts';
 import type { Connection } from './connection.ts';
 import type { Listed } from './list.ts';
+import { whyStopped } from './stopped.ts';
 
 /** Where the objects were listed, for messages. */
 export type Location = Pick<Connection, 'namespace' | 'where'>;
@@ -57,11 +50,13 @@ export function runningFor(model: Model, listed: Listed, location: Location): re
   const trainers = new Set(listed.nodes.flatMap((node) => (trains(selectable(node), spec) ? node.metadata.name : [])));
   if (running.length > 0)
     return running.toSorted((a, b) => Number(trainers.has(b.node)) - Number(trainers.has(a.node)));
-  throw failed(
-    `No validator of network ${spec.network} in namespace ${location.namespace} runs, so model ${metadata.name} cannot be asked.`,
-    findCondition(model, 'Ready')?.reason === REASONS.Asleep
-      ? `Wake them: ${wakeCommand(model)}`
-      : `See why: murmur status ${location.where}`,
+  const members = listed.nodes.filter((node) => node.spec.network === spec.network);
+  throw (
+    whyStopped(members, { ...listed, models: [model] }, location.where) ??
+    failed(
+      `No validator of network ${spec.network} in namespace ${location.namespace} runs, so model ${metadata.name} cannot be asked.`,
+      `See why: murmur status ${location.where}`,
+    )
   );
 }
 

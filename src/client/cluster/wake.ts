@@ -1,10 +1,12 @@
 /** Wakes the sleeping fleets of a Model for a command that needs them. */
+
 import { ANNOTATIONS, findCondition, isTrue, type Model, REASONS } from '../../api/index.ts';
 import { keyOf } from '../../lib/kube/index.ts';
 import { failed, timedOut } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import { type Connection, unlessForbidden } from './connection.ts';
 import { type Listed, listedKinds, listFleets } from './list.ts';
+import { readState, WaitNotes } from './wait-notes.ts';
 
 const POLL_MS = 500;
 /** A cluster may have to add a machine with a GPU first. */
@@ -24,8 +26,9 @@ export const isAsleep = (model: Model, wanted: Wanted): boolean =>
  * @returns the Model as it is then. A volume that was lost during sleep shows only in this one.
  * @throws CommandError
  */
-export async function wake({ client, where }: Connection, model: Model, wanted: Wanted, io: ClientIo): Promise<Model> {
+export async function wake(connection: Connection, model: Model, wanted: Wanted, io: ClientIo): Promise<Model> {
   if (!isAsleep(model, wanted)) return model;
+  const { client, where } = connection;
   const { name } = model.metadata;
   const annotations = { [wanted === 'all' ? ANNOTATIONS.wake : ANNOTATIONS.wakeServing]: String(io.now()) };
   if (
@@ -33,13 +36,19 @@ export async function wake({ client, where }: Connection, model: Model, wanted: 
   )
     throw failed(`The pods of Model ${name} are asleep.`, 'To wake them, you need the permission to patch Models.');
   io.note(`Waking the pods of Model ${name}.`);
+  const notes = new WaitNotes(io);
   for (const end = io.now() + WAKE_MINUTES * 60_000; io.now() < end; await io.wait(POLL_MS, io.signal)) {
     const present = await client.find(listedKinds.models, keyOf(model));
     if (present === undefined || isAwake(present, wanted)) return present ?? model;
+    const state = await readState(connection, present, io);
+    // Somebody has suspended the fleet meanwhile.
+    if (state.phase === 'ScaledToZero' && !isAsleep(present, wanted)) return present;
+    const message = `The operator has not woken them yet. Check that it runs: murmur doctor ${where}`;
+    notes.see(isAsleep(present, wanted) ? { phase: 'Asleep', reason: REASONS.Asleep, message } : state);
   }
   throw timedOut(
-    `The pods of Model ${name} have not woken within ${WAKE_MINUTES} minutes.`,
-    `See why: murmur status ${where}`,
+    notes.explain(`The pods of Model ${name} have not woken within ${WAKE_MINUTES} minutes.`),
+    `See all problems: murmur status ${where}`,
   );
 }
 

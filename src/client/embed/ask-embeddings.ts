@@ -1,7 +1,14 @@
 /** Asks one validator for the embeddings of a batch, in OpenAI's format. */
 import { z } from 'zod';
-import { reasonOf } from '../errors.ts';
-import { exchange, keyHeaders, MAX_JSON_BYTES, parseJson, type Result, refusalOf } from '../pod/exchange.ts';
+import {
+  exchange,
+  keyHeaders,
+  MAX_JSON_BYTES,
+  parseJson,
+  type Result,
+  refusedWith,
+  unanswered,
+} from '../pod/exchange.ts';
 import type { InputRecord } from '../predict/instances.ts';
 import { INFERENCE_TIMEOUT_MS, type Server } from '../predict/servers.ts';
 
@@ -33,14 +40,13 @@ export async function askEmbeddings(
       isSlow: true,
       signal,
     });
-    if (status !== 200) return { refusal: refusalOf(status, bytes) };
+    if (status !== 200) return refusedWith(status, bytes);
     const vectors = answer.safeParse(parseJson(bytes)).data?.data.map(({ embedding }) => embedding);
     const isComplete =
       vectors?.length === asked.length && vectors.every(({ length }) => length === server.metadata.dimensions);
     if (!isComplete) return { refusal: 'its answer has an unexpected format' };
     return { value: records.map(({ instance }) => (instance === undefined ? null : (vectors.shift() ?? null))) };
   } catch (error) {
-    signal.throwIfAborted();
-    return { refusal: reasonOf(error) };
+    return unanswered(error, signal);
   }
 }

@@ -3,9 +3,9 @@ import { z } from 'zod';
 import { jsonIfValid, unlessMalformed } from '../../lib/codec/index.ts';
 import { accusationId, MAX_ACCUSATION_BYTES } from '../../network/audit/index.ts';
 import { type FetchSource, fetchFromAny, type Wanted } from '../../network/chunks/index.ts';
-import { failed, reasonOf, withSource } from '../errors.ts';
+import { failed, withSource } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
-import { exchange, keyHeaders, type Pod, type PodRequest, printable, refusalOf } from '../pod/exchange.ts';
+import { exchange, keyHeaders, type Pod, type PodRequest, printable, refusalOf, unanswered } from '../pod/exchange.ts';
 import { type AnyEvidence, evidenceJson, type SignedAccusation, signedAccusation } from './read-evidence.ts';
 
 /** Longer than a validator checks. */
@@ -31,8 +31,7 @@ async function ask(
       await io.wait(1000, signal);
     }
   } catch (error) {
-    signal.throwIfAborted();
-    return reasonOf(error);
+    return unanswered(error, signal).refusal;
   }
 }
 

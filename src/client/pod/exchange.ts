@@ -1,9 +1,10 @@
 /** HTTP requests to a validator, through the API server's pod proxy. See `forward-fallback.ts` for where that fails. */
+import { Readable } from 'node:stream';
 import type { z } from 'zod';
 import { PORTS } from '../../api/index.ts';
 import { isRecord } from '../../lib/base/index.ts';
 import type { Transport, TransportResponse } from '../../lib/kube/index.ts';
-import { reasonOf } from '../errors.ts';
+import { CommandError, reasonOf } from '../errors.ts';
 
 const DEFAULT_TIMEOUT_MS = 15_000;
 /** Largest JSON answer that is accepted. */
@@ -61,12 +62,23 @@ export async function exchange(
   return { status, ...(headers && { headers }), bytes: await readBytes(body, maxBytes) };
 }
 
-/** Returns as soon as the answer begins. The caller limits its time and size. */
-export function send(
+/** The API server does not let this user reach validators. They never answer with 403 themselves. */
+export class ProxyForbidden extends CommandError {
+  constructor(verb: 'get' | 'create', namespace: string) {
+    super(
+      'failed',
+      `This needs the permission to ${verb} pods/proxy in namespace ${namespace}.`,
+      'Ask an administrator for that permission. murmur doctor lists all that you lack.',
+    );
+  }
+}
+
+/** Returns as soon as the answer begins. The caller limits its time and size. @throws ProxyForbidden */
+export async function send(
   pod: Pod,
   { path, accept, body: sent, signal, ...options }: Omit<PodRequest, 'maxBytes' | 'timeoutMs'>,
 ): Promise<TransportResponse> {
-  return pod.transport.request({
+  const answer = await pod.transport.request({
     path: proxied(pod, path),
     ...(sent === undefined
       ? { method: 'GET', headers: { accept, ...options.headers } }
@@ -74,6 +86,14 @@ export function send(
     signal,
     streaming: options.isSlow === true,
   });
+  if (answer.status !== 400 && answer.status !== 403) return answer;
+  const bytes = await readBytes(answer.body, MAX_JSON_BYTES);
+  if (answer.status === 403) throw new ProxyForbidden(sent === undefined ? 'get' : 'create', pod.namespace);
+  // For a pod without an address, the API server answers with 400, which must not be taken for a wrong request.
+  const said = parseJson(bytes);
+  if (isRecord(said) && said.kind === 'Status')
+    throw new Error(`the API server cannot reach the pod (${refusalOf(answer.status, bytes)})`);
+  return { ...answer, body: Readable.from([bytes]) };
 }
 
 /** Reads a body. Rejects if it is larger than `maxBytes`. */
@@ -93,11 +113,15 @@ export type Result<T> = { readonly value: T } | Refused;
 
 export interface Refused {
   readonly refusal: string;
+  /** That of the HTTP answer, if there was one. */
+  readonly status?: number;
+  /** The error message in that answer. */
+  readonly error?: string | undefined;
   /** The code of an error in OpenAI's format. */
   readonly code?: string | undefined;
 }
 
-/** Requests JSON and checks it against a schema. Throws only when `signal` is aborted. */
+/** Requests JSON and checks it against a schema. @throws ProxyForbidden, and when `signal` is aborted */
 export async function fetchJson<S extends z.ZodType>(
   pod: Pod,
   path: string,
@@ -113,13 +137,25 @@ export async function fetchJson<S extends z.ZodType>(
       timeoutMs,
       signal,
     });
-    if (status !== 200) return { refusal: refusalOf(status, bytes) };
+    if (status !== 200) return refusedWith(status, bytes);
     const parsed = schema.safeParse(parseJson(bytes));
     return parsed.success ? { value: parsed.data } : { refusal: 'its answer has an unexpected format' };
   } catch (error) {
-    signal.throwIfAborted();
-    return { refusal: reasonOf(error) };
+    return unanswered(error, signal);
   }
+}
+
+export const refusedWith = (status: number, bytes: Buffer): Refused => ({
+  refusal: refusalOf(status, bytes),
+  status,
+  error: errorIn(bytes),
+});
+
+/** The refusal for a request that has thrown. Throws again if no other validator could help. */
+export function unanswered(error: unknown, signal: AbortSignal): Refused {
+  signal.throwIfAborted();
+  if (error instanceof ProxyForbidden) throw error;
+  return { refusal: reasonOf(error) };
 }
 
 /** Status and error message of a failed request, such as `404 No block`. */

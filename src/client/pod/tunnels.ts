@@ -4,6 +4,9 @@ import { PassThrough } from 'node:stream';
 import type { KubeConfig, PortForward } from '@kubernetes/client-node';
 import { printable } from './exchange.ts';
 
+/** The refusal for a user who may not forward ports. */
+export const FORWARD_FORBIDDEN = '403: you need permission to get and create pods/portforward';
+
 /** Local ports that forward to ports of pods, including ports that listen on the pod's loopback only. */
 export class Tunnels {
   readonly #config: () => Promise<KubeConfig>;
@@ -97,5 +100,5 @@ function whyRefused(error: unknown): string {
   const { message } = error as { readonly message?: unknown };
   if (typeof message !== 'string' || message === '') return 'the API server refused to forward the port';
   // A WebSocket is opened with GET. From Kubernetes 1.35, the API server checks `create` as well.
-  return message.endsWith('response: 403') ? '403: you need permission to get and create pods/portforward' : message;
+  return message.endsWith('response: 403') ? FORWARD_FORBIDDEN : message;
 }

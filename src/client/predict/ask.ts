@@ -1,7 +1,16 @@
 import { TRUNCATED_HEADER } from '../../api/index.ts';
 import type { Instance } from '../../ml/data/index.ts';
-import { reasonOf } from '../errors.ts';
-import { errorIn, exchange, keyHeaders, MAX_JSON_BYTES, type Pod, parseJson, printable } from '../pod/exchange.ts';
+import {
+  errorIn,
+  exchange,
+  keyHeaders,
+  MAX_JSON_BYTES,
+  type Pod,
+  parseJson,
+  printable,
+  type Refused,
+  unanswered,
+} from '../pod/exchange.ts';
 import { modelPath } from './describe.ts';
 import { overflowIn, type Predictions, type ReceiptReader, readPredictions } from './instances.ts';
 import { INFERENCE_TIMEOUT_MS } from './servers.ts';
@@ -20,9 +29,9 @@ export interface PredictRequest extends Pod {
 }
 
 /** Predictions, or why there are none: the request is wrong, or this validator cannot answer and another one may. */
-export type Reply = Predictions | { readonly refusal: string; readonly blames: 'request' | 'validator' };
+export type Reply = Predictions | (Refused & { readonly blames: 'request' | 'validator' });
 
-/** Asks one pod. Throws only when `signal` is aborted. */
+/** Asks one pod. Throws as `fetchJson` does. */
 export async function askValidator(request: PredictRequest): Promise<Reply> {
   const { model, age, apiKey, instances, acceptReceipt, signal } = request;
   const sent = JSON.stringify({ instances });
@@ -55,9 +64,10 @@ export async function askValidator(request: PredictRequest): Promise<Reply> {
     const text = errorIn(bytes) ?? printable(bytes.toString('utf8').slice(0, 200));
     // 404: the pod, or the model in it, is not there (yet). 429: it is busy.
     const wrong = status >= 400 && status < 500 && status !== 404 && status !== 429;
-    return wrong ? { refusal: text, blames: 'request' } : { refusal: `${status} ${text}`.trim(), blames: 'validator' };
+    return wrong
+      ? { refusal: text, status, blames: 'request' }
+      : { refusal: `${status} ${text}`.trim(), status, blames: 'validator' };
   } catch (error) {
-    if (signal.aborted) throw signal.reason;
-    return { refusal: reasonOf(error), blames: 'validator' };
+    return { ...unanswered(error, signal), blames: 'validator' };
   }
 }

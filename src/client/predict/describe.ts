@@ -61,7 +61,7 @@ export function checkVersionFlag({ model, version }: VersionOptions): void {
 }
 
 /**
- * Throws only when `signal` is aborted.
+ * Throws as `fetchJson` does.
  * @param wanted the CID or the number of a certified version, or `base`. Default: what the Model serves.
  */
 export async function describeVersion(
@@ -98,7 +98,7 @@ export async function describeVersion(
       },
     };
   }
-  if (isPretrained || wanted !== undefined || !found.refusal.startsWith('404')) return found;
+  if (isPretrained || wanted !== undefined || found.status !== 404) return found;
   // Validators of release 0.2.0 lack the route.
   const earlier = await certified('');
   if ('value' in earlier) return { value: { inputs: earlier.value.input } };

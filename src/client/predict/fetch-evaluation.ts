@@ -3,12 +3,12 @@ import { fetchJson, type Pod, type Refused, type Result } from '../pod/exchange.
 import { modelPath } from './describe.ts';
 import { INFERENCE_TIMEOUT_MS } from './servers.ts';
 
-/** The start of the refusal for a validator that does not know the query `version`. */
-export const ONLY_SERVED = '404 This validator evaluates only the served version';
+/** The code of the refusal for a validator that does not know the query `version`. */
+export const ONLY_SERVED = 'only_served';
 
 /**
  * How the served version of a model does on its test rows, from the first of the pods that can tell. A refusal with status 503 means
- * that a later attempt may succeed. Throws only when `signal` is aborted.
+ * that a later attempt may succeed. Throws as `fetchJson` does.
  * @param version the number or CID of another stored version, which must have been trained on the present data
  */
 export async function fetchEvaluation(
@@ -24,10 +24,15 @@ export async function fetchEvaluation(
     if ('refusal' in result) refusals.push(result);
     else if (version === undefined || isVersion(result.value, String(version))) return result;
     // A validator of release 0.4.0 ignores the query.
-    else refusals.push({ refusal: `${ONLY_SERVED}, and not ${version}.` });
+    else
+      refusals.push({
+        refusal: `404 This validator evaluates only the served version, and not ${version}.`,
+        status: 404,
+        code: ONLY_SERVED,
+      });
   }
   return (
-    refusals.find(({ refusal }) => refusal.startsWith('503')) ?? refusals[0] ?? { refusal: '503 No validator runs.' }
+    refusals.find(({ status }) => status === 503) ?? refusals[0] ?? { refusal: '503 No validator runs.', status: 503 }
   );
 }
 

@@ -4,7 +4,7 @@ import type { Instance } from '../../ml/data/index.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { CommandError, usageError, withSource } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
-import type { Pod, Result } from '../pod/exchange.ts';
+import type { Pod, Refused, Result } from '../pod/exchange.ts';
 import { API_KEY_ADVICE } from './api-key.ts';
 import { askValidator } from './ask.ts';
 import { maxRowsFor } from './batches.ts';
@@ -199,7 +199,7 @@ export class PinnedVersion<Receipt = unknown> {
       askValidator({ ...podOf(options, pod), ...request, isPretrained: isPretrained(options) }),
     );
     if ('refusal' in reply) {
-      if (reply.blames === 'request') throw this.#rejected(reply.refusal, records);
+      if (reply.blames === 'request') throw this.#rejected(reply, records);
       return { refusal: reply.refusal, blames: 'validator' };
     }
     const { predictions, truncated = 0, ...about } = reply;
@@ -213,12 +213,12 @@ export class PinnedVersion<Receipt = unknown> {
     return reply;
   }
 
-  #rejected(refusal: string, records: readonly InputRecord[]): CommandError {
+  #rejected({ refusal, status }: Refused, records: readonly InputRecord[]): CommandError {
     const { model, file } = this.#options;
     // Validators count the instances of each request from 0.
     const at = Number(/^Instance (\d{1,9}) /.exec(refusal)?.[1]);
     const counted = refusal.replace(/^Instance \d{1,9} /, `Instance ${this.#answered + at} `);
-    const fix = refusal.includes('API key') ? API_KEY_ADVICE : correctionOf(records[at], file);
+    const fix = status === 401 ? API_KEY_ADVICE : correctionOf(records[at], file);
     return usageError(`Model ${model.metadata.name} rejected the request: ${counted}`, fix);
   }
 }

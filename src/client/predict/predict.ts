@@ -1,4 +1,5 @@
 /** Has the validators of a model predict a file, with one version: the next validator is asked if one cannot answer. */
+
 import type { UnlabelledOptions } from '../../ml/data/index.ts';
 import { failed, usageError, withSource } from '../errors.ts';
 import { printable } from '../pod/exchange.ts';
@@ -8,6 +9,7 @@ import { type InputFile, recordsOf } from './input-file.ts';
 import type { Answer, InputRecord, ReceiptReader } from './instances.ts';
 import { type Asking, PinnedVersion, VersionUnavailable } from './pinned-version.ts';
 import { type RawSource, rawRecords } from './raw-inputs.ts';
+import { type NextPods, podsToAsk } from './restart.ts';
 
 /** A file is started again on the same validator once, if another version begins to answer. */
 const ATTEMPTS = 2;
@@ -23,6 +25,8 @@ export interface PredictOptions {
 export interface Question extends Asking, Pick<UnlabelledOptions, 'keep' | 'labelled'> {
   readonly input: RawSource;
   readonly options: PredictOptions;
+  /** Without it, a pod that is being replaced is not waited for. */
+  readonly nextPods?: NextPods;
 }
 
 /** Takes the predictions for a file, batch after batch. */
@@ -54,12 +58,13 @@ export async function predictFile<Receipt>(
   receiver: Receiver,
   reader?: ReceiptReader<Receipt>,
 ): Promise<Finished<Receipt>> {
-  const refusals: string[] = [];
-  for (const pod of pods) {
+  const byPod = new Map<string, string>();
+  for await (const pod of podsToAsk(pods, question.nextPods)) {
     const result = await startAt(pod, pods, question, receiver, reader);
     if (typeof result !== 'string') return result;
-    refusals.push(withSource(pod, result));
+    byPod.set(pod, withSource(pod, result));
   }
+  const refusals = [...byPod.values()];
   const { connection, model, options } = question;
   throw failed(
     `No validator answered for model ${model.metadata.name}. ${refusals.join('; ')}.`,

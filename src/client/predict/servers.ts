@@ -1,7 +1,8 @@
 /** The validators that serve a model. Pretrained models may have to be loaded first, and compute for long. */
+
 import type { z } from 'zod';
 import type { Model } from '../../api/index.ts';
-import { chooseModel, chooseValidators } from '../cluster/choose.ts';
+import { chooseModel, chooseValidators, runningIn } from '../cluster/choose.ts';
 import type { Connection } from '../cluster/connection.ts';
 import type { ClusterOptions } from '../cluster/find-kubeconfig.ts';
 import { listFleets } from '../cluster/list.ts';
@@ -12,6 +13,7 @@ import type { ClientIo } from '../io.ts';
 import { fetchJson, type Pod, type Refused, type Result } from '../pod/exchange.ts';
 import { API_KEY_ADVICE, apiKeyOf } from './api-key.ts';
 import { checkVersionFlag, LOAD_TIMEOUT_MS, modelId, modelPath, pretrainedMetadata } from './describe.ts';
+import { awaitRestart, type NextPods, podsToAsk } from './restart.ts';
 
 /** How long a validator may send nothing. */
 export const INFERENCE_TIMEOUT_MS = 5 * 60_000;
@@ -25,7 +27,9 @@ export async function whenFree<T extends object>(
 ): Promise<T> {
   for (const startedAt = now(); ; ) {
     const reply = await ask();
-    const isBusy = 'refusal' in reply && /^(429|503 .*is being loaded)/.test(String(reply.refusal));
+    const { status, refusal = '' }: Partial<Refused> = reply;
+    // Validators also answer with 503 for faults that do not pass, and only their message tells these apart.
+    const isBusy = status === 429 || (status === 503 && refusal.includes('is being loaded'));
     if (!isBusy || now() - startedAt >= MAX_BUSY_MS) return reply;
     await wait(RETRY_MS, signal);
   }
@@ -65,7 +69,7 @@ export async function findServed(
   options: InferenceOptions,
   connection: Connection,
   io: ClientIo,
-): Promise<{ readonly model: Model } & Pick<ServersOptions, 'pods' | 'apiKey'>> {
+): Promise<{ readonly model: Model } & Pick<ServersOptions, 'pods' | 'apiKey' | 'nextPods'>> {
   const listed = await listFleets(connection.client, connection.namespace, io.signal);
   const model = chooseModel(listed, options.model, connection);
   checkCommand(model, command);
@@ -77,8 +81,15 @@ export async function findServed(
   const awake = await listAwake(connection, { listed, model, wanted }, io);
   // A volume that was lost during sleep is noticed only now.
   if (!isOtherVersion) checkNotLost(chooseModel(awake, options.model, connection), 'Serving');
-  const pods = chooseValidators(awake, options.model, connection);
-  return { model, pods, apiKey: await apiKeyOf(model, options.apiKeyFile, connection, io) };
+  let seen = awake;
+  const nextPods = async (): Promise<readonly string[] | undefined> => {
+    const next = await awaitRestart(connection, options.model, seen, io);
+    seen = next ?? seen;
+    return next && chooseValidators(next, options.model, connection);
+  };
+  const started = runningIn(model.spec.network, awake).length === 0 ? await nextPods() : undefined;
+  const pods = started ?? chooseValidators(awake, options.model, connection);
+  return { model, pods, nextPods, apiKey: await apiKeyOf(model, options.apiKeyFile, connection, io) };
 }
 
 export type Metadata = z.output<typeof pretrainedMetadata>;
@@ -106,15 +117,15 @@ export class Servers {
     io: ClientIo,
   ): Promise<Servers> {
     checkVersionFlag(options);
-    const { pods, apiKey } = await findServed(command, options, connection, io);
-    return new Servers({ model: options.model, version: options.version, pods, apiKey, connection, time: io });
+    const served = await findServed(command, options, connection, io);
+    return new Servers({ ...served, model: options.model, version: options.version, connection, time: io });
   }
 
   /** The first answer. A refusal with a status that blames the request is not repeated. @throws CommandError */
   async ask<T>(request: (server: Server) => Promise<Result<T>>, signal: AbortSignal): Promise<T> {
-    const { model, version, pods, connection, time } = this.#options;
-    const refusals: string[] = [];
-    for (const pod of new Set([this.#current?.pod ?? [], pods].flat())) {
+    const { model, version, pods, nextPods, connection, time } = this.#options;
+    const refusals = new Map<string, string>();
+    for await (const pod of podsToAsk(new Set([this.#current?.pod ?? [], pods].flat()), nextPods)) {
       const reply = await whenFree(
         async () => {
           const server = await this.#describe(pod, signal);
@@ -123,11 +134,11 @@ export class Servers {
         { now: time.now, wait: time.wait, signal },
       );
       if ('value' in reply) return reply.value;
-      if (/^(400|401|413)\b/.test(reply.refusal)) throw new RejectedError(model, reply);
-      refusals.push(withSource(pod, reply.refusal));
+      if ([400, 401, 413].some((status) => status === reply.status)) throw new RejectedError(model, reply);
+      refusals.set(pod, withSource(pod, reply.refusal));
     }
     throw failed(
-      `No validator answered for model ${model}. ${refusals.join('; ')}.`,
+      `No validator answered for model ${model}. ${[...refusals.values()].join('; ')}.`,
       version === undefined
         ? `Check the model and its validators: murmur status ${connection.where}`
         : `List the versions: murmur versions ${model} ${connection.where}`,
@@ -152,6 +163,7 @@ interface ServersOptions {
   readonly model: string;
   readonly version: string | undefined;
   readonly pods: readonly string[];
+  readonly nextPods: NextPods;
   readonly apiKey: string | undefined;
   readonly connection: Connection;
 }
@@ -160,9 +172,9 @@ interface ServersOptions {
 export class RejectedError extends CommandError {
   readonly code: Refused['code'];
 
-  constructor(model: string, { refusal, code }: Refused) {
-    const fix = refusal.startsWith('401') ? API_KEY_ADVICE : undefined;
-    super('misused', `Model ${model} rejected the request: ${refusal.slice(4)}`, fix);
+  constructor(model: string, { refusal, status, error = refusal, code }: Refused) {
+    const fix = status === 401 ? API_KEY_ADVICE : undefined;
+    super('misused', `Model ${model} rejected the request: ${error}`, fix);
     this.code = code;
   }
 }

@@ -1,9 +1,11 @@
 /** What validators know of a Model before and after its training. */
-import type { Model, ModelEvaluation } from '../../api/index.ts';
+
+import { type Model, type ModelEvaluation, modelStateOf } from '../../api/index.ts';
 import { chooseValidators, runningIn } from '../cluster/choose.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { type Listed, listFleets } from '../cluster/list.ts';
 import { isAnswerLost } from '../cluster/lost-version.ts';
+import { WaitNotes } from '../cluster/wait-notes.ts';
 import { failed } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import type { Result } from '../pod/exchange.ts';
@@ -23,17 +25,19 @@ async function firstAnswer<T>(
   io: ClientIo,
   ifLost?: T,
 ): Promise<T> {
+  const notes = new WaitNotes(io);
   let refusal = 'no validator runs';
   for (const end = io.now() + TIMEOUT_MS; io.now() < end; await io.wait(RETRY_MS, io.signal)) {
     const listed = await listFleets(connection.client, connection.namespace, io.signal);
     const present = listed.models.find((one) => one.metadata.uid === metadata.uid);
     if (ifLost !== undefined && present !== undefined && isAnswerLost(present)) return ifLost;
-    if (runningIn(spec.network, listed).length === 0) continue;
-    for (const pod of chooseValidators(listed, metadata.name, connection)) {
+    const isRunning = runningIn(spec.network, listed).length > 0;
+    for (const pod of isRunning ? chooseValidators(listed, metadata.name, connection) : []) {
       const result = await ask(pod);
       if ('value' in result) return result.value;
       refusal = result.refusal;
     }
+    notes.see(present && modelStateOf(present, listed.nodes, io.now()));
   }
   throw failed(`The Model ${metadata.name} does not answer: ${refusal}`, `See why: murmur status ${connection.where}`);
 }

@@ -1,12 +1,15 @@
 /** Sends an upload to a network, through a port forward to one of its validators. The others fetch it from that one. */
-import { findCondition, isServer, NODE_CONDITIONS, PORTS, REASONS } from '../../api/index.ts';
+
+import { findCondition, isServer, isTrue, NODE_CONDITIONS, PORTS, REASONS, whyUnready } from '../../api/index.ts';
 import { backoffMs } from '../../lib/base/index.ts';
 import { runningIn } from '../cluster/choose.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { type Listed, listedKinds } from '../cluster/list.ts';
+import { WaitNotes } from '../cluster/wait-notes.ts';
 import { WAKE_MINUTES } from '../cluster/wake.ts';
 import { CommandError, failed, reasonOf, timedOut, withSource } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
+import { FORWARD_FORBIDDEN } from '../pod/tunnels.ts';
 import type { PackedUpload } from './pack.ts';
 import { transfer, UploadRefusedError } from './transfer.ts';
 
@@ -40,11 +43,12 @@ export interface SendOptions {
 export async function sendUpload(
   packed: PackedUpload,
   options: SendOptions,
-  { now, wait, signal }: Pick<ClientIo, 'now' | 'wait' | 'signal'>,
+  { now, note, wait, signal }: Pick<ClientIo, 'now' | 'note' | 'wait' | 'signal'>,
 ): Promise<{ readonly sentBytes: number }> {
   const { tunnels } = options.connection;
   const { file } = packed.source;
   const awakeBy = now() + WAKE_MINUTES * 60_000;
+  const notes = new WaitNotes({ now, note });
   let sentBytes = 0;
   let best = { left: Number.POSITIVE_INFINITY, at: now() };
   const onSent = (bytes: number, left: number): void => {
@@ -77,7 +81,8 @@ export async function sendUpload(
         `The validators are of a release that takes no uploads, so ${file} was not sent.`,
         'Upgrade them to 0.4.0 or later.',
       );
-    if (now() - best.at >= MAX_STALL_MS) throw stalled(file, failures, options);
+    notes.see(validators.some((one) => isTrue(one, 'Ready')) ? undefined : whyUnready(validators, now()));
+    if (now() - best.at >= MAX_STALL_MS) throw stalled(file, failures, options, notes);
     await wait(backoffMs(round, RETRY_MS, MAX_RETRY_MS), signal);
   }
 }
@@ -100,18 +105,19 @@ function throwIfFinal(file: string, pod: string, failure: unknown): void {
   const message = `${file} could not be sent to ${withSource(pod, reasonOf(failure))}.`;
   if (hasStatus(failure, 507)) throw failed(message, 'Then run the command again.');
   if (hasStatus(failure, 400)) throw failed(message, 'Use murmur of the same release as the validators.');
-  if (String(failure).startsWith('403')) throw failed(message, 'Ask an administrator for that permission.');
+  if (failure === FORWARD_FORBIDDEN) throw failed(message, 'Ask an administrator for that permission.');
 }
 
 function stalled(
   file: string,
   failures: ReadonlyMap<string, unknown>,
   { connection, network, node }: SendOptions,
+  notes: WaitNotes,
 ): CommandError {
   const reasons = [...failures].slice(0, 3).map(([pod, failure]) => withSource(pod, reasonOf(failure)));
   const nobody = node === undefined ? `No validator of network ${network} runs` : `Validator ${node} does not run`;
   return timedOut(
-    `${file} could not be sent. ${reasons.join('; ') || nobody}.`,
+    notes.explain(`${file} could not be sent. ${reasons.join('; ') || nobody}.`),
     `See why with murmur status ${connection.where}. Running the command again resumes the upload.`,
   );
 }

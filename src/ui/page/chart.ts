@@ -9,12 +9,14 @@ import { metricNames, metricTitle, metricValue } from './metrics.ts';
 
 export interface Chart {
   readonly element: HTMLElement;
-  show(curves: ModelCurves, model: MarkedVersions & Pick<ShownModel, 'classes'>): void;
+  show(curves: ModelCurves, model: MarkedVersions & Pick<ShownModel, 'classes' | 'state'>): void;
 }
 
 const height = 220;
 const noHistory =
   'The validators could not be asked how they learned: that takes the permission to get pods/proxy. The curve begins with the next change.';
+const noMeasurements = 'No measurements yet.';
+const noPods = 'The validators keep the curve, and show it when they run again.';
 const fromStatus = 'Since this page was started. The validators could not be asked for more.';
 
 export function makeChart(model: string, first: MetricName): Chart {
@@ -22,6 +24,7 @@ export function makeChart(model: string, first: MetricName): Chart {
   let curves: ModelCurves | undefined;
   let versions: MarkedVersions = {};
   let classes: ShownModel['classes'];
+  let whyEmpty = noMeasurements;
   let width = 0;
   const clipId = `curves-of-${model}`;
   const picture = svg('svg', { role: 'img' });
@@ -53,7 +56,7 @@ export function makeChart(model: string, first: MetricName): Chart {
       picture.replaceChildren();
       set(picture, { 'aria-label': 'No learning curve yet' });
       element.classList.add('empty');
-      note.textContent = curves?.isFromStatus === true ? noHistory : 'The curve begins with the first measurements.';
+      note.textContent = curves?.isForbidden ? noHistory : whyEmpty;
       return;
     }
     element.classList.remove('empty');
@@ -111,6 +114,10 @@ export function makeChart(model: string, first: MetricName): Chart {
     versions = next;
     draw();
   });
+  const showWhyEmpty = whenChanged((next: string) => {
+    whyEmpty = next;
+    draw();
+  });
   element.append(choice, frame, note);
   return {
     element,
@@ -119,6 +126,7 @@ export function makeChart(model: string, first: MetricName): Chart {
       classes = shown.classes;
       for (const { option, title } of options) setText(title, metricTitle(option, classes));
       showVersions({ ...(servedVersion && { servedVersion }), ...(heldBack && { heldBack }) });
+      showWhyEmpty(shown.state.phase === 'Asleep' || shown.state.phase === 'ScaledToZero' ? noPods : noMeasurements);
       showCurves(next);
     },
   };

@@ -14,7 +14,7 @@ export const validatorMetric = ({ models }: ShownNetwork): 'accuracy' | 'loss' =
 
 /** `ready`, `waiting: PodNotReady` or `problem: VolumeFull` */
 export function stateText({ health, reason }: ShownValidator): string {
-  if (health === 'ready') return 'ready';
+  if (health === 'ready' || health === 'stopped') return health;
   return `${health === 'waiting' ? 'waiting' : 'problem'}${reason === undefined ? '' : `: ${reason}`}`;
 }
 

@@ -30,7 +30,7 @@ const fact = (name: string, ...value: readonly Child[]): HTMLElement =>
   el('div', {}, el('dt', {}, name), el('dd', {}, ...value));
 
 function ofNetwork({ validators, fleets }: ShownNetwork): readonly HTMLElement[] {
-  const ready = validators.filter(({ health }) => health === 'ready').length;
+  const ready = validators.filter(({ isReady }) => isReady).length;
   const wanted = Math.max(
     validators.length,
     fleets.reduce((sum, fleet) => sum + fleet.wanted, 0),

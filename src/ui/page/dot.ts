@@ -37,7 +37,7 @@ export function drawDot(dot: SVGGElement, validator: ShownValidator, network: Sh
   }
 }
 
-const wordFor = { ready: '', waiting: 'waiting', troubled: 'problem' };
+const wordFor = { ready: '', waiting: 'waiting', stopped: 'stopped', troubled: 'problem' };
 
 /** The end of a name tells validators of a fleet apart. */
 const shortened = (name: string): string => (name.length <= 12 ? name : `…${name.slice(-11)}`);

@@ -27,6 +27,7 @@ export function makeLegend(): {
       ...(hasLinks ? [el('li', {}, line(), 'exchange models')] : []),
       ...(isSharing ? [el('li', {}, line('sharing'), 'hold the same shards')] : []),
       ...(states.includes('waiting') ? [el('li', {}, sample('waiting'), 'waiting')] : []),
+      ...(states.includes('stopped') ? [el('li', {}, sample('stopped'), 'stopped')] : []),
       ...(states.includes('troubled') ? [el('li', {}, sample('troubled'), 'has a problem')] : []),
     );
   });

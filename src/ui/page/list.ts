@@ -59,7 +59,7 @@ const columns: readonly Column[] = [
   { title: 'Node', cell: ({ validator }) => validator.machine ?? count(undefined), isMinor: true, isText: true },
 ];
 
-const order = { troubled: 0, waiting: 1, ready: 2 };
+const order = { troubled: 0, waiting: 1, ready: 2, stopped: 3 };
 
 /** Those with problems first. */
 const sorted = (networks: readonly ShownNetwork[]): readonly Row[] =>

@@ -1,4 +1,5 @@
 /** Starts the page: receives states from the server and shows them. */
+
 import type { ModelCurves, PageState, ShownNetwork } from '../page-state.ts';
 import { makeAccess } from './access.ts';
 import { makeDetails } from './details.ts';
@@ -10,6 +11,7 @@ import { makeLegend } from './legend.ts';
 import { makeList } from './list.ts';
 import { makeMarket } from './market.ts';
 import { makeModels } from './models.ts';
+import { makeOverview } from './overview.ts';
 import { makeOwners } from './owners.ts';
 import { makeProblems } from './problems.ts';
 import { refreshTimes } from './times.ts';
@@ -36,6 +38,7 @@ const choose = (name: string | undefined): void => {
   chosen = name;
   draw();
 };
+const overview = makeOverview();
 const problems = makeProblems();
 const fleets = makeFleets();
 const events = makeEvents();
@@ -92,6 +95,7 @@ const showCommands = whenChanged((lines: readonly string[]) => {
 main.append(
   access.form,
   commands,
+  overview.element,
   problems.element,
   networks,
   el('div', { class: 'pair' }, fleets.element, events.element),
@@ -111,6 +115,7 @@ function draw(): void {
   setText(place, isShared() ? '' : `Namespace ${namespace}, ${cluster}`);
   setText(connection, trouble === undefined ? 'Live' : 'Trying again');
   document.title = `${title.textContent} ${namespace} · Murmuration`;
+  overview.show(state.networks.flatMap((network) => network.models));
   problems.show(state.problems);
   const isOnly = state.networks.length === 1;
   syncChildren(

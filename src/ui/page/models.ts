@@ -1,13 +1,15 @@
 /** A card for each model: its metrics, its learning curves, its served and its newest version, and where that is stored. */
+
 import type { ModelCurves, ShownModel } from '../page-state.ts';
 import { type Chart, makeChart } from './chart.ts';
 import { el, set, setText, syncChildren } from './dom.ts';
-import { ago, bytes, count, duration, plural } from './format.ts';
+import { ago, bytes, count, plural } from './format.ts';
 import { metricLabel } from './metric-labels.ts';
 import { metricNames, metricsText, metricTitle, metricValue } from './metrics.ts';
 import { makePanels } from './panels.ts';
 import { figuresText, servedText } from './served.ts';
 import { makeShards, type Shards } from './shards.ts';
+import { standingClassOf, standingOf } from './standing.ts';
 
 /** This many models of a network show their versions and errors unasked. Each costs a validator an evaluation. */
 const MAX_OPEN = 3;
@@ -23,6 +25,8 @@ export interface Models {
   readonly element: HTMLElement;
   show(models: readonly ShownModel[], curves: ReadonlyMap<string, ModelCurves>): void;
 }
+
+export const cardId = (model: string): string => `card-of-${model}`;
 
 export function makeModels(): Models {
   const element = el('div', { class: 'models' });
@@ -73,7 +77,7 @@ function makeCard(first: ShownModel, showsErrors: boolean): Card {
   const panels = makePanels(first, showsErrors);
   const element = el(
     'article',
-    { class: isServingOnly ? 'card model untrained' : 'card model', 'aria-label': `Model ${name}` },
+    { id: cardId(name), class: isServingOnly ? 'card model untrained' : 'card model', 'aria-label': `Model ${name}` },
     el('div', { class: 'figures' }, el('h3', {}, name), el('p', { class: 'score' }, value, ' ', aim), standing, facts),
     ...(isServingOnly ? [] : [chart.element]),
     shards.element,
@@ -89,9 +93,8 @@ function makeCard(first: ShownModel, showsErrors: boolean): Card {
     setText(value, isServingOnly ? '' : metricValue(mainMetric, score));
     value.className = score === undefined ? 'none' : '';
     setText(aim, isServingOnly ? model.task : `${metricLabel(mainMetric, model.classes, metrics)} ${whose}${aimed}`);
-    const isDone = isServingOnly ? model.health === 'ready' : model.isConverged || model.code?.isCompleted;
     setText(standing, standingOf(model));
-    standing.className = `standing ${model.health === 'troubled' ? 'troubled' : isDone ? 'done' : ''}`;
+    standing.className = `standing ${standingClassOf(model)}`;
     syncChildren(facts, factsOf(model), (fact) => fact.name, makeFact, updateFact, factRows);
     syncChildren(versions, versionsOf(model), (fact) => fact.name, makeFact, updateFact, versionRows);
     const texts = [...model.warnings, ...(model.plateau === undefined ? [] : [model.plateau.message])];
@@ -165,28 +168,9 @@ function servingFactsOf(model: ShownModel): readonly Fact[] {
   return facts;
 }
 
-function standingOf(model: ShownModel): string {
-  const { health, isConverged, taken, left, updates, plateau, pretrained, loading } = model;
-  if (model.isOnlyHeldBack) return `${model.code ? 'can be pulled' : 'answers'}, but a new version is held back`;
-  if (health === 'troubled') return 'has a problem, see above';
-  if (model.passedOver !== undefined) return `is pinned to version ${model.servedVersion?.age}`;
-  if (pretrained?.download !== undefined) return `is being downloaded, ${unbroken(pretrained.download)}`;
-  if (model.isServingOnly) return health === 'ready' ? 'is ready' : 'is not ready yet';
-  if (loading !== undefined) return `is ${loading}`;
-  if (isConverged)
-    return taken === undefined ? 'has reached its target' : `reached its target after ${unbroken(duration(taken))}`;
-  if (model.code?.isCompleted) return 'has finished its rounds';
-  if (updates === 0) return 'has not begun to learn';
-  if (plateau !== undefined) return plateau.isStopped ? 'has stopped early' : 'is no longer improving';
-  return left === undefined ? 'is learning' : `is learning, about ${unbroken(duration(left))} left`;
-}
-
 function versionText({ version, lostVersion, isServingOnly }: ShownModel): string {
   if (isServingOnly) return version === undefined ? 'not stored yet' : `${version.short}, ${bytes(version.bytes)}`;
   if (version === undefined) return lostVersion === undefined ? 'none certified yet' : 'none is stored';
   const by = version.by === undefined ? '' : ` by ${version.by}`;
   return `version ${version.updates} (${version.short}), certified${by}, ${ago(version.at, Date.now())}, ${bytes(version.bytes)}`;
 }
-
-/** Keeps a number and its unit on one line. */
-const unbroken = (text: string): string => text.replaceAll(' ', '\u00a0');

@@ -102,7 +102,9 @@ describe('murmur status', () => {
   it('shows the state as text and as JSON', async () => {
     await applyManifest(client, await manifest(), namespace);
     const people = await murmur('status', '-n', namespace);
-    expect(people.out).toMatch(/^digits {3}accuracy - of 0\.95 .*starting\nVALIDATOR/);
+    expect(people.out).toMatch(
+      /^digits {3}accuracy - of 0\.95 .*starting\n {2}waiting {3}The operator has not seen.*\nVALIDATOR/,
+    );
     const programs = JSON.parse((await murmur('status', '-n', namespace, '-o', 'json')).out);
     expect(programs).toMatchObject({
       apiVersion: 'murmuration.dev/output/v1',

@@ -156,7 +156,7 @@ describe('one validator, asked through the API server', () => {
     ['an answer of another shape lets the next be asked', 200, '{"result": 1}', '200 {"result": 1}', 'validator'],
     ['an answer that is no JSON moves no cursor', 502, 'bad\u001b[2Jgateway', '502 bad [2Jgateway', 'validator'],
   ])('%s', async (_what, status, body, refusal, blames) => {
-    expect(await ask(() => [status, body])).toEqual({ refusal, blames });
+    expect(await ask(() => [status, body])).toMatchObject({ refusal, blames, ...(status !== 200 && { status }) });
   });
 
   it('that is cut off lets the next be asked', async () => {

@@ -6,7 +6,7 @@ import { layoutOf, nearest } from '../../../src/ui/page/layout.ts';
 import type { ModelCurves, ShownModel, ShownValidator } from '../../../src/ui/page-state.ts';
 
 const validators = (...peers: readonly number[]): readonly ShownValidator[] =>
-  peers.map((count, index) => ({ name: `v${index}`, health: 'ready', peers: count, models: [] }));
+  peers.map((count, index) => ({ name: `v${index}`, health: 'ready', isReady: true, peers: count, models: [] }));
 
 describe('the places in the picture', () => {
   it.each([1, 2, 4, 12, 14, 15, 40, 100, 1000])(

@@ -56,7 +56,7 @@ describe('the view of a namespace', () => {
 
   it('leaves out what was not measured, instead of showing zero', () => {
     const [validator] = view({ nodes: [node('flock-0')] }).networks[0]?.validators ?? [];
-    expect(validator).toStrictEqual({ name: 'flock-0', health: 'waiting', models: [] });
+    expect(validator).toStrictEqual({ name: 'flock-0', health: 'waiting', isReady: false, models: [] });
   });
 
   it('says that all is well when the targets are reached', () => {
@@ -136,4 +136,19 @@ describe('the view of a namespace', () => {
     ];
     expect(view({}, events).events.map(({ reason }) => reason)).toEqual(['Newer', 'Older']);
   });
+});
+
+it('counts a validator as ready although it has a problem', () => {
+  const conditions = [condition('Ready', 'True', 'Reconciled'), condition('Checkpointed', 'False', 'CheckpointFailed')];
+  expect(view({ nodes: [node('flock-0', { conditions })] }).verdict?.text).toBe('1 of 1 validator is ready.');
+});
+
+it.each([
+  ['Asleep', 'digits is asleep.'],
+  ['Suspended', 'digits is suspended.'],
+  ['EpochsCompleted', 'digits is trained.'],
+  ['Stuck', 'digits is waiting.'],
+])('does not say that a Model with the reason %s is learning', (reason, title) => {
+  const models = [model({ updates: 9, conditions: [condition('Learning', 'False', reason)] })];
+  expect(view({ models, nodes: [readyNode('flock-0')] }).verdict?.title).toBe(title);
 });

@@ -3,6 +3,7 @@ import { modelUid } from '../../../api/index.ts';
 import { runningIn } from '../../../client/cluster/choose.ts';
 import { type Connection, withConnection } from '../../../client/cluster/connection.ts';
 import { type Listed, listFleets } from '../../../client/cluster/list.ts';
+import { whyStopped } from '../../../client/cluster/stopped.ts';
 import { failed, fileReason, usageError } from '../../../client/errors.ts';
 import { askEvidence, type Collected } from '../../../client/evidence/ask-evidence.ts';
 import { type AnyEvidence, evidenceJson } from '../../../client/evidence/read-evidence.ts';
@@ -109,7 +110,10 @@ async function collect({ client, transport, namespace, where }: Connection, io: 
   const collected = await askEvidence({ transport, namespace }, pods, io.signal);
   if (collected.asked.length === 0) {
     const why = pods.length === 0 ? 'none is running' : collected.refusals.join('; ');
-    throw failed(`No validator in namespace ${namespace} answered: ${why}.`, `Check the fleet: murmur status ${where}`);
+    throw (
+      whyStopped(listed.nodes, listed, where) ??
+      failed(`No validator in namespace ${namespace} answered: ${why}.`, `Check the fleet: murmur status ${where}`)
+    );
   }
   if (collected.refusals.length > 0) io.err.write(`Not all validators answered. ${collected.refusals.join('; ')}.\n`);
   const names = namesOf(listed);

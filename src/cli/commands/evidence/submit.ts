@@ -2,6 +2,7 @@ import { modelUid } from '../../../api/index.ts';
 import { runningIn } from '../../../client/cluster/choose.ts';
 import { withConnection } from '../../../client/cluster/connection.ts';
 import { type Listed, listFleets, listNetworks } from '../../../client/cluster/list.ts';
+import { whyStopped } from '../../../client/cluster/stopped.ts';
 import { failed, usageError } from '../../../client/errors.ts';
 import { type AnyEvidence, evidenceIn, shownFile } from '../../../client/evidence/read-evidence.ts';
 import { submitTo } from '../../../client/evidence/transfer.ts';
@@ -29,11 +30,15 @@ export async function evidenceSubmit({ file, yes, output, ...flags }: EvidenceSu
   }
   const answers = await withConnection(flags, io, async ({ client, transport, namespace, where }) => {
     const networks = await listNetworks(client, namespace, io.signal);
-    const pods = podsFor(evidence, { ...(await listFleets(client, namespace, io.signal)), networks });
+    const listed = await listFleets(client, namespace, io.signal);
+    const pods = podsFor(evidence, { ...listed, networks });
     if (pods.length > 0) return submitTo({ transport, namespace }, pods, evidence, io);
-    throw usageError(
-      `No running validator in namespace ${namespace} can check ${shownFile(file)}.`,
-      `Choose the --namespace of its model, or check the fleet: murmur status ${where}`,
+    throw (
+      whyStopped(listed.nodes, listed, where) ??
+      usageError(
+        `No running validator in namespace ${namespace} can check ${shownFile(file)}.`,
+        `Choose the --namespace of its model, or check the fleet: murmur status ${where}`,
+      )
     );
   });
   const accepted = answers.some(({ finding }) => finding === 'proven');

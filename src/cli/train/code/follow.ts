@@ -67,7 +67,8 @@ async function untilCompleted(
       const read = await readTraceback(connection, model, io.signal);
       if (read.length > 0) traceback = read;
       const neverRan = isNew && updates === 0 && fault.reason === REASONS.CodeFailed && traceback.length > 0;
-      if (neverRan || io.now() - failingSince >= RETRY_MS) throw failureOf(name, fault, traceback);
+      if (neverRan || io.now() - failingSince >= RETRY_MS)
+        throw failureOf(name, isNew ? withoutNextPod(fault) : fault, traceback);
     }
     // Each run begins with this wait. The time of its condition does not tell, since that has been False since the last run.
     waitingSince = state.problems.some(isWaitingForCode) ? (waitingSince ?? io.now()) : undefined;
@@ -88,6 +89,12 @@ const isWaitingForCode = ({ reason }: { readonly reason: string }): boolean => r
 const faultOf = ({ status }: Model): Condition | undefined =>
   status?.conditions?.find(({ reason }) => reason === REASONS.VolumeFull || UNTRAINABLE.some((one) => one === reason));
 
+/** A new Model that cannot be trained is removed, so the pod that the operator announces never starts. */
+const withoutNextPod = (fault: Condition): Condition => ({
+  ...fault,
+  message: fault.message.replace(/ The next pod starts at [\d:]+ UTC\./, ''),
+});
+
 function failureOf(name: string, { reason, message }: Condition, traceback: readonly string[]): Untrainable {
   // The pod will soon be gone, so its log is shown in place of the advice to read it. The package logs the message too.
   const said = printable(traceback.length === 0 ? message : message.replace(/\sSee kubectl logs [^\n]*$/, ''));
@@ -102,6 +109,8 @@ function failureOf(name: string, { reason, message }: Condition, traceback: read
 /** `murmur network train` gets here too, and has neither of these flags. */
 function fixOf(name: string, message: string, traceback: readonly string[]): string {
   const train = `murmur train PATH --name ${name}`;
+  if (message.includes('resources.limits.memory'))
+    return 'Raise that limit in runtimes of the ValidatorFleet, and run this again.';
   if (message.includes('code.timeoutSeconds'))
     return `Correct the code, or give it more time: ${train} --round-timeout DURATION`;
   if (traceback.some((line) => line.includes('error: the following arguments are required')))

@@ -55,13 +55,20 @@ export const fleet = (replicas: number, ready: number): ValidatorFleet =>
     },
   });
 
+/** Gives a Model that has been trained the condition Ready, which the operator writes with every status. */
+function observed(status: object): object {
+  const { updates, conditions = [] }: { updates?: number; conditions?: Condition[] } = status;
+  if (updates === undefined || conditions.some(({ type }) => type === 'Ready')) return status;
+  return { ...status, conditions: [condition('Ready', 'True', 'Reconciled'), ...conditions] };
+}
+
 export const model = (status: object = {}, learning: object = { target: { value: '0.95' } }): Model =>
   Model.parse({
     apiVersion: 'murmuration.dev/v1alpha1',
     kind: 'Model',
     metadata: metadata('digits'),
     spec: { data: { source: { builtin: 'digits' }, classes: 10 }, learning },
-    status,
+    status: observed(status),
   });
 
 export const convergedModel = (): Model =>
@@ -99,7 +106,7 @@ export const regressionModel = (status: object = {}, learning: object = {}): Mod
     kind: 'Model',
     metadata: metadata('prices'),
     spec: { task: 'regression', data: { source: { configMap: { name: 'prices', key: 'prices.csv' } } }, learning },
-    status: {
+    status: observed({
       updates: 3000,
       loss: '0.190',
       metrics: { loss: '0.200', rmse: '52340', mae: '36100', r2: '0.801' },
@@ -112,7 +119,7 @@ export const regressionModel = (status: object = {}, learning: object = {}): Mod
       },
       serving: { policy: 'best', url: 'http://prices.default.svc/v1/models/prices:predict' },
       ...status,
-    },
+    }),
   });
 
 /** The name of a file that would run if anything took it for markup. */

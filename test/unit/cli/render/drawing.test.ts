@@ -68,6 +68,14 @@ describe('a live block', () => {
     expect(written[1]).toContain('three\n');
   });
 
+  it('goes up by all rows of a message that is wider than the window', () => {
+    const { written, terminal } = screen(24);
+    const block = new LiveBlock({ ...terminal, columns: 10 });
+    block.draw([`${'x'.repeat(25)}\nfix`]);
+    block.draw([]);
+    expect(written[1]).toContain('\u001b[4A');
+  });
+
   it('leaves what it drew in place once it has ended', () => {
     const { written, terminal } = screen(24);
     const block = new LiveBlock(terminal);

@@ -41,8 +41,10 @@ describe('the state of fleets as text', () => {
     expect(held({ held: 0, assigned: 0 })).toContain(' ▕████████▏ 0/0 ');
   });
 
-  it('fits the window', () => {
-    for (const line of fleetText(state, 40)) expect([...line].length).toBeLessThanOrEqual(40);
+  it('fits the window, but does not cut off why a Model waits', () => {
+    expect(fleetText(state, 40).filter((line) => [...line].length > 40)).toEqual([
+      expect.stringMatching(/^ {2}waiting .* murmur doctor$/),
+    ]);
   });
 
   it('says what to do where nothing is', () => {

@@ -362,6 +362,19 @@ describe('murmur train with code, on a cluster with images', () => {
     await expect((await clusterWith([model])).follow(false, hurried)).rejects.toThrow('no round for 6 min');
   });
 
+  it('names only the limit if new code runs out of memory', async () => {
+    const [cause, limit] = [
+      'Container code of pod p has run out of memory.',
+      'Raise resources.limits.memory of the runtime.',
+    ];
+    const message = `${cause} The next pod starts at 12:00:20 UTC. ${limit}`;
+    const { follow } = await clusterWith([modelWith({ conditions: [{ ...failure, message }] })]);
+    await expect(follow(true)).rejects.toMatchObject({
+      message: expect.stringContaining(`CodeFailed: ${cause} ${limit}`),
+      fix: 'Raise that limit in runtimes of the ValidatorFleet, and run this again.',
+    });
+  });
+
   it('gives up if no round follows a failure', async () => {
     await expect((await clusterWith([failing])).follow(false)).rejects.toThrow('CodeFailed');
   });
@@ -374,7 +387,7 @@ describe('a Model with code', () => {
     const state = fleetState(listed(completed), now);
     expect(state.problems).toEqual([]);
     expect(fleetText(state, 200).join('\n')).toMatch(/rounds completed.*murmur pull spirals/s);
-    expect(situationText(completed, '-n default').join()).toContain('murmur pull spirals');
+    expect(situationText(completed, '-n default', 0).join()).toContain('murmur pull spirals');
     expect(() => checkCommand(completed, 'predict')).toThrow('answers no requests');
   });
 

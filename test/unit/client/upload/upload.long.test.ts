@@ -5,6 +5,7 @@ import { Readable } from 'node:stream';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { TrainingSpec } from '../../../../src/api/index.ts';
 import { dataOf } from '../../../../src/client/evidence/claim-files.ts';
+import { FORWARD_FORBIDDEN } from '../../../../src/client/pod/tunnels.ts';
 import { type PackedUpload, packUpload } from '../../../../src/client/upload/pack.ts';
 import { type SendOptions, sendUpload } from '../../../../src/client/upload/send.ts';
 import { memorySource, readAll } from '../../../../src/ml/data/files/byte-source.ts';
@@ -48,7 +49,7 @@ function send(
   return sendUpload(
     upload,
     { connection, network: 'n', ...options },
-    { now: () => now, wait, signal: options.signal ?? signal },
+    { now: () => now, wait, note: () => undefined, signal: options.signal ?? signal },
   );
 }
 
@@ -147,7 +148,7 @@ describe('sending', () => {
 
   it.each([
     ['validators are too old', {}, /release that takes no uploads/],
-    ['port forwards are forbidden', { refusal: '403: you need permission' }, /you need permission/],
+    ['port forwards are forbidden', { refusal: FORWARD_FORBIDDEN }, /you need permission/],
   ])('does not wait if %s', async (_, options, message) => {
     const [upload, a] = [await packed('a'), await validator(undefined, false)];
     await expect(send(upload, { a }, { ...options, onWait: expect.unreachable })).rejects.toThrow(message);
