@@ -44,8 +44,8 @@ rbac:
   # Permissions of the operator.
   create: true
   userRoles:
-    # ClusterRoles for people, to bind as you like: <release>-view, <release>-edit, and <release>-key-admin, which alone can read
-    # Secrets.
+    # ClusterRoles for people, to bind as you like: <release>-view, <release>-edit, <release>-train, which needs the admission policy,
+    # and <release>-key-admin, which alone can read Secrets.
     create: true
     # Add view and edit to the roles view, edit and admin of Kubernetes, so that everyone who has one of these can use fleets.
     aggregate: true

@@ -29,7 +29,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     tests: [
       // Installation and upgrade.
       'apiserver/{api,embedded,kube}/*',
-      'apiserver/cli/!(kubeconfig)',
+      'apiserver/cli/!(kubeconfig|train-role)',
       'e2e/helm',
       'package/install',
       'scenario/upgrade.long',
@@ -269,8 +269,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
     about: 'the packed package, the embedded cluster with kubectl and Prometheus, and the workflows',
     tests: [
       'package/*',
-      'apiserver/cli/kubeconfig',
-      'scenario/{kubectl,recovery}.long',
+      'apiserver/cli/{kubeconfig,train-role}',
+      'scenario/{kubectl,recovery,permissions}.long',
       'unit/{cli,client,embedded,workflows}/**/*',
     ],
     sources: [

@@ -22,16 +22,17 @@ export function operatorObjects(rendered: string): string {
   return yamlOf([namespace, ...objectsIn(rendered).filter((object) => !isPolicy(object))]);
 }
 
-/** Has the objects that Kubernetes 1.29 would refuse. */
+/** Has the objects that Kubernetes 1.29 would refuse, and the role that is safe only with them. */
 export const POLICY_FILE = 'manifests/operator/admission/policy.yaml';
 
 /** The content of {@link POLICY_FILE}. */
 export const policyObjects = (rendered: string): string =>
   `# Generated from the chart: npm run chart\n${yamlOf(objectsIn(rendered).filter(isPolicy))}`;
 
-type Rendered = { readonly kind: string };
+type Rendered = { readonly kind: string; readonly metadata: { readonly name: string } };
 
-const isPolicy = ({ kind }: Rendered): boolean => kind.startsWith('ValidatingAdmissionPolicy');
+const isPolicy = ({ kind, metadata }: Rendered): boolean =>
+  kind.startsWith('ValidatingAdmissionPolicy') || metadata.name === 'murmuration-train';
 
 const objectsIn = (rendered: string): readonly Rendered[] =>
   parseAllDocuments(rendered).flatMap((document) => (document.toJS() as Rendered | null) ?? []);

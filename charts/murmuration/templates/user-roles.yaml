@@ -48,6 +48,26 @@ rules:
   - apiGroups: [murmuration.dev]
     resources: [validatorfleets/scale]
     verbs: [get, update, patch]
+{{- if include "murmuration.admissionApi" . }}
+---
+# For people who train Models on fleets that others run. No Secrets. It exists only with the admission policy, without which a Model
+# could name any Secret of its namespace.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ $name }}-train
+  labels:
+    {{- $labels | nindent 4 }}
+  {{- with $annotations }}
+  {{- . | nindent 2 }}
+  {{- end }}
+rules:
+  # For kubectl get and describe, to which messages refer.
+  - apiGroups: [murmuration.dev]
+    resources: [validatorfleets, validatornodes, modelshards, networks]
+    verbs: [get]
+  {{- include "murmuration.trainRules" . | nindent 2 }}
+{{- end }}
 ---
 # For people who manage keys with `murmur key`, and agreements with `murmur network`. Whoever has this role can read every Secret where it is bound.
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,4 +1,104 @@
 # Generated from the chart: npm run chart
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: murmuration-train
+  labels:
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/instance: murmuration
+    app.kubernetes.io/name: murmuration
+    app.kubernetes.io/part-of: murmuration
+    app.kubernetes.io/version: 0.6.0
+rules:
+  - apiGroups:
+      - murmuration.dev
+    resources:
+      - validatorfleets
+      - validatornodes
+      - modelshards
+      - networks
+    verbs:
+      - get
+  - apiGroups:
+      - murmuration.dev
+    resources:
+      - validatorfleets
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - murmuration.dev
+    resources:
+      - validatornodes
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - murmuration.dev
+    resources:
+      - models
+    verbs:
+      - list
+      - get
+      - patch
+      - watch
+      - create
+      - delete
+  - apiGroups:
+      - murmuration.dev
+    resources:
+      - modelshards
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - murmuration.dev
+    resources:
+      - networks
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - ""
+    resources:
+      - pods/proxy
+    verbs:
+      - get
+      - create
+  - apiGroups:
+      - ""
+    resources:
+      - pods/portforward
+    verbs:
+      - get
+      - create
+  - apiGroups:
+      - ""
+    resources:
+      - events
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - ""
+    resources:
+      - pods
+    verbs:
+      - list
+      - get
+  - apiGroups:
+      - ""
+    resources:
+      - pods/log
+    verbs:
+      - get
+  - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    verbs:
+      - get
+---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
