@@ -887,7 +887,7 @@ spec:
                   type: string
                   maxLength: 64
                 volumeSize:
-                  description: Last requested size of its volume.
+                  description: Last requested size of its volume; 0 while the cluster refuses to create it.
                   type: string
                   maxLength: 32
                 volumeUsed:

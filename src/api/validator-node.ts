@@ -343,7 +343,11 @@ const nodeStatus = z.object({
     .describe(
       'Backend that it computes with. On a GPU: webgpu or tensorflow-gpu. On the CPU: onnxruntime, tensorflow, wasm, cpu, webgpu-software or webgpu-lost. With several Models, that of the first.',
     ),
-  volumeSize: z.string().max(32).optional().describe('Last requested size of its volume.'),
+  volumeSize: z
+    .string()
+    .max(32)
+    .optional()
+    .describe('Last requested size of its volume; 0 while the cluster refuses to create it.'),
   volumeUsed: z
     .string()
     .max(32)

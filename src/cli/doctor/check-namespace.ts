@@ -1,4 +1,4 @@
-/** Checks the PodSecurity level and the quotas of a namespace. Pure. */
+/** Checks the PodSecurity level, the quotas and the LimitRanges of a namespace. Pure. */
 
 import { plural } from '../../client/numbers.ts';
 import { parseQuantity } from '../../lib/base/index.ts';
@@ -32,6 +32,20 @@ export function checkPodSecurity({ ownNamespace, listed, namespace }: Facts): re
   ];
 }
 
+/** Running pods are not affected by a new LimitRange, so its harm may show only at the next restart or wake. */
+export function checkLimitRanges({ limitRanges, namespace }: Facts): readonly Finding[] {
+  const { ok, error, unknown } = findingsOf('limits');
+  if ('unknown' in limitRanges)
+    return limitRanges.unknown === 'NotServed' ? [] : [unknown(`You may not list limitranges in ${namespace}.`)];
+  const { names, refused } = limitRanges.value;
+  if (names.length === 0) return [];
+  const ranges = `LimitRange ${names.join(' with ')}`;
+  if (refused.length === 0) return [ok(`${ranges} refuses no validator of ${namespace}.`)];
+  return refused.map(({ of, fix }) =>
+    error(`${ranges} refuses new pods or volumes of ${of}.`, `${fix} In a fleet, that spec is spec.template.spec.`),
+  );
+}
+
 export function checkQuotas({ quotas, listed, namespace }: Facts): readonly Finding[] {
   const { ok, unknown } = findingsOf('quotas');
   if ('unknown' in quotas) {
@@ -45,7 +59,10 @@ export function checkQuotas({ quotas, listed, namespace }: Facts): readonly Find
   return [ok(plain.length === 0 ? `Namespace ${namespace} has no quotas.` : `The quotas of ${namespace} leave room.`)];
 }
 
-function checkQuota({ metadata, status }: ResourceQuota, { of, spec, missing }: SpecUse): readonly Finding[] {
+function checkQuota(
+  { metadata, status }: ResourceQuota,
+  { of, spec, missing, missingVolumes }: SpecUse,
+): readonly Finding[] {
   const { error } = findingsOf('quotas');
   const { hard = {}, used = {} } = status ?? {};
   const { requests, limits } = spec.resources;
@@ -58,29 +75,34 @@ function checkQuota({ metadata, status }: ResourceQuota, { of, spec, missing }: 
       ),
     ];
   }
-  const need: Readonly<Record<string, string | number | undefined>> = {
-    pods: 1,
-    'count/pods': 1,
-    persistentvolumeclaims: 1,
-    'requests.storage': spec.storage.size,
-    cpu: requests.cpu,
-    'requests.cpu': requests.cpu,
-    memory: requests.memory,
-    'requests.memory': requests.memory,
-    'limits.cpu': limits.cpu,
-    'limits.memory': limits.memory,
+  // For each resource of a quota: what a validator needs, and the field that sets it.
+  const need: Readonly<Record<string, readonly [string | number | undefined, string]>> = {
+    pods: [1, 'replicas'],
+    'count/pods': [1, 'replicas'],
+    persistentvolumeclaims: [1, 'replicas'],
+    'requests.storage': [spec.storage.size, 'storage.size'],
+    cpu: [requests.cpu, 'resources.requests.cpu'],
+    'requests.cpu': [requests.cpu, 'resources.requests.cpu'],
+    memory: [requests.memory, 'resources.requests.memory'],
+    'requests.memory': [requests.memory, 'resources.requests.memory'],
+    'limits.cpu': [limits.cpu, 'resources.limits.cpu'],
+    'limits.memory': [limits.memory, 'resources.limits.memory'],
   };
-  const short = Object.entries(need).flatMap(([resource, amount]) => {
+  const short = Object.entries(need).flatMap(([resource, [amount, field]]) => {
     const limit = hard[resource];
-    if (limit === undefined || amount === undefined) return [];
+    const count = resource === 'requests.storage' || resource === 'persistentvolumeclaims' ? missingVolumes : missing;
+    if (limit === undefined || amount === undefined || count === 0) return [];
     const free = parseQuantity(limit) - parseQuantity(used[resource] ?? 0);
-    return free < parseQuantity(amount) ? [`${resource} (${used[resource] ?? 0} of ${limit} used)`] : [];
+    return free < parseQuantity(amount)
+      ? [{ field, count, text: `${resource} (${used[resource] ?? 0} of ${limit} used)` }]
+      : [];
   });
-  if (short.length === 0 || missing === 0) return [];
+  if (short.length === 0) return [];
+  const validators = plural(Math.max(...short.map(({ count }) => count)), 'missing validator');
   return [
     error(
-      `Quota ${metadata.name} has no room for ${plural(missing, 'missing validator')} of ${of}: ${short.join(', ')}.`,
-      `Raise the quota, or lower replicas or resources of ${of}.`,
+      `Quota ${metadata.name} has no room for ${validators} of ${of}: ${short.map(({ text }) => text).join(', ')}.`,
+      `Raise the quota, or lower ${[...new Set(short.map(({ field }) => field))].join(' and ')} of ${of}.`,
     ),
   ];
 }

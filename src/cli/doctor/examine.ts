@@ -4,7 +4,7 @@ import { checkChains } from '../chain/check-chains.ts';
 import { checkOwners } from '../network/check-owners.ts';
 import { checkAdmission, checkKinds, checkOperator, checkVersion } from './check-installation.ts';
 import { checkModels } from './check-models.ts';
-import { checkPodSecurity, checkQuotas } from './check-namespace.ts';
+import { checkLimitRanges, checkPodSecurity, checkQuotas } from './check-namespace.ts';
 import { checkNetwork } from './check-network.ts';
 import { checkClocks, checkDns, checkGpus } from './check-nodes.ts';
 import { checkPermissions } from './check-permissions.ts';
@@ -25,6 +25,7 @@ const checks: readonly ((facts: Facts) => readonly Finding[])[] = [
   checkDns,
   checkPodSecurity,
   checkQuotas,
+  checkLimitRanges,
   checkResources,
   checkNetwork,
   checkClocks,

@@ -2,6 +2,7 @@
 import type { Network } from '../../api/index.ts';
 import type { Listed } from '../../client/cluster/list.ts';
 import type { KubeObject, Lease, Namespace, Node, Pod } from '../../lib/kube/index.ts';
+import type { Permission } from './permissions.ts';
 
 /** Something that was read, or why it is not known. NotServed: the cluster has no such kind. */
 export type Read<T> = { readonly value: T } | { readonly unknown: 'Forbidden' | 'NotServed' };
@@ -65,14 +66,10 @@ export interface NetworkPolicy extends KubeObject {
   };
 }
 
-/** An RBAC permission, and whether the user has it. */
-export interface Permission {
-  readonly verb: string;
-  /** `pods/log`, or `validatornodes.murmuration.dev`. */
-  readonly resource: string;
-  /** The commands that need it. */
-  readonly use: string;
-  readonly isAllowed: boolean;
+/** The LimitRanges of the namespace, and the fleets and validators whose next pod or volume they would refuse. */
+export interface LimitRanges {
+  readonly names: readonly string[];
+  readonly refused: readonly { readonly of: string; readonly fix: string }[];
 }
 
 export interface Facts {
@@ -95,7 +92,10 @@ export interface Facts {
   readonly operators: Read<readonly Pod[]>;
   /** Their leases. */
   readonly leases: Read<readonly Lease[]>;
-  readonly permissions: readonly Permission[];
+  /** Name of the user, if the API server tells it. */
+  readonly user: string | undefined;
+  /** What commands need, and the user may not do. */
+  readonly denied: readonly Permission[];
   readonly listed: Read<Listed>;
   /** The joint networks of the namespace. */
   readonly networks: Read<readonly Network[]>;
@@ -108,6 +108,7 @@ export interface Facts {
   readonly dnsPods: Read<readonly Pod[]>;
   readonly ownNamespace: Read<Namespace>;
   readonly quotas: Read<readonly ResourceQuota[]>;
+  readonly limitRanges: Read<LimitRanges>;
   readonly policies: Read<readonly NetworkPolicy[]>;
   /** The bindings of our admission policy. */
   readonly admission: Read<readonly KubeObject[]>;

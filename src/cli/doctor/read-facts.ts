@@ -17,9 +17,10 @@ import {
   NotFound,
   Pod,
 } from '../../lib/kube/index.ts';
+import type { Limit } from '../../operator/index.ts';
 import type { Io } from '../io.ts';
-import { neededPermissions } from './check-permissions.ts';
-import type { Definition, Facts, NetworkPolicy, Permission, Read, ResourceQuota, StorageClass } from './facts.ts';
+import type { Definition, Facts, NetworkPolicy, Read, ResourceQuota, StorageClass } from './facts.ts';
+import { COMMANDS, type Permission, partsOf, permissionsOf } from './permissions.ts';
 import { gpusOf, specsOf } from './validator-specs.ts';
 
 const kind = <T extends KubeObject>(group: string, name: string, plural: string, namespaced: boolean): Kind<T> =>
@@ -39,6 +40,12 @@ const policyBindings = kind(
 );
 export const storageClasses = kind<StorageClass>('storage.k8s.io', 'StorageClass', 'storageclasses', false);
 export const resourceQuotas = kind<ResourceQuota>('', 'ResourceQuota', 'resourcequotas', true);
+export const limitRanges = kind<KubeObject & { readonly spec: { readonly limits: readonly Limit[] | null } }>(
+  '',
+  'LimitRange',
+  'limitranges',
+  true,
+);
 export const networkPolicies = kind<NetworkPolicy>('networking.k8s.io', 'NetworkPolicy', 'networkpolicies', true);
 
 const operatorLabels = { 'app.kubernetes.io/name': 'murmuration', 'app.kubernetes.io/component': 'operator' };
@@ -67,7 +74,8 @@ export async function readFacts(connection: Connection, io: Io): Promise<Facts> 
     ),
     awaitAll({
       definitions: list(definitions),
-      permissions: readPermissions(connection, signal),
+      user: readUser(connection, signal),
+      denied: readDenied(connection, signal),
       networks: list(clientKind<Network>(KINDS.Network), { namespace }),
       storageClasses: list(storageClasses),
       nodes: list(Node),
@@ -76,6 +84,7 @@ export async function readFacts(connection: Connection, io: Io): Promise<Facts> 
       dnsPods: list(Pod, { namespace: 'kube-system', selector: { labels: { 'k8s-app': 'kube-dns' } } }),
       ownNamespace: attempt(() => client.get(Namespace, { namespace: '', name: namespace }, { signal })),
       quotas: list(resourceQuotas, { namespace }),
+      limitRanges: readLimitRanges(list, namespace, listed),
       admission: list(policyBindings, { selector: { labels: { 'app.kubernetes.io/part-of': 'murmuration' } } }),
       policies: list(networkPolicies, { namespace }),
     }),
@@ -136,6 +145,18 @@ async function findOperators(list: List): Promise<Read<readonly Pod[]>> {
   return 'value' in all ? all : list(Pod, { selector, namespace: systemNamespace });
 }
 
+async function readLimitRanges(list: List, namespace: string, listed: Facts['listed']): Promise<Facts['limitRanges']> {
+  const ranges = await list(limitRanges, { namespace });
+  if ('unknown' in ranges) return ranges;
+  const names = ranges.value.map(({ metadata }) => metadata.name);
+  if (names.length === 0 || 'unknown' in listed) return { value: { names: [], refused: [] } };
+  // Only the operator knows all containers of a pod, and loading it takes a second.
+  const { limitFixes } = await import('../../operator/index.ts');
+  const limits = ranges.value.flatMap(({ spec }) => spec.limits ?? []);
+  const refused = specsOf(listed.value).flatMap(({ of, spec }) => limitFixes(spec, limits).map((fix) => ({ of, fix })));
+  return { value: { names, refused } };
+}
+
 async function readVersion(
   { client, transport }: Connection,
   { now, signal }: Io,
@@ -163,35 +184,40 @@ async function readVersion(
 }
 
 /** Asks the API server whether the user may do what the commands need. */
-function readPermissions({ transport, namespace }: Connection, signal: AbortSignal): Promise<readonly Permission[]> {
-  return Promise.all(
-    neededPermissions.map(async (wanted) => {
-      const { verb, group, resource, use } = wanted;
-      const subresource = 'subresource' in wanted ? wanted.subresource : undefined;
-      const { body } = await transport.request({
-        method: 'POST',
-        path: '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews',
-        headers: { accept: 'application/json', 'content-type': 'application/json' },
-        body: JSON.stringify({
-          apiVersion: 'authorization.k8s.io/v1',
-          kind: 'SelfSubjectAccessReview',
-          spec: { resourceAttributes: { namespace, verb, group, resource, subresource } },
-        }),
-        signal,
-        streaming: false,
-      });
-      const answer = parseJson(await readBytes(body, MAX_RESPONSE_BYTES)) as {
-        readonly status?: { readonly allowed?: unknown };
-      };
-      const name = subresource === undefined ? resource : `${resource}/${subresource}`;
-      return {
-        verb,
-        resource: group === '' ? name : `${name}.${group}`,
-        use,
-        isAllowed: answer?.status?.allowed === true,
-      };
-    }),
-  );
+async function readDenied(connection: Connection, signal: AbortSignal): Promise<readonly Permission[]> {
+  const answers = permissionsOf(COMMANDS).map(async (permission) => {
+    const parts = partsOf(permission);
+    const [resource, subresource] = parts.resource.split('/');
+    const spec = { resourceAttributes: { ...parts, resource, subresource, namespace: connection.namespace } };
+    const status = await review(connection, 'authorization.k8s.io', 'SelfSubjectAccessReview', spec, signal);
+    return status?.allowed === true ? [] : [permission];
+  });
+  return (await Promise.all(answers)).flat();
+}
+
+const readUser = async (connection: Connection, signal: AbortSignal): Promise<string | undefined> =>
+  (await review(connection, 'authentication.k8s.io', 'SelfSubjectReview', undefined, signal))?.userInfo?.username;
+
+interface Review {
+  readonly status?: { readonly allowed?: boolean; readonly userInfo?: { readonly username?: string } };
+}
+
+async function review(
+  { transport }: Connection,
+  group: string,
+  name: string,
+  spec: object | undefined,
+  signal: AbortSignal,
+): Promise<Review['status']> {
+  const { body } = await transport.request({
+    method: 'POST',
+    path: `/apis/${group}/v1/${name.toLowerCase()}s`,
+    headers: { accept: 'application/json', 'content-type': 'application/json' },
+    body: JSON.stringify({ apiVersion: `${group}/v1`, kind: name, spec }),
+    signal,
+    streaming: false,
+  });
+  return (parseJson(await readBytes(body, MAX_RESPONSE_BYTES)) as Review | undefined)?.status;
 }
 
 /** Number of devices that drivers offer, in the version of the group that the cluster prefers. */

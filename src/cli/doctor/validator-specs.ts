@@ -11,7 +11,11 @@ export interface SpecUse {
   readonly wanted: number;
   /** Of these, validators that have no pod. */
   readonly missing: number;
+  /** Those that have no volume. One that sleeps has a volume and no pod, and a pod can wait for its volume. */
+  readonly missingVolumes: number;
 }
+
+const hasVolume = ({ status }: Pick<Listed['nodes'][number], 'status'>): boolean => (status?.volumeSize ?? '0') !== '0';
 
 /** What the validator and its vLLM request. */
 export const gpusOf = ({ resources, vllm }: SpecUse['spec']) =>
@@ -27,6 +31,7 @@ export function specsOf({ fleets, nodes }: Pick<Listed, 'fleets' | 'nodes'>): re
       spec: template.spec,
       wanted: replicas,
       missing: Math.max(0, replicas - running),
+      missingVolumes: Math.max(0, replicas - nodes.filter((node) => fleetOf(node) === name && hasVolume(node)).length),
     };
   });
   const alone = nodes
@@ -36,6 +41,7 @@ export function specsOf({ fleets, nodes }: Pick<Listed, 'fleets' | 'nodes'>): re
       spec,
       wanted: 1,
       missing: status?.podName === undefined ? 1 : 0,
+      missingVolumes: hasVolume({ status }) ? 0 : 1,
     }));
   return [...ofFleets, ...alone];
 }

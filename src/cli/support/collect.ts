@@ -8,7 +8,6 @@ import { reasonOf } from '../../client/errors.ts';
 import { exchange, MAX_JSON_BYTES, printable, refusalOf } from '../../client/pod/exchange.ts';
 import {
   type AnyKind,
-  defineKind,
   Event,
   Node,
   NotFound,
@@ -18,7 +17,7 @@ import {
   Service,
 } from '../../lib/kube/index.ts';
 import { examine } from '../doctor/examine.ts';
-import { networkPolicies, readFacts, resourceQuotas, storageClasses } from '../doctor/read-facts.ts';
+import { limitRanges, networkPolicies, readFacts, resourceQuotas, storageClasses } from '../doctor/read-facts.ts';
 import type { Io } from '../io.ts';
 import { readLines } from '../logs/read-lines.ts';
 import { redactObject, redactText } from './redact.ts';
@@ -45,7 +44,7 @@ const kinds: readonly AnyKind[] = [
   clientKind(KINDS.Network),
   ...[Pod, Service, PersistentVolumeClaim, PodDisruptionBudget, Event, Node],
   resourceQuotas,
-  defineKind({ group: '', version: 'v1', kind: 'LimitRange', plural: 'limitranges', namespaced: true }),
+  limitRanges,
   networkPolicies,
   storageClasses,
 ];

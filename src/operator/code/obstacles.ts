@@ -4,7 +4,7 @@ import type { Pod } from '../../lib/kube/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import { isOutOfService } from '../model/learners.ts';
 import { lacksGpu } from '../node/gpu.ts';
-import { finalizerText, isImageMissing, whyGated } from '../node/pod-state.ts';
+import { finalizerText, isImageMissing, schedulingFix, whyGated } from '../node/pod-state.ts';
 import { type EndedPod, endOf } from './ended-pod.ts';
 import { awaitedPredecessor, currentPod, isDismissed } from './plan.ts';
 import { chooseRuntime } from './runtime.ts';
@@ -83,7 +83,7 @@ function whyNotRunning(pod: Pod): string {
     const fix = lacksGpu(scheduled.message ?? '')
       ? 'Add a node with a free GPU, or remove resources.gpu from the runtime.'
       : 'Add a node, or correct resources or podTemplate of the runtime.';
-    return `Pod ${name} cannot be scheduled: ${quoted(scheduled.message)}. ${fix}`;
+    return `Pod ${name} cannot be scheduled: ${quoted(scheduled.message)}. ${schedulingFix(scheduled.message ?? '', fix)}`;
   }
   const blocked = [...initContainerStatuses, ...containerStatuses].find(({ state }) => state?.waiting?.message);
   const detail = quoted(blocked?.state?.waiting?.message);

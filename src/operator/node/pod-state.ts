@@ -27,8 +27,9 @@ const CONFIG_REASONS: ReadonlySet<string> = new Set([
  * Condition PodReady. The reasons why containers wait are those of the kubelet: pkg/kubelet/images/types.go and
  * container/sync_result.go.
  * @param kubeNode the Node that the pod runs on
+ * @param lastNode where the validator ran before, if that is known
  */
-export function podCondition(pod: Pod | undefined, kubeNode: Node | undefined): DesiredCondition {
+export function podCondition(pod: Pod | undefined, kubeNode: Node | undefined, lastNode?: string): DesiredCondition {
   if (pod === undefined) return falseCondition('PodReady', REASONS.Pending, 'The pod has not been created yet.');
   const node = pod.spec?.nodeName ?? '(not scheduled yet)';
   if (isNodeUnreachable(kubeNode)) {
@@ -45,7 +46,7 @@ export function podCondition(pod: Pod | undefined, kubeNode: Node | undefined): 
   const failed = containerCondition(pod);
   if (failed !== undefined) return failed;
   if (isPodReady(pod)) return trueCondition('PodReady', REASONS.Reconciled, `The pod is running on node ${node}.`);
-  return waitingCondition(pod, node);
+  return waitingCondition(pod, node, lastNode);
 }
 
 /** Names what keeps a deleted pod, since its successor waits for it. */
@@ -125,7 +126,33 @@ export function whyGated(pod: Pod): string | undefined {
   return `Pod ${metadata.name} waits behind the scheduling gate ${gates.join(' and ')}. ${until}`;
 }
 
-function waitingCondition(pod: Pod, node: string): DesiredCondition {
+/** How the scheduler says, in its various releases, that a volume cannot be used on a node. */
+const VOLUME_ELSEWHERE =
+  /volume node affinity conflict|PersistentVolume's node affinity|no available volume zone|plugin\(s\) \[VolumeBinding/;
+
+/**
+ * What to do for a pod that cannot be scheduled. The scheduler counts the nodes by the first reason against each, as in
+ * "1 node(s) were unschedulable, 2 node(s) didn't match PersistentVolume's node affinity".
+ * @param forRoom what helps if the pod can run anywhere, and no node has room for it
+ * @param lastNode where its volume was last used
+ */
+export function schedulingFix(message: string, forRoom: string, lastNode?: string): string {
+  const uncordon = `kubectl uncordon ${lastNode ?? 'NODE'}`;
+  const cordoned = / (\d+) node\(s\) were unschedulable/.exec(message)?.[1];
+  if (VOLUME_ELSEWHERE.test(message)) {
+    const node = lastNode === undefined ? 'the node that kubectl describe pv names' : `node ${lastNode}`;
+    const tied = `Its volume ties it to ${node}, or to its zone, so nodes elsewhere do not help.`;
+    return cordoned === undefined
+      ? `${tied} Bring that node back, or make room on it.`
+      : `${tied} Uncordon that node: ${uncordon}`;
+  }
+  if (cordoned === undefined) return forRoom;
+  return message.startsWith(`0/${cordoned} `)
+    ? `Every node is cordoned. Uncordon one that can use its volume: ${uncordon}`
+    : `A node is cordoned. If it is the one with its volume, run ${uncordon}. Otherwise: ${forRoom}`;
+}
+
+function waitingCondition(pod: Pod, node: string, lastNode: string | undefined): DesiredCondition {
   const gated = whyGated(pod);
   if (gated !== undefined) return falseCondition('PodReady', REASONS.SchedulingGated, gated);
   const scheduled = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled');
@@ -135,7 +162,7 @@ function waitingCondition(pod: Pod, node: string): DesiredCondition {
       return falseCondition(
         'PodReady',
         REASONS.NoGpuFree,
-        `No node has a free GPU: ${message} Add one, or remove spec.resources.gpu to train on the CPU.`,
+        `No node has a free GPU: ${message} ${schedulingFix(message, 'Add one, or remove spec.resources.gpu to train on the CPU.', lastNode)}`,
       );
     }
     if (/unbound immediate PersistentVolumeClaims|persistentvolumeclaim/i.test(message)) {
@@ -148,7 +175,7 @@ function waitingCondition(pod: Pod, node: string): DesiredCondition {
     return falseCondition(
       'PodReady',
       REASONS.Unschedulable,
-      `The pod cannot be scheduled: ${message} Add a node, or correct spec.resources or spec.podTemplate.`,
+      `The pod cannot be scheduled: ${message} ${schedulingFix(message, 'Add a node, or correct spec.resources or spec.podTemplate.', lastNode)}`,
     );
   }
   if (pod.status?.phase === 'Running') {

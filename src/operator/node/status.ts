@@ -46,7 +46,7 @@ import { failedPodCondition } from './pod-failures.ts';
 import { podCondition } from './pod-state.ts';
 import { voteStatus } from './stake-status.ts';
 import { takenName } from './taken-names.ts';
-import { isAboutSize, sizeOf, volumeCondition } from './volume-state.ts';
+import { isAboutSize, volumeCondition, volumeSizeOf } from './volume-state.ts';
 import type { NodeWorld } from './world.ts';
 
 /** ShardsHeld stays True for this long after a new version was certified, so that it does not flap. */
@@ -99,7 +99,7 @@ export function nodeStatus(
         }),
     ...podOf(world),
     ...defined({ version: release }),
-    ...(world.volume === undefined ? {} : { volumeSize: sizeOf(world.volume) }),
+    ...defined({ volumeSize: volumeSizeOf(world) }),
     // Numbers of the last report stay until there is a new one, also when the operator restarts.
     ...(received === undefined ? previousMeasurements(before) : reportedMeasurements(world, received, models)),
     ...(pod === undefined && mustStop(node) ? { peers: 0 } : {}),
@@ -198,7 +198,9 @@ function ownPodCondition({ node, pod, kubeNode, failed, now }: NodeWorld): Desir
       `The fleet is ${stopText(node)}. The volume and the keys are kept.`,
     );
   const isBackingOff = pod?.metadata.deletionTimestamp === undefined && failed !== undefined && failed.replaceAt > now;
-  return pod !== undefined && isBackingOff ? failedPodCondition(pod, failed) : podCondition(pod, kubeNode);
+  return pod !== undefined && isBackingOff
+    ? failedPodCondition(pod, failed)
+    : podCondition(pod, kubeNode, node.status?.nodeName);
 }
 
 /** Reasons that the operator would resolve if the ValidatorNode were not paused. */

@@ -14,6 +14,12 @@ export const sizeOf = (volume: PersistentVolumeClaim): string => volume.spec?.re
 export const isAboutSize = ({ volume }: Pick<NodeWorld, 'volume'>, { kind }: Refusal): boolean =>
   volume !== undefined && kind === 'PersistentVolumeClaim';
 
+/** `status.volumeSize`, down to which `storage.size` can be lowered. It is 0 while the volume is refused, for example by a quota. */
+export function volumeSizeOf({ volume, refused }: Pick<NodeWorld, 'volume' | 'refused'>): string | undefined {
+  if (volume !== undefined) return sizeOf(volume);
+  return refused.some(({ kind }) => kind === 'PersistentVolumeClaim') ? '0' : undefined;
+}
+
 /** Condition VolumeSized: False if the volume has another size than the spec, and cannot get it. Ready does not depend on it. */
 export function volumeCondition(world: Pick<NodeWorld, 'node' | 'volume' | 'refused'>): DesiredCondition {
   const { node, volume, refused } = world;
@@ -29,14 +35,7 @@ export function volumeCondition(world: Pick<NodeWorld, 'node' | 'volume' | 'refu
       `${goesOn}: a volume cannot shrink. Set spec.storage.size to ${has}.`,
     );
   const refusal = refused.find((one) => isAboutSize(world, one));
-  if (refusal !== undefined) {
-    return falseCondition(
-      TYPE,
-      REASONS.VolumeNotResized,
-      `${goesOn}: ${refusal.message} A storage class needs allowVolumeExpansion: true. For a larger volume on this one, ` +
-        `create a new validator.`,
-    );
-  }
+  if (refusal !== undefined) return falseCondition(TYPE, REASONS.VolumeNotResized, `${goesOn}: ${refusal.message}`);
   const before = findCondition(node, TYPE);
   return before?.status === 'False' && before.observedGeneration === node.metadata.generation
     ? falseCondition(TYPE, REASONS.VolumeNotResized, before.message)

@@ -42,13 +42,18 @@ export async function perform(
     if (outcome.status === 'fulfilled') {
       if (outcome.value !== undefined) refused.push(outcome.value);
     } else {
-      const refusal = refusalOf(outcome.reason);
-      if (refusal === undefined) throw outcome.reason;
       const action = actions[index];
+      const refusal = refusalOf(outcome.reason, action && writtenBy(action));
+      if (refusal === undefined) throw outcome.reason;
       refused.push(action !== undefined && 'kind' in action ? { ...refusal, kind: action.kind.kind } : refusal);
     }
   }
   return refused;
+}
+
+function writtenBy(action: Action): KubeObject | undefined {
+  if (action.do === 'delete') return action.successor;
+  return action.do === 'create' || action.do === 'apply' ? action.object : undefined;
 }
 
 async function act(context: ReconcileContext, action: Action, options: PerformOptions): Promise<Refusal | undefined> {

@@ -1,6 +1,5 @@
 import { findCondition, type ModelShardStatus, REASONS, readyText, writtenStatus } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
-import { memoryText } from '../../ml/pipeline/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
 import {
   type DesiredCondition,
@@ -12,8 +11,9 @@ import {
 } from '../reconcile/conditions.ts';
 import { availableReplicas, type Copy, type HoldersInput, type Location, nextHolders, progressOf } from './holders.ts';
 import { partsOf, type ShardVersion, sizeOf } from './parts.ts';
-import type { ShardAssignment, Shortage } from './plan.ts';
+import type { ShardAssignment } from './plan.ts';
 import { nextRepair, type Repair } from './repair.ts';
+import { describeShortage } from './shortage.ts';
 import { stageStatus } from './stage-status.ts';
 
 /** FullyReplicated stays True for this long after a new version was certified, so that it does not flap. */
@@ -201,51 +201,6 @@ function shardConditions(world: ShardProgress): readonly DesiredCondition[] {
 function unavailable(reason: DesiredCondition['reason'], message: string): readonly DesiredCondition[] {
   const ready = falseCondition('Ready', reason, message);
   return [ready, ...both(falseCondition, reason, message), ...kstatusOf(ready)];
-}
-
-function describeShortage(
-  { shard, model, assignment }: ShardProgress,
-  shortage: Shortage,
-): { readonly reason: 'CapacityExceeded' | 'UnderReplicated' | 'InsufficientMemory'; readonly message: string } {
-  const { replicas } = shard.spec;
-  if (shortage.of === 'validators') {
-    return {
-      reason: REASONS.UnderReplicated,
-      message:
-        `This shard needs ${replicas} validators to hold it, but only ${shortage.candidates} can. ` +
-        `Add validators, or lower shards.replicas of the Model.`,
-    };
-  }
-  if (shortage.of === 'memory') {
-    return {
-      reason: REASONS.InsufficientMemory,
-      message:
-        `Its stage adds ${memoryText(shortage.bytes)} to a validator. Only ${assignment.wanted.length} of ${shortage.candidates} have that to spare, but ${replicas} are needed. ` +
-        'Add validators, raise their resources.requests.memory and resources.limits.memory, or lower shards.replicas of the Model.',
-    };
-  }
-  const { bytes, candidates, fitting } = shortage;
-  const base = model?.status?.pretrained?.base;
-  const folder =
-    base === undefined || model?.spec.pipeline !== undefined
-      ? ''
-      : ` Each validator also keeps the ${sizeText(base.bytes)} of the pretrained model.`;
-  const replica = `Each replica takes ${sizeText(bytes)}, for all versions that are kept.${folder}`;
-  const toDo = 'Enlarge storage.size, add validators, or lower shards.replicas or versions.keep of the Model.';
-  return {
-    reason: REASONS.CapacityExceeded,
-    message: assignment.isPlaced
-      ? `${replica} Only ${fitting} of ${candidates} validators have room for that, but ${replicas} are needed. ${toDo}`
-      : `${replica} The ${candidates} validators have no room for ${replicas} replicas of each of the ${shard.spec.of} shards. ` +
-        `${toDo} Until then no validator is assigned these shards, and existing chunks stay where they are.`,
-  };
-}
-
-function sizeText(bytes: number): string {
-  const units = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB'];
-  const power = Math.min(units.length - 1, Math.max(0, Math.floor(Math.log2(Math.max(1, bytes)) / 10)));
-  const value = bytes / 1024 ** power;
-  return `${power === 0 || value >= 100 ? Math.round(value) : value.toFixed(1)} ${units[power]}`;
 }
 
 function replicatedCondition({

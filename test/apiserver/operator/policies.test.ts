@@ -39,5 +39,5 @@ it('a fleet runs under PodSecurity restricted and a quota, and validators that b
   await stage.apply(node('rude', { resources, podTemplate: { spec: { hostNetwork: true } } }));
   await untilSettled(stage, 'flock', 2);
   expect((await refused('greedy')).message).toContain('Set spec.resources.limits.cpu');
-  expect((await refused('rude')).message).toMatch(/violates PodSecurity "restricted/);
+  expect((await refused('rude')).message).toMatch(/violates PodSecurity "restricted.* Correct spec.podTemplate/);
 });

@@ -52,7 +52,17 @@ describe('an error of the API server', () => {
       'failed quota: q: must specify limits.cpu,memory',
       'Set spec.resources.limits.cpu and spec.resources.requests.memory',
     ],
-    ['exceeded quota: q, requested: pods=1', 'Raise the quota, or lower spec.resources.'],
+    ['failed quota: q: must specify limits.cpu for: vllm', 'Set spec.vllm.resources.limits.cpu, since'],
+    ['exceeded quota: q, requested: cpu=1,pods=1, used: cpu=1,pods=1', 'Raise the quota q, or delete other objects'],
+    [
+      'exceeded quota: q, requested: cpu=1,limits.memory=1Gi, used: cpu=1',
+      'lower spec.resources.requests.cpu and spec.resources.limits.memory.',
+    ],
+    ['exceeded quota: q, requested: requests.nvidia.com/gpu=1, used:', 'lower spec.resources.gpu.'],
+    [
+      'exceeded quota: q, requested: ssd.storageclass.storage.k8s.io/requests.storage=1Gi, used:',
+      'lower spec.storage.size.',
+    ],
   ])('about a quota names the fields: %s', (said, expected) => {
     const refusal = refusalOf(new Forbidden({ attempt: 'create Pod garden/solo', code: 403 }, said));
     expect(refusal?.message).toContain(expected);

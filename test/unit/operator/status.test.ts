@@ -524,8 +524,13 @@ describe('the status of a ModelShard', () => {
   const assignment: ShardAssignment = { wanted: names, shortage: undefined, isPlaced: true };
   const world = (change: Partial<ShardWorld>): ShardWorld => ({
     shard: {
-      metadata: { name: 'digits-0', namespace: 'garden', generation: 1 },
-      spec: { modelRef: { name: 'digits' }, index: 0, of: 2, replicas: 3 },
+      metadata: {
+        name: 'digits-0',
+        namespace: 'garden',
+        generation: 1,
+        ownerReferences: [{ kind: 'Model', controller: true }],
+      },
+      spec: { modelRef: { name: 'digits' }, index: 0, of: 2, replicas: 3, placement: {} },
     } as never,
     now: NOW,
     model: model(),

@@ -9,10 +9,17 @@ const SKIP_LISTS: Annotations = {
   'azure.workload.identity/skip-containers': ';',
 };
 
-/** Whoever changes the signer's container may have given it a PKCS #11 module that reaches a cloud's key service. */
+/** Whoever changes more than the resources of the signer's container may have given it a PKCS #11 module that reaches a cloud's key service. */
 function hasOwnSigner({ podTemplate }: ValidatorNodeSpec): boolean {
   const { containers, initContainers } = podTemplate?.spec ?? {};
-  return [containers, initContainers].flat().some((one) => isRecord(one) && one.name === 'signer');
+  return [containers, initContainers]
+    .flat()
+    .some(
+      (one) =>
+        isRecord(one) &&
+        one.name === 'signer' &&
+        Object.keys(one).some((field) => field !== 'name' && field !== 'resources'),
+    );
 }
 
 /** Keeps the cloud identity of a pod from the sidecars that the operator adds. Only the validator reads buckets. */

@@ -68,14 +68,10 @@ describe('the doctor', () => {
     ['another release', { release: '0.2.0' }, 'operator warning: The operator is release 0.1.0, this program 0.2.0.'],
     [
       'a missing right',
-      { permissions: [{ verb: 'get', resource: 'pods/log', use: 'logs', isAllowed: false }] },
-      'rights warning: In namespace default you may not: get pods/log (for logs).',
+      { denied: ['get pods/log'] },
+      'rights warning: In namespace default you may not: get pods/log (for logs, train).',
     ],
-    [
-      'the missing right that all commands need',
-      { permissions: [{ verb: 'list', resource: 'validatornodes', use: 'every command', isAllowed: false }] },
-      'rights error: ',
-    ],
+    ['the missing right that all commands need', { denied: ['list validatornodes.murmuration.dev'] }, 'rights error: '],
     [
       'no default class',
       { storageClasses: { value: [storageClass('a', false, true)] } },

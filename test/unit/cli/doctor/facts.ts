@@ -57,7 +57,8 @@ export const healthy = (): Facts => ({
     value: [pod('operator-x', 'murmuration-system', true, { 'app.kubernetes.io/component': 'operator' })],
   },
   leases: { value: [lease('murmuration-operator', 'operator-x_1f', -4000)] },
-  permissions: [{ verb: 'list', resource: 'validatornodes.murmuration.dev', use: 'every command', isAllowed: true }],
+  user: 'dana@example.org',
+  denied: [],
   listed: { value: { fleets: [fleet(1, 1)], nodes: [readyNode('lone')], models: [], shards: [] } },
   networks: { value: [] },
   storageClasses: { value: [storageClass('standard', true, true)] },
@@ -66,6 +67,7 @@ export const healthy = (): Facts => ({
   devices: undefined,
   dnsPods: { value: [pod('coredns-1', 'kube-system', true)] },
   ownNamespace: { value: { apiVersion: 'v1', kind: 'Namespace', ...meta('default') } },
+  limitRanges: { value: { names: [], refused: [] } },
   quotas: { value: [] },
   policies: { value: [] },
   admission: {

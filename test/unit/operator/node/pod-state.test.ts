@@ -100,3 +100,15 @@ it('a pod whose gate has just been removed is starting, and needs no other node'
   const status = { conditions: [{ type: 'PodScheduled', status: 'False', reason: 'SchedulingGated' }] };
   expect(podCondition(trimPod({ ...unscheduled(''), status } as Existing<Pod>), undefined).reason).toBe('Pending');
 });
+
+it.each([
+  ["1 node(s) were unschedulable, 2 node(s) didn't match PersistentVolume's node affinity", 'kubectl uncordon m'],
+  ['1 node(s) were unschedulable, 2 node(s) had volume node affinity conflict', 'Uncordon that node'],
+  ['1 Insufficient memory, 2 node(s) had no available volume zone', 'make room on it'],
+  ['3 node(s) were unschedulable', 'Every node is cordoned'],
+  ['1 node(s) were unschedulable, 2 Insufficient nvidia.com/gpu', 'kubectl uncordon m. Otherwise: Add one'],
+])('does not advise a new node after "%s"', (reasons, advice) => {
+  const { message } = podCondition(unscheduled(`0/3 nodes are available: ${reasons}.`), undefined, 'm');
+  expect(message).toContain(advice);
+  expect(message).not.toContain('Add a node');
+});
