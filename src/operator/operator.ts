@@ -2,7 +2,7 @@ import { errorMessage, systemClock } from '../lib/base/index.ts';
 import type { Caches, Health, Manager } from '../lib/kube/index.ts';
 import type { Dependencies } from './context/dependencies.ts';
 import { serveHttp } from './http.ts';
-import { ValidatorNode } from './kinds.ts';
+import { Model, ValidatorNode } from './kinds.ts';
 import { assemble } from './start/assembly.ts';
 import { keepAuthority } from './start/authority.ts';
 import type { OperatorOptions } from './start/options.ts';
@@ -93,10 +93,12 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
   };
 }
 
-/** Updates the metrics that come from reports. Only the leader receives these. */
+/** Updates the metrics that change without a reconcile. Only the leader exports them. */
 function updateMetrics(manager: Manager, { reports, metrics, now }: Dependencies): void {
   if (!manager.leading) return;
-  for (const node of manager.caches.of(ValidatorNode).list()) {
+  const nodes = manager.caches.of(ValidatorNode);
+  metrics.observeStates(manager.caches.of(Model).list(), (namespace) => nodes.list(namespace), now());
+  for (const node of nodes.list()) {
     const { namespace = '', name } = node.metadata;
     const received = reports.received(`${namespace}/${node.spec.network}`, name);
     if (received !== undefined) metrics.observeReport(node, received, now());

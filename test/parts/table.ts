@@ -270,7 +270,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     tests: [
       'package/*',
       'apiserver/cli/{kubeconfig,train-role}',
-      'scenario/{kubectl,recovery,permissions}.long',
+      'scenario/{kubectl,recovery,permissions,alerts}.long',
       'unit/{cli,client,embedded,workflows}/**/*',
     ],
     sources: [

@@ -1,6 +1,7 @@
 # Alerts of Murmuration, as a rule file of Prometheus. With the Prometheus operator, set metrics.prometheusRule.enabled of the Helm chart.
 # Series of objects are aggregated by max, since another operator may have led a moment ago.
 # Alerts about models and shards are silent while their network is scaled to zero, and for five minutes more, in which the validators start.
+# murmuration_model_state has the cause that commands and the web page show. It ends with its Model, while a range outlasts that.
 groups:
   - name: murmuration-operator
     rules:
@@ -193,7 +194,7 @@ groups:
           severity: critical
         annotations:
           summary: "Too few validators report on model {{ $labels.namespace }}/{{ $labels.model }} to certify a version of it."
-          description: "Training continues, but there are no new versions."
+          description: 'Training continues, but there are no new versions.{{ with printf `murmuration_model_state{namespace="%s",model="%s"}` $labels.namespace $labels.model | query }} Its state is {{ . | first | label "phase" }}: {{ . | first | label "reason" }}.{{ end }}'
           runbook: docs/runbooks.md#murmurationquorumlost
       - alert: MurmurationNoNewVersion
         expr: >-
@@ -203,11 +204,11 @@ groups:
           severity: warning
         annotations:
           summary: "Model {{ $labels.namespace }}/{{ $labels.model }} is being trained, but no version was certified for an hour."
-          description: "Users of certified versions get an old model."
+          description: 'Users of certified versions get an old model.{{ with printf `murmuration_model_state{namespace="%s",model="%s"}` $labels.namespace $labels.model | query }} Its state is {{ . | first | label "phase" }}: {{ . | first | label "reason" }}.{{ end }}'
           runbook: docs/runbooks.md#murmurationnonewversion
       - alert: MurmurationCertificationSlow
         expr: >-
-          histogram_quantile(0.9, sum by (namespace, model, le) (rate(murmuration_certification_seconds_bucket[30m]))) > 120 unless max by (namespace, model) (murmuration_model_code_version_overdue_bool) == 0
+          histogram_quantile(0.9, sum by (namespace, model, le) (rate(murmuration_certification_seconds_bucket[30m]))) > 120 and on (namespace, model) murmuration_model_state unless max by (namespace, model) (murmuration_model_code_version_overdue_bool) == 0
         for: 15m
         labels:
           severity: warning
@@ -217,7 +218,7 @@ groups:
           runbook: docs/runbooks.md#murmurationcertificationslow
       - alert: MurmurationVersionsRejected
         expr: >-
-          sum by (namespace, model) (rate(murmuration_votes_total{verdict="reject"}[30m])) / sum by (namespace, model) (rate(murmuration_votes_total[30m])) > 0.5
+          sum by (namespace, model) (rate(murmuration_votes_total{verdict="reject"}[30m])) / sum by (namespace, model) (rate(murmuration_votes_total[30m])) > 0.5 and on (namespace, model) murmuration_model_state
         for: 15m
         labels:
           severity: warning
@@ -227,15 +228,37 @@ groups:
           runbook: docs/runbooks.md#murmurationversionsrejected
   - name: murmuration-model
     rules:
+      # The reason is no label, since a change of it would start the 15 minutes again.
+      - alert: MurmurationModelBlocked
+        expr: >-
+          max by (namespace, network, model) (murmuration_model_state{phase="Blocked"}) == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Model {{ $labels.namespace }}/{{ $labels.model }} cannot train or answer as its spec says."
+          description: 'murmur status shows the fix.{{ with printf `murmuration_model_state{namespace="%s",model="%s"}` $labels.namespace $labels.model | query }} Its state is {{ . | first | label "phase" }}: {{ . | first | label "reason" }}.{{ end }}'
+          runbook: docs/runbooks.md#murmurationmodelblocked
+      # A Model that trains again from the start may have a new version within seconds, but what it had learned is still lost.
+      - alert: MurmurationVersionLost
+        expr: >-
+          max by (namespace, network, model) (max_over_time(murmuration_model_unmet_condition{reason="VersionLost"}[15m])) == 1 and max by (namespace, network, model) (murmuration_model_state)
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A certified version of model {{ $labels.namespace }}/{{ $labels.model }} is lost."
+          description: 'Chunks of it are on no volume any more.{{ with printf `murmuration_model_state{namespace="%s",model="%s"}` $labels.namespace $labels.model | query }} Its state is {{ . | first | label "phase" }}: {{ . | first | label "reason" }}.{{ end }}'
+          runbook: docs/runbooks.md#murmurationversionlost
       - alert: MurmurationModelNotLearning
         expr: >-
-          max by (namespace, network, model) (delta(murmuration_model_updates[15m])) <= 0 unless max by (namespace, network, model) (murmuration_model_converged_bool) == 1 unless max by (namespace, network, model) (murmuration_model_early_stopped_bool) == 1 unless max by (namespace, network, model) (murmuration_model_code_training_bool) == 1 unless max by (namespace, network, model) (murmuration_model_privacy_budget_spent_bool) == 1 unless max by (namespace, network, model) (murmuration_model_unmet_condition{reason=~"JobPaused|Suspended|Asleep"}) == 1 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
+          max by (namespace, network, model) (delta(murmuration_model_updates[15m])) <= 0 and max by (namespace, network, model) (murmuration_model_state{phase=~"Training|Waiting|Blocked"}) unless max by (namespace, network, model) (murmuration_model_converged_bool) == 1 unless max by (namespace, network, model) (murmuration_model_early_stopped_bool) == 1 unless max by (namespace, network, model) (murmuration_model_code_training_bool) == 1 unless max by (namespace, network, model) (murmuration_model_privacy_budget_spent_bool) == 1 unless max by (namespace, network, model) (murmuration_model_unmet_condition{reason=~"JobPaused|Suspended|Asleep"}) == 1 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
         for: 15m
         labels:
           severity: warning
         annotations:
           summary: "Model {{ $labels.namespace }}/{{ $labels.model }} has got no training update for 15 minutes."
-          description: "No validator trains it."
+          description: 'No validator trains it.{{ with printf `murmuration_model_state{namespace="%s",model="%s"}` $labels.namespace $labels.model | query }} Its state is {{ . | first | label "phase" }}: {{ . | first | label "reason" }}.{{ end }}'
           runbook: docs/runbooks.md#murmurationmodelnotlearning
       - alert: MurmurationPrivacyBudgetSpent
         expr: >-
@@ -269,7 +292,7 @@ groups:
           runbook: docs/runbooks.md#murmurationmodelsdrift
       - alert: MurmurationShardLost
         expr: >-
-          max by (namespace, shard) (murmuration_shard_replicas{state="available"}) == 0 and max by (namespace, shard) (murmuration_shard_chunks{state="wanted"}) > 0 unless on (namespace, shard) max_over_time(murmuration_shard_scaled_to_zero_bool[5m]) == 1
+          max by (namespace, shard) (murmuration_shard_lost_bool) == 1 unless on (namespace, shard) max_over_time(murmuration_shard_scaled_to_zero_bool[5m]) == 1
         for: 1m
         labels:
           severity: critical
@@ -315,7 +338,7 @@ groups:
           severity: warning
         annotations:
           summary: "Model {{ $labels.namespace }}/{{ $labels.model }} is not served as its spec says: {{ $labels.reason }}."
-          description: "Its API key, its pinned version, its pretrained model or its Service has a problem."
+          description: 'Its API key, its pinned version, its pretrained model or its Service has a problem.{{ with printf `murmuration_model_state{namespace="%s",model="%s"}` $labels.namespace $labels.model | query }} Its state is {{ . | first | label "phase" }}: {{ . | first | label "reason" }}.{{ end }}'
           runbook: docs/runbooks.md#murmurationmodelnotserved
       - alert: MurmurationVersionHeldBack
         expr: >-

@@ -1,9 +1,10 @@
-/** Checks that validators can get and load the pretrained models of the namespace, that no code fails, and that no version is held back or lost. Pure. */
+/** Checks that no Model is blocked, that validators can get and load the pretrained models of the namespace, that no code fails, and that no version is held back or lost. Pure. */
 import {
   findCondition,
   isTrainingServed,
   MODEL_CONDITIONS,
   type Model,
+  modelStateOf,
   PRETRAINED_REASONS,
   REASONS,
   versionsOfModel,
@@ -29,10 +30,21 @@ const FIXES: Readonly<Record<(typeof PRETRAINED_REASONS)[number], string>> = {
   InsufficientMemory: 'Raise the memory request and limit of the validators, or use a smaller model.',
 };
 
-export const checkModels = ({ listed }: Pick<Facts, 'listed'>): readonly Finding[] =>
-  'unknown' in listed
-    ? []
-    : listed.value.models.flatMap((model) => [checkModel(model) ?? [], checkCode(model), checkVersions(model)].flat());
+export function checkModels({
+  listed,
+  serverNow,
+  where,
+}: Pick<Facts, 'listed' | 'serverNow' | 'where'>): readonly Finding[] {
+  if ('unknown' in listed) return [];
+  return listed.value.models.flatMap((model) => {
+    const findings = [checkModel(model) ?? [], checkCode(model), checkVersions(model)].flat();
+    const { phase, reason, message } = modelStateOf(model, listed.value.nodes, serverNow);
+    const subject = `Model ${model.metadata.name}: ${reason}:`;
+    if (phase !== 'Blocked' || findings.some((one) => one.message.startsWith(subject))) return findings;
+    const fix = `Do as the message says, and follow the Model: murmur status ${where}`;
+    return [findingsOf('models').warning(printable(`${subject} ${message}`), fix), ...findings];
+  });
+}
 
 function checkCode({ metadata: { name, namespace = 'default' }, status }: Model): readonly Finding[] {
   const fault = status?.conditions?.find(

@@ -161,7 +161,8 @@ async function reconcileModel(
   };
   const status = modelStatus(world, refused, parts);
   const afterMs = await writer.write(context, model, status, deps.now());
-  deps.metrics.observeModel(world, status);
+  // Nothing would remove the series of one that was deleted meanwhile.
+  if (context.stores.of(Model).get(context.key) !== undefined) deps.metrics.observeModel(world, status);
   const [refusal] = refused;
   if (refusal !== undefined) {
     context.events.record(model, { type: 'Warning', reason: refusal.reason, action: 'Apply', note: refusal.message });

@@ -1,12 +1,21 @@
-import { findCondition, isTrained, isTrue, METRIC_NAMES, type ModelStatus, modelUid } from '../../api/index.ts';
-import type { Model } from '../kinds.ts';
+import {
+  findCondition,
+  isTrained,
+  isTrue,
+  METRIC_NAMES,
+  MODEL_PHASES,
+  type ModelStatus,
+  modelStateOf,
+  modelUid,
+} from '../../api/index.ts';
+import type { Model, ValidatorNode } from '../kinds.ts';
 import { type Gauges, SeriesSets, type Show } from '../metrics/gauges.ts';
 import { UNMET_HELP, unmetConditions } from '../metrics/unmet-conditions.ts';
 import { isEarlyStopped, whyPaused } from '../model/improving.ts';
 import { worstMetrics } from '../model/measurements.ts';
 import { reportingVotes } from '../model/reporting-votes.ts';
 import { convergence } from '../model/status.ts';
-import { isCurrent, type ModelWorld, recentReports } from '../model/world.ts';
+import { isCurrent, isScaledToZero, type ModelWorld, recentReports } from '../model/world.ts';
 import { isFresh, modelReport } from '../reports/received-report.ts';
 
 export const OF_MODEL = ['namespace', 'network', 'model'] as const;
@@ -103,8 +112,14 @@ export function modelMetrics(gauges: Gauges) {
   });
   const quorum = ofAll(
     'murmuration_model_quorum_bool',
-    '1 if enough validators are reporting on the model to certify a version of it, else 0.',
+    '1 if enough validators are reporting on the model to certify a version of it, else 0. Absent while its validators sleep or are stopped.',
   );
+
+  const state = gauges.add({
+    name: 'murmuration_model_state',
+    help: `Always 1, for each Model. Its phase (${MODEL_PHASES.join(', ')}) and the reason are those that commands and the web page show.`,
+    labels: [...OF_MODEL, 'phase', 'reason'],
+  });
 
   const ofFeatures: ModelSeries[] = [];
   const series = new SeriesSets();
@@ -128,13 +143,14 @@ export function modelMetrics(gauges: Gauges) {
       show(accuracy, labels, all.accuracy);
       show(loss, labels, all.loss);
       show(divergence, labels, all.divergence);
-      show(updates, labels, all.updates);
+      const isResting = isScaledToZero(world);
+      show(updates, labels, isResting ? status.updates : all.updates);
       for (const { node, report } of reports)
         show(validatorAccuracy, { ...labels, validator: node }, report.accuracy ?? undefined);
       const votes = reportingVotes(world, recentReports(world));
       const hasQuorum = votes.voters >= votes.neededVoters && votes.reporting > 0 && votes.isEnough;
-      // Shortly after the operator has started, missing reports do not mean anything.
-      const isKnown = world.listening || hasQuorum;
+      // Shortly after the operator has started, and while validators rest, missing reports do not mean anything.
+      const isKnown = !isResting && (world.listening || hasQuorum);
       show(quorum, labels, isKnown ? Number(hasQuorum) : undefined);
       show(stake, { ...labels, state: 'total' }, votes.total);
       show(stake, { ...labels, state: 'reporting' }, isKnown ? votes.reporting : undefined);
@@ -164,6 +180,19 @@ export function modelMetrics(gauges: Gauges) {
       show(versionUpdates, labels, version?.age);
       show(versionTime, labels, version === undefined ? undefined : Date.parse(version.certifiedAt) / 1000);
       for (const showMore of ofFeatures) showMore(show, labels, { ...model, status });
+    },
+    /** Called before the metrics are returned, since a state also changes with time and with validators. @param now unix ms */
+    observeStates(
+      models: readonly Model[],
+      nodesOf: (namespace: string) => readonly ValidatorNode[],
+      now: number,
+    ): void {
+      state.reset();
+      for (const model of models) {
+        const { namespace = '', name } = model.metadata;
+        const { phase, reason } = modelStateOf(model, nodesOf(namespace), now);
+        state.set({ namespace, network: model.spec.network, model: name, phase, reason }, 1);
+      }
     },
     /** Removes the series of a deleted model. */
     forgetModel({ metadata, spec }: Model): void {

@@ -1,14 +1,27 @@
 import { Counter, Histogram, type Registry } from 'prom-client';
-import type { ModelShardStatus } from '../../api/index.ts';
+import { findCondition, type ModelShardStatus, REASONS } from '../../api/index.ts';
 import type { ModelShard } from '../kinds.ts';
 import { type Gauges, set } from '../metrics/gauges.ts';
 import { progressOf } from '../shard/holders.ts';
+import { isOfModel } from './shortage.ts';
 
 /** States of the replicas and chunks of a shard, as label values. */
 const REPLICAS = ['wanted', 'available'] as const;
 const CHUNKS = ['wanted', 'missing'] as const;
 /** Buckets from one second, for a shard of a few chunks, to an hour, for many GiB on a slow connection. */
 const REPAIR_SECONDS = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1800, 3600];
+
+/**
+ * Whether a version cannot be read for want of this shard. One that a user has written only adds copies to those of the Model, unless it
+ * keeps a version of its own. The loss of the Model's version is told by the Model.
+ */
+function isLost(shard: ModelShard, status: ModelShardStatus): boolean {
+  const reason = findCondition({ status }, 'Available')?.reason;
+  const isUnavailable = reason === REASONS.UnderReplicated && (status.chunks ?? 0) > 0;
+  if (shard.spec.versionCid === undefined) return isUnavailable && isOfModel(shard);
+  const wasHeld = status.replicatedCid === status.versionCid || (status.holders ?? []).length > 0;
+  return reason === REASONS.VersionLost || (isUnavailable && wasHeld);
+}
 
 /** Metrics of the copies of models. */
 export function shardMetrics(gauges: Gauges, registry: Registry) {
@@ -23,6 +36,11 @@ export function shardMetrics(gauges: Gauges, registry: Registry) {
     formerly: 'murmuration_shard_chunks_count',
     help: 'Chunks in all replicas of a shard by state: wanted or missing.',
     labels: ['namespace', 'shard', 'state'],
+  });
+  const lost = gauges.add({
+    name: 'murmuration_shard_lost_bool',
+    help: "1 if no running validator has all chunks of a Model's own shard, or of one that has kept a pinned version, else 0.",
+    labels: ['namespace', 'shard'],
   });
   const stages = gauges.facts(
     {
@@ -47,10 +65,12 @@ export function shardMetrics(gauges: Gauges, registry: Registry) {
   });
   return {
     /** Called after each reconcile of a ModelShard. */
-    observeShard({ metadata, spec }: ModelShard, status: ModelShardStatus): void {
+    observeShard(shard: ModelShard, status: ModelShardStatus): void {
+      const { metadata, spec } = shard;
       const labels = { namespace: metadata.namespace ?? '', shard: metadata.name };
       replicas.set({ ...labels, state: 'wanted' }, spec.replicas);
       set(replicas, { ...labels, state: 'available' }, status.availableReplicas);
+      lost.set(labels, Number(isLost(shard, status)));
       const layers = spec.layers === undefined ? '' : `${spec.layers.from}-${spec.layers.to - 1}`;
       stages.set(
         labels,
@@ -76,6 +96,7 @@ export function shardMetrics(gauges: Gauges, registry: Registry) {
     forgetShard({ metadata }: ModelShard): void {
       const labels = { namespace: metadata.namespace ?? '', shard: metadata.name };
       stages.set(labels, []);
+      lost.remove(labels);
       for (const state of REPLICAS) replicas.remove({ ...labels, state });
       for (const state of CHUNKS) shardChunks.remove({ ...labels, state });
     },

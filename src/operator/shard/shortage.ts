@@ -5,7 +5,7 @@ import type { Model, ModelShard } from '../kinds.ts';
 import type { ShardAssignment, Shortage } from './plan.ts';
 
 /** The spec of the Model has no effect on a shard that a user has written. */
-const isOfModel = (shard: ModelShard): boolean => controllerOf(shard)?.kind === 'Model';
+export const isOfModel = (shard: ModelShard): boolean => controllerOf(shard)?.kind === 'Model';
 
 const replicasField = (shard: ModelShard): string =>
   isOfModel(shard) ? 'shards.replicas of the Model' : `spec.replicas of ModelShard ${shard.metadata.name}`;

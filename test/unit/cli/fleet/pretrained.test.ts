@@ -90,7 +90,7 @@ describe('the status of pretrained models', () => {
       model(),
     );
     expect(textOf(denied)).toContain('✖ Model minilm: HubAccessDenied');
-    expect(checkModels({ listed: { value: denied } })).toMatchObject([
+    expect(checkModels({ serverNow: 0, where: '', listed: { value: denied } })).toMatchObject([
       { level: 'error', fix: expect.stringContaining('tokenSecretRef') },
       { level: 'ok' },
     ]);

@@ -10,7 +10,7 @@ import { badExportStatus, condition, lostStatus, model, now } from '../fleet/obj
 const listedWith = (status: object): Listed => ({ fleets: [], nodes: [], models: [model(status)], shards: [] });
 const stateOf = (status: object) => fleetState(listedWith(status), now);
 const linesOf = (status: object) => fleetText(stateOf(status), 200).filter((line) => !line.startsWith('VALIDATOR'));
-const findingsOf = (status: object) => checkModels({ listed: { value: listedWith(status) } });
+const findingsOf = (status: object) => checkModels({ serverNow: 0, where: '', listed: { value: listedWith(status) } });
 
 describe('a held-back version', () => {
   const status = badExportStatus('heldBack');

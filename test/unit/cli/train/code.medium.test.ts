@@ -414,6 +414,8 @@ describe('a Model with code', () => {
 
   it('shows failing code although it has a version to pull', () => {
     expect(fleetState(listed(failing), now).problems).toMatchObject([{ reason: 'CodeFailed' }]);
-    expect(JSON.stringify(checkModels({ listed: { value: listed(failing) } }))).toContain('murmur logs spirals');
+    expect(JSON.stringify(checkModels({ serverNow: 0, where: '', listed: { value: listed(failing) } }))).toContain(
+      'murmur logs spirals',
+    );
   });
 });

@@ -41,6 +41,9 @@ const work = (name: string, claimed: number, failed: number, credited: number): 
     ]),
   );
 
+export const stateOf = (phase: string, reason: string): string =>
+  series('murmuration_model_state', { ...model, phase, reason });
+
 const lease = 'leader_election_master_status{name="murmuration-operator"}';
 const process = { job: 'metrics', instance: 'a' };
 const ofOperator = (labels: AlertCase['labels'], name: string, fires: string, silent: string, more = {}): AlertCase => {
@@ -172,16 +175,20 @@ export const cases: Readonly<Record<string, AlertCase>> = {
     '0+1x120',
     { verdict: 'accept' },
   ),
+  MurmurationModelBlocked: {
+    labels: model,
+    fires: { [stateOf('Blocked', 'Unschedulable')]: '1x94 stale', [stateOf('Blocked', 'NoGpuFree')]: '_x95 1x25' },
+    silent: { [stateOf('Asleep', 'Asleep')]: '1x120' },
+  },
+  MurmurationVersionLost: one(model, 'murmuration_model_unmet_condition', '_x95 1 stale', '1x60 stale', {
+    condition: 'Replicated',
+    reason: 'VersionLost',
+  }),
   MurmurationModelNotLearning: one(model, 'murmuration_model_updates', '500x120', '0+10x120'),
   MurmurationPrivacyBudgetSpent: one(model, 'murmuration_model_privacy_budget_spent_bool', '1x120', '0x120'),
   MurmurationAccuracyFell: one(model, 'murmuration_model_accuracy_ratio', '0.95x10 0.8x110', '0.95x10 0.93x110'),
   MurmurationModelsDrift: one(model, 'murmuration_model_divergence_ratio', '0.9x120', '0.02x120'),
-  MurmurationShardLost: compared(
-    one(shard, 'murmuration_shard_replicas', '0x120', '1x120', { state: 'available' }),
-    'murmuration_shard_chunks',
-    '6x120',
-    { state: 'wanted' },
-  ),
+  MurmurationShardLost: one(shard, 'murmuration_shard_lost_bool', '1x120', '0x120'),
   MurmurationShardUnderReplicated: compared(
     one(shard, 'murmuration_shard_replicas', '2x120', '3x120', { state: 'available' }),
     'murmuration_shard_replicas',

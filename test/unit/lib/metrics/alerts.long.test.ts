@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { type AlertCase, cases } from './alert-cases.ts';
+import { type AlertCase, cases, stateOf } from './alert-cases.ts';
 import { findPrometheus, promtool } from './prometheus-programs.ts';
 import { alerts } from './queries.ts';
 
@@ -38,11 +38,18 @@ const SILENT_WITH_SLOW_CODE = new Set(
   ['ModelNotLearning', 'NoNewVersion', 'CertificationSlow'].map((name) => `Murmuration${name}`),
 );
 
+/** The model of the cases exists, or was deleted two minutes ago. */
+const EXISTS = { [stateOf('Training', 'Reconciled')]: '1x120' };
+const DELETED = { [stateOf('Training', 'Reconciled')]: '1x97 stale' };
+const SILENT_ONCE_DELETED = new Set(
+  ['ModelNotLearning', 'VersionLost', 'CertificationSlow', 'VersionsRejected'].map((name) => `Murmuration${name}`),
+);
+
 /** A test of one alert, in the format of `promtool test rules`. */
 function ruleTest(name: string, series: AlertCase['fires'], expected: readonly object[]): object {
   return {
     interval: '1m',
-    input_series: Object.entries(series).map(([one, values]) => ({ series: one, values })),
+    input_series: Object.entries({ ...EXISTS, ...series }).map(([one, values]) => ({ series: one, values })),
     alert_rule_test: [{ eval_time: AT, alertname: name, exp_alerts: expected }],
   };
 }
@@ -64,6 +71,7 @@ describe.runIf('folder' in programs)('the alerts', () => {
       const tests = [
         ruleTest(alert, fires, [{ exp_labels: { ...labels, severity: given.severity } }]),
         ruleTest(alert, silent, []),
+        ...(SILENT_ONCE_DELETED.has(alert) ? [ruleTest(alert, { ...fires, ...DELETED }, [])] : []),
         ...(SILENT_AT_ZERO.has(alert) ? [ruleTest(alert, { ...fires, ...AT_ZERO }, [])] : []),
         ...(SILENT_WITH_SLOW_CODE.has(alert) ? [ruleTest(alert, { ...fires, ...SLOW_CODE }, [])] : []),
       ];
