@@ -146,5 +146,4 @@ test('every command of the table has run, and the role for training has no permi
   expect([...used.keys()].sort()).toEqual(Object.keys(COMMANDS).sort());
   const all = Object.keys(TRAINING_COMMANDS).flatMap((command) => used.get(command));
   expect(permissionsOf(TRAINING_COMMANDS).filter((permission) => !all.includes(permission))).toEqual([]);
-  console.log([...used].map(([c, u]) => `${c}: ${COMMANDS[c].filter((p) => !u.includes(p))}`).join('\n'));
 });
