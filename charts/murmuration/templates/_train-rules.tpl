@@ -2,7 +2,7 @@
 # Generated from src/cli/doctor/permissions.ts by `npm run chart`.
 - {apiGroups: ["murmuration.dev"], resources: [validatorfleets], verbs: [list, watch]}
 - {apiGroups: ["murmuration.dev"], resources: [validatornodes], verbs: [list, watch]}
-- {apiGroups: ["murmuration.dev"], resources: [models], verbs: [list, get, patch, watch, create, delete]}
+- {apiGroups: ["murmuration.dev"], resources: [models], verbs: [list, get, watch, patch, create, delete]}
 - {apiGroups: ["murmuration.dev"], resources: [modelshards], verbs: [list, watch]}
 - {apiGroups: ["murmuration.dev"], resources: [networks], verbs: [list, watch]}
 - {apiGroups: [""], resources: [pods/proxy], verbs: [get, create]}

@@ -40,8 +40,8 @@ rules:
     verbs:
       - list
       - get
-      - patch
       - watch
+      - patch
       - create
       - delete
   - apiGroups:

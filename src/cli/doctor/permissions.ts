@@ -30,7 +30,15 @@ const LOGS = ['list pods', 'get pods/log'] as const;
 export const TRAINING_COMMANDS = {
   status: STATUS,
   top: STATUS,
-  ui: [...STATUS, ...INFER, ...ours('watch', ...FLEET_KINDS, 'networks'), 'list events', 'watch events'],
+  ui: [
+    ...STATUS,
+    ...ASK,
+    'create pods/proxy',
+    ...ours('get', 'models'),
+    ...ours('watch', ...FLEET_KINDS, 'networks'),
+    'list events',
+    'watch events',
+  ],
   logs: [...ours('list', 'validatornodes', 'models'), ...LOGS],
   peers: [...ours('list', 'validatornodes'), ...ASK],
   // It deletes a new Model that cannot be trained, and shows the traceback of code that fails.
