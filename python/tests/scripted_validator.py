@@ -15,6 +15,7 @@ from murmuration.tensors import Weights, decode, encode
 
 PACKAGE_FOLDER = Path(__file__).parent.parent
 SAMPLES = PACKAGE_FOLDER.parent / "samples" / "code"
+RECORDED = PACKAGE_FOLDER.parent / "test" / "unit" / "releases" / "recorded"
 TOKEN = "token-of-the-test"
 PATIENCE_SECONDS = 120
 START = {"seed": 7, "index": 0, "of": 1, "localSteps": 2, "config": {}, "maxWeights": 10_000_000}

@@ -163,6 +163,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
     about: 'upgrades from all earlier releases, rollbacks, and mixed fleets',
     tests: ['unit/releases/*', 'scenario/{upgrade-*,moving}.long', 'unit/validator/settlement/upgrade.long'],
     sources: [
+      'python',
+      'src/validator/code',
       'src/api',
       'src/lib/codec',
       'src/lib/disk',

@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { releaseVersion } from '../../src/client/folders.ts';
 import { Pod } from '../../src/lib/kube/index.ts';
 import { Model, ValidatorNode } from '../../src/operator/kinds.ts';
-import { hasHistory, PREVIOUS, type Release, unpack } from '../unit/releases/sources.ts';
+import { hasHistory, type Release, releasesSince, unpack } from '../unit/releases/sources.ts';
 import { condition, eventually, Home } from './cluster.ts';
 
 const FLEET = `
@@ -109,12 +109,15 @@ describe('a running fleet', () => {
     for (const pod of PODS) for (const name of ['shared', 'own']) await trains(pod, name);
   });
 
-  test.runIf(hasHistory())(`has both after a rollback to ${PREVIOUS}, and after the next upgrade`, async () => {
-    await rollBackTo(PREVIOUS);
-    for (const pod of PODS) for (const name of ['shared', 'own']) await trains(pod, name);
-    await runRelease(home, releaseVersion());
-    for (const pod of PODS) for (const name of ['shared', 'own']) await trains(pod, name);
-  });
+  test.runIf(hasHistory()).each(releasesSince('0.4.0'))(
+    'has both after a rollback to %s, and after the next upgrade',
+    async (release) => {
+      await rollBackTo(release);
+      for (const pod of PODS) for (const name of ['shared', 'own']) await trains(pod, name);
+      await runRelease(home, releaseVersion());
+      for (const pod of PODS) for (const name of ['shared', 'own']) await trains(pod, name);
+    },
+  );
 
   test.runIf(hasHistory())('goes on with the ConfigMap after a rollback to 0.3.0', async () => {
     await home.client.delete(Model, { namespace: 'default', name: 'own' });

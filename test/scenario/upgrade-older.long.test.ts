@@ -1,4 +1,4 @@
-/** A cluster that release 0.3.0 has created, with its CRDs, operator, objects and volumes. */
+/** Clusters that releases before the last one have created, with their CRDs, operator, objects and volumes. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -7,6 +7,12 @@ import { hasHistory, unpack } from '../unit/releases/sources.ts';
 import { eventually, Home } from './cluster.ts';
 import { checkStatus } from './life/checks.ts';
 import { Life } from './life/life.ts';
+import { upgradeAndRollBack } from './upgrade.ts';
+
+test.runIf(hasHistory())(
+  'a cluster of 0.4.0 keeps its keys, weights, upload, adapter, server and worker in an upgrade and a rollback',
+  () => upgradeAndRollBack('0.4.0'),
+);
 
 test.runIf(hasHistory())(
   'a cluster of 0.3.0 keeps its keys, weights and settings in an upgrade and a rollback',

@@ -1,10 +1,11 @@
+import runpy
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import numpy as np
 import pytest
-from scripted_validator import write_pulled
+from scripted_validator import RECORDED, write_pulled
 
 import murmuration
 
@@ -46,6 +47,16 @@ def test_a_file_loads_whatever_is_frozen_now_and_also_in_bfloat16(tmp_path: Path
     for model in (build(), build().requires_grad_(False), build().requires_grad_(True), build().bfloat16()):
         murmuration.load(model, tmp_path)
         assert is_loaded(model)
+
+
+@pytest.mark.parametrize("run", sorted(RECORDED.glob("*/runs")), ids=lambda path: path.parent.name)
+def test_a_file_of_an_earlier_release_loads_onto_its_base_and_no_other(run: Path) -> None:
+    model = runpy.run_path(str(run / "code" / "train.py"))["model"]
+    murmuration.load(model, run / "pulled-code")
+    assert model(torch.ones(1)).item() == pytest.approx(1, abs=0.01)
+    model[0].weight += 1
+    with pytest.raises(murmuration.CodeError, match="other frozen weights"):
+        murmuration.load(model, run / "pulled-code")
 
 
 def test_another_base_is_refused_unless_that_is_wanted(tmp_path: Path) -> None:

@@ -1,10 +1,13 @@
 import { test } from 'vitest';
 import { answerAfterOneDownload } from './kept-base.ts';
-import { hasHistory, PREVIOUS } from './sources.ts';
+import { hasHistory, releasesSince } from './sources.ts';
 
 test
   .runIf(hasHistory())
-  .each([{ releases: ['this', PREVIOUS, 'this'] }, { releases: [PREVIOUS, 'this', PREVIOUS] }] as const)(
-  'llama answers with the releases $releases after one download',
-  ({ releases }) => answerAfterOneDownload('llama', releases),
+  .each(
+    releasesSince('0.4.0').flatMap(
+      (old) => [{ releases: ['this', old, 'this'] }, { releases: [old, 'this', old] }] as const,
+    ),
+  )('llama answers with the releases $releases after one download', ({ releases }) =>
+  answerAfterOneDownload('llama', releases),
 );

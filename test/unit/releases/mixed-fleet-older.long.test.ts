@@ -5,7 +5,7 @@ import { digits, eventually, Flock } from '../validator/flock.ts';
 import { certifyThroughUpgrades } from './rolling-upgrade.ts';
 import { hasHistory, validatorOf } from './sources.ts';
 
-test.runIf(hasHistory()).each(['0.2.0', '0.3.0'] as const)(
+test.runIf(hasHistory()).each(['0.2.0', '0.3.0', '0.4.0'] as const)(
   'a fleet certifies throughout an upgrade from %s and a rollback',
   (from) => certifyThroughUpgrades(from),
   1_200_000,

@@ -1,6 +1,6 @@
 /**
  * A host in a cluster admits only workers of its own release, as test/scenario/upgrade.long.test.ts shows. The hosts here are given no
- * release and so admit all. That shows whether the messages and the results of tasks are still those of the last release.
+ * release and so admit all. That shows whether the messages and the results of tasks are still those of earlier releases.
  */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -11,12 +11,14 @@ import { folder } from '../validator/fixtures.ts';
 import { digits, eventually, Flock } from '../validator/flock.ts';
 import { invitationOf, scratch } from '../worker/fixtures.ts';
 import { startLender } from '../worker/lender.ts';
-import { hasHistory, PREVIOUS, unpack, validatorOf } from './sources.ts';
+import { hasHistory, releasesSince, unpack, validatorOf } from './sources.ts';
 
-test.runIf(hasHistory()).each([
-  { host: PREVIOUS, worker: 'this checkout' },
-  { host: 'this checkout', worker: PREVIOUS },
-])('a host of $host replays and merges the tasks of a worker of $worker', async ({ host, worker }) => {
+test.runIf(hasHistory()).each(
+  releasesSince('0.4.0').flatMap((release) => [
+    { release, host: release, worker: 'this checkout' },
+    { release, host: 'this checkout', worker: release },
+  ]),
+)('a host of $host replays and merges the tasks of a worker of $worker', async ({ release, host, worker }) => {
   await using flock = await Flock.make();
   const bird = await flock.hatch('flock-0');
   const { member } = bird;
@@ -26,12 +28,12 @@ test.runIf(hasHistory()).each([
   ];
   const model = digits({ learning: { workers: { admit: 'Invited' } }, serving: { version: 'best' } });
   await flock.charter([member], [{ ...model, workers }]);
-  await flock.start(bird, {}, host === PREVIOUS ? await validatorOf(PREVIOUS, await folder()) : undefined);
+  await flock.start(bird, {}, host === release ? await validatorOf(release, await folder()) : undefined);
 
   const cache = await scratch();
   const file = join(cache, 'laptop.json');
   await writeFile(file, workerInvitationText(invitation));
-  const program = worker === PREVIOUS && { main: join(await unpack(PREVIOUS, await folder()), 'cli/main.ts') };
+  const program = worker === release && { main: join(await unpack(release, await folder()), 'cli/main.ts') };
   const env = { ...process.env, MURMURATION_CACHE: cache };
   const lender = startLender([file, '--cpus', '1', '-o', 'json'], { env, ...program });
   await lender.says('Contributed', 90);

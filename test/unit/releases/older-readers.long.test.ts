@@ -20,6 +20,7 @@ test.runIf(hasHistory()).each([
   ['0.2.0', 'overlay/charter/charter-shapes.ts', 'modelsShape'],
   ['0.3.0', 'membership/charter-schemas.ts', 'modelsSchema'],
   ['0.4.0', 'membership/charter-schemas.ts', 'modelsSchema'],
+  ['0.5.0', 'network/membership/charter-schemas.ts', 'modelsSchema'],
 ] as const)(
   'release %s reads from a charter the specs that the table of fields says',
   async (release, file, schema) => {

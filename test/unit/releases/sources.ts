@@ -14,7 +14,11 @@ export const COMMITS = {
 } as const;
 export type Release = keyof typeof COMMITS;
 /** The last release. A test about the behaviour of one particular release names that release instead. */
-export const PREVIOUS: Release = '0.4.0';
+export const PREVIOUS: Release = '0.5.0';
+
+const RELEASES = Object.keys(COMMITS) as Release[];
+/** A release and all later ones. */
+export const releasesSince = (first: Release): readonly Release[] => RELEASES.slice(RELEASES.indexOf(first));
 
 const ROOT = join(import.meta.dirname, '../../..');
 
@@ -25,7 +29,7 @@ export const hasHistory = (): boolean =>
 /** Unpacks a release, which then runs with the packages of this checkout. Returns its folder `src`. */
 export async function unpack(release: Release, into: string): Promise<string> {
   const parts = ['src', 'data', 'crds', 'charts', 'manifests', 'package.json'];
-  if (release >= '0.5.0') parts.push('python');
+  if (releasesSince('0.5.0').includes(release)) parts.push('python');
   const archive = execFileSync('git', ['archive', COMMITS[release], ...parts], { cwd: ROOT, maxBuffer: 2 ** 28 });
   await mkdir(into, { recursive: true });
   execFileSync('tar', ['-x', '-C', into], { input: archive });

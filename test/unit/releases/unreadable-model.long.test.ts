@@ -44,7 +44,9 @@ test('a validator stops training a Model that it cannot read, and keeps its vers
   releaseVote();
   status = await certifiesOnly(other.name, status.models[0].certified.age + 50);
   // It restarts with each earlier release, and with this checkout after each of them.
-  const restarts = hasHistory() ? ([PREVIOUS, undefined, '0.3.0', undefined] as const) : [undefined];
+  const restarts = hasHistory()
+    ? ([PREVIOUS, undefined, '0.4.0', undefined, '0.3.0', undefined] as const)
+    : [undefined];
   for (const release of restarts) {
     const program = release && (await validatorOf(release, await folder()));
     await flock.stop(bird.name);

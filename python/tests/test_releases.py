@@ -1,0 +1,31 @@
+"""What scripts could use in earlier releases. test/unit/releases/record-runs.ts has recorded it."""
+
+import json
+from pathlib import Path
+
+import numpy as np
+import pytest
+from public_api import public_api
+from scripted_validator import RECORDED
+
+import murmuration
+
+pytestmark = pytest.mark.parametrize("run", sorted(RECORDED.glob("*/runs")), ids=lambda path: path.parent.name)
+
+
+def test_all_names_and_parameters_remain_and_new_parameters_are_optional(run: Path) -> None:
+    api = public_api()
+    for name, old in json.loads((run / "python-api.json").read_text()).items():
+        assert api[name][: len(old)] == old, name
+        assert all("=" in added for added in api[name][len(old) :]), name
+
+
+def test_pulled_weights_of_code_are_read(run: Path) -> None:
+    weights = murmuration.load_weights(run / "pulled-code")
+    assert {name: tensor.tolist() for name, tensor in weights.items()} == {"1.weight": [[pytest.approx(0.5, abs=0.01)]]}
+
+
+def test_a_pulled_model_of_a_table_gives_the_same_answers(run: Path) -> None:
+    with pytest.warns(UserWarning, match="missing value in 2 of 10 rows"):
+        answers = murmuration.TableModel(run / "pulled-table").predict_proba(run / "rows.csv")
+    np.testing.assert_allclose(answers, json.loads((run / "answers.json").read_text()), atol=1e-6)

@@ -1,0 +1,34 @@
+/** This checkout reads what record-runs.ts has recorded with earlier releases. python/tests/test_releases.py does so for the package. */
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { ModelSpec } from '../../../src/api/index.ts';
+import type { CodeDescription } from '../../../src/client/pull/describe-version.ts';
+import { formatFiles } from '../../../src/client/pull/formats.ts';
+import { readNotes } from '../../../src/client/results/check-files.ts';
+import { decodeManifest } from '../../../src/network/chunks/index.ts';
+import { converse, MODELS, readRecords, runsOf } from './observe-runs.ts';
+import { releasesSince } from './sources.ts';
+
+describe.each(releasesSince('0.5.0'))('as in release %s', (release) => {
+  const recorded = async (name: string) => JSON.parse(await readFile(join(runsOf(release), name), 'utf8'));
+
+  test.each(MODELS)('the history and the run record of the Model %s have all fields', async (model) => {
+    expect(await readRecords(release, model)).toMatchObject(await recorded(`records-${model}.json`));
+  });
+
+  test('a training pod gets the same seed and tasks, and its results mean the same', async () => {
+    expect(await converse()).toMatchObject(await recorded('code-protocol.json'));
+  });
+
+  test('a version of code gives the same safetensors, with the digest of its frozen tensors', async () => {
+    const folder = join(runsOf(release), 'pulled-code');
+    const { manifestBlock, version } = await readNotes(folder, folder);
+    const manifest = decodeManifest(manifestBlock);
+    const { description } = manifest as unknown as { readonly description: CodeDescription };
+    const model = { name: 'code', spec: ModelSpec.parse({ code: { runtime: 'local' }, data: { partition: 'own' } }) };
+    expect(await formatFiles('safetensors', { manifest, description, version, release, model }, folder)).toEqual([
+      { name: 'model.safetensors', content: await readFile(join(folder, 'model.safetensors')) },
+    ]);
+  });
+});
