@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# python.sh [numpy|flower|oldest-flower|torch|trl]: installs a Python for the tests of python/
+# python.sh [numpy|flower|oldest-flower|torch|trl|opacus]: installs a Python for the tests of python/
 # into the cache folder, once, and prints the path of its python3. All have NumPy and pytest. The
 # default, numpy, also has ruff and mypy.
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -21,7 +21,11 @@ case $kind in
     packages=(trl==1.20.0 peft==0.22.0 datasets==5.2.0)
     base=$("$TOOLS/python.sh" torch)
     ;;
-  *) die "There is no Python \"$kind\". Choose numpy, flower, oldest-flower, torch or trl." ;;
+  opacus)
+    packages=(opacus==1.6.0)
+    base=$("$TOOLS/python.sh" torch)
+    ;;
+  *) die "There is no Python \"$kind\". Choose numpy, flower, oldest-flower, torch, trl or opacus." ;;
 esac
 home=$CACHE/python-$kind-$(printf '%s' "${packages[*]}$from_conda$base" | "${sha256[@]}" | cut -c1-8)
 log=$CACHE/log/python-$kind.log

@@ -14,6 +14,7 @@ from typing import Any
 from .connection import is_in_pod
 from .errors import CodeError, describe, log_error
 from .loop import Loop
+from .noise import protect_opacus
 from .script import known_settings, script_session
 from .seeding import seed_generators
 from .session import Session
@@ -77,6 +78,7 @@ def _run_script(path: Path, arguments: Sequence[str], has_validator: bool) -> No
     start = known_settings() if session is None else session.start
     if start is not None:
         seed_generators(start.seed)
+        protect_opacus()
     sys.argv = [str(path), *arguments]
     sys.path.insert(0, str(path.resolve().parent))
     try:

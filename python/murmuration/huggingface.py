@@ -38,7 +38,11 @@ class Join(transformers.TrainerCallback):  # type: ignore[misc]
         dataset = trainer.train_dataset
         rows = len(dataset) if isinstance(dataset, Sized) else None
         self._loop = Loop(TorchModel(trainer.model, self._evaluate), self._rounds, rows, trainer.state.max_steps)
+        self._loop.reseed()
         self._catch_up()
+
+    def on_step_begin(self, *arguments: Any, **objects: Any) -> None:
+        self._loop.reseed()
 
     def on_step_end(self, *arguments: Any, **objects: Any) -> None:
         self._loop.step()

@@ -34,6 +34,10 @@ class Join(keras.callbacks.Callback):  # type: ignore[misc]
         batches = self.params.get("steps")
         max_steps = batches * self.params["epochs"] if batches else None
         self._loop = Loop(_KerasModel(lambda: self.model, self._evaluate), self._rounds, self._rows, max_steps)
+        self._loop.reseed()
+
+    def on_train_batch_begin(self, batch: int, logs: object = None) -> None:
+        self._loop.reseed()
 
     def on_train_batch_end(self, batch: int, logs: object = None) -> None:
         self._loop.step()

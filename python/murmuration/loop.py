@@ -8,6 +8,7 @@ from typing import Any, Protocol
 from .connection import is_in_pod
 from .errors import CodeError, describe, log, log_error
 from .metrics import evaluation_text
+from .noise import Secret, protect_opacus
 from .ranks import Ranks, ranks_of_process
 from .script import ALONE, needs_restart, restart, script_session, settings
 from .session import Session, Start, Task
@@ -63,10 +64,13 @@ class Loop:
         self.start = settings()
         self.round = 1
         self.rows = rows
+        self._secret = self._ranks.share(Secret())
+        self._has_reseeded = False
         if not self._has_validator:
             log(ALONE)
             return
         Loop.joined = self
+        protect_opacus()
 
         def begin(session: Session) -> None:
             session.set_first_weights(model.weights(), rounds, model.frozen_digest())
@@ -81,6 +85,16 @@ class Loop:
     def steps(self) -> int:
         """The number of steps since the first round, including those that this process has missed."""
         return (self.round - 1) * self.start.local_steps + self._steps
+
+    def reseed(self) -> None:
+        """Makes secret what is drawn from now on. Call it in each step, since the code may set seeds in its loop."""
+        if not self._has_validator:
+            return
+        if self._has_reseeded:
+            self._secret.reseed()
+        else:
+            self._secret.reseed_all()
+        self._has_reseeded = True
 
     def step(self) -> None:
         """Counts a step of the optimizer. After the last one of a round, it waits for the next round."""

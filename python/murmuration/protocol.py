@@ -6,6 +6,7 @@ from functools import partial
 from typing import Protocol
 
 from .errors import log_error
+from .noise import Secret, protect_opacus, warning_of_seeds
 from .session import Session, Start
 from .tensors import Weights
 
@@ -46,6 +47,7 @@ def serve_trainer(make: Callable[[Start], Trainer]) -> None:
     reported, and the run goes on. Any other error is reported, and then raises SystemExit(1).
     """
     session = Session.current()
+    protect_opacus()
     try:
         session.begin()
         while not session.is_closed:
@@ -58,6 +60,7 @@ def serve_trainer(make: Callable[[Start], Trainer]) -> None:
 
 def _serve_until_change(session: Session, trainer: Trainer) -> None:
     start = session.start
+    secret = Secret()
     session.set_first_weights(trainer.first_weights(), trainer.rounds)
     while not session.is_closed and session.start == start:
         task = session.task
@@ -66,9 +69,11 @@ def _serve_until_change(session: Session, trainer: Trainer) -> None:
         elif task.do == "evaluate":
             session.answer_evaluate(partial(trainer.evaluate, task.weights, task.round))
         else:
+            secret.reseed_all()
             _train(session, trainer)
 
 
 def _train(session: Session, trainer: Trainer) -> None:
-    trained = trainer.train(session.task.weights, session.task.round)
+    with warning_of_seeds():
+        trained = trainer.train(session.task.weights, session.task.round)
     session.answer_train(trained.weights, trained.rows, trained.loss, trained.finished)

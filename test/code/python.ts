@@ -27,6 +27,9 @@ export const torchPython = (): Promise<string> => installed('python.sh', 'torch'
 /** The path of a Python that also has trl and peft. */
 export const trlPython = (): Promise<string> => installed('python.sh', 'trl');
 
+/** The path of a Python with PyTorch, transformers, Opacus and pytest. */
+export const opacusPython = (): Promise<string> => installed('python.sh', 'opacus');
+
 /** The path of a Python with Keras and JAX. */
 export const kerasPython = (): Promise<string> => installed('python-runtimes.sh');
 

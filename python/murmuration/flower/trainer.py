@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import copy
+import secrets
 from collections.abc import Mapping
 from typing import Any
 
@@ -10,6 +11,7 @@ from flwr.app import Context, Message, RecordDict
 from numpy.typing import NDArray
 
 from murmuration.errors import CodeError
+from murmuration.noise import Secret, protect_flower
 from murmuration.protocol import Start, Trained
 
 from .components import load_components
@@ -18,7 +20,7 @@ from .project import Project, explaining_missing_packages, working_in
 from .records import Instruction, Tensors, content_of, numbers_of, tensors_of
 from .rehearsal import rehearse
 from .scratch import working_in_copy
-from .seeds import secret_seed, seed_frameworks, seeded, unseed_frameworks
+from .seeds import seed_frameworks, seeded
 
 
 class FlowerTrainer:
@@ -29,6 +31,7 @@ class FlowerTrainer:
         node_config = {"partition-id": start.index, "num-partitions": start.of}
         self._context = _context(project, FIRST_NODE_ID + start.index, node_config)
 
+        protect_flower()
         seed_frameworks(start.seed)
         self._client_app, server_app = load_components(project)
         # The imports may have brought further generators.
@@ -37,8 +40,9 @@ class FlowerTrainer:
         server_context = _context(project, SERVER_NODE_ID, {})
         with working_in_copy(project.folder):
             self._plan = rehearse(server_app, server_context, grid, start.ignore_strategy)
-        unseed_frameworks()
-        self._evaluation_seed = secret_seed()
+        self._secret = Secret()
+        self._secret.reseed_all()
+        self._evaluation_seed = secrets.randbits(32)
         self._trained_round = 1
 
         # The last tensors of the app. They give the order, the types, and what is not exchanged.
@@ -76,7 +80,7 @@ class FlowerTrainer:
         # A validator finishes a round after its evaluations. In Flower, they have the number of that round.
         round = max(round, self._trained_round)
         # Many apps split their rows at random in each call, but validators compare the losses of several calls.
-        with seeded(self._evaluation_seed):
+        with seeded(self._evaluation_seed, self._secret):
             numbers = numbers_of(self._send(self._plan.evaluate, weights, round, context))
         return {name: value for name, value in numbers.items() if name != self._plan.rows_key}
 

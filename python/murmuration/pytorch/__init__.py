@@ -4,9 +4,10 @@ import os
 from collections.abc import Callable, Mapping
 from typing import Any
 
+from ..connection import is_in_pod
 from ..loop import Loop
 from ..session import Start
-from .optimizers import check_parameters, plain_optimizer
+from .optimizers import check_parameters, is_of_opacus, plain_optimizer
 
 
 class Run:
@@ -59,12 +60,20 @@ def join(
 
     Outside a training pod, the loop trains alone.
     """
-    from .model import TorchModel
+    from .gradients import before_gradients
+    from .model import TorchModel, without_opacus
 
-    optimizers = [plain_optimizer(one) for one in (optimizer if isinstance(optimizer, list | tuple) else [optimizer])]
+    given = optimizer if isinstance(optimizer, list | tuple) else [optimizer]
+    optimizers = [plain_optimizer(one) for one in given]
+    # With a plain optimizer, release 0.5.0 has stored the names of the wrapper, and such runs must go on.
+    if any(is_of_opacus(one) for one in given):
+        model = without_opacus(model)
     exchanged = TorchModel(model, evaluate)
     check_parameters(model, optimizers)
     loop = Loop(exchanged, rounds)
+    if is_in_pod():
+        # Reseeding at once would give each validator another random_split, if that comes after this call.
+        before_gradients(model, optimizers, loop.reseed)
     optimizers[-1].register_step_post_hook(lambda *_: loop.step())
     return Run(loop)
 

@@ -72,6 +72,8 @@ class TorchModel:
 def load_into(model: Any, path: str | os.PathLike[str], check_frozen: bool) -> None:
     """Copies pulled weights into a model. Which of its parameters are frozen now does not matter."""
     weights, frozen = load_weights(path), frozen_digest_in(path)
+    if weights.keys().isdisjoint(_tensors_of(model)):
+        model = without_opacus(model)
     # A Flower app may have sent tied weights under each of their names.
     by_any_name = dict(_walk(model))
     in_file = {id(by_any_name[name]) for name in weights if name in by_any_name}
@@ -89,6 +91,14 @@ def load_into(model: Any, path: str | os.PathLike[str], check_frozen: bool) -> N
     if check_frozen and _digest(base) != frozen:
         raise other_base(path)
     _copy_into(by_any_name, weights)
+
+
+def without_opacus(model: Any) -> Any:
+    """Returns the model inside the wrappers of Opacus, which would add `_module` and `module` to its names."""
+    kinds = {kind.__name__ for kind in type(model).__mro__}
+    if "AbstractGradSampleModule" in kinds:
+        return without_opacus(model._module)
+    return without_opacus(model.module) if "DifferentiallyPrivateDistributedDataParallel" in kinds else model
 
 
 def _tensors_of(model: Any) -> dict[str, Any]:

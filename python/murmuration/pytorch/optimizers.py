@@ -7,17 +7,26 @@ from ..errors import CodeError, log
 
 
 def plain_optimizer(optimizer: Any) -> Any:
-    """Returns the optimizer without the wrapper of Accelerate, which has no hooks of its own."""
-    plain = getattr(optimizer, "optimizer", optimizer)
+    """Returns the optimizer without the wrappers of Accelerate and Opacus, which have no hooks of their own."""
+    plain = _layers_of(optimizer)[-1]
     if not hasattr(plain, "register_step_post_hook"):
         raise CodeError(f"join needs an optimizer of PyTorch 2.0 or newer, and got {type(optimizer).__name__}.")
     refuse_own_weights(plain)
     return plain
 
 
+def is_of_opacus(optimizer: Any) -> bool:
+    return any(hasattr(layer, "original_optimizer") for layer in _layers_of(optimizer))
+
+
+def _layers_of(optimizer: Any) -> list[Any]:
+    inner = getattr(optimizer, "optimizer", getattr(optimizer, "original_optimizer", optimizer))
+    return [optimizer] if inner is optimizer else [optimizer, *_layers_of(inner)]
+
+
 def refuse_own_weights(optimizer: Any) -> None:
     """A schedule-free optimizer has the methods `train` and `eval`, with which it switches between its weights."""
-    plain = getattr(optimizer, "optimizer", optimizer)
+    plain = _layers_of(optimizer)[-1]
     if callable(getattr(plain, "eval", None)):
         raise CodeError(
             f"{type(plain).__name__} keeps its own copy of the weights, which would undo each merge. "

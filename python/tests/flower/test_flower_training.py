@@ -59,6 +59,28 @@ def test_the_seed_does_not_tell_the_noise_of_training(app: Path) -> None:
     assert trained() != trained()
 
 
+@pytest.mark.parametrize(("fixture", "module"), [("app", "clientapp"), ("legacy_app", "client")])
+def test_local_dp_is_secret_in_an_app_that_sets_a_seed_in_each_call(
+    request: pytest.FixtureRequest, edit: Edit, fixture: str, module: str
+) -> None:
+    folder = request.getfixturevalue(fixture)
+    if fixture == "legacy_app":
+        # The mod cannot clip an integer.
+        edit("client", "np.array(0)", "np.zeros(1)")
+    mods = f"""import numpy as np
+from flwr.{module}.mod import LocalDpMod
+
+def seeding(message, context, call_next):
+    np.random.seed(0)
+    return call_next(message, context)
+
+app = ClientApp(mods=[LocalDpMod(1, 1, 1, 0.1), seeding], """
+    edit("client", "app = ClientApp(", mods)
+    trainer = trainer_of(folder)
+    one, other = (trainer.train(trainer.first_weights(), 1).weights for _ in range(2))
+    assert str(one) != str(other)
+
+
 def test_evaluations_draw_the_same_rows_but_training_does_not(legacy_app: Path, edit: Edit) -> None:
     edit("client", "float(parameters[10][0])", "np.random.rand()")
     edit("client", '"train_loss": 0.5', '"train_loss": np.random.rand()')

@@ -1,7 +1,9 @@
 import os
+from pathlib import Path
 
 import numpy as np
 import pytest
+from repeated import assert_drawn, run_twice
 from scripted_validator import ScriptedValidator, write_pulled
 
 pytestmark = pytest.mark.skipif("KERAS_PYTHON" not in os.environ, reason="KERAS_PYTHON names no Python with Keras")
@@ -52,3 +54,26 @@ def test_fit_is_divided_into_rounds_and_its_weights_load(validator: ScriptedVali
     assert validator.exit_code() == 1
     assert "loaded\n" in validator.log
     assert "CodeError: . was trained with other frozen weights" in validator.log
+
+
+NOISY = """
+import keras, numpy as np
+import murmuration.keras
+
+keras.utils.set_random_seed(1)
+model = keras.Sequential([keras.Input((4,)), keras.layers.GaussianNoise(1), keras.layers.Dense(1)])
+model.compile(keras.optimizers.SGD(0.1), "mse")
+x = keras.random.normal((8, 4))
+show("rows", x)
+seeds = {"keras": None, "image": keras.random.SeedGenerator(3), "mask": keras.random.SeedGenerator(3)}
+show_all = lambda *_: [show(name, keras.random.normal((4,), seed=seed)) for name, seed in seeds.items()]
+draw = keras.callbacks.LambdaCallback(on_epoch_begin=show_all)
+join = murmuration.keras.Join(lambda: model.evaluate(x, x[:, 0], verbose=0))
+model.fit(x, x[:, 0], epochs=9, shuffle=False, verbose=0, callbacks=[join, draw])
+"""
+
+
+def test_the_noise_of_layers_and_of_the_global_generator_is_secret(tmp_path: Path) -> None:
+    both = run_twice(tmp_path, NOISY, python=os.environ["KERAS_PYTHON"], environment={"KERAS_BACKEND": "jax"})
+    assert_drawn(both, same="first rows", secret="trained keras image")
+    assert both[0].shown["image"] == both[0].shown["mask"]

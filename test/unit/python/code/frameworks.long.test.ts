@@ -4,6 +4,7 @@ import {
   kerasPython,
   numpyPython,
   oldestFlowerPython,
+  opacusPython,
   runModule,
   torchPython,
 } from '../../../code/python.ts';
@@ -18,6 +19,11 @@ it('the Python package passes its tests with PyTorch and the Trainer of Hugging 
     'tests/frameworks/test_huggingface.py',
   ];
   const output = await runModule(await torchPython(), ['pytest', '-q', ...files]);
+  expect(output).toMatch(ALL_PASSED);
+});
+
+it('the noise of PyTorch, of the Trainer and of Opacus is secret', async () => {
+  const output = await runModule(await opacusPython(), ['pytest', '-q', 'tests/frameworks/test_pytorch_noise.py']);
   expect(output).toMatch(ALL_PASSED);
 });
 
