@@ -8,7 +8,7 @@ const REASON_WORDS: ReadonlySet<string> = new Set(Object.values(REASONS));
 const PASSING: ReadonlySet<string> = new Set([REASONS.Pending, REASONS.InProgress]);
 /** Matches messages that say what to do. */
 const TO_DO =
-  /\b(add|allow|annotate|apply|bring|clear|correct|create|delete|enlarge|end|exchange|fix|free|give|install|keep|look|lower|make|name|raise|reduce|remove|rename|repair|replace|restore|scale|see|set|shorten|take|upgrade|use|write)\b/i;
+  /\b(add|allow|annotate|apply|bring|change|clear|correct|create|delete|enlarge|end|exchange|fix|free|give|install|keep|look|lower|make|name|raise|reduce|remove|rename|repair|replace|restore|scale|see|set|shorten|take|uncordon|upgrade|use|write)\b/i;
 const OUR_KINDS = ['validatorfleets', 'validatornodes', 'models', 'modelshards', 'stakekeyreservations'] as const;
 
 /** Checks the conditions after the operator has finished: they must refer to the current generation and explain every problem. */
