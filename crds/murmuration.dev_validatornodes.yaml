@@ -875,9 +875,21 @@ spec:
                   type: string
                   maxLength: 64
                 nodeName:
-                  description: Node that the pod runs on.
+                  description: Node that the pod runs on. For a stopped validator, the node that it last ran on.
                   type: string
                   maxLength: 253
+                rest:
+                  description: Present while it has no pod on purpose, and afterwards until it reports. Others wait for its volume meanwhile.
+                  type: object
+                  properties:
+                    ranUntil:
+                      description: When it was stopped. Absent if it has never run.
+                      type: string
+                      format: date-time
+                    wokenAt:
+                      description: Since when it may have a pod again.
+                      type: string
+                      format: date-time
                 version:
                   description: "Release of the validator: the tag of its image."
                   type: string

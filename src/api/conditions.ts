@@ -150,6 +150,10 @@ export const REASONS = {
   SuspendRefused: 'SuspendRefused',
   /** A fleet with spec.sleep has given up its pods, until a Model needs them. */
   Asleep: 'Asleep',
+  /** The validator gets its pod when one of those that have a Model on their volumes has woken. */
+  WaitingForModel: 'WaitingForModel',
+  /** The validator cannot start, or hand its chunks over, until a suspended fleet is resumed. */
+  FleetSuspended: 'FleetSuspended',
   /** The object is being deleted. A validator's chunks are copied to others first. */
   Deleting: 'Deleting',
   /** The validator is cordoned or being deleted, and its chunks are being copied to others. */

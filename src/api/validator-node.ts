@@ -334,7 +334,30 @@ const nodeStatus = z.object({
     .max(64)
     .optional()
     .describe('UID of the pod. It stays until it is certain that the pod has stopped.'),
-  nodeName: z.string().max(253).optional().describe('Node that the pod runs on.'),
+  nodeName: z
+    .string()
+    .max(253)
+    .optional()
+    .describe('Node that the pod runs on. For a stopped validator, the node that it last ran on.'),
+  rest: z
+    .object({
+      ranUntil: z
+        .string()
+        .max(64)
+        .meta({ format: 'date-time' })
+        .optional()
+        .describe('When it was stopped. Absent if it has never run.'),
+      wokenAt: z
+        .string()
+        .max(64)
+        .meta({ format: 'date-time' })
+        .optional()
+        .describe('Since when it may have a pod again.'),
+    })
+    .optional()
+    .describe(
+      'Present while it has no pod on purpose, and afterwards until it reports. Others wait for its volume meanwhile.',
+    ),
   version: z.string().max(128).optional().describe('Release of the validator: the tag of its image.'),
   backend: z
     .string()

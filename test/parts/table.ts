@@ -105,9 +105,11 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   sleep: {
     about: 'suspended Models and fleets, and fleets that sleep and wake',
-    tests: ['scenario/sleep*'],
+    tests: ['scenario/sleep*', 'unit/operator/fleet/rest-races.long'],
     sources: [
       'src/operator/fleet',
+      'src/operator/objects/rest.ts',
+      'src/operator/node/drain.ts',
       'src/ml/serving/demand.ts',
       'src/client/cluster/wake.ts',
       'src/client/cluster/stopped.ts',

@@ -58,6 +58,8 @@ const node: Readonly<Record<NodeConditionType, ConditionReasons>> = {
       REASONS.Pending,
       REASONS.InProgress,
       REASONS.ScaledToZero,
+      REASONS.WaitingForModel,
+      REASONS.FleetSuspended,
       REASONS.ImagePullFailed,
       REASONS.Unschedulable,
       REASONS.SchedulingGated,
@@ -99,7 +101,15 @@ const node: Readonly<Record<NodeConditionType, ConditionReasons>> = {
   OwnDataFit: {
     reasons: [REASONS.Pending, REASONS.NoReports, REASONS.Reconciled, REASONS.OwnDataMismatch, REASONS.OwnDataOutdated],
   },
-  Drained: { reasons: [REASONS.Reconciled, REASONS.Draining, REASONS.UnderReplicated, REASONS.CapacityExceeded] },
+  Drained: {
+    reasons: [
+      REASONS.Reconciled,
+      REASONS.Draining,
+      REASONS.FleetSuspended,
+      REASONS.UnderReplicated,
+      REASONS.CapacityExceeded,
+    ],
+  },
   Trusted: { reasons: [REASONS.DoubleVote, REASONS.FalseClaim, REASONS.ForgedAnswer] },
 };
 

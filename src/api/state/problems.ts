@@ -28,6 +28,7 @@ export interface Problem {
 
 /** Normal states, never a problem. */
 const normalReasons: ReadonlySet<string> = new Set<string>([
+  REASONS.WaitingForModel,
   REASONS.Reconciled,
   REASONS.Pending,
   REASONS.InProgress,

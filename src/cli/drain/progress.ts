@@ -10,8 +10,13 @@ export interface DrainState {
   readonly message: string;
 }
 
-/** Reasons why no other validator can take a validator's chunks. */
-const unschedulable: ReadonlySet<string> = new Set([REASONS.UnderReplicated, REASONS.CapacityExceeded]);
+/** Reasons that only a user can end. A cordoned validator has `Reconciled` while its fleet is scaled to zero. */
+const STUCK: ReadonlySet<string> = new Set([
+  REASONS.UnderReplicated,
+  REASONS.CapacityExceeded,
+  REASONS.FleetSuspended,
+  REASONS.Reconciled,
+]);
 
 export function drainState(node: ValidatorNode): DrainState {
   const { name, namespace = '', generation } = node.metadata;
@@ -26,7 +31,6 @@ export function drainState(node: ValidatorNode): DrainState {
     return { namespace, name, phase: 'waiting', message: 'Waiting for the operator.' };
   }
   const { status, reason, message } = condition;
-  const isStopped = findCondition(node, NODE_CONDITIONS.PodReady)?.reason === REASONS.ScaledToZero;
-  const phase = status === 'True' ? 'drained' : isStopped || unschedulable.has(reason) ? 'stuck' : 'waiting';
+  const phase = status === 'True' ? 'drained' : STUCK.has(reason) ? 'stuck' : 'waiting';
   return { namespace, name, phase, message };
 }

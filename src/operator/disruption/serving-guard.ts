@@ -1,10 +1,12 @@
 /** Keeps a rollout from stopping the last validator that serves a Model. Pure. See ADR 75. */
+
 import { findCondition, modelUid, NODE_CONDITIONS, REASONS, selectable, serves } from '../../api/index.ts';
 import type { Model } from '../kinds.ts';
 import { CORDONED_BY_FLEET } from '../labels.ts';
 import { effectiveSpec } from '../objects/effective-spec.ts';
 import { isPodReady } from '../objects/pod.ts';
 import { isConvicted } from '../objects/stake.ts';
+import { mustStop } from '../objects/stopped.ts';
 import { startOf } from '../queue/queued-pod.ts';
 import { timeText } from '../reconcile/time-text.ts';
 import { freshModelReport } from '../reports/received-report.ts';
@@ -48,6 +50,7 @@ export function servingBlocker(
 const stays = ({ node }: NetworkMember): boolean =>
   node.metadata.deletionTimestamp === undefined &&
   !node.metadata.annotations?.[CORDONED_BY_FLEET] &&
+  !mustStop(node) &&
   !isConvicted(node);
 
 /** The time of the validator's report if that says that it serves the Model, or else 0. */

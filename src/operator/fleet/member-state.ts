@@ -4,6 +4,7 @@ import type { Existing } from '../../lib/kube/index.ts';
 import type { ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { CORDONED_BY_FLEET, REPLACE_POD, REVISION } from '../labels.ts';
 import { isPodReady, podHashOf } from '../objects/pod.ts';
+import { mustStop } from '../objects/stopped.ts';
 import { buildNode, templateHash } from './children/node.ts';
 import type { Revision } from './upgrade/revision.ts';
 import type { FleetMember, FleetWorld } from './world.ts';
@@ -27,7 +28,7 @@ export interface MemberState {
   readonly available: boolean;
 }
 
-export const annotated = (node: ValidatorNode, annotation: string, value: string): ValidatorNode => ({
+const annotated = (node: ValidatorNode, annotation: string, value: string): ValidatorNode => ({
   ...node,
   metadata: { ...node.metadata, annotations: { ...node.metadata.annotations, [annotation]: value } },
 });
@@ -71,6 +72,7 @@ export function stateOf(world: Pick<FleetWorld, 'podHash'>, { node, pod }: Fleet
     annotations?.[REVISION] === revision.hash &&
     isAsTemplate(fleet, node, wanted) &&
     annotations?.[CORDONED_BY_FLEET] === undefined &&
+    !mustStop(node) &&
     (hash === undefined || annotations?.[REPLACE_POD] === hash);
   const isPodUpdated = hash === undefined || (pod !== undefined && podHashOf(pod) === hash);
   const up = isPodReady(pod);

@@ -19,7 +19,7 @@ import { deletion } from '../reconcile/action.ts';
 import { planAdoption } from './adoption.ts';
 import { buildNode } from './children/node.ts';
 import { planBudget } from './disruption-budget.ts';
-import { annotated, type MemberState, wantedNode, withOwnSwitches } from './member-state.ts';
+import { type MemberState, wantedNode, withOwnSwitches } from './member-state.ts';
 import { isRecorded, isWanted, rolloutOf } from './upgrade/rollout.ts';
 import type { FleetMember, FleetWorld } from './world.ts';
 
@@ -119,8 +119,8 @@ function planShrink(world: FleetWorld): readonly Action[] {
   const leaving = surplus(world).filter(({ node }) => node.metadata.deletionTimestamp === undefined);
   const isZero = world.fleet.spec.replicas === 0;
   const actions: Action[] = leaving
-    .filter(({ node }) => !node.spec.cordon || node.metadata.annotations?.[SCALED_TO_ZERO] !== stopMarkOf(world))
-    .map(({ node }) => ({ do: 'apply', kind: ValidatorNode, object: cordoned(world, node) }));
+    .filter(({ node }) => !isRetired(world, node))
+    .map(({ node }) => ({ do: 'apply', kind: ValidatorNode, object: retired(world, node) }));
   const [highest] = leaving;
   if (
     !isZero &&
@@ -148,27 +148,29 @@ const isDrained = (node: ValidatorNode): boolean =>
 const stopMarkOf = ({ fleet, rest }: FleetWorld): string | undefined =>
   fleet.spec.replicas === 0 ? (rest ?? 'true') : undefined;
 
-/** The validator with `cordon` set, and stopped if the fleet is at zero. All else is unchanged, so that its pod is not replaced. */
-function cordoned(world: FleetWorld, node: Existing<ValidatorNode>): ValidatorNode {
+function isRetired(world: FleetWorld, node: ValidatorNode): boolean {
+  const { [SCALED_TO_ZERO]: mark, [CORDONED_BY_FLEET]: cordoned } = node.metadata.annotations ?? {};
+  return mark === stopMarkOf(world) && (mark === undefined ? node.spec.cordon : cordoned === undefined);
+}
+
+/**
+ * The validator, stopped if the fleet is at zero, and else cordoned. `cordon` of a stopped one is left to users, who ask for a drain with it.
+ * All else is unchanged, so that its pod is not replaced.
+ */
+function retired(world: FleetWorld, node: Existing<ValidatorNode>): ValidatorNode {
   const { fleet } = world;
   const built = buildNode(fleet, ordinalOf(fleet.metadata.name, node.metadata.name) ?? 0);
-  const { labels } = node.metadata;
-  const { [SCALED_TO_ZERO]: _, ...others } = node.metadata.annotations ?? {};
+  const { name, labels } = node.metadata;
+  const { [SCALED_TO_ZERO]: _mark, [CORDONED_BY_FLEET]: _cordoned, ...others } = node.metadata.annotations ?? {};
   const mark = stopMarkOf(world);
-  const annotations = mark === undefined ? others : { ...others, [SCALED_TO_ZERO]: mark };
-  const { paused, ...spec } = node.spec;
-  return annotated(
-    {
-      ...built,
-      metadata: {
-        ...built.metadata,
-        name: node.metadata.name,
-        ...(labels === undefined ? {} : { labels }),
-        annotations,
-      },
-      spec: { ...spec, cordon: true } as ValidatorNode['spec'],
-    },
-    CORDONED_BY_FLEET,
-    'true',
-  );
+  const annotations = {
+    ...others,
+    ...(mark === undefined ? { [CORDONED_BY_FLEET]: 'true' } : { [SCALED_TO_ZERO]: mark }),
+  };
+  const { paused, cordon, ...spec } = node.spec;
+  return {
+    ...built,
+    metadata: { ...built.metadata, name, ...(labels === undefined ? {} : { labels }), annotations },
+    spec: { ...spec, ...((mark === undefined || built.spec.cordon) && { cordon: true }) } as ValidatorNode['spec'],
+  };
 }

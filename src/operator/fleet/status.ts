@@ -30,10 +30,17 @@ import { rolloutOf } from './upgrade/rollout.ts';
 import type { FleetWorld } from './world.ts';
 
 /** Reasons why a validator cannot be drained. */
-const CANNOT_DRAIN = [REASONS.UnderReplicated, REASONS.CapacityExceeded] as const;
+const CANNOT_DRAIN = [REASONS.UnderReplicated, REASONS.CapacityExceeded, REASONS.FleetSuspended] as const;
 
 /** Reasons of a validator that is about to start. */
 const STARTING: ReadonlySet<string> = new Set([REASONS.Pending, REASONS.InProgress, REASONS.ScaledToZero]);
+
+/** Reasons why the pod of a validator is still there. */
+const NOT_STOPPING: ReadonlySet<string | undefined> = new Set([
+  REASONS.NodeLost,
+  REASONS.Draining,
+  REASONS.FleetSuspended,
+]);
 
 /** The status of a ValidatorFleet. */
 export function fleetStatus(world: FleetWorld, refused: readonly Refusal[] = []): ValidatorFleetStatus {
@@ -176,14 +183,15 @@ function unusedQuotaText({ members }: FleetWorld): string {
 }
 
 /** A fleet without replicas is as its spec says once all its pods have stopped. */
-function scaledToZeroCondition(type: 'Ready' | 'Converged', { members, rest }: FleetWorld): DesiredCondition {
+function scaledToZeroCondition(type: 'Ready' | 'Converged', world: FleetWorld): DesiredCondition {
+  const { members, rest } = world;
   const running = members.map(({ node }) => node).filter((node) => !isStopped(node));
   if (running.length === 0) {
     if (members.length === 0) return trueCondition(type, rest ?? REASONS.Reconciled, 'The fleet has no validators.');
     return trueCondition(
       type,
       rest ?? REASONS.ScaledToZero,
-      'All validators are stopped. Their volumes and keys are kept.',
+      `All validators are stopped. Their volumes and keys are kept.${postponedText(world)}`,
     );
   }
   const count = `${running.length} of ${members.length} validators have not stopped yet.`;
@@ -197,11 +205,24 @@ function scaledToZeroCondition(type: 'Ready' | 'Converged', { members, rest }: F
   for (const node of running) {
     const why = [NODE_CONDITIONS.PodReady, NODE_CONDITIONS.Drained]
       .map((one) => findCondition(node, one))
-      .find((one) => one?.reason === REASONS.NodeLost || one?.reason === REASONS.Draining);
+      .find((one) => NOT_STOPPING.has(one?.reason));
     if (why !== undefined)
       return falseCondition(type, REASONS.InProgress, `${count} ${node.metadata.name}: ${why.message}`);
   }
   return falseCondition(type, REASONS.InProgress, count);
+}
+
+/** What waits until a stopped fleet runs again. */
+function postponedText(world: FleetWorld): string {
+  const { upgrade } = rolloutOf(world);
+  const leaving = world.members.find(
+    ({ node }) => findCondition(node, NODE_CONDITIONS.Drained)?.reason === REASONS.FleetSuspended,
+  );
+  const postponed = [
+    ...(leaving === undefined ? [] : [`The drain of ${leaving.node.metadata.name}`]),
+    ...(upgrade?.phase === 'Canary' || upgrade?.phase === 'Rolling' ? [`The update to revision ${upgrade.to}`] : []),
+  ];
+  return postponed.map((what) => ` ${what} waits until they run again.`).join('');
 }
 
 /** What has stopped the update, and how to continue; undefined if nothing has. */

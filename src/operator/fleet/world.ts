@@ -13,6 +13,8 @@ export interface FleetWorld extends DisruptionWorld {
   readonly fleet: Existing<ValidatorFleet>;
   /** Why `fleet` has no replicas here, although the stored one has some. */
   readonly rest?: 'Suspended' | 'Asleep';
+  /** With `rest`: those of the stored one. */
+  readonly replicasAtRest?: number;
   /** Only a joint network, or one with a chain, has this object. */
   readonly network: Network | undefined;
   /** Whether a fleet of the namespace has `spec.sleep`. */

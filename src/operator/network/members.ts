@@ -4,6 +4,7 @@ import type { ConfigMap, Pod } from '../../lib/kube/index.ts';
 import type { Member } from '../../network/membership/index.ts';
 import type { Model, ValidatorNode } from '../kinds.ts';
 import { isInLongGrace } from '../objects/pod.ts';
+import { runsToHandOver } from '../objects/rest.ts';
 import { withdrawn } from '../objects/stopped.ts';
 import type { CharterPart } from './part.ts';
 import { MAX_USERS, usersOf } from './users.ts';
@@ -78,6 +79,7 @@ const byAge = (a: ValidatorNode, b: ValidatorNode): number =>
 /** Streams that are forwarded to or by a validator need its membership. */
 const isLeaving = (node: ValidatorNode, pod: Pod | undefined, nowSeconds: number): boolean =>
   node.metadata.deletionTimestamp !== undefined &&
+  !runsToHandOver(node) &&
   (pod === undefined || (pod.metadata.deletionTimestamp !== undefined && !isInLongGrace(pod, 1000 * nowSeconds)));
 
 function memberOf(node: ValidatorNode, peerId: string, stakeKey: string, hasOwnKey: boolean): Member {

@@ -27,7 +27,7 @@ export function connectedCondition(world: NodeWorld): DesiredCondition {
   const { node, pod, received, now, listening, others } = world;
   if (pod === undefined && mustStop(node))
     return falseCondition('Connected', REASONS.NoReports, 'The validator is stopped.');
-  if (pod?.spec?.schedulingGates?.length)
+  if (pod?.spec?.schedulingGates?.length || world.modelAtRest !== undefined)
     return falseCondition('Connected', REASONS.NoReports, 'The pod has not started. Condition PodReady says why.');
   if (isReporterGone(world)) return falseCondition('Connected', REASONS.NoReports, NOT_YET);
   if (isFresh(received, now)) {

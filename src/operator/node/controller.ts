@@ -59,8 +59,8 @@ const RETRY_MS = 10_000;
 /** How often a Secret that a user provides is read again: the operator watches only its own. */
 const USER_SECRET_RESYNC_MS = 60_000;
 
-/** How often a validator that waits for its queue looks at the others of its fleet, whose changes cause no reconcile. */
-const QUEUE_POLL_MS = 2_000;
+/** How often a validator that waits for its queue or for a Model looks at the others, whose changes cause no reconcile. */
+const WAITING_POLL_MS = 2_000;
 
 /** Conditions whose changes are recorded as events. */
 const WITH_EVENTS = allBut(NODE_CONDITIONS, 'PodReady', 'Connected', 'ShardsHeld', 'Learning', 'VolumeSized');
@@ -135,6 +135,7 @@ const importantFields = (status: ValidatorNodeStatus): unknown => [
   status.podName,
   status.podUid,
   status.nodeName,
+  status.rest,
   status.version,
   status.volumeSize,
   status.stake,
@@ -214,11 +215,12 @@ const isIrreversible = (kind: AnyKind): boolean => kind === Secret || kind === P
 /** Why a running pod is replaced, for the event. The cache does not keep the specs of pods, so the pod is read again. */
 async function reasonToReplace(
   { client, key }: ReconcileContext,
-  { node, pod, setting, reservation, place }: NodeWorld,
+  { node, pod, setting, reservation, place, modelAtRest }: NodeWorld,
   actions: readonly Action[],
 ): Promise<string> {
   const isReplaced = actions.some((action) => action.do === 'delete' && action.kind === Pod);
   if (!isReplaced || node.metadata.deletionTimestamp !== undefined || mustStop(node)) return '';
+  if (modelAtRest !== undefined) return `later. ${modelAtRest.message}`;
   if (pod?.status?.phase === 'Failed') return `which has failed. ${pod.status.message ?? ''}`.trim();
   if (reservation !== undefined && !isReservedFor(reservation, node))
     return 'because it may no longer use its stake key.';
@@ -268,7 +270,7 @@ async function finish(
       ? USER_SECRET_RESYNC_MS
       : undefined,
     pollDelayMs(world),
-    needsPlace(world) ? QUEUE_POLL_MS : undefined,
+    needsPlace(world) || world.modelAtRest !== undefined ? WAITING_POLL_MS : undefined,
     ...deps.features.map((feature) => feature.requeueAfterMs?.(status)),
   );
 }
@@ -282,7 +284,8 @@ const pollDelayMs = (world: NodeWorld): number | undefined => {
   const { node, forceDeleted, failed, uploads = [], now } = world;
   if (forceDeleted !== undefined) return FORCE_DELETED_POLL_MS;
   if (failed !== undefined && failed.replaceAt > now) return failed.replaceAt - now;
-  const isLeaving = node.metadata.deletionTimestamp !== undefined || uploads.length > 0;
+  const isLeaving =
+    node.metadata.deletionTimestamp !== undefined || uploads.length > 0 || (world.heirs?.away.length ?? 0) > 0;
   return isLeaving || whyUpdateWaits(world) !== undefined ? 5_000 : undefined;
 };
 

@@ -1,10 +1,12 @@
-import { ANNOTATIONS, findCondition, REASONS } from '../../api/index.ts';
-import type { ModelShard } from '../kinds.ts';
+import { ANNOTATIONS, findCondition, isTrue, REASONS } from '../../api/index.ts';
+import type { ModelShard, ValidatorNode } from '../kinds.ts';
+import { isCordoned, isResting, resumeText } from '../objects/rest.ts';
 import { isCertified, isWanted } from '../objects/shard.ts';
-import { mustStop, stopText } from '../objects/stopped.ts';
+import { isSuspended, mustStop, stopText } from '../objects/stopped.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import { DELETION_WARNING } from '../reconcile/deletion-warning.ts';
 import { isFresh } from '../reports/received-report.ts';
+import { awaitedHeir, getsHeir } from './heirs.ts';
 import type { UploadHandover } from './upload-handover.ts';
 import type { NodeWorld } from './world.ts';
 
@@ -12,20 +14,26 @@ import type { NodeWorld } from './world.ts';
 export interface Drain {
   /** Its pod may be deleted. Meaningful only while the ValidatorNode is being deleted, or its fleet is scaled to zero. */
   readonly canTerminate: boolean;
+  /** Nothing can be handed over until a fleet wakes or is resumed. */
+  readonly waitsForFleet?: boolean;
   readonly condition: DesiredCondition;
 }
+
+/** Whether it keeps its chunks, and takes new ones. */
+export const isInService = (node: ValidatorNode): boolean =>
+  !node.spec.cordon && !mustStop(node) && node.metadata.deletionTimestamp === undefined;
 
 /**
  * A validator is drained once every shard that it holds has all its replicas on others, and so has every upload. A cordoned validator waits for that
  * without limit, and stays if there is no other place. One that is being deleted can also go when every other validator that
  * can hold its shards does, even if these are too few, or when a user sets the skip-drain annotation. The same holds for
- * one that is stopped, whose copies stay on its volume.
+ * one that is stopped, whose copies stay on its volume. Unless it is only stopped, sleeping and suspended validators count among the others.
  */
 export function drainOf(world: NodeWorld): Drain {
   const { node, holding, uploads = [], namespaceTerminating } = world;
   const { name, uid, annotations, deletionTimestamp } = node.metadata;
   const isDeleted = deletionTimestamp !== undefined;
-  if (!node.spec.cordon && !isDeleted) {
+  if (isInService(node)) {
     return {
       canTerminate: false,
       condition: falseCondition('Drained', REASONS.Reconciled, 'The validator is in service.'),
@@ -40,8 +48,10 @@ export function drainOf(world: NodeWorld): Drain {
     const message = `Waiting for its replays of the results of workers. To delete it without waiting: kubectl annotate vn ${name} ${ANNOTATIONS.skipDrain}=${uid}`;
     return { canTerminate: false, condition: falseCondition('Drained', REASONS.Draining, message) };
   }
-  const all = holding.filter(isCertified).map((shard) => handoverOf(shard, name));
-  if (all.length === 0 && uploads.length === 0) {
+  const all = holding.filter(isCertified).map((shard) => handoverOf(shard, world));
+  // Those that have taken its uploads no longer report them once they sleep. That must not wake them again.
+  const staysDrained = !isDeleted && isTrue(node, 'Drained') && world.heirs?.away.length;
+  if (all.length === 0 && (uploads.length === 0 || staysDrained)) {
     return {
       canTerminate: true,
       condition: trueCondition('Drained', REASONS.Drained, 'Other validators hold copies of all its chunks.'),
@@ -51,9 +61,15 @@ export function drainOf(world: NodeWorld): Drain {
     ...all.filter(({ isDone }) => !isDone).map(progressText),
     ...uploads.filter(({ wanted }) => wanted > 0).map(uploadText),
   ];
-  const canTerminate = open.length === 0 || annotations?.[ANNOTATIONS.skipDrain] === uid;
+  const isSkipped = annotations?.[ANNOTATIONS.skipDrain] === uid;
+  const canTerminate = open.length === 0 || isSkipped;
   const unplaceable = all.filter(({ isShort }) => isShort).map(({ shard }) => shard);
   const isStopping = mustStop(node) && !isDeleted;
+  const awaited = awaitedValidator(world, all);
+  if (awaited !== undefined) {
+    const condition = waitingFor(awaited, node);
+    return { canTerminate: isStopping ? canTerminate : isSkipped, waitsForFleet: isResting(awaited), condition };
+  }
   if (isStopping && (canTerminate || world.pod === undefined)) {
     const message = `The fleet is ${stopText(node)}. The chunks stay on the volume, and others cannot fetch them until it runs again.`;
     return { canTerminate, condition: falseCondition('Drained', REASONS.Reconciled, message) };
@@ -63,11 +79,28 @@ export function drainOf(world: NodeWorld): Drain {
     return { canTerminate, condition: falseCondition('Drained', ...whyStuck) };
   }
   const waiting = open.length === 0 ? all.map(({ shard }) => shard.metadata.name) : open;
-  const how = isDeleted
-    ? ` To delete it without waiting, and lose what only it holds: kubectl annotate vn ${name} ${ANNOTATIONS.skipDrain}=${uid}`
-    : '';
-  const message = `Waiting for ${waiting.join(', ')} to be copied to other validators.${how}`;
+  const message = `Waiting for ${waiting.join(', ')} to be copied to other validators.${howToSkip(node)}`;
   return { canTerminate, condition: falseCondition('Drained', REASONS.Draining, message) };
+}
+
+const howToSkip = ({ metadata: { name, namespace, uid, deletionTimestamp } }: ValidatorNode): string =>
+  deletionTimestamp === undefined
+    ? ''
+    : ` To delete it without waiting, and lose what only it holds: kubectl annotate vn ${name} ${ANNOTATIONS.skipDrain}=${uid} -n ${namespace}`;
+
+/** The validator that has to run again before the drain can go on. That can be the drained one itself. */
+function awaitedValidator(world: NodeWorld, shards: readonly Handover[]): ValidatorNode | undefined {
+  const { node, heirs, uploads = [], now } = world;
+  if (node.metadata.deletionTimestamp === undefined && isCordoned(node) && isResting(node)) return node;
+  const isLastCopy = shards.some(({ others }) => others === 0) || uploads.some(({ wanted }) => wanted === 0);
+  return isLastCopy || shards.some(({ isShort }) => isShort) ? awaitedHeir(heirs, isLastCopy, now) : undefined;
+}
+
+function waitingFor(awaited: ValidatorNode, node: ValidatorNode): DesiredCondition {
+  const waiting = `The chunks are copied when ${awaited.metadata.name} runs again.`;
+  return isSuspended(awaited)
+    ? falseCondition('Drained', REASONS.FleetSuspended, `${waiting} ${resumeText(awaited)}`)
+    : falseCondition('Drained', REASONS.Draining, `${waiting}${howToSkip(node)}`);
 }
 
 /** The longest wait for replays, which is the time limit of one examination. A validator cannot delay its deletion any further. */
@@ -96,18 +129,20 @@ interface Handover {
   readonly isShort: boolean;
 }
 
-function handoverOf(shard: ModelShard, name: string): Handover {
+function handoverOf(shard: ModelShard, { node, heirs }: NodeWorld): Handover {
+  const { name, deletionTimestamp } = node.metadata;
   const { spec, status } = shard;
   const holders = status?.holders ?? [];
   const others = holders.filter((holder) => holder.node !== name && isWanted(holder));
   const verified = others.filter(({ state }) => state === 'Verified').length;
   // Until the shard no longer lists this validator as a wanted holder, the shard controller has not looked for another place yet.
   const isPlanned = holders.every((holder) => holder.node !== name || !isWanted(holder));
+  const isBehind = deletionTimestamp !== undefined && others.length === 0 && getsHeir(shard, heirs);
   return {
     shard,
     verified,
     others: others.length,
-    isDone: isPlanned && verified >= Math.min(spec.replicas, others.length),
+    isDone: isPlanned && !isBehind && verified >= Math.min(spec.replicas, others.length),
     isShort: isPlanned && others.length < spec.replicas,
   };
 }

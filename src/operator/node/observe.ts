@@ -30,6 +30,7 @@ import type { AuthorityKeeper } from '../network/authority-keeper.ts';
 import type { CharteredPeers } from '../network/chartered-peers.ts';
 import { longestRoundMs } from '../objects/effective-spec.ts';
 import { isUserProvidedKey } from '../objects/key-secret.ts';
+import { isReturning } from '../objects/rest.ts';
 import { mustStop } from '../objects/stopped.ts';
 import type { KeyKind } from '../reconcile/action.ts';
 import type { KeyGenerator } from '../reconcile/perform.ts';
@@ -38,10 +39,13 @@ import type { ValidatorReports } from '../reports/validator-reports.ts';
 import { candidatesOf } from '../shard/candidates.ts';
 import { lookup } from '../watch/watched.ts';
 import { allHaveZones } from './children/placement-hints.ts';
+import { isInService } from './drain.ts';
 import { confirmedBy, forceDeletedPod, type TerminatedPods } from './force-deleted-pod.ts';
+import { heirsOf } from './heirs.ts';
 import { keyHolder } from './key-holder.ts';
 import type { KeySecret } from './keys.ts';
 import type { NodeMetrics } from './metrics.ts';
+import { modelAtRest } from './model-at-rest.ts';
 import type { PodFailures } from './pod-failures.ts';
 import type { PodSettings } from './pod-settings.ts';
 import { needsPlace, placeOfNode, type Siblings } from './queue-place.ts';
@@ -87,6 +91,7 @@ export async function observeNode(
       ? undefined
       : stores.of(StakeKeyReservation).get({ namespace: '', name: reservationName(publicKey) });
   const setting = deps.settings.of(stores, namespace, node.spec.network);
+  const validators = () => lookup.nodesOf(stores, namespace, node.spec.network);
   return {
     node,
     now,
@@ -129,6 +134,11 @@ export async function observeNode(
     charterTaken: deps.chartered.isNameTaken(network) ? names.charter(node.spec.network) : undefined,
     holding: lookup.heldBy(stores, namespace, name),
     uploads: uploadsOf(context, deps, node),
+    heirs: heirsOf(node, () => ({
+      validators: validators(),
+      candidates: candidatesOf(stores, deps, namespace, node.spec.network),
+    })),
+    modelAtRest: modelAtRest(node, lookup.modelsOf(stores, namespace, node.spec.network), validators),
     others: lookup.runningCount(stores, namespace, node.spec.network) - (mustStop(node) || isServer(node) ? 0 : 1),
     received: deps.reports.received(network, name),
     evidence: publicKey === undefined ? undefined : deps.reports.evidenceAgainst(network, publicKey),
@@ -164,12 +174,13 @@ function uploadsOf(
   deps: NodeDependencies,
   node: ValidatorNode,
 ): readonly UploadHandover[] {
-  if (isServer(node) || (!node.spec.cordon && node.metadata.deletionTimestamp === undefined)) return [];
+  if (isServer(node) || isInService(node)) return [];
   const network = `${key.namespace}/${node.spec.network}`;
   return uploadHandovers({
     now: deps.now(),
     listening: deps.reports.isListening(network),
     models: lookup.modelsOf(stores, key.namespace, node.spec.network),
+    isReturning: isReturning(node, deps.now()),
     own: deps.reports.received(network, key.name),
     others: () =>
       candidatesOf(stores, deps, key.namespace, node.spec.network).map((name) => deps.reports.received(network, name)),

@@ -11,12 +11,13 @@ import {
   Service,
 } from '../../lib/kube/index.ts';
 import { StakeKeyReservation, ValidatorNode } from '../kinds.ts';
-import { APP_NAME, convictedLabels, INSTANCE, REPLACE_POD } from '../labels.ts';
+import { APP_NAME, convictedLabels, INSTANCE, REPLACE_POD, SCALED_TO_ZERO } from '../labels.ts';
 import { isUserProvidedKey } from '../objects/key-secret.ts';
 import { isPodReady, isPodTerminal, peerIdOf, podHashOf, stakeKeyOf, validatorImage } from '../objects/pod.ts';
 import { isReservedFor, revokedAt } from '../objects/reservation.ts';
+import { restOf, runsToHandOver } from '../objects/rest.ts';
 import { isConvicted } from '../objects/stake.ts';
-import { mustStop } from '../objects/stopped.ts';
+import { mustStop, waitsForModel } from '../objects/stopped.ts';
 import { isMisplaced } from '../queue/groups.ts';
 import { inPlace } from '../queue/queued-pod.ts';
 import type { Action, KeyKind } from '../reconcile/action.ts';
@@ -43,6 +44,7 @@ import type { NodeWorld } from './world.ts';
  *
  *     finalizer -> keys, volume, service -> reservation -> status records them -> charter contains it -> pod
  *     fleet scaled to zero -> chunks handed over to validators that keep running -> pod gone
+ *     deleted while stopped -> others are woken -> charter contains it -> pod -> drained
  *     drained -> pod gone -> volume and keys (unless retained), reservation -> finalizer
  *
  * Invariants (test/unit/operator/node/plan.test.ts): no key is created if one was recorded before; no pod exists before its
@@ -135,6 +137,8 @@ function planPod(world: NodeWorld): readonly Action[] {
   const { node, pod, setting } = world;
   if (pod === undefined) {
     if (mustStop(node) || setting === undefined || !mayRun(world) || !world.isInCharter) return [];
+    // While its status says that it waits, a charter without it may be on its way.
+    if (world.modelAtRest !== undefined || waitsForModel(node)) return [];
     if (world.volume?.metadata.deletionTimestamp !== undefined || isVolumeTaken(world)) return [];
     if (world.forceDeleted !== undefined && !isProtected(world)) return [];
     if (needsPlace(world) && world.place === undefined) return [];
@@ -147,7 +151,8 @@ function planPod(world: NodeWorld): readonly Action[] {
   if (!isControlledBy(pod, node)) return isFromPredecessor(pod, node) ? [deletion(Pod, pod)] : [];
   if (mustStop(node) && drainOf(world).canTerminate) return [gracefulDeletion(world, pod)];
   if (isPodTerminal(pod)) return isBackingOff(world, pod) ? [] : [deletion(Pod, pod)];
-  if (lostItsKey(world, pod) || isMisplaced(pod, world.place)) return [deletion(Pod, pod)];
+  if (lostItsKey(world, pod) || isMisplaced(pod, world.place) || world.modelAtRest !== undefined)
+    return [deletion(Pod, pod)];
   if (setting === undefined || !mayRun(world)) return [];
   const wanted = wantedHash(world, setting);
   const isStuck = hasOldKey(world, pod) || lacksPullSecret(pod, setting.pullSecrets);
@@ -225,16 +230,31 @@ function confirmedGone(node: ValidatorNode, pod: Existing<Pod>): readonly Action
 function planRemoval(world: NodeWorld): readonly Action[] {
   const { node, pod } = world;
   if (!hasFinalizer(node)) return [];
+  const { canTerminate, waitsForFleet } = drainOf(world);
   if (pod !== undefined && isControlledBy(pod, node)) {
     if (pod.metadata.deletionTimestamp !== undefined) return confirmedGone(node, pod);
-    return drainOf(world).canTerminate ? [gracefulDeletion(world, pod)] : [];
+    return canTerminate ? [gracefulDeletion(world, pod)] : planLastPod(world);
   }
   // Until it is certain that the signer has stopped, its key is not free.
   if (world.forceDeleted !== undefined) return [];
   // The pod may be gone for another reason, while the volume still has the last copy of a chunk.
-  if (!drainOf(world).canTerminate) return [];
+  if (!canTerminate) return waitsForFleet ? [] : planLastPod(world);
   const left = world.namespaceTerminating ? planRelease(world) : [...planCleanup(world), ...planRelease(world)];
   return left.length > 0 ? left : [{ do: 'finalizer', kind: ValidatorNode, object: node, present: false }];
+}
+
+/** Starts a deleted validator that was stopped, so that others can fetch its chunks. Its fleet cannot, since it may be deleted too. */
+function planLastPod(world: NodeWorld): readonly Action[] {
+  const { node, volume } = world;
+  if (restOf(node) === undefined) return [];
+  if (mustStop(node)) {
+    const patch = { metadata: { uid: node.metadata.uid, annotations: { [SCALED_TO_ZERO]: null } } };
+    return [{ do: 'patch', kind: ValidatorNode, key: keyOf(node), patch }];
+  }
+  // Until this finalizer is gone, the garbage collector deletes every new child.
+  const isCollected = node.metadata.finalizers?.includes('foregroundDeletion');
+  if (!runsToHandOver(node) || volume === undefined || isCollected) return [];
+  return [...planService(world), ...planPod(world)];
 }
 
 function planRelease({ node, reservation }: NodeWorld): readonly Action[] {

@@ -1,9 +1,11 @@
 /** The group in which a validator with `spec.queue` gets its pod. Pure. */
+
 import { isServer, nodeName } from '../../api/index.ts';
 import type { Pod } from '../../lib/kube/index.ts';
 import type { ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { CORDONED_BY_FLEET } from '../labels.ts';
 import { wantedOrdinals } from '../objects/ordinals.ts';
+import { runsToHandOver } from '../objects/rest.ts';
 import { mustStop } from '../objects/stopped.ts';
 import { type Applicant, placesOf } from '../queue/groups.ts';
 import { awaitsAdmission, type Place, roleOf } from '../queue/queued-pod.ts';
@@ -59,11 +61,12 @@ const roles = new WeakMap<ValidatorNode['spec'], string>();
 
 function applicantOf({ node, pod }: Member, setting: PodSetting): Applicant | undefined {
   const { metadata, spec } = node;
-  if (spec.queue === undefined || mustStop(node) || metadata.deletionTimestamp !== undefined) return undefined;
+  if (spec.queue === undefined || mustStop(node)) return undefined;
+  if (metadata.deletionTimestamp !== undefined && !runsToHandOver(node)) return undefined;
   // A paused validator gets no new pod, so a new group with it would never be complete.
   if (spec.paused) return undefined;
   const role = roles.get(spec) ?? roleOf(buildPod(node, setting), spec.queue);
   roles.set(spec, role);
-  const isSurplus = metadata.annotations?.[CORDONED_BY_FLEET] !== undefined;
+  const isSurplus = metadata.annotations?.[CORDONED_BY_FLEET] !== undefined || runsToHandOver(node);
   return { name: metadata.name, queue: spec.queue, role, pod, startsAlone: isSurplus };
 }

@@ -44,6 +44,7 @@ import { ownDataConditions } from './own-data-state.ts';
 import { whyUpdateWaits } from './plan.ts';
 import { failedPodCondition } from './pod-failures.ts';
 import { podCondition } from './pod-state.ts';
+import { restStatus } from './rest-status.ts';
 import { voteStatus } from './stake-status.ts';
 import { takenName } from './taken-names.ts';
 import { isAboutSize, volumeCondition, volumeSizeOf } from './volume-state.ts';
@@ -97,6 +98,7 @@ export function nodeStatus(
             ...gapStatus(world),
           },
         }),
+    ...restStatus(world),
     ...podOf(world),
     ...defined({ version: release }),
     ...defined({ volumeSize: volumeSizeOf(world) }),
@@ -190,7 +192,8 @@ export function nodeConditions(observed: NodeWorld, paused: PausedModels): reado
   ];
 }
 
-function ownPodCondition({ node, pod, kubeNode, failed, now }: NodeWorld): DesiredCondition {
+function ownPodCondition({ node, pod, kubeNode, failed, modelAtRest, now }: NodeWorld): DesiredCondition {
+  if (pod === undefined && modelAtRest !== undefined) return modelAtRest;
   if (pod === undefined && mustStop(node))
     return falseCondition(
       'PodReady',

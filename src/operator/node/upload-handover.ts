@@ -12,6 +12,8 @@ export interface UploadWorld {
   readonly models: readonly Model[];
   /** The last report of the leaving validator. */
   readonly own: ReceivedReport | undefined;
+  /** It was stopped, and is about to report what its volume has. */
+  readonly isReturning?: boolean;
   /** The last reports of the validators that stay and are not lost. */
   readonly others: () => readonly (ReceivedReport | undefined)[];
 }
@@ -29,7 +31,8 @@ export interface UploadHandover {
 }
 
 /** Nobody waits for an upload that the leaving validator does not have, or no longer offers. Its own files are never passed on. */
-export function uploadHandovers({ now, listening, models, own, others }: UploadWorld): readonly UploadHandover[] {
+export function uploadHandovers(world: UploadWorld): readonly UploadHandover[] {
+  const { now, listening, models, own, isReturning, others } = world;
   return models.flatMap((model) => {
     const cid = (model.spec.code?.upload ?? model.spec.data?.source.upload)?.cid;
     if (cid === undefined) return [];
@@ -38,7 +41,7 @@ export function uploadHandovers({ now, listening, models, own, others }: UploadW
       return upload?.cid === cid ? upload.state : undefined;
     };
     const mayHaveIt = own === undefined ? !listening : now - own.at < LOST_MS && stateIn(own) === 'whole';
-    if (!mayHaveIt) return [];
+    if (!mayHaveIt && !isReturning) return [];
     const all = others();
     const withRoom = all.filter((received) => stateIn(received) !== 'noRoom');
     // Validators of release 0.4.0 fetch uploads too, but do not report on them.

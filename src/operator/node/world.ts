@@ -2,12 +2,14 @@ import type { Existing, Node, PersistentVolumeClaim, Pod, Service } from '../../
 import type { ModelShard, StakeKeyReservation, ValidatorNode } from '../kinds.ts';
 import type { CharteredVote } from '../network/chartered-peers.ts';
 import type { Place } from '../queue/queued-pod.ts';
+import type { DesiredCondition } from '../reconcile/conditions.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import type { Conviction } from '../reports/confirmed-convictions.ts';
 import type { DoubleVote } from '../reports/proven-evidence.ts';
 import type { ReceivedReport } from '../reports/received-report.ts';
 import type { PodSetting } from './children/pod.ts';
 import type { ForceDeletedPod } from './force-deleted-pod.ts';
+import type { Heirs } from './heirs.ts';
 import type { KeyHolder } from './key-holder.ts';
 import type { KeySecret } from './keys.ts';
 import type { FailedPod } from './pod-failures.ts';
@@ -59,8 +61,11 @@ export interface NodeWorld {
   readonly charterTaken?: string | undefined;
   /** Shards whose status lists this validator as a holder. */
   readonly holding: readonly ModelShard[];
-  /** Only while it is cordoned or being deleted: its uploads that too few others have. */
+  /** Only while it is cordoned, stopped or being deleted: its uploads that too few others have. */
   readonly uploads?: readonly UploadHandover[];
+  readonly heirs?: Heirs | undefined;
+  /** Its condition PodReady, if it must not run before the validators that have a Model do. */
+  readonly modelAtRest?: DesiredCondition | undefined;
   /** Number of other validators in the network, without those of fleets that are scaled to zero. */
   readonly others: number;
   /** Its last report, and how others rate it; undefined if it has not reported. */

@@ -7,18 +7,29 @@ import { SCALED_TO_ZERO } from '../labels.ts';
 export const mustStop = ({ metadata }: Pick<ValidatorNode, 'metadata'>): boolean =>
   metadata.annotations?.[SCALED_TO_ZERO] !== undefined;
 
-/** Whether its fleet is scaled to zero, and its status says that the pod has certainly stopped. */
+/** Whether its status says that it has no pod, because the validators that have a Model do not run. */
+export function waitsForModel(node: Pick<ValidatorNode, 'status'>): boolean {
+  const reason = findCondition(node, NODE_CONDITIONS.PodReady)?.reason;
+  return reason === REASONS.WaitingForModel || reason === REASONS.FleetSuspended;
+}
+
+/** Whether it may have no pod, and its status says that the last one has certainly stopped. */
 export const isStopped = (node: Pick<ValidatorNode, 'metadata' | 'status'>): boolean =>
-  mustStop(node) && findCondition(node, NODE_CONDITIONS.PodReady)?.reason === REASONS.ScaledToZero;
+  waitsForModel(node) ||
+  (mustStop(node) && findCondition(node, NODE_CONDITIONS.PodReady)?.reason === REASONS.ScaledToZero);
 
 /** Whether it is stopped only until a Model needs its fleet. */
 export const isAsleep = ({ metadata }: Pick<ValidatorNode, 'metadata'>): boolean =>
   metadata.annotations?.[SCALED_TO_ZERO] === REASONS.Asleep;
 
+/** Whether it is stopped until a user resumes its fleet. */
+export const isSuspended = ({ metadata }: Pick<ValidatorNode, 'metadata'>): boolean =>
+  metadata.annotations?.[SCALED_TO_ZERO] === REASONS.Suspended;
+
 /** What has stopped it, as it reads after "The fleet is". */
 export function stopText(node: Pick<ValidatorNode, 'metadata'>): string {
   if (isAsleep(node)) return 'asleep';
-  return node.metadata.annotations?.[SCALED_TO_ZERO] === REASONS.Suspended ? 'suspended' : 'scaled to zero';
+  return isSuspended(node) ? 'suspended' : 'scaled to zero';
 }
 
 /** Whether a network has validators, and all of them are stopped. */

@@ -24,6 +24,7 @@ const ASKED_FOR: ReadonlySet<string> = new Set<Reason>([
   'ScaledToZero',
   'Suspended',
   'Asleep',
+  'WaitingForModel',
   'SchedulingGated',
   'TargetReached',
   'Plateau',

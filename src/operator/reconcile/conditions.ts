@@ -60,6 +60,7 @@ const STALLED: ReadonlySet<string> = new Set<Reason>([
   REASONS.SpecInvalid,
   REASONS.Paused,
   REASONS.SuspendRefused,
+  REASONS.FleetSuspended,
   REASONS.Forbidden,
   REASONS.ImagePullFailed,
   REASONS.VolumeFull,

@@ -2,14 +2,14 @@ import { isTrue, NODE_CONDITIONS } from '../../api/index.ts';
 import type { Stores } from '../../lib/kube/index.ts';
 import { NEUTRAL } from '../../network/trust/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
+import { dueAt, isAway, STARTING_MS } from '../objects/rest.ts';
+import { mustStop, waitsForModel } from '../objects/stopped.ts';
 import { isFresh, type ReceivedReport } from '../reports/received-report.ts';
 import type { ValidatorReports } from '../reports/validator-reports.ts';
 import { lookup } from '../watch/watched.ts';
 
 /** The copies of a validator that has been silent for this long count as lost, and are repaired. */
 export const LOST_MS = 120_000;
-/** Time that a new validator has until its first report. */
-const NEW_MS = 300_000;
 /** With a storage reputation below this, a validator has failed storage challenges, and its copies do not count. */
 const MIN_TRUSTED_STORAGE = 0.25;
 /** Storage reputation from which a validator can be given shards. A new one has 0.5. */
@@ -58,24 +58,26 @@ export function eligibilityOf(
     reputation: known?.score ?? Number(recorded?.score ?? NEUTRAL),
     lostAt,
   };
-  if (node.metadata.deletionTimestamp !== undefined || node.spec.cordon) return { ...eligibility, is: 'leaving' };
-  if (node.status?.peerId === undefined || !isTrue(node, NODE_CONDITIONS.KeysReady)) {
+  if (node.metadata.deletionTimestamp !== undefined || node.spec.cordon || mustStop(node))
+    return { ...eligibility, is: 'leaving' };
+  if (node.status?.peerId === undefined || !isTrue(node, NODE_CONDITIONS.KeysReady) || waitsForModel(node)) {
     return { ...eligibility, is: 'unready' };
   }
   if (lostAt !== undefined && now >= lostAt) return { ...eligibility, is: 'lost' };
   return { ...eligibility, is: storage < MIN_TRUSTED_STORAGE ? 'corrupt' : 'fit' };
 }
 
-/** A validator that has not reported yet counts as silent since the operator began to listen. A new one gets time to start. */
+/** A validator that has not reported yet counts as silent since the operator began to listen. A new or woken one gets time to start. */
 function lossOf(
-  { metadata }: ValidatorNode,
+  node: ValidatorNode,
   received: ReceivedReport | undefined,
   { since, isAllSilent }: Reception,
 ): number | undefined {
   if (since === undefined || isAllSilent) return undefined;
   if (received !== undefined) return received.at + LOST_MS;
-  const created = Date.parse(metadata.creationTimestamp ?? '');
-  return Math.max(since + LOST_MS, Number.isNaN(created) ? 0 : created + NEW_MS);
+  if (isAway(node)) return Number.isFinite(dueAt(node)) ? Math.max(since + LOST_MS, dueAt(node)) : undefined;
+  const created = Date.parse(node.metadata.creationTimestamp ?? '');
+  return Math.max(since + LOST_MS, Number.isNaN(created) ? 0 : created + STARTING_MS);
 }
 
 /** What is needed besides the caches to know which validators are silent. */

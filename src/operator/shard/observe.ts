@@ -3,6 +3,7 @@ import { parseQuantity } from '../../lib/base/index.ts';
 import type { Report } from '../../network/overlay/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
 import { ZONE } from '../labels.ts';
+import { isReturning } from '../objects/rest.ts';
 import { isWanted, numberedCidOf } from '../objects/shard.ts';
 import { isConvicted } from '../objects/stake.ts';
 import { areAllStopped } from '../objects/stopped.ts';
@@ -111,6 +112,7 @@ export function shardStatuses<S extends ModelShard>(network: NetworkShards<S>, p
     if (is === 'corrupt') failed.set(node, 'Corrupt');
   }
   const isScaledToZero = areAllStopped(nodes);
+  const returning = new Set(nodes.filter((node) => isReturning(node, now)).map(({ metadata }) => metadata.name));
   const judged = contexts.map(({ shard, stored, model, version, live, retained }) => {
     const assignment = assignments.get(shard.metadata.name) ?? UNASSIGNED;
     const copies = new Map<string, Copy>();
@@ -124,7 +126,7 @@ export function shardStatuses<S extends ModelShard>(network: NetworkShards<S>, p
     }
     const listening = reception.since !== undefined;
     const world: ShardWorld = {
-      ...{ shard, now, model, version, assignment, failed, copies, locations, listening, isScaledToZero },
+      ...{ shard, now, model, version, assignment, failed, copies, locations, listening, isScaledToZero, returning },
       retainedChunks: retained?.chunks ?? 0,
       isLost: version === undefined && isLost(network, shard, model),
       existing: model === undefined ? new Set() : existing,

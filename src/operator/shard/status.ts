@@ -44,6 +44,8 @@ export interface ShardWorld {
   readonly isLost?: boolean;
   /** All validators of the network are stopped, and keep their volumes. */
   readonly isScaledToZero?: boolean;
+  /** Validators that were stopped, and are about to report what their volumes have. */
+  readonly returning?: ReadonlySet<string>;
 }
 
 /**
@@ -129,7 +131,8 @@ function holdersInput(world: ShardWorld): HoldersInput {
   return {
     before: holders,
     isRetainedUnknown:
-      !listening && retainedChunks > 0 && holders.some(({ node }) => existing.has(node) && !copies.has(node)),
+      holders.some(({ node }) => world.returning?.has(node)) ||
+      (!listening && retainedChunks > 0 && holders.some(({ node }) => existing.has(node) && !copies.has(node))),
     wanted: assignment.wanted,
     isPlaced: assignment.isPlaced,
     replicas: assignment.replicas ?? shard.spec.replicas,

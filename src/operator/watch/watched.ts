@@ -29,7 +29,7 @@ import { defaultVersionOf } from '../objects/effective-spec.ts';
 import { networkInUse } from '../objects/network-in-use.ts';
 import { isPodReady } from '../objects/pod.ts';
 import { isWanted } from '../objects/shard.ts';
-import { mustStop } from '../objects/stopped.ts';
+import { mustStop, waitsForModel } from '../objects/stopped.ts';
 import { charterHistoryOf, urgentPartOf } from '../objects/version-history.ts';
 import {
   trimBudget,
@@ -134,6 +134,8 @@ export const relevant = {
       status?.evidence,
       status?.conviction,
       stop,
+      waitsForModel(node),
+      status?.rest,
     ];
   },
   nodeName: (pod: Pod) => pod.spec?.nodeName,

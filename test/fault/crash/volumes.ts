@@ -9,6 +9,8 @@ export class Volumes {
   readonly #held = new Map<string, Set<number>>();
   /** Shards that have been fully replicated. */
   readonly #whole = new Set<string>();
+  /** Shards whose chunks can only come from other validators by now. */
+  readonly #trained = new Set<string>();
 
   /** @param chunks number of chunks of the version */
   constructor(chunks: number) {
@@ -19,15 +21,17 @@ export class Volumes {
    * Stores and deletes chunks as validators do: a chunk that was moved elsewhere is deleted when all new holders have it. Deleted
    * validators lose their chunks.
    * @param nodes existing validators
+   * @param running those that can fetch and send chunks
    */
-  follow(shards: readonly ModelShard[], nodes: readonly string[]): void {
+  follow(shards: readonly ModelShard[], nodes: readonly string[], running = nodes): void {
     for (const id of this.#held.keys()) if (!nodes.includes(nodeOf(id))) this.#held.delete(id);
     for (const shard of shards) {
       const holders = (shard.status?.holders ?? []).map(({ node }) => node).filter((node) => nodes.includes(node));
       const range = this.#range(shard);
       const isHeldBy = (node: string): boolean => range.every((chunk) => this.#of(shard, node).has(chunk));
       const mayDrop = holders.length > 0 && holders.every(isHeldBy);
-      for (const node of nodes) {
+      const isOffered = !this.#trained.has(shard.metadata.name) || running.some(isHeldBy);
+      for (const node of isOffered ? running : []) {
         for (const chunk of range) {
           if (holders.includes(node)) this.#of(shard, node).add(chunk);
           else if (mayDrop) this.#of(shard, node).delete(chunk);
@@ -54,12 +58,14 @@ export class Volumes {
     const fork = new Volumes(this.#chunks);
     for (const [id, held] of this.#held) fork.#held.set(id, new Set(held));
     for (const name of this.#whole) fork.#whole.add(name);
+    for (const name of this.#trained) fork.#trained.add(name);
     fork.breaches.push(...this.breaches);
     return fork;
   }
 
   #count({ metadata, spec, status }: ModelShard, copies: number): void {
     if (status?.versionCid === undefined) return;
+    if (copies > 0) this.#trained.add(metadata.name);
     if (copies >= spec.replicas) this.#whole.add(metadata.name);
     else if (this.#whole.delete(metadata.name)) {
       this.breaches.push(`of shard ${metadata.name} only ${copies} of ${spec.replicas} copies are left`);

@@ -7,6 +7,7 @@ import {
   ValidatorFleet,
   ValidatorNode,
 } from '../../../src/api/index.ts';
+import { mergePatch } from '../../../src/embedded/fields/index.ts';
 import { deepEqual } from '../../../src/lib/base/index.ts';
 import {
   type AnyKind,
@@ -175,7 +176,7 @@ export class Cluster {
         const there = this.objects.get(id);
         const { metadata } = action.patch as Partial<KubeObject>;
         if (there !== undefined)
-          this.store(id, { ...there, metadata: { ...there.metadata, ...metadata } as Loose['metadata'] });
+          this.store(id, { ...there, metadata: mergePatch(there.metadata, metadata ?? {}) as Loose['metadata'] });
         return;
       }
       case 'makeKey': {

@@ -24,7 +24,7 @@ export async function keyRotate(validator: string, flags: KeyRotateFlags, io: Io
       : 'has a new name in the network. Its reputation starts again.';
   io.out.write(
     `Secret ${rotated.secret} has a new ${key} key: ${rotated.to}.\n` +
-      `The operator now restarts the pod of ${validator}, which then ${after}\n` +
+      `The operator now restarts the pod of ${validator}, if it has one. Its next pod ${after}\n` +
       `See the progress: kubectl get vn ${validator} -n ${rotated.namespace} -w\n`,
   );
 }

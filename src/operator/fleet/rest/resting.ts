@@ -8,7 +8,13 @@ import { presentObligation } from './obligations.ts';
 export function withRest(world: FleetWorld): FleetWorld {
   const { fleet } = world;
   const rest = restOf(world);
-  return rest === undefined ? world : { ...world, rest, fleet: { ...fleet, spec: { ...fleet.spec, replicas: 0 } } };
+  if (rest === undefined) return world;
+  return {
+    ...world,
+    rest,
+    replicasAtRest: fleet.spec.replicas,
+    fleet: { ...fleet, spec: { ...fleet.spec, replicas: 0 } },
+  };
 }
 
 function restOf(world: FleetWorld): FleetWorld['rest'] {

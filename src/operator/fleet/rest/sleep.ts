@@ -7,12 +7,14 @@
  *
  * Pods follow the phase only once the status records it, so an operator that is killed goes on in the same direction.
  */
+
 import { ANNOTATIONS, isTrue, type SleepStatus } from '../../../api/index.ts';
 import type { NetworkMember } from '../../disruption/world.ts';
 import { digestOf } from '../../reconcile/digest.ts';
 import { timeText } from '../../reconcile/time-text.ts';
 import { isFresh } from '../../reports/received-report.ts';
 import type { FleetWorld } from '../world.ts';
+import { whyCopying, whyMembersChange } from './members.ts';
 import { type Duty, dutiesOf, whyNeeded, whyWoken } from './needs.ts';
 import { standingObligation } from './obligations.ts';
 
@@ -40,9 +42,10 @@ function nextStatus(world: FleetWorld): SleepStatus | undefined {
   const message =
     standingObligation(world) ??
     olderRelease(world, networkMembers) ??
+    whyMembersChange(world, networkMembers) ??
     (rest === 'Asleep'
       ? firstNeed(world, duties, whyWoken)
-      : (whyBusy(world) ?? firstNeed(world, duties, whyNeeded))) ??
+      : (whyBusy(world) ?? firstNeed(world, duties, whyNeeded) ?? whyCopying(world))) ??
     (before?.digest === digest ? undefined : 'The fleet or one of its Models has changed.');
   if (message !== undefined) return { ...enter('Needed'), message };
   const isDue = before?.phase === 'Idle' && now - Date.parse(before.since) >= 1000 * fleet.spec.sleep.afterSeconds;

@@ -1,7 +1,8 @@
-import { ordinalOf } from '../../../api/index.ts';
+import { maxUnavailableOf, ordinalOf } from '../../../api/index.ts';
 import type { ValidatorFleet, ValidatorNode } from '../../kinds.ts';
 import { REVISION } from '../../labels.ts';
 import { isPodReady } from '../../objects/pod.ts';
+import { isAwaited } from '../../objects/rest.ts';
 import { type Goal, type MemberState, stateOf } from '../member-state.ts';
 import type { FleetMember, FleetWorld } from '../world.ts';
 import { nextPhase } from './phase.ts';
@@ -91,7 +92,7 @@ interface Choice extends Recorded {
 
 /** What each validator is to run. */
 function goalsOf(
-  { fleet }: FleetWorld,
+  { fleet, now }: FleetWorld,
   staying: readonly FleetMember[],
   { revisions, upgrade, target, from }: Choice,
 ): (member: FleetMember) => Revision {
@@ -101,7 +102,17 @@ function goalsOf(
   if (paused || upgrade?.phase === 'Paused') {
     return (member) => revisions.find(({ hash }) => hash === hashOf(member)) ?? from ?? target;
   }
-  if (from === undefined || !isHeld(fleet, upgrade)) return () => target;
+  if (from === undefined) return () => target;
+  if (!isHeld(fleet, upgrade)) {
+    const updated = staying.filter((member) => hashOf(member) === target.hash);
+    if (updated.some(({ pod }) => isPodReady(pod))) return () => target;
+    // The new revision has not run yet. A fleet that wakes risks no more validators on it than one that is awake.
+    const waking = staying
+      .filter((member) => hashOf(member) === from.hash && isAwaited(member.node, now))
+      .sort((a, b) => ordinalIn(fleet, b) - ordinalIn(fleet, a));
+    const spared = new Set(waking.slice(Math.max(0, maxUnavailableOf(fleet.spec) - updated.length)));
+    return (member) => (spared.has(member) ? from : target);
+  }
   if (upgrade?.phase === 'RolledBack') return () => from;
   // Validators that run neither revision have a superseded one, so they do not wait.
   const [waiting, ahead] = [

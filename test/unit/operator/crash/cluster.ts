@@ -1,6 +1,7 @@
 import { deepEqual } from '../../../../src/lib/base/index.ts';
 import type { AnyKind, Existing, KubeObject, ObjectKey } from '../../../../src/lib/kube/index.ts';
 import { controllerOf } from '../../../../src/lib/kube/index.ts';
+import { CORDONED_BY_FLEET } from '../../../../src/operator/labels.ts';
 import type { Action } from '../../../../src/operator/reconcile/action.ts';
 import type { Change } from '../../../fault/crash/history.ts';
 import type { Place } from '../../../fault/crash/scenario.ts';
@@ -77,6 +78,11 @@ export class RecordedCluster extends Cluster {
       if (known !== undefined && live?.metadata.resourceVersion !== known.metadata.resourceVersion) throw new Stale(id);
       const [wanted, present] = [controllerOf(action.object), live === undefined ? undefined : controllerOf(live)];
       if (present !== undefined && present.uid !== wanted?.uid) throw new Stale(`${id} is another's`);
+      // Server-side apply leaves a field that a user has set.
+      if (live?.spec?.cordon && live.metadata.annotations?.[CORDONED_BY_FLEET] === undefined) {
+        this.put(merged(action.object, { spec: { cordon: true } }) as Loose);
+        return;
+      }
     }
     if (action.do === 'finalizer') {
       const { kind, metadata } = action.object;

@@ -10,6 +10,8 @@ import { planService } from '../../../../src/operator/model/service.ts';
 import { modelStatus } from '../../../../src/operator/model/status.ts';
 import { CHARTER_CONTENT, CHARTER_SEQ } from '../../../../src/operator/network/charter-record.ts';
 import { contentDigest, planCharter } from '../../../../src/operator/network/plan.ts';
+import { heirsOf } from '../../../../src/operator/node/heirs.ts';
+import { modelAtRest } from '../../../../src/operator/node/model-at-rest.ts';
 import { planNode } from '../../../../src/operator/node/plan.ts';
 import { nodeStatus } from '../../../../src/operator/node/status.ts';
 import { isAsleep, isStopped } from '../../../../src/operator/objects/stopped.ts';
@@ -17,6 +19,7 @@ import type { Action } from '../../../../src/operator/reconcile/action.ts';
 import { canonical } from '../../../../src/operator/reconcile/digest.ts';
 import type { ReceivedReport } from '../../../../src/operator/reports/received-report.ts';
 import { planReservation } from '../../../../src/operator/reservation/plan.ts';
+import { eligibilityOf } from '../../../../src/operator/shard/candidates.ts';
 import { shardStatuses } from '../../../../src/operator/shard/observe.ts';
 import { planShards } from '../../../../src/operator/shard/plan.ts';
 import { saidBy, VERSION } from '../../../fault/crash/validators.ts';
@@ -48,7 +51,11 @@ export class Flock {
   look(): void {
     if (this.#cluster.list('ValidatorFleet').length === 0) this.volumes.forget();
     const nodes = this.#cluster.list('ValidatorNode').map(({ metadata }) => metadata.name);
-    this.volumes.follow(this.#cluster.list('ModelShard'), nodes);
+    this.volumes.follow(
+      this.#cluster.list('ModelShard'),
+      nodes,
+      nodes.filter((node) => this.received(node)),
+    );
   }
 
   received(node: string): ReceivedReport | undefined {
@@ -65,6 +72,11 @@ export class Flock {
     };
   }
 }
+
+const receptionOf = (reports: ReadonlyMap<string, ReceivedReport>) => ({
+  since: NOW - 60_000,
+  isAllSilent: reports.size === 0,
+});
 
 /** The operator's controllers in one process, over a cluster in memory. It can be killed after any of its writes. */
 export class CrashOperator {
@@ -168,7 +180,16 @@ export class CrashOperator {
     if (world === undefined) return;
     const others = nodes.filter(({ metadata }) => metadata.name !== name).length;
     const chartered = this.#chartered.has(world.node.status?.peerId ?? '');
-    const whole = { ...world, others, isInCharter: chartered };
+    const candidates = nodes
+      .filter((node) => eligibilityOf(node, all.get(node.metadata.name), receptionOf(all), seen.now).is === 'fit')
+      .map(({ metadata }) => metadata.name);
+    const whole = {
+      ...world,
+      others,
+      isInCharter: chartered,
+      heirs: heirsOf(world.node, () => ({ validators: nodes, candidates })),
+      modelAtRest: modelAtRest(world.node, seen.list<Model>('Model'), () => nodes),
+    };
     const wave = planNode(whole);
     const plan = canonical(wave.map((action) => ({ ...action, kind: undefined })));
     const status = () => nodeStatus(whole, new Map());
@@ -215,7 +236,7 @@ export class CrashOperator {
     const { shards } = shardStatuses(
       {
         now: seen.now,
-        reception: { since: NOW - 60_000, isAllSilent: all.size === 0 },
+        reception: receptionOf(all),
         models,
         shards: seen.list<ModelShard>('ModelShard').filter(({ spec }) => names.has(spec.modelRef.name)),
         nodes: seen.list<ValidatorNode>('ValidatorNode'),
