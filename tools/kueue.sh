@@ -3,7 +3,7 @@
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 # Not in versions.env, since a change of that file builds everything else again. Also in docs/operations/queues.md.
-version=v0.17.8
+version=v0.19.2
 folder=$CACHE/kueue-$version
 
 build() {

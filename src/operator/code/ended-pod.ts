@@ -64,7 +64,7 @@ const hasOwnDeadline = ({ metadata }: Pod): boolean => metadata.annotations?.[CO
  */
 export function planSidecarStop(pod: Pod): readonly Action[] {
   if (isPodTerminal(pod) || hasOwnDeadline(pod) || endOf(pod) === undefined) return [];
-  const metadata = { uid: pod.metadata.uid, annotations: { [CODE_ENDED]: 'true' } };
+  const metadata = { resourceVersion: pod.metadata.resourceVersion, annotations: { [CODE_ENDED]: 'true' } };
   return [{ do: 'patch', kind: Pod, key: keyOf(pod), patch: { metadata, spec: { activeDeadlineSeconds: 1 } } }];
 }
 

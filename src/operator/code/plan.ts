@@ -8,6 +8,7 @@ import { isConvicted } from '../objects/stake.ts';
 import { isStopped, mustStop } from '../objects/stopped.ts';
 import { type Applicant, isMisplaced, placesOf } from '../queue/groups.ts';
 import { inPlace, type Place, placeOf, roleOf } from '../queue/queued-pod.ts';
+import { planStandings } from '../queue/standing.ts';
 import { type Action, deletion } from '../reconcile/action.ts';
 import { earlierFailures, endOf, hasCodeSucceeded, planSidecarStop } from './ended-pod.ts';
 import { buildTrainingPod, trainingPodHash } from './pod.ts';
@@ -38,6 +39,7 @@ export function planPods(world: CodeWorld): readonly Action[] {
   return [
     ...strays.map((pod) => deletion(Pod, pod)),
     ...duties.flatMap((duty) => planTrainer(world, duty, places.get(duty.trainer.node.metadata.name))),
+    ...planStandings(world.pods),
   ];
 }
 

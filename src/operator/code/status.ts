@@ -5,6 +5,7 @@ import { whyNothingToPull } from '../model/lost-conditions.ts';
 import type { ModelPart } from '../model/part.ts';
 import { counts, type RecentReport } from '../model/world.ts';
 import { longestRoundMs } from '../objects/effective-spec.ts';
+import { evictionWarning } from '../queue/standing.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import { endCondition } from './end-condition.ts';
 import { type Obstacle, obstacleOf } from './obstacles.ts';
@@ -47,7 +48,11 @@ function progressOf(world: CodeWorld, { learners, reports }: Findings): Progress
   const working = reports.filter(
     ({ node, report }) => report.problem === undefined && !obstacles.some(({ name }) => name === node),
   );
-  return { obstacle, working };
+  const warning = obstacle?.reason === REASONS.WaitingForCode ? evictionWarning(world.pods) : undefined;
+  return {
+    obstacle: obstacle && warning ? { ...obstacle, message: `${obstacle.message}\n${warning}` } : obstacle,
+    working,
+  };
 }
 
 /** A Model is ready if it trains or has a version to pull. As for other Models, an error that needs a user goes before both. */

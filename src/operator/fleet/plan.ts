@@ -14,6 +14,7 @@ import { ValidatorNode } from '../kinds.ts';
 import { CORDONED_BY_FLEET, SCALED_TO_ZERO } from '../labels.ts';
 import { wantedOrdinals } from '../objects/ordinals.ts';
 import { mustStop } from '../objects/stopped.ts';
+import { planStandings } from '../queue/standing.ts';
 import type { Action } from '../reconcile/action.ts';
 import { deletion } from '../reconcile/action.ts';
 import { planAdoption } from './adoption.ts';
@@ -41,6 +42,7 @@ export function planFleet(world: FleetWorld): readonly Action[] {
     ...planUpdates(world).actions,
     ...planShrink(world),
     ...planBudget(world),
+    ...planStandings(world.members.flatMap(({ pod }) => pod ?? [])),
   ];
 }
 

@@ -12,6 +12,8 @@ import { defined, parseQuantity } from '../../lib/base/index.ts';
 import type { ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { isStopped } from '../objects/stopped.ts';
 import { vacanciesOf } from '../queue/groups.ts';
+import { awaitsAdmission } from '../queue/queued-pod.ts';
+import { evictionWarning } from '../queue/standing.ts';
 import {
   type DesiredCondition,
   falseCondition,
@@ -155,7 +157,7 @@ function readyCondition(
     return falseCondition(
       'Ready',
       reason ?? REASONS.ValidatorsNotReady,
-      `${down.length} of ${replicas} validators are not ready. ${first.node.metadata.name}: ${why?.message ?? 'It was just created.'}`,
+      `${down.length} of ${replicas} validators are not ready.${queueText(world)} ${first.node.metadata.name}: ${why?.message ?? 'It was just created.'}`,
     );
   }
   for (const { node } of leaving) {
@@ -172,6 +174,14 @@ function readyCondition(
     REASONS.Reconciled,
     `${replicas} of ${replicas} validators are ready.${unusedQuotaText(world)}`,
   );
+}
+
+/** What Kueue means for validators that are not ready. An updated pod may wait for the quota that its predecessor has left. */
+function queueText(world: FleetWorld): string {
+  const pods = world.members.flatMap(({ pod }) => pod ?? []);
+  const warning = evictionWarning(pods);
+  if (warning !== undefined) return ` ${warning}`;
+  return pods.some(awaitsAdmission) ? unusedQuotaText(world) : '';
 }
 
 /** Kueue frees the quota of a group only as a whole. */

@@ -7,9 +7,11 @@ import { isRecord } from '../../lib/base/index.ts';
 import type { Existing, Pod } from '../../lib/kube/index.ts';
 import { digestOf } from '../reconcile/digest.ts';
 
-const KUEUE = 'kueue.x-k8s.io';
+export const KUEUE = 'kueue.x-k8s.io';
 export const QUEUE_LABEL = `${KUEUE}/queue-name`;
 export const ADMISSION_GATE = `${KUEUE}/admission`;
+export const TOTAL_COUNT = `${KUEUE}/pod-group-total-count`;
+export const ROLE_HASH = `${KUEUE}/role-hash`;
 
 /** Annotation on a pod: its {@link Place} as JSON. So the operator needs no access to the Workloads of Kueue. */
 const PLACE = 'murmuration.dev/pod-group';
@@ -102,8 +104,8 @@ export function inPlace(pod: Pod, place: Place | undefined): Pod {
       annotations: {
         ...metadata.annotations,
         [PLACE]: JSON.stringify(place),
-        [`${KUEUE}/pod-group-total-count`]: String(sizeOf(place)),
-        [`${KUEUE}/role-hash`]: place.role,
+        [TOTAL_COUNT]: String(sizeOf(place)),
+        [ROLE_HASH]: place.role,
         // The quota of a pod that has ended is kept for its successor.
         [`${KUEUE}/pod-group-serving`]: 'true',
         // Without this, a finalizer keeps a deleted pod until its successor exists, and that of a validator needs the same name.

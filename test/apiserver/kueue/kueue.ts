@@ -31,8 +31,8 @@ export async function applyToKueue(
   return code < 300 ? undefined : body.message;
 }
 
-/** Starts Kueue with the ResourceFlavor `any`. @returns the function that stops it */
-export async function startKueue(api: TestApi): Promise<() => Promise<void>> {
+/** Starts Kueue with the ResourceFlavor `any`, and these settings of its Configuration. @returns the function that stops it */
+export async function startKueue(api: TestApi, settings: object): Promise<() => Promise<void>> {
   const built = (await run(join(TOOLS, 'kueue.sh'))).stdout.trim();
   const kube = join((await run(join(TOOLS, 'compile.sh'), ['kube'])).stdout.trim(), 'kube');
   const folder = await mkdtemp(join(tmpdir(), 'murmuration-kueue-'));
@@ -54,6 +54,7 @@ export async function startKueue(api: TestApi): Promise<() => Promise<void>> {
     leaderElection: { leaderElect: false },
     integrations: { frameworks: ['pod'] },
     featureGates: { VisibilityOnDemand: false, MultiKueue: false },
+    ...settings,
   };
   await writeFile(join(folder, 'config.json'), JSON.stringify(configuration));
   const kueue = spawn(join(built, 'kueue'), ['--config', join(folder, 'config.json'), '--kubeconfig', api.kubeconfig], {

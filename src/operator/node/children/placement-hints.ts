@@ -1,4 +1,4 @@
-/** What a new pod of a validator tells the scheduler and the autoscalers of nodes. Pure. See ADR 133. */
+/** What a new pod of a validator tells the scheduler and the autoscalers of nodes. Pure. */
 import { LABELS } from '../../../api/index.ts';
 import type { Node, Pod } from '../../../lib/kube/index.ts';
 import type { ValidatorNode } from '../../kinds.ts';

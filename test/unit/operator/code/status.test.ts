@@ -19,7 +19,7 @@ import {
   stateOf,
   version,
 } from '../model/reporting-fleet.ts';
-import { codeModel, codeSpec, exited, started, trainer, UPLOAD, verbs, worldOf } from './objects.ts';
+import { codeModel, codeSpec, exited, RUNTIME, started, trainer, UPLOAD, verbs, worldOf } from './objects.ts';
 
 const trainers = ['a', 'b', 'c', 'd'].map((name) => trainer(name));
 const fleet = (model: Model): CodeWorld => worldOf({ model, trainers });
@@ -87,6 +87,16 @@ describe('a Model with code', () => {
     expect(states(model)).toEqual(['False WaitingForCode', 'False WaitingForCode']);
     expect(messageOf(model, 'Ready')).toContain(words);
     expect(modelEvents(undefined, model.status).filter(({ type }) => type === 'Warning')).toEqual([]);
+  });
+
+  it('warns of the timeout of Kueue if its admitted pods do not start', () => {
+    const queued = trainers.map(({ node }) =>
+      trainer(node.metadata.name, { runtimes: [{ ...RUNTIME, queue: 'gpus' }] }),
+    );
+    const gated = started(worldOf({ trainers: queued }), { phase: 'Pending' });
+    const admitted = { ...gated, pods: gated.pods.map((pod) => ({ ...pod, spec: { containers: [] } })) };
+    expect(messageOf(judged(codeModel(), four(WAITING), gated), 'Learning')).not.toContain('waitForPodsReady');
+    expect(messageOf(judged(codeModel(), four(WAITING), admitted), 'Learning')).toContain('waitForPodsReady');
   });
 
   it('stays ready while one pod is missing, and while it has a version to pull', () => {
