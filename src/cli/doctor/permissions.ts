@@ -53,8 +53,8 @@ export const TRAINING_COMMANDS = {
   // The charter is in a ConfigMap, and the pod of a validator names the authority that signs it.
   pull: [...LIST, ...CHANGE_MODEL, ...ASK, 'get configmaps', 'get pods'],
   versions: ours('list', 'models'),
-  rollback: [...ours('list', 'models'), ...CHANGE_MODEL],
-  promote: [...ours('list', 'models'), ...CHANGE_MODEL],
+  rollback: [...ours('list', 'models', 'validatornodes'), ...CHANGE_MODEL],
+  promote: [...ours('list', 'models', 'validatornodes'), ...CHANGE_MODEL],
 } satisfies Table;
 
 /** With the commands of those who run fleets. */
