@@ -1,6 +1,6 @@
 /** What validators know of a Model before and after its training. */
 
-import { type Model, type ModelEvaluation, modelStateOf } from '../../api/index.ts';
+import { findCondition, type Model, type ModelEvaluation, modelStateOf, REASONS } from '../../api/index.ts';
 import { chooseValidators, runningIn } from '../cluster/choose.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { type Listed, listFleets } from '../cluster/list.ts';
@@ -18,6 +18,17 @@ const TIMEOUT_MS = 120_000;
 
 type Ask<T> = (pod: string) => Promise<Result<T>>;
 
+/** No validator answers while the pinned version is not stored, and no training changes that. @throws CommandError */
+function checkPinStored(model: Model): void {
+  const { metadata, spec } = model;
+  const serving = findCondition(model, 'Serving');
+  if (serving?.reason !== REASONS.VersionNotFound || serving.observedGeneration !== metadata.generation) return;
+  throw failed(
+    `serving.version of the Model ${metadata.name} is ${spec.serving?.version}, but this version is not stored.`,
+    serving.message,
+  );
+}
+
 async function firstAnswer<T>(
   connection: Connection,
   { metadata, spec }: Model,
@@ -31,6 +42,7 @@ async function firstAnswer<T>(
     const listed = await listFleets(connection.client, connection.namespace, io.signal);
     const present = listed.models.find((one) => one.metadata.uid === metadata.uid);
     if (ifLost !== undefined && present !== undefined && isAnswerLost(present)) return ifLost;
+    if (present !== undefined) checkPinStored(present);
     const isRunning = runningIn(spec.network, listed).length > 0;
     for (const pod of isRunning ? chooseValidators(listed, metadata.name, connection) : []) {
       const result = await ask(pod);
@@ -50,6 +62,7 @@ export async function servedInputs(
 ): Promise<Description | 'lost' | undefined> {
   const { metadata, spec, status } = model;
   if (isAnswerLost(model)) return 'lost';
+  checkPinStored(model);
   if (status?.version === undefined || spec.task === 'generation') return undefined;
   const isPretrained = spec.architecture.pretrained !== undefined;
   const ask: Ask<Description> = (pod) =>
