@@ -80,7 +80,7 @@ function uncertifiedOf({ status }: Pick<Model, 'status'>): number | undefined {
 
 /** What is worse now than before, the most certain first. @param updated validators whose pods are new */
 export function findRegression(
-  world: Pick<FleetWorld, 'models' | 'received' | 'now'>,
+  world: Pick<FleetWorld, 'models' | 'members' | 'received' | 'now'>,
   updated: readonly FleetMember[],
   before: ModelMeasurements,
 ): Finding | undefined {
@@ -101,7 +101,7 @@ export function findRegression(
     first(models, ({ model, earlier }) => accuracyFall(world, model, earlier, updated)) ??
     first(updated, learnsAlone) ??
     first(models, ({ model, earlier }) => divergenceOf(world, model, earlier, updated)) ??
-    first(models, ({ model, earlier }) => lateVersion(model, earlier)) ??
+    first(models, ({ model, earlier }) => (lacksVoters(world, model) ? undefined : lateVersion(model, earlier))) ??
     first(updated, (member) => unready(member, world.now))
   );
 }
@@ -189,6 +189,19 @@ function divergenceOf(
     reason: 'ModelsDiverge',
     message: `The divergence of model ${model.metadata.name} is ${formatMeasurement(now)} on updated validators. Before the update it was ${divergence}.`,
   };
+}
+
+/**
+ * Whether missing versions say nothing about the update. Validators that have stopped training vote on no further version. Nor do those
+ * whose pods are being replaced, and it is another regression if these do not come back.
+ */
+function lacksVoters(
+  { members, received, now }: Pick<FleetWorld, 'members' | 'received' | 'now'>,
+  model: Model,
+): boolean {
+  const reports = members.map(({ node }) => freshModelReport(received(node.metadata.name), modelUid(model), now));
+  if (reports.some((report) => report?.isAtRest)) return true;
+  return reports.includes(undefined) && findCondition(model, 'Ready')?.reason === REASONS.QuorumLost;
 }
 
 function lateVersion(model: Model, { uncertified }: Earlier): Finding | undefined {

@@ -32,6 +32,7 @@ function found(now: { status?: object; generation?: number; report?: object; val
   const world = {
     models: [model({ ...BEFORE, ...now.status }, now.generation)],
     received: () => ({ ...receivedReport('flock-3', NOW), report: { ...report, models } }),
+    members: [member()],
     now: NOW,
   };
   return findRegression(world, [now.validator ?? member()], measurementsOf([model(BEFORE)]))?.reason;
@@ -49,6 +50,13 @@ it('finds models that became worse, drifted apart or are no longer certified', (
   expect(found({ report: { accuracy: 0.8, evaluation } })).toBeUndefined();
   expect(found({ report: { divergence: 0.5 } })).toBe('ModelsDiverge');
   expect(found({ status: { updates: 3_000 } })).toBe('NotCertified');
+});
+
+it('does not blame the update for missing versions while validators rest, or the quorum waits for a new pod', () => {
+  expect(found({ status: { updates: 4_730 }, report: { isAtRest: true } })).toBeUndefined();
+  const status = { updates: 4_730, conditions: [{ type: 'Ready', status: 'False', reason: 'QuorumLost' }] };
+  expect(found({ status, report: { uid: 'another' } })).toBeUndefined();
+  expect(found({ status })).toBe('NotCertified');
 });
 
 it('does not blame the update after the Model was changed, or what a pod measures that has just started', () => {
@@ -72,7 +80,12 @@ it('judges a regression model by its R²', () => {
   const after = (r2: number) => {
     const last = receivedReport('flock-3', NOW);
     const models = [{ uid: 'm', age: 1_000, loss: 0.1, accuracy: null, divergence: null, metrics: { r2 } }];
-    const world = { models: [model({})], received: () => ({ ...last, report: { ...last.report, models } }), now: NOW };
+    const world = {
+      models: [model({})],
+      members: [],
+      received: () => ({ ...last, report: { ...last.report, models } }),
+      now: NOW,
+    };
     return findRegression(world, [member()], before)?.message;
   };
   expect(after(0.78)).toBeUndefined();
