@@ -47,8 +47,8 @@ spec:
           description: training updates in the model
         - name: Version
           type: string
-          jsonPath: .status.version.short
-          description: newest certified version
+          jsonPath: .status.shownVersion
+          description: the version that answers, or else the newest
         - name: Replicated
           type: string
           jsonPath: .status.shards.summary
@@ -105,6 +105,11 @@ spec:
           type: string
           jsonPath: .status.loss
           description: of the weights in training; the mean of all validators
+          priority: 1
+        - name: Newest
+          type: string
+          jsonPath: .status.version.short
+          description: newest certified version
           priority: 1
       subresources:
         status: {}
@@ -1616,7 +1621,7 @@ spec:
                       required:
                         - admit
                     target:
-                      description: Metric that every validator is to reach. Condition Converged is True once all have.
+                      description: Metric that the served version is to reach on the test rows. Condition Converged shows whether it has.
                       type: object
                       properties:
                         metric:
@@ -1696,7 +1701,7 @@ spec:
                       description: "true: each validator also trains a copy of the model on its rows only, and status.alone shows its metrics. Default: false."
                       type: boolean
                     stopAtTarget:
-                      description: "true: stop training when every validator has reached the target, and resume if one is clearly below it for 30 seconds. Validators keep serving predictions, voting and holding chunks. Default: false."
+                      description: "true: stop training when the served version meets the target. Restarts do not resume it. Validators keep serving predictions, voting and holding chunks. Default: false."
                       type: boolean
                   x-kubernetes-validations:
                     - rule: (has(self.merge) && self.merge == 'limited') == has(self.mergeLimit)
@@ -2938,6 +2943,9 @@ spec:
                     - short
                     - age
                     - updates
+                shownVersion:
+                  description: "For kubectl get: servedVersion.short, or version.short while no version answers."
+                  type: string
                 servedMetrics:
                   description: "Metrics of the weights that answer: those of servedVersion, or else those of the weights in training. For the seconds until a new version is measured, they are those of the one before it, if that had the same data."
                   type: object

@@ -58,7 +58,7 @@ export const COLUMNS: Readonly<Record<KindName, readonly Column[]>> = {
     text('Loss', '.status.servedMetrics.loss', 'of the weights that answer, on the test rows'),
     text('Divergence', '.status.divergence', "how far the validators' weights are apart"),
     number('Updates', '.status.updates', 'training updates in the model'),
-    text('Version', '.status.version.short', 'newest certified version'),
+    text('Version', '.status.shownVersion', 'the version that answers, or else the newest'),
     text('Replicated', '.status.shards.summary', 'fully replicated shards / all shards'),
     AGE,
     wide(text('To-Target', '.status.target.summary', 'time taken to reach the target, or the estimated time left')),
@@ -73,6 +73,7 @@ export const COLUMNS: Readonly<Record<KindName, readonly Column[]>> = {
     wide(number('Held-Back', '.status.heldBack.age', 'number of the version that serving.gate keeps from answering')),
     wide(text('Training-Accuracy', '.status.accuracy', 'of the weights in training; the lowest of all validators')),
     wide(text('Training-Loss', '.status.loss', 'of the weights in training; the mean of all validators')),
+    wide(text('Newest', '.status.version.short', 'newest certified version')),
   ],
   ModelShard: [
     text('Model', '.spec.modelRef.name'),

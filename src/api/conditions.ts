@@ -75,7 +75,7 @@ export const MODEL_CONDITIONS = {
   ...COMMON_CONDITIONS,
   /** At least one validator is training the model. */
   Learning: 'Learning',
-  /** Every validator has reached learning.target. */
+  /** learning.target is reached, also by the served version. */
   Converged: 'Converged',
   /** Every shard of the newest certified version is fully replicated. */
   Replicated: 'Replicated',
@@ -295,7 +295,7 @@ export const REASONS = {
   Stuck: 'Stuck',
   /** The model has not reached its target yet. */
   BelowTarget: 'BelowTarget',
-  /** Every validator has reached learning.target. */
+  /** learning.target is reached. */
   TargetReached: 'TargetReached',
   /** The loss on the validation rows has not fallen for as many updates as the patience of learning.earlyStopping, or its default. */
   Plateau: 'Plateau',

@@ -1,3 +1,4 @@
+import type { ModelSpec } from '../api/index.ts';
 import type { Learner } from '../ml/learning/index.ts';
 import type { TrainingModel } from '../network/membership/index.ts';
 
@@ -18,6 +19,10 @@ export interface TrainingGate {
   /** Wraps each new learner, to count or ration its work. */
   meter?(model: TrainingModel, learner: Exchanging): Exchanging;
 }
+
+/** Whether the versions of a model can show that its training is over. The operator keeps the end of `code` and of a privacy budget. */
+export const endsByVersions = ({ code, learning }: ModelSpec): boolean =>
+  code === undefined && (learning.stopAtTarget === true || (learning.earlyStopping ?? learning.epochs) !== undefined);
 
 /** A model is trained while all gates let it. They are asked in order, up to the first that does not. */
 export const allGates = (gates: () => readonly TrainingGate[]): Required<TrainingGate> => ({

@@ -24,12 +24,11 @@ export const byLabel = (): void => {
         ({ type }) => type === 'Converged',
       )!;
       expect((Date.parse(converged.lastTransitionTime) - started) / 1000).toBeLessThan(patient(480));
-      // Training stops as soon as all have reached 0.90. The last merge can lower it a little.
       for (const node of ['flock-by-label-0', 'flock-by-label-1', 'flock-by-label-2', 'flock-by-label-3']) {
         await eventually(
-          `${node} to be near 0.90`,
+          `${node} to serve a version with 0.90`,
           60,
-          async () => ((await cluster.status(node)).models[0]?.accuracy ?? 0) >= 0.88,
+          async () => (await cluster.status(node)).models[0]?.isAtTarget,
         );
       }
     });

@@ -133,6 +133,7 @@ export interface ValidatorStatus {
     readonly startedAtAge?: number;
     readonly startedFrom?: 'scratch' | 'checkpoint' | 'certified';
     readonly accuracy?: number;
+    readonly isAtTarget?: true;
     readonly loss?: number;
     readonly userRows?: number;
     readonly problem?: { readonly reason: string; readonly message: string };

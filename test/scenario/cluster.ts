@@ -31,6 +31,7 @@ export interface ValidatorStatus {
     readonly startedAtAge?: number;
     readonly startedFrom?: 'scratch' | 'checkpoint' | 'certified';
     readonly accuracy?: number;
+    readonly isAtTarget?: true;
     readonly userRows?: number;
   }[];
 }

@@ -23,12 +23,7 @@ describe('a fleet on the embedded cluster', () => {
     expect(err).toMatch(/converged after/);
     expect(err).toContain('Next:');
     for (const name of NODES) {
-      await eventually(
-        `${name} to be at its target`,
-        60,
-        // Training stops once all have reached 0.95, and goes on only for one that is then more than 0.01 below.
-        async () => ((await home.status(name)).models[0]?.accuracy ?? 0) >= 0.94,
-      );
+      await eventually(`${name} to be at its target`, 60, async () => (await home.status(name)).models[0]?.isAtTarget);
     }
   });
 

@@ -270,7 +270,9 @@ export const learning = withRules(
       .describe('Lets computers outside the fleet train. They see the weights and the training rows. Default: none.'),
     target: target
       .optional()
-      .describe('Metric that every validator is to reach. Condition Converged is True once all have.'),
+      .describe(
+        'Metric that the served version is to reach on the test rows. Condition Converged shows whether it has.',
+      ),
     resumeFrom: versionName('learning.resumeFrom')
       .optional()
       .describe(
@@ -305,8 +307,8 @@ export const learning = withRules(
       .boolean()
       .optional()
       .describe(
-        'true: stop training when every validator has reached the target, and resume if one is clearly below it for 30 ' +
-          'seconds. Validators keep serving predictions, voting and holding chunks. Default: false.',
+        'true: stop training when the served version meets the target. Restarts do not resume it. ' +
+          'Validators keep serving predictions, voting and holding chunks. Default: false.',
       ),
   }),
   [

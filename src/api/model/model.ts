@@ -205,6 +205,10 @@ const modelStatus = z.object({
     .describe(
       'The certified version with the lowest loss on the validation rows. Absent if versions are not compared.',
     ),
+  shownVersion: z
+    .string()
+    .optional()
+    .describe('For kubectl get: servedVersion.short, or version.short while no version answers.'),
   servedMetrics: metrics
     .optional()
     .describe(

@@ -1,6 +1,6 @@
-import { findCondition, isTrained, meets, metricOf, REASONS } from '../../api/index.ts';
+import { findCondition, isTrained, REASONS } from '../../api/index.ts';
 import type { ModelShard } from '../kinds.ts';
-import { isServed, isSuspended } from '../objects/effective-spec.ts';
+import { isServed } from '../objects/effective-spec.ts';
 import {
   type DesiredCondition,
   falseCondition,
@@ -11,13 +11,13 @@ import {
 import { DELETION_WARNING } from '../reconcile/deletion-warning.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
-import { STUCK_MS } from '../reports/received-report.ts';
 import { backupCondition } from './backup-condition.ts';
+import { convergedCondition } from './converged-condition.ts';
 import { differingData } from './data-status.ts';
 import { shardCountOf } from './division.ts';
 import type { Findings } from './findings.ts';
 import { heldOutCondition } from './held-out-status.ts';
-import { EARLY_STOPPED, EPOCHS_COMPLETED, isEarlyStopped, JOB_PAUSED, SUSPENDED } from './improving.ts';
+import { learningCondition } from './learning-condition.ts';
 import { lostReplicas } from './lost-conditions.ts';
 import { isPinStored, unknownResumeFrom } from './missing-version.ts';
 import type { ModelPart } from './part.ts';
@@ -26,9 +26,8 @@ import { reportingVotes } from './reporting-votes.ts';
 import { readyAsleep, readySuspended, stopped } from './rest-conditions.ts';
 import { servingCondition, WRONG_SERVING } from './serving-condition.ts';
 import { storedCondition } from './stored-condition.ts';
-import { isTrainingStopped, reachedOf } from './target-progress.ts';
 import { amongServing, isAnswered, isSwitching, stillLoading } from './working-condition.ts';
-import { areAsleep, counts, currentReports, isScaledToZero, type ModelWorld, recentReports } from './world.ts';
+import { areAsleep, currentReports, isScaledToZero, type ModelWorld, recentReports } from './world.ts';
 
 /** Every condition of a Model, Ready first. One that is undefined does not apply, and is removed from the status. */
 export function modelConditions(
@@ -157,95 +156,6 @@ function trainingCondition(found: Findings, serving: DesiredCondition, parts: re
       `${model.spec.versions.quorum} are needed. Where four or more vote, each counts for less than a third. ` +
       `Repair those that are not ready (see kubectl get vn), or delete them. ${DELETION_WARNING}`,
   );
-}
-
-function learningCondition(found: Findings, parts: readonly ModelPart[]): DesiredCondition {
-  const { model, now, reports, goal, isWaiting } = found;
-  if (isScaledToZero(found)) return stopped('Learning', found);
-  if (reports.length === 0) {
-    if (isWaiting) return unchangedCondition(model, 'Learning');
-    return recentReports(found).length > 0
-      ? unknownCondition('Learning', REASONS.Pending, 'No validator has loaded the current spec yet.')
-      : unknownCondition('Learning', REASONS.NoReports, 'No validator is reporting on this model.');
-  }
-  const unknown = unknownResumeFrom(found);
-  if (unknown !== undefined) return unknown;
-  if (isSuspended(model) && reports.every(({ report }) => report.isAtRest))
-    return falseCondition('Learning', REASONS.Suspended, SUSPENDED);
-  const [ofFeature] = parts.flatMap((part) => part.learning?.(found) ?? []);
-  if (ofFeature !== undefined) return ofFeature;
-  if (reports.every(({ report }) => report.hasEnded))
-    return falseCondition('Learning', REASONS.EpochsCompleted, EPOCHS_COMPLETED);
-  const growing = reports.filter(({ trainedAt }) => trainedAt !== undefined && now - trainedAt < STUCK_MS).length;
-  if (growing > 0 && !reports.every(({ report }) => report.isAtTarget))
-    return trueCondition(
-      'Learning',
-      REASONS.Reconciled,
-      `${growing} of ${reports.length} validators are training this model.`,
-    );
-  if (isTrainingStopped(model, goal))
-    return falseCondition(
-      'Learning',
-      REASONS.TargetReached,
-      'Training has stopped because the target is reached and learning.stopAtTarget is true.',
-    );
-  if (isEarlyStopped(model, found.improving)) return falseCondition('Learning', REASONS.EarlyStopped, EARLY_STOPPED);
-  if (reports.every(({ report }) => report.isPaused)) return falseCondition('Learning', REASONS.JobPaused, JOB_PAUSED);
-  const [waiting] = parts.flatMap((part) => part.whyIdle?.(found) ?? []);
-  if (waiting !== undefined) return waiting;
-  if (reports.every(({ report }) => report.isAtRest))
-    return falseCondition('Learning', REASONS.Pending, 'The validators have not taken up training again yet.');
-  const began = reports.some(({ trainedAt }) => trainedAt !== undefined);
-  return began
-    ? falseCondition(
-        'Learning',
-        REASONS.Stuck,
-        'No validator has trained this model for a minute. See kubectl get vn and the logs of the pods.',
-      )
-    : falseCondition('Learning', REASONS.Pending, 'No validator has trained this model yet.');
-}
-
-function convergedCondition(found: Findings): DesiredCondition {
-  const { model, learners, reports, goal, isWaiting } = found;
-  const { target } = model.spec.learning;
-  if (target === undefined) return unknownCondition('Converged', REASONS.Pending, 'learning.target is not set.');
-  const wanted = `${target.metric} ${target.value}`;
-  const isReached = reachedOf(goal.target);
-  if (isScaledToZero(found)) {
-    return isReached
-      ? trueCondition(
-          'Converged',
-          REASONS.TargetReached,
-          `All validators had reached ${wanted} before they were scaled to zero.`,
-        )
-      : stopped('Converged', found);
-  }
-  const staying = learners.filter(counts).length;
-  if (staying === 0)
-    return falseCondition(
-      'Converged',
-      REASONS.TooFewValidators,
-      `Network ${model.spec.network} has no validators to reach ${wanted}.`,
-    );
-  if (isWaiting && reports.length < staying) return unchangedCondition(model, 'Converged');
-  const values = reports.flatMap(({ report }) => metricOf(report, target.metric) ?? []);
-  const count = values.filter((value) => meets(target, value)).length;
-  if (!isReached)
-    return falseCondition(
-      'Converged',
-      REASONS.BelowTarget,
-      `${count} of ${staying} validators have reached ${wanted}.`,
-    );
-  if (count === staying)
-    return trueCondition('Converged', REASONS.TargetReached, `All ${staying} validators have reached ${wanted}.`);
-  const others =
-    values.length < staying
-      ? `${staying - values.length} have reported no current ${target.metric}`
-      : goal.target?.shortSince === undefined
-        ? 'the others are close to it'
-        : 'the others have fallen below it';
-  const message = `All validators had reached ${wanted}. Now ${count} of ${staying} are there, and ${others}.`;
-  return trueCondition('Converged', REASONS.TargetReached, message);
 }
 
 /** Whether a shard is fully replicated as the current spec of its model asks. */

@@ -10,6 +10,8 @@ export interface Findings extends ModelWorld {
   /** The reports that are about the current spec and data. */
   readonly reports: readonly RecentReport[];
   readonly goal: TargetProgress;
+  /** The value of the served version, if it misses the target. */
+  readonly shortfall: string | undefined;
   readonly pretrained: PretrainedStatus | undefined;
   readonly versions: VersionStatus;
   readonly policy: ServingPolicy;

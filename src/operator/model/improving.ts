@@ -30,6 +30,8 @@ export const SUSPENDED = 'Training is suspended. It goes on where it stopped onc
 export const JOB_PAUSED =
   'Jobs are trained only while the work is paid. See status.chain.jobs of the Network, and condition Audited of the Model.';
 
+export const TARGET_REACHED = 'Training has stopped because the target is reached and learning.stopAtTarget is true.';
+
 export const EARLY_STOPPED =
   'Training has stopped because it no longer improves the model and learning.earlyStopping is set. ' +
   'To continue, raise its patience or remove it.';
@@ -96,6 +98,6 @@ export function whyPaused(model: Model): Pause | undefined {
   // Code rests only once its run is finished, whatever has ended that.
   if (model.spec.code !== undefined)
     return model.status?.code?.finished === undefined ? undefined : REASONS.RoundsCompleted;
-  if (isTrainingStopped(model, model.status ?? {})) return REASONS.TargetReached;
+  if (reason === REASONS.TargetReached || isTrainingStopped(model, model.status ?? {})) return REASONS.TargetReached;
   return isEarlyStopped(model, findCondition(model, 'Improving')) ? REASONS.EarlyStopped : undefined;
 }

@@ -23,6 +23,7 @@ import type { Refusal } from '../reconcile/refusal.ts';
 import { isReplicated, modelConditions } from './conditions.ts';
 import { classesStatus, dataStatus } from './data-status.ts';
 import { shardCountOf } from './division.ts';
+import type { Findings } from './findings.ts';
 import { heldOutStatus } from './held-out-status.ts';
 import { improvingCondition } from './improving.ts';
 import type { Point } from './learning-curve.ts';
@@ -35,7 +36,7 @@ import { pretrainedStatus } from './pretrained-status.ts';
 import { type Served, servedBase, servedStatus } from './served-status.ts';
 import { countServing } from './served-version.ts';
 import { predictUrl } from './service.ts';
-import { startedAt, type TargetProgress, targetProgress } from './target-progress.ts';
+import { shortfallOf, startedAt, type TargetProgress, targetProgress } from './target-progress.ts';
 import { baseVersionStatus, versionStatus } from './version-status.ts';
 import { counts, isScaledToZero, type ModelWorld, type RecentReport, type Reported } from './world.ts';
 import { defaultedStatus, modelWarnings } from './written-spec.ts';
@@ -58,7 +59,6 @@ export function modelStatus(
   const before = isOutdated ? undefined : model.status;
   const isSameSpec = (writtenStatus(model)?.observedGeneration ?? generation) === generation;
   const isWaiting = !listening && isSameSpec && !isOutdated;
-  const goal = progressOf({ ...world, curve: isOutdated ? [] : world.curve }, reports, before, isWaiting);
   const { defaultVersion = defaultVersionOf(model), serviceRefusal } = world;
   const policy = servingPolicyOf(effectiveSpec(model, defaultVersion));
   const majority = majorityAmong(world, reports);
@@ -68,8 +68,24 @@ export function modelStatus(
   const { status: served, promoted } = roles;
   const validators = countServing(world, isTrained(model.spec) ? served.servedVersion?.cid : undefined, isWaiting);
   const measured = numbers(model.spec, reports, before);
+  const servedMetrics = servedMetricsOf(roles, measured, model);
+  const isVersionServed = policy.kind !== 'latest' && served.servedVersion !== undefined;
+  const shortfall = isVersionServed ? shortfallOf(model.spec.learning.target, servedMetrics) : undefined;
+  const goal = progressOf({ ...world, curve: isOutdated ? [] : world.curve, reports, isWaiting, shortfall }, before);
   const improving = improvingCondition(model, policy, majority, isOutdated, reports);
-  const found = { ...world, reports, goal, pretrained, versions, isWaiting, policy, served, promoted, improving };
+  const found = {
+    ...world,
+    reports,
+    goal,
+    shortfall,
+    pretrained,
+    versions,
+    isWaiting,
+    policy,
+    served,
+    promoted,
+    improving,
+  };
   const desired = modelConditions(found, refused, parts);
   // Our conditions go once they no longer apply. HeldOut is about the weights, so it outlasts the reports.
   const recorded = model.status?.conditions?.filter(
@@ -92,6 +108,7 @@ export function modelStatus(
     ...defined({ agreedUid }),
     ...versions,
     ...served,
+    ...defined({ shownVersion: (served.servedVersion ?? versions.version)?.short }),
     ...Object.fromEntries(parts.flatMap((part) => Object.entries(part.status ?? {}))),
     serving: {
       policy: policy.kind,
@@ -108,7 +125,7 @@ export function modelStatus(
           observedData,
           observedTraining: observedTrainingOf(model),
           ...measured,
-          ...defined({ servedMetrics: servedMetricsOf(roles, measured, model) }),
+          ...defined({ servedMetrics }),
           ...dataStatus(reports, before),
           ...classesStatus(reports, before),
           ...heldOutStatus(reports, before),
@@ -168,27 +185,39 @@ export function worstValue(world: Reported): Point | undefined {
 
 /** When training began, and how far the model is from its target. */
 function progressOf(
-  world: ModelWorld,
-  reports: readonly RecentReport[],
+  world: ModelWorld & Pick<Findings, 'reports' | 'isWaiting' | 'shortfall'>,
   before: ModelStatus | undefined,
-  isWaiting: boolean,
 ): TargetProgress {
-  const { model, now, learners } = world;
+  const { model, now, learners, reports, isWaiting, shortfall } = world;
   const started = startedAt(before, Math.max(0, ...reports.map(({ report }) => report.age)), now);
   const { target } = model.spec.learning;
   if (target === undefined) return started;
   const staying = learners.filter(counts);
-  const known = new Map(reports.map(({ node, report }) => [node, metricOf(report, target.metric)]));
+  // A verdict is about the weights that answer. Those in training can be worse, and no longer matter then.
+  const countedValue = (report: ModelReport): number | undefined => {
+    if (report.meetsTarget) return Number(target.value);
+    return report.isResuming && model.spec.learning.stopAtTarget ? undefined : metricOf(report, target.metric);
+  };
+  const known = new Map(reports.map(({ node, report }) => [node, countedValue(report)]));
   const values = staying.map(({ node }) => known.get(node));
   if (isWaiting && reports.length < staying.length && before?.target !== undefined)
     return { ...started, target: before.target };
   // Stopped validators keep their weights, and with them what was reached.
   const isKept = staying.length > 0 || isScaledToZero(world);
-  const haveStopped = staying.length > 0 && reports.filter(({ report }) => report.isAtTarget).length === staying.length;
+  const haveStopped = reports.length > 0 && reports.every(({ report }) => report.isAtTarget);
+  const isMissed = shortfall !== undefined || reports.some(({ report }) => report.meetsTarget === false);
   const curve = staying.length === 0 ? [] : world.curve;
   return {
     ...started,
-    target: targetProgress(target, { before: isKept ? before : undefined, started, values, curve, haveStopped, now }),
+    target: targetProgress(target, {
+      before: isKept ? before : undefined,
+      started,
+      values,
+      curve,
+      haveStopped,
+      isMissed,
+      now,
+    }),
   };
 }
 
@@ -216,8 +245,9 @@ function numbers(
 ): Partial<ModelStatus> {
   const all = reports.map(({ report }) => report);
   const now = convergence(all);
+  const isLoading = all.every(({ isResuming, age }) => isResuming && age === 0);
   return defined({
-    updates: now.updates ?? before?.updates,
+    updates: isLoading ? (before?.updates ?? now.updates) : now.updates,
     accuracy: formatMeasurement(now.accuracy) ?? before?.accuracy,
     loss: formatMeasurement(now.loss) ?? before?.loss,
     metrics: formatMetrics(worstMetrics(all)) ?? before?.metrics,

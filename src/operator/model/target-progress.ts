@@ -1,6 +1,14 @@
-import { isClearlyShort, judgeTarget, type ModelStatus, type Target, type TargetState } from '../../api/index.ts';
+import {
+  isClearlyShort,
+  judgeTarget,
+  type ModelStatus,
+  meets,
+  type Target,
+  type TargetState,
+} from '../../api/index.ts';
 import { defined, durationText } from '../../lib/base/index.ts';
 import type { Model } from '../kinds.ts';
+import { formatMeasurement } from '../reconcile/numbers.ts';
 import { timeText } from '../reconcile/time-text.ts';
 import { type Point, timeLeft } from './learning-curve.ts';
 
@@ -27,6 +35,8 @@ export interface TargetWorld {
   readonly curve: readonly Point[];
   /** All validators have stopped because they have seen the target reached. The operator may have missed that moment. */
   readonly haveStopped?: boolean;
+  /** The served version misses the target, or a validator trains on for one that meets it. */
+  readonly isMissed?: boolean;
   /** Unix ms. */
   readonly now: number;
 }
@@ -34,12 +44,14 @@ export interface TargetWorld {
 /** How far the model is from its target. What was recorded for another target is dropped. */
 export function targetProgress(
   target: Target,
-  { before, started, values, curve, haveStopped, now }: TargetWorld,
+  { before, started, values, curve, haveStopped, isMissed, now }: TargetWorld,
 ): TargetStatus {
   const { metric, value } = target;
   const same = before?.target?.metric === metric && before.target.value === value ? before.target : undefined;
   const isReached = haveStopped === true && !values.some((one) => isClearlyShort(target, one));
-  const standing = judgeTarget(target, isReached ? { reached: true } : standingOf(same), values, now);
+  const standing: TargetState = isMissed
+    ? { reached: false }
+    : judgeTarget(target, isReached ? { reached: true } : standingOf(same), values, now);
   const beginning = Date.parse(started.startedAt ?? '');
   const reachedAt = same?.reachedAt ?? (standing.reached ? timeText(now) : undefined);
   // Computed from the recorded text, so that it never changes.
@@ -54,6 +66,14 @@ export function targetProgress(
     ...(standing.shortSince === undefined ? {} : { shortSince: timeText(standing.shortSince) }),
     ...defined({ summary }),
   };
+}
+
+/** The value of the served version, if it misses the target. A status has three digits, so the target is rounded alike. */
+export function shortfallOf(target: Target | undefined, served: ModelStatus['metrics']): string | undefined {
+  const value = target && served?.[target.metric];
+  if (target === undefined || value === undefined) return undefined;
+  const rounded = { ...target, value: formatMeasurement(Number(target.value)) ?? target.value };
+  return meets(rounded, Number(value)) ? undefined : value;
 }
 
 /** Whether the target is reached. */

@@ -16,6 +16,7 @@ import {
   type Pause,
   ROUNDS_COMPLETED,
   SUSPENDED,
+  TARGET_REACHED,
 } from '../model/improving.ts';
 import { validatorImage } from '../objects/pod.ts';
 import { isReservedFor } from '../objects/reservation.ts';
@@ -313,6 +314,10 @@ function learningCondition(world: NodeWorld, paused: PausedModels): DesiredCondi
     return falseCondition('Learning', REASONS.EpochsCompleted, EPOCHS_COMPLETED);
   if (pauses.every((why) => why !== undefined) && pauses.includes(REASONS.RoundsCompleted))
     return falseCondition('Learning', REASONS.RoundsCompleted, ROUNDS_COMPLETED);
+  const stopped = pauses.includes(REASONS.EarlyStopped)
+    ? falseCondition('Learning', REASONS.EarlyStopped, EARLY_STOPPED)
+    : falseCondition('Learning', REASONS.TargetReached, TARGET_REACHED);
+  if (models.every(({ isAtRest }, at) => isAtRest && pauses[at] !== undefined)) return stopped;
   const trainedAt = received.trainedAt.size === 0 ? undefined : Math.max(...received.trainedAt.values());
   const isResting =
     models.some(({ isPaused }) => isPaused) && models.every(({ isPaused }, at) => isPaused ?? pauses[at]);
@@ -327,14 +332,7 @@ function learningCondition(world: NodeWorld, paused: PausedModels): DesiredCondi
   if (now - trainedAt < STUCK_MS) {
     return trueCondition('Learning', REASONS.Reconciled, 'The validator is training.');
   }
-  if (pauses.every((why) => why !== undefined) && pauses.includes(REASONS.EarlyStopped))
-    return falseCondition('Learning', REASONS.EarlyStopped, EARLY_STOPPED);
-  if (pauses.every((why) => why === REASONS.TargetReached))
-    return falseCondition(
-      'Learning',
-      REASONS.TargetReached,
-      'Training has stopped because the target is reached and learning.stopAtTarget is true.',
-    );
+  if (pauses.every((why) => why !== undefined)) return stopped;
   if (now - trainedAt < (world.longestRoundMs ?? 0))
     return trueCondition('Learning', REASONS.Reconciled, 'The validator is training.');
   return falseCondition(

@@ -33,6 +33,7 @@ export function jointReportOf(report: Report, options: JointReportOptions): Repo
       ...(alone && { alone }),
       ...(certified && { certified }),
       ...(isDone && { isDone }),
+      ...(model.meetsTarget !== undefined && { meetsTarget: model.meetsTarget }),
       ...(commitment && { commitment }),
       ...(split && { split }),
       // With `code`, the others must know whether to wait for our rounds. They do not learn why there are none.

@@ -28,6 +28,7 @@ import { RoundFiles } from './rounds/round-files.ts';
 import { sendRound } from './rounds/round-transfer.ts';
 import { buildRuns } from './run/build-runs.ts';
 import { runTagOf } from './run/plan-run.ts';
+import { awaitsNewest, outcomeOf } from './run-outcome.ts';
 import { buildSplits } from './split/build-splits.ts';
 import type { ModelTaskOptions } from './task-options.ts';
 
@@ -82,23 +83,15 @@ export function buildLearning(components: LearningComponents): Learning {
       .trainers(uid)
       .map(({ peerId }) => peerId)
       .filter((peer) => peer === overlay.peerId || !state.reputation.isConvicted(peer));
-  // Weights that have met the target before the code was changed need a version of the new code too.
-  const isOfOtherCode = (uid: string): boolean => {
-    const [task, manifest] = [tasks.get(uid), versions.stored.newest(uid)?.manifest];
-    if (task?.model.spec.code === undefined || task.run === undefined) return false;
-    return manifest?.v !== 2 || manifest.sha256.data !== task.run.sha256.data;
-  };
-  const pause: TrainingPause = new TrainingPause({
-    self: overlay.peerId,
-    members: trainers,
-    report: (peer) => topology().report(peer),
-    tasks: () => tasks.list(),
-    certifiedAge: (uid) =>
-      versions.stored.needsNewVersion(uid) || isOfOtherCode(uid) ? undefined : versions.latest(uid)?.age,
-    best: (model) => versions.reports.of(model).best,
-    monotonic: world.monotonic,
+  const pause = new TrainingPause({
+    tasks,
+    others: (uid) => trainers(uid).flatMap((peer) => (peer === overlay.peerId ? [] : [options.reportOf?.(peer, uid)])),
+    outcome: ({ uid }) => outcomeOf(tasks.get(uid), versions),
+    certifiedAge: (uid) => versions.stored.certified(uid)[0]?.age ?? 0,
+    onChange: () => components.events.emit('news'),
     log,
   });
+  components.events.on('measured', () => pause.look());
   const plateau = earlyStopping(components, tasks, versions.stored);
   const epochs = epochsGate({
     task: (uid) => tasks.get(uid),
@@ -114,14 +107,20 @@ export function buildLearning(components: LearningComponents): Learning {
     if (spec.code === undefined) return epochs.hasEnded(uid);
     return needsNoTraining(uid) && versions.reports.isComplete(model);
   };
-  const describe: Service['modelReport'] = (model) => (hasEnded(model) ? { hasEnded: true } : {});
   const isSuspended = (uid: string): boolean => tasks.get(uid)?.model.spec.suspend === true;
   const suspension: TrainingGate = { state: (uid) => (isSuspended(uid) ? 'paused' : 'train') };
+  const resumption: TrainingGate = {
+    state(uid) {
+      const task = tasks.get(uid);
+      return task !== undefined && awaitsNewest(task, versions.stored) ? 'blocked' : 'train';
+    },
+  };
   const gate = allGates(() => [
     epochs,
     suspension,
-    pause,
     plateau,
+    pause,
+    resumption,
     ...services().flatMap((service) => service.gate ?? []),
   ]);
   const describeRest = ({ uid, spec }: CharterModel): Partial<ModelReport> => {
@@ -132,10 +131,15 @@ export function buildLearning(components: LearningComponents): Learning {
     const hasOwnVolume = task.ownData !== undefined && components.options.ownData !== undefined;
     return {
       ...((isSuspended(uid) || hasStopped || gate.isOver(uid)) && { isAtRest: true }),
-      ...(pause.isAtTarget(task.model) && { isAtTarget: true }),
+      ...pause.report(uid),
+      ...(task.isResuming && versions.stored.hasHadVersion(task.model) && { isResuming: true }),
       ...((task.sameData.mayChange || hasOwnVolume) && { watchesData: true }),
     };
   };
+  const describe: Service['modelReport'] = (model) => ({
+    ...(hasEnded(model) && { hasEnded: true }),
+    ...describeRest(model),
+  });
   const pace = buildPace({ ...components, gate, trainers, isAtPlateau: plateau.isAtPlateau });
   const curves = new LearningCurves({
     file: state.curve,
@@ -164,7 +168,7 @@ export function buildLearning(components: LearningComponents): Learning {
     isDone: gate.isDone,
     hasStopped: (uid) => gate.isDone(uid) || epochs.hasEnded(uid) || pause.state(uid) === 'paused',
     onCharter,
-    modelReport: (model) => ({ ...describe(model), ...describeRest(model) }),
+    modelReport: describe,
     modelStatus: describe,
     loops: [
       { what: 'update learning curves', everyMs: LOOK_MS, run: () => curves.look() },

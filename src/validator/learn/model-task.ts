@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import { trainsAlike } from '../../api/index.ts';
-import { deepEqual } from '../../lib/base/index.ts';
+import { deepEqual, oneAtATime } from '../../lib/base/index.ts';
 import { widenHeap } from '../../lib/threads/index.ts';
 import {
   CodeFailedError,
@@ -15,6 +15,7 @@ import {
 } from '../../ml/learning/index.ts';
 import type { LastWeights } from '../../ml/serving/index.ts';
 import { rollbacksOf, type TrainingModel } from '../../network/membership/index.ts';
+import { endsByVersions } from '../training-gate.ts';
 import { POLL_MS } from './data-watch.ts';
 import { Deliveries } from './deliveries.ts';
 import { EVALUATE_MS, pauseAfter } from './evaluation-turns.ts';
@@ -152,6 +153,11 @@ export class ModelTask {
   /** What the learner trains, while the model is loaded. */
   get run(): TrainingRun | undefined {
     return this.#learner && this.#run;
+  }
+
+  /** Whether the weights are being loaded, or have had no update since, neither here nor by a merge. */
+  get isResuming(): boolean {
+    return this.#learner === undefined || this.progress.age === this.#origin?.age;
   }
 
   /** Present while validators may take turns with the evaluations of the loaded model. */
@@ -352,20 +358,40 @@ export class ModelTask {
   /** Trains, exchanges, evaluates and saves until `end` or new own data; rejects when one of these fails. */
   async #work(learner: Learner, loop: Loop, end: AbortSignal): Promise<void> {
     const saveEvery = this.model.spec.learning.checkpointSeconds * second;
+    const inTurn = oneAtATime();
     const save = () =>
-      this.#checkpoints.saveIfChanged(learner, learner.code === undefined ? learner.revision : this.#settles);
+      inTurn(() =>
+        this.#checkpoints.saveIfChanged(learner, learner.code === undefined ? learner.revision : this.#settles),
+      );
     await Promise.race([
       loop.run(end).catch(async (error: unknown) => {
         for (const hooks of this.#options.hooks ?? []) await hooks.failed?.(this.model, error);
         throw error;
       }),
       this.#every(EVALUATE_MS, end, () => this.#evaluate(learner)),
+      ...(endsByVersions(this.model.spec) ? [this.#keepEnd(save, end)] : []),
       ...(this.sameData.mayChange ? [this.#every(POLL_MS, end, () => this.sameData.poll(end))] : []),
       ...(this.ownData
         ? [this.ownData.untilReplaced(end).then(() => end.aborted || this.#checkpoints.save(learner))]
         : []),
       this.#every(saveEvery, end, async () => ((await save()) ? saveEvery : Math.min(saveEvery, SAVE_RETRY_MS))),
     ]);
+  }
+
+  /** Saves the weights as soon as training stops, since a crash would repeat the steps since the last checkpoint. */
+  #keepEnd(save: () => Promise<boolean>, end: AbortSignal): Promise<void> {
+    let wasPaused = false;
+    return this.#every(EVALUATE_MS, end, async () => {
+      const { uid, spec, certified, isLost } = this.model;
+      const state = this.#options.gate?.state(uid) ?? 'train';
+      // This validator has started while the others were away. If they rest too, no gossip will bring their weights.
+      if (state !== 'train' && this.progress.age === 0 && certified !== undefined && !isLost && !spec.suspend)
+        throw new AgeOutdatedError('training may have ended; asking for the newest version again');
+      const isPaused = state === 'paused';
+      if (isPaused && !wasPaused) await save();
+      wasPaused = isPaused;
+      return EVALUATE_MS;
+    });
   }
 
   #createLearner(init: LearnerInit, [first, ...rest] = this.#options.hooks ?? []): Learner {

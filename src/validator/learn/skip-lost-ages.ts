@@ -4,7 +4,7 @@ import type { ModelSpec } from '../../api/index.ts';
 import type { Learner } from '../../ml/learning/index.ts';
 import type { Origin } from './start-learner.ts';
 
-/** The loss became known while the learner was training. It must be started again, since its age cannot change between two steps. */
+/** A higher age became known while the learner was running. It must be started again, since its age cannot change between two steps. */
 export class AgeOutdatedError extends Error {
   override readonly name = 'AgeOutdatedError';
 }

@@ -24,6 +24,12 @@ export interface Election {
   readonly ballots: readonly Ballot[];
   /** Number of the owner's validators. */
   readonly validators: number;
+  /** Whether training rests. Those that are away then count for the incumbent, or each restart could bring another best version. */
+  readonly isAtRest?: boolean;
+  /** This validator's last choice. It needs no certificate, since it was checked when it was made. */
+  readonly own?: Candidate | undefined;
+  /** Whether this validator has only just got the newest version. It must not name that one before it knows the choice of the others. */
+  readonly isNewcomer?: boolean;
   /** The kept versions that are known to be certified, newest first. */
   readonly certified: readonly Candidate[];
   /** False for a version that is lost, or that was trained with another schema. */
@@ -35,27 +41,36 @@ export interface Election {
  * certificate it counts only if more than half of all validators name it. If none is named, as after a restart of all, it is the
  * oldest that is kept, since the best version is kept whatever its age.
  */
-export function incumbentOf({ ballots, validators, certified, isUsable }: Election): Candidate | undefined {
+export function incumbentOf({
+  ballots,
+  validators,
+  own,
+  isNewcomer,
+  certified,
+  isUsable,
+}: Election): Candidate | undefined {
+  const known = own === undefined ? certified : [own, ...certified];
   const named = ballots.flatMap(({ best }) => (best !== undefined && isUsable(best.cid) ? [best] : []));
   const [first] = [...Map.groupBy(named, ({ cid, age }) => `${cid} ${age}`).values()]
     .flatMap(([version, ...others]) => (version === undefined ? [] : [{ version, votes: 1 + others.length }]))
     .filter(
       ({ version, votes }) =>
-        2 * votes > validators || certified.some(({ cid, age }) => cid === version.cid && age === version.age),
+        2 * votes > validators || known.some(({ cid, age }) => cid === version.cid && age === version.age),
     )
     .sort((a, b) => b.votes - a.votes || b.version.age - a.version.age);
+  if (isNewcomer && (ballots.length === 0 || named.length > 0)) return first?.version;
   return first?.version ?? certified.findLast(({ cid }) => isUsable(cid));
 }
 
 /** A later version replaces the incumbent when more than half of the ballots have a lower loss for it. */
 export function chooseBest(election: Election, minDelta?: string): Candidate | undefined {
-  const { ballots, certified, isUsable } = election;
+  const { ballots, validators, isAtRest, certified, isUsable } = election;
   const beats = (later: Candidate, earlier: Candidate): boolean => {
     const convinced = ballots.filter(({ losses }) => {
       const lossOf = ({ cid }: Candidate): number => losses.find((one) => one.cid === cid)?.loss ?? Number.NaN;
       return lossOf(later) < betterThan(lossOf(earlier), minDelta);
     });
-    return 2 * convinced.length > ballots.length;
+    return 2 * convinced.length > (isAtRest ? validators : ballots.length);
   };
   let best = incumbentOf(election);
   for (const version of certified.toReversed()) {

@@ -15,7 +15,8 @@ const MAX_LOSS = 1e12;
 
 export interface OwnBestOptions {
   readonly stored: Pick<StoredVersions, 'certified' | 'earlier' | 'best' | 'choose' | 'isLost' | 'manifest' | 'read'>;
-  readonly task: (uid: string) => Pick<ModelTask, 'learner' | 'run'> | undefined;
+  readonly task: (uid: string) => Pick<ModelTask, 'learner' | 'run' | 'isResuming'> | undefined;
+  readonly hasStopped?: (uid: string) => boolean;
   /** What each other validator of the same owner has lately reported of a model. Other owners have no say. */
   readonly colleagues: (uid: string) => readonly (ModelReport | undefined)[];
   readonly log: Logger;
@@ -106,7 +107,7 @@ export class OwnBest {
   }
 
   #election(uid: string, losses: Losses): Election {
-    const { stored, colleagues, task } = this.#options;
+    const { stored, colleagues, task, hasStopped } = this.#options;
     const others = colleagues(uid);
     const own = stored.best(uid);
     const plain = ({ cid, age }: { readonly cid: unknown; readonly age: number }): Candidate => ({
@@ -116,14 +117,22 @@ export class OwnBest {
     const heard = others.flatMap((report) =>
       report?.losses === undefined ? [] : [{ best: report.best, losses: report.losses }],
     );
-    // Without rows of its own it follows the trainers, and keeps its choice while they are away.
-    const follows = task(uid) === undefined && heard.length > 0;
     // Earlier versions are the oldest that are kept, but were replaced long ago.
     const replaced = stored.earlier(uid).filter((cid) => !cid.equals(own?.cid));
     const certified = stored.certified(uid).filter(({ cid }) => !replaced.some((one) => one.equals(cid)));
+    const isNewcomer =
+      task(uid)?.isResuming === true && own === undefined && certified.length <= 1 && others.length > 0;
+    // Without rows of its own it follows the trainers, and keeps its choice while they are away.
+    const follows = isNewcomer || (task(uid) === undefined && heard.length > 0);
+    const isAtRest = follows
+      ? others.every((report) => report === undefined || report.isAtRest || report.isResuming)
+      : task(uid)?.isResuming === true || hasStopped?.(uid) === true;
     return {
       ballots: follows ? heard : [{ best: own && plain(own), losses: this.losses(uid) }, ...heard],
       validators: others.length + (follows ? 0 : 1),
+      isAtRest,
+      isNewcomer,
+      own: own && plain(own),
       certified: certified.map(plain),
       isUsable(text) {
         const cid = parseBlockCid(text);

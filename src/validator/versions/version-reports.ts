@@ -8,6 +8,7 @@ import type { ModelReport, VersionReport } from '../../network/overlay/index.ts'
 import type { VersionMeasurement } from '../learn/evaluation-turns.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { SharedEvaluation } from '../learn/shared-evaluation.ts';
+import type { Outcome } from '../learn/target-verdict.ts';
 import { isComparable, type TrainingRun } from '../learn/training-run.ts';
 import type { StoredVersions } from '../replicas/stored-versions.ts';
 import type { OwnBest } from './own-best.ts';
@@ -69,6 +70,13 @@ export class VersionReports {
     return this.#metrics.get(cid)?.metrics;
   }
 
+  /** How a version does on the test rows of a run, by this validator's own measurement. */
+  outcomeOf(cid: CID, run: TrainingRun): Outcome {
+    const measured = this.#metrics.get(cid.toString());
+    if (measured?.run !== run) return { is: this.#failed.has(cid.toString()) ? 'unavailable' : 'unmeasured' };
+    return measured.metrics === undefined ? { is: 'none' } : { is: 'measured', metrics: measured.metrics };
+  }
+
   /** The metrics of a version beside those of the baseline; undefined until both are measured. */
   scoreOf(cid: string): Score | undefined {
     const { run, metrics } = this.#metrics.get(cid) ?? {};
@@ -128,7 +136,8 @@ export class VersionReports {
   #wanted(model: CharterModel): readonly { readonly cid: CID }[] {
     const { stored, hasStopped } = this.#options;
     const { uid, spec } = model;
-    const candidate = servingPolicyOf(spec).kind === 'latest' ? undefined : stored.candidate(uid);
+    const forTarget = spec.learning.stopAtTarget ? stored.certified(uid)[0] : undefined;
+    const candidate = servingPolicyOf(spec).kind === 'latest' ? forTarget : stored.candidate(uid);
     const newest = hasStopped?.(uid) ? stored.certified(uid).slice(0, MAX_OTHERS) : [];
     // Nobody restores the chunks of a version without a role. Each wait for them would delay the gates of all models by a minute.
     const others = newest.filter(({ cid }) => !stored.isLost(cid) && !this.#failed.has(cid.toString()));

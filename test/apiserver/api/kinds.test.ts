@@ -95,6 +95,7 @@ describe('kubectl get', () => {
       divergence: '0.012',
       updates: 1204,
       version,
+      shownVersion: 'bafy',
       shards: { ready: 2, total: 2, summary: '2/2' },
     };
     const { code, body } = await api.call('PATCH', `${path('models')}/digits/status`, { status }, MERGE);

@@ -135,6 +135,7 @@ const MOVING = [
     'version',
     'servedVersion',
     'servedMetrics',
+    'shownVersion',
     'versions',
     'metrics',
     'loss',

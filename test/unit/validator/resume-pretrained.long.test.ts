@@ -1,5 +1,5 @@
-/** `learning.resumeFrom` for Models on a pretrained base. */
-import { cp, mkdir, writeFile } from 'node:fs/promises';
+/** `learning.resumeFrom` and restarts for Models on a pretrained base. */
+import { cp, mkdir, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, test } from 'vitest';
 import type { TrainingSpec } from '../../../src/api/index.ts';
@@ -151,4 +151,24 @@ test('an adapter goes on from an earlier version with all its epochs, unless tha
     reason: 'ArchitectureInvalid',
     message: expect.stringContaining('the version of learning.resumeFrom does not fit'),
   });
+});
+
+test('epochs stay ended after a restart while the other validator is away, and after the loss of a volume', async () => {
+  const spec = loraSpec({
+    data: { split: { testRows: 8, validationRows: 8 } },
+    learning: { waitMilliseconds: 20, batchSize: 2, epochs: 2 },
+    versions: { everyAge: 50, minimumVoters: 2 },
+  });
+  await using flock = await Flock.make();
+  await startFleet(flock, modelFolder('llama'), { 'rows.jsonl': jsonLines(TEXTS) }, spec);
+  const ends = async () =>
+    (await everywhere(flock, 'the end', ({ hasEnded }) => hasEnded)).map(({ age, certified }) => [age, certified.cid]);
+  const before = await ends();
+  const [first, second] = NAMES.map((name) => flock.birds.get(name)!);
+  for (const name of NAMES) await flock.stop(name);
+  await flock.start(first!);
+  await eventually('the end on the first', 90, async () => (await flock.status(first!.name)).models[0]?.hasEnded);
+  await rm(path.join(second!.folder, 'state'), { recursive: true });
+  await flock.start(second!);
+  expect(await ends()).toEqual(before);
 });

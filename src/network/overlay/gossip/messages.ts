@@ -128,6 +128,8 @@ const report = z.object({
         hasEnded: z.literal(true).exactOptional(),
         isPaused: z.literal(true).exactOptional(),
         isAtRest: z.literal(true).exactOptional(),
+        meetsTarget: z.boolean().exactOptional(),
+        isResuming: z.literal(true).exactOptional(),
         isAtTarget: z.literal(true).exactOptional(),
         watchesData: z.literal(true).exactOptional(),
         best: version.exactOptional(),

@@ -114,6 +114,10 @@ export interface ModelReport {
   readonly isAtRest?: true;
   /** That is because of `learning.stopAtTarget`. */
   readonly isAtTarget?: true;
+  /** With that field: whether the weights that answer meet the target on the sender's test rows. Absent until they are measured, and before 0.6.0. */
+  readonly meetsTarget?: boolean;
+  /** The model has had a version, and no update since the sender began to load it. Its age rises by the loading alone. */
+  readonly isResuming?: true;
   /** Its files can change while the spec stays the same, and only a validator that runs notices that. */
   readonly watchesData?: true;
   /** The best version, as the newest certified one names it, or as the owner's validators have chosen it by `losses`. */

@@ -60,5 +60,10 @@ it.each([
   [0.9, 'False BelowTarget'],
 ])('validators that have stopped at a target of 0.95, and now have %f, give %s', (accuracy, converged) => {
   const model = modelWith({ learning: { target: { metric: 'accuracy', value: '0.95' }, stopAtTarget: true } });
-  expect(stateOf(judged(model, four({ ...keeping([GOOD]), accuracy, isAtTarget: true })), 'Converged')).toBe(converged);
+  expect(
+    stateOf(
+      judged(model, four({ ...keeping([{ ...GOOD, metrics: { accuracy: 0.96 } }]), accuracy, isAtTarget: true })),
+      'Converged',
+    ),
+  ).toBe(converged);
 });

@@ -1,113 +1,109 @@
-import { expect, it } from 'vitest';
-import type { TrainingModel } from '../../../../src/network/membership/index.ts';
+import { describe, expect, it } from 'vitest';
+import type { ModelReport } from '../../../../src/network/overlay/index.ts';
 import { TrainingPause } from '../../../../src/validator/learn/pause-training.ts';
+import type { Outcome } from '../../../../src/validator/learn/target-verdict.ts';
+import type { TrainingRun } from '../../../../src/validator/learn/training-run.ts';
+import { LOAN_DATA } from '../../ml/data/own/loans.ts';
 import { silent } from '../fixtures.ts';
 import { digits } from '../flock.ts';
 
-const wanted = (learning: object): TrainingModel => {
-  const model = digits();
-  return { ...model, spec: { ...model.spec, learning: { ...model.spec.learning, ...learning } } };
-};
-const target = { metric: 'accuracy', value: '0.9' } as const;
+const target = { metric: 'accuracy', value: '0.95' } as const;
+const version = (accuracy: number): Outcome => ({ is: 'measured', metrics: { accuracy } });
+const newRun = () => ({}) as TrainingRun;
 
-function resting(learning: object = { target, stopAtTarget: true }) {
-  const model = wanted(learning);
-  const world = {
-    now: 0,
-    own: 0.95 as number | undefined,
-    other: 0.95 as number | null | undefined,
-    certified: 500 as number | undefined,
-    age: 600,
-    /** How far the other one is behind. */
-    behind: 0,
-    /** Of the content of the data. */
-    digest: 'a',
-    /** Accuracy of the best version. */
-    best: undefined as number | undefined,
+/** One of two validators, which both meet the target. The result changes facts, and gives the next state. */
+function validator(spec: object = {}) {
+  const model = digits({ learning: { target, stopAtTarget: true }, serving: { version: 'best' }, ...spec });
+  const facts = {
+    outcome: version(0.96),
+    accuracy: 0.96 as number | undefined,
+    other: { meetsTarget: true } as Partial<ModelReport> | undefined,
+    isResuming: false,
+    run: newRun(),
   };
+  const task = () => ({ ...facts, model, firstGeneration: 2, progress: { age: 620, accuracy: facts.accuracy } });
+  const report = { uid: model.uid, age: 620, loss: null, accuracy: null, divergence: null };
   const pause = new TrainingPause({
-    self: 'me',
-    members: () => ['me', 'other'],
-    report: (peer) =>
-      peer !== 'other' || world.other === undefined
-        ? undefined
-        : {
-            models: [
-              { uid: model.uid, age: world.age - world.behind, loss: null, accuracy: world.other, divergence: null },
-            ],
-          },
-    tasks: () => [{ model, progress: { age: world.age, accuracy: world.own }, sameData: { digest: world.digest } }],
-    certifiedAge: () => world.certified,
-    best: () =>
-      world.best === undefined ? undefined : { cid: '', age: 500, updates: 500, metrics: { accuracy: world.best } },
-    monotonic: () => world.now,
+    tasks: { get: task, list: () => [task()] },
+    others: () => [facts.other && { ...report, ...facts.other }],
+    outcome: () => facts.outcome,
+    certifiedAge: () => 600,
+    onChange: () => undefined,
     log: silent,
   });
-  const look = (change: Partial<typeof world> = {}) => {
-    Object.assign(world, change);
+  return (change: Partial<typeof facts> = {}) => {
+    Object.assign(facts, change);
     pause.look();
-    return pause.state(model.uid) === 'paused';
+    return pause.state(model.uid);
   };
-  return { look, every: model.spec.versions.everyAge };
 }
 
-it('pauses when all validators have reached the target, and resumes when one stays clearly below it for 30 s', () => {
-  const { look } = resting();
-  expect(look({ other: 0.89 })).toBe(false);
-  expect(look({ other: 0.9 })).toBe(true);
-  expect(look({ now: 10_000, other: 0.895 })).toBe(true);
-  expect(look({ now: 20_000, other: 0.5 })).toBe(true);
-  expect(look({ now: 49_000 })).toBe(true);
-  expect(look({ now: 50_000 })).toBe(false);
+it('stops by the served version, whatever the weights in training have', () => {
+  const look = validator();
+  expect(look({ outcome: version(0.942) })).toBe('train');
+  expect(look({ outcome: { is: 'unmeasured' } })).toBe('train');
+  expect(look({ outcome: version(0.95), accuracy: 0.8, other: undefined })).toBe('paused');
 });
 
-it('resumes at once when the target is missed on new data', () => {
-  const { look } = resting();
-  expect(look()).toBe(true);
-  expect(look({ own: 0.895 })).toBe(true);
-  expect(look({ digest: 'b' })).toBe(false);
+it('resumes when a version that was still being certified misses the target, but not while it is measured', () => {
+  const look = validator();
+  expect([look(), look({ outcome: { is: 'unmeasured' } })]).toEqual(['paused', 'paused']);
+  expect(look({ outcome: version(0.949) })).toBe('train');
 });
 
-it('uses its own measurement for its own accuracy, not its report', () => {
-  const { look } = resting();
-  expect(look({ own: 0.8, other: 1 })).toBe(false);
-  expect(look({ own: undefined })).toBe(false);
+it('trains while there is no version of the present data', () => {
+  const look = validator();
+  expect([look(), look({ outcome: { is: 'none' }, isResuming: true, run: newRun() })]).toEqual(['paused', 'train']);
 });
 
-it('does not pause while a validator is silent, but stays paused when one becomes silent', () => {
-  const { look } = resting();
-  expect(look({ other: undefined })).toBe(false);
-  expect(look({ other: 0.95 })).toBe(true);
-  expect(look({ other: undefined, now: 60_000 })).toBe(true);
+it('is not paused by what another validator claims', () => {
+  expect(validator()({ outcome: version(0.9), other: { meetsTarget: true, isAtTarget: true } })).toBe('train');
 });
 
-it('does not pause before a version within everyAge is certified', () => {
-  const { look, every } = resting();
-  expect(look({ certified: undefined })).toBe(false);
-  expect(look({ certified: 100, age: 100 + every })).toBe(false);
-  expect(look({ certified: 100 + every })).toBe(true);
+it('trains for a validator that misses the target, unless that is about an earlier spec', () => {
+  const look = validator();
+  expect(look({ other: { meetsTarget: false, generation: 1 } })).toBe('paused');
+  expect(look({ other: { meetsTarget: false, generation: 2 } })).toBe('train');
 });
 
-it('pauses with the others when it is just beyond everyAge: they would send it nothing more', () => {
-  const { look, every } = resting();
-  expect(look({ certified: 100, age: 110 + every })).toBe(false);
-  expect(look({ behind: 20 })).toBe(true);
+it('trains for a validator of release 0.5.0 that goes on without versions', () => {
+  const look = validator();
+  expect(look({ other: { accuracy: 0.945 } })).toBe('paused');
+  expect(look({ other: { accuracy: 0.945, age: 4730, isAtRest: true } })).toBe('paused');
+  expect(look({ other: { accuracy: 0.945, age: 4730 } })).toBe('train');
 });
 
-it('pauses with a version that was trained after the target was reached, whatever its age', () => {
-  const { look, every } = resting();
-  expect(look({ age: 1000, certified: 1000 - every })).toBe(false);
-  expect(look({ age: 1000 + 2 * every, certified: 999 })).toBe(false);
-  expect(look({ age: 1000 + 3 * every, certified: 1000 })).toBe(true);
+it('waits for a version whose holders are away, unless its own weights show that the run is not over', () => {
+  const look = validator();
+  expect(look({ outcome: { is: 'unavailable' }, isResuming: true, other: undefined })).toBe('blocked');
+  expect(look({ accuracy: 0.7 })).toBe('train');
+});
+
+describe.each([
+  ['own data', { data: LOAN_DATA }],
+  ['the weights in training served', { serving: { version: 'latest' } }],
+])('with %s', (_, spec) => {
+  it('stops only with all validators, and stays stopped without them', () => {
+    const look = validator(spec);
+    const others = [undefined, { meetsTarget: true }, undefined];
+    expect(others.map((other) => look({ other }))).toEqual(['train', 'paused', 'paused']);
+  });
+
+  it('takes no step after a restart while the other is away', () => {
+    const look = validator(spec);
+    const start = { isResuming: true, other: undefined, accuracy: undefined };
+    expect(look({ ...start, outcome: { is: 'unmeasured' } })).toBe('blocked');
+    expect(look({ outcome: version(0.96), accuracy: 0.945 })).toBe('paused');
+  });
+});
+
+it('needs the target from the newest version and from the weights in training, if those are served', () => {
+  const look = validator({ serving: { version: 'latest' } });
+  expect(look({ outcome: version(0.94) })).toBe('train');
+  expect(look({ outcome: version(0.96), accuracy: 0.945 })).toBe('train');
+  expect([0.95, 0.945, 0.93].map((accuracy) => look({ accuracy }))).toEqual(['paused', 'paused', 'train']);
 });
 
 it.each([{}, { target }, { target, stopAtTarget: false }])('never pauses with %o', (learning) => {
-  expect(resting({ target: undefined, ...learning }).look()).toBe(false);
-});
-
-it('goes on until the best version reaches the target too, or another version is certified', () => {
-  expect(resting().look({ best: 0.95 })).toBe(true);
-  const { look } = resting();
-  expect(look({ best: 0.8 })).toBe(false);
-  expect(look({ certified: 800, age: 810 })).toBe(true);
+  expect(validator({ learning })()).toBe('train');
 });

@@ -23,6 +23,18 @@ describe('the best version on own rows', () => {
     expect(chosen([ballot(a, { a: 1, b: 0 }), ballot(a, { a: 1 }), ballot(a, { a: 1, b: 0.9999 })])).toBe('a');
   });
 
+  it('is not replaced by the only validator that runs, once training rests', () => {
+    const alone = [ballot(a, { a: 1, b: 0.5 })];
+    expect([chosen(alone), chosen(alone, { isAtRest: true })]).toEqual(['b', 'a']);
+  });
+
+  it('is taken over by a newcomer that has only the newest version, and kept when the others leave', () => {
+    const newcomer = { isNewcomer: true, certified: [c], validators: 2 };
+    const heard = [[], [ballot(a)], [ballot(a), ballot(a)], [ballot(undefined)]];
+    expect(heard.map((ballots) => chosen(ballots, newcomer))).toEqual([undefined, undefined, 'a', 'c']);
+    expect(chosen([ballot(a)], { own: a, certified: [c] })).toBe('a');
+  });
+
   it('is that of most validators after they have differed, or the later of two', () => {
     expect(chosen([ballot(c), ballot(b), ballot(b)])).toBe('b');
     expect(chosen([ballot(b), ballot(c)])).toBe('c');
