@@ -25,7 +25,7 @@ const used = new Map<string, readonly string[]>();
 
 /**
  * Runs a command, and returns its output.
- * @param until for a command that runs until Ctrl-C: the permission after whose use it is stopped
+ * @param until for a command that runs until Ctrl-C: it is stopped once it has used all its permissions with this verb
  */
 async function murmur(line: string, { exitCode = 0, until = '' } = {}): Promise<string> {
   const words = line.split(' ');
@@ -41,9 +41,11 @@ async function murmur(line: string, { exitCode = 0, until = '' } = {}): Promise<
   });
   const ended = run(words, io);
   if (until !== '')
-    await eventually(until, 30, async () => proxy.asked.has(until) && io.written.out() !== '').finally(() =>
-      io.stop.abort(),
-    );
+    await eventually(
+      until,
+      30,
+      async () => role.every((one) => !one.startsWith(until) || proxy.asked.has(one)) && io.written.out() !== '',
+    ).finally(() => io.stop.abort());
   const code = await ended;
   const output = io.written.out() + io.written.err();
   used.set(command, [...(used.get(command) ?? []), ...proxy.asked]);
@@ -96,8 +98,8 @@ test('a table is trained, used and pulled', async () => {
 
 test('the fleet is watched', async () => {
   for (const line of ['status', 'logs tern', 'peers tern-0', 'plot loans', 'search loans']) await murmur(line);
-  await murmur('top', { until: 'list networks.murmuration.dev' });
-  await murmur('ui', { until: 'watch events' });
+  await murmur('top', { until: 'list' });
+  await murmur('ui', { until: 'watch' });
 });
 
 test('a sleeping fleet is woken', async () => {

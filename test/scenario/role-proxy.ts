@@ -74,6 +74,8 @@ export async function startRoleProxy(home: Home, role: readonly string[]): Promi
     if (!allows(incoming)) return void response.writeHead(403, { 'content-type': 'application/json' }).end(FORBIDDEN);
     const { method, url: path, headers } = incoming;
     const passed = request({ ...target, method, path, headers }, (answer) => {
+      // The command may have ended meanwhile.
+      if (response.destroyed) return void answer.destroy();
       response.writeHead(answer.statusCode!, answer.headers).flushHeaders();
       pipeline(answer, response, ignore);
     });
