@@ -106,6 +106,8 @@ export interface ShownShard {
   /** Size of one copy. */
   readonly bytes: number;
   readonly isRepairing: boolean;
+  /** Set while no copies are to be expected: there is no version yet, or all validators are stopped. */
+  readonly whyUncounted?: string;
   /** With a pipeline, such as `layers 0-12, 9 ms per token`. */
   readonly stage?: string;
   readonly copies: readonly ShownCopy[];

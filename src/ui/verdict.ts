@@ -19,11 +19,13 @@ export function verdictOf(networks: readonly ShownNetwork[], problems: readonly 
     };
   }
   const ready = validators.filter(({ isReady }) => isReady).length;
+  const stopped = validators.filter(({ health }) => health === 'stopped').length;
   const wanted = Math.max(
-    validators.length,
+    validators.length - stopped,
     fleets.reduce((sum, fleet) => sum + fleet.wanted, 0),
   );
-  const readyText = `${ready} of ${plural(wanted, 'validator')} ${wanted === 1 ? 'is' : 'are'} ready.`;
+  const stoppedText = stopped === 0 ? '' : `, and ${stopped} ${stopped === 1 ? 'is' : 'are'} stopped`;
+  const readyText = `${ready} of ${plural(wanted, 'validator')} ${wanted === 1 ? 'is' : 'are'} ready${stoppedText}.`;
   if (problems.length > 0) {
     const title =
       problems.length === 1 ? 'One problem needs attention.' : `${problems.length} problems need attention.`;

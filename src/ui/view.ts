@@ -251,7 +251,11 @@ const loadingOf = ({ metadata }: Model, nodes: readonly ValidatorNode[]): string
 
 function shardOf({ spec, status }: ModelShard): ShownShard {
   const time = status?.stage?.millisecondsPerToken;
+  const ready = findCondition({ status }, 'Ready');
+  const isUncounted =
+    ready?.reason === REASONS.ScaledToZero || (ready?.reason === REASONS.NoVersion && ready.status === 'True');
   return {
+    ...(isUncounted && { whyUncounted: ready.message }),
     ...(spec.layers && { stage: `${layersText(spec.layers)}${time === undefined ? '' : `, ${time} ms per token`}` }),
     index: spec.index,
     wanted: spec.replicas,

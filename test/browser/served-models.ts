@@ -99,6 +99,13 @@ export async function startModels(
       const report = await reportOf(uid);
       return (spec.data === undefined ? report?.serves : report?.best) && report;
     });
+    // The page asks for this at once, and a version is certified before it is loaded.
+    if (spec.data !== undefined)
+      await eventually(`${name} to be evaluated`, 90, async () => {
+        const { statusCode, body } = await request(`${url}/v1/models/${name}/evaluation`);
+        await body.dump();
+        return statusCode !== 503;
+      });
     const servedVersion = best && { cid: best.cid, short: 'bafy', age: best.age, updates: best.updates };
     await create('models', name, 'Model', spec, { servedVersion, ...(name === 'spans' && { workers: WORKERS }) });
   }

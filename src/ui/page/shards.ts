@@ -27,9 +27,10 @@ export function makeShards(): Shards {
   const more = el('summary');
   const fold = el('details', {}, more, rest);
   const element = el('div', {}, el('h4', {}, 'Shards and their copies'), summary, open, fold);
-  const show = whenChanged((shards: readonly ShownShard[]) => {
+  const show = whenChanged((all: readonly ShownShard[]) => {
+    const shards = all.filter(({ whyUncounted }) => whyUncounted === undefined);
     const short = shards.filter(({ complete, wanted }) => complete < wanted);
-    summary.textContent = textOf(shards, short.length);
+    summary.textContent = (shards.length === 0 ? all[0]?.whyUncounted : undefined) ?? textOf(shards, short.length);
     // Incomplete ones first, since somebody may look for them.
     const sorted = [...short, ...shards.filter((shard) => !short.includes(shard))];
     open.replaceChildren(...sorted.slice(0, MAX_OPEN).map(rowOf));

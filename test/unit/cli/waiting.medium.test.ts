@@ -93,7 +93,12 @@ describe('a fleet at rest', () => {
     [{ suspend: true }, 'Resume it: kubectl patch vf flock'],
     [{ replicas: 0 }, 'Start it: kubectl scale vf flock --replicas 1'],
   ])('with %j is named with the command that starts it', async (spec, fix) => {
-    for (const command of [PREDICT, 'pull digits', 'logs'])
+    for (const command of [
+      PREDICT,
+      'pull digits',
+      'logs',
+      'worker invite digits --enable --out w.json --address 127.0.0.1:4002',
+    ])
       expect((await murmur(command, () => resting('ScaledToZero', spec))).said).toContain(fix);
   });
 

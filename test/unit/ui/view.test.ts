@@ -152,3 +152,15 @@ it.each([
   const models = [model({ updates: 9, conditions: [condition('Learning', 'False', reason)] })];
   expect(view({ models, nodes: [readyNode('flock-0')] }).verdict?.title).toBe(title);
 });
+
+it('misses neither the pod nor the copies of a stopped validator', () => {
+  const conditions = ['Ready', 'PodReady'].map((type) => condition(type, 'False', 'ScaledToZero'));
+  const nodes = [readyNode('web-0'), node('flock-0', { conditions })];
+  const { verdict, networks } = view({
+    nodes,
+    models: [model()],
+    shards: [{ ...shard(0, 0), status: { conditions } }],
+  });
+  expect(verdict?.text).toBe('1 of 1 validator is ready, and 1 is stopped.');
+  expect(networks[0]?.models[0]?.shards[0]?.whyUncounted).toBe('ScaledToZero it is.');
+});

@@ -3,7 +3,7 @@ import { modelUid } from '../../../api/index.ts';
 import { runningIn } from '../../../client/cluster/choose.ts';
 import { type Connection, withConnection } from '../../../client/cluster/connection.ts';
 import { type Listed, listFleets } from '../../../client/cluster/list.ts';
-import { whyStopped } from '../../../client/cluster/stopped.ts';
+import { isStopped, whyStopped } from '../../../client/cluster/stopped.ts';
 import { failed, fileReason, usageError } from '../../../client/errors.ts';
 import { askEvidence, type Collected } from '../../../client/evidence/ask-evidence.ts';
 import { type AnyEvidence, evidenceJson } from '../../../client/evidence/read-evidence.ts';
@@ -116,6 +116,8 @@ async function collect({ client, transport, namespace, where }: Connection, io: 
     );
   }
   if (collected.refusals.length > 0) io.err.write(`Not all validators answered. ${collected.refusals.join('; ')}.\n`);
+  const stopped = whyStopped(listed.nodes.filter(isStopped), listed, where);
+  if (stopped !== undefined) io.note(`Not all validators were asked. ${stopped.message} ${stopped.fix}`);
   const names = namesOf(listed);
   const lines = [...collected.evidence.values()].map((one) => evidenceLine(one, names));
   return { ...collected, lines, convicted: convictionLines(collected.convictions, names), listed, namespace };

@@ -15,6 +15,8 @@ import {
 import { chooseModel } from '../../../client/cluster/choose.ts';
 import { type Connection, withConnection } from '../../../client/cluster/connection.ts';
 import { type Listed, listFleets } from '../../../client/cluster/list.ts';
+import { whyStopped } from '../../../client/cluster/stopped.ts';
+import { listAwake } from '../../../client/cluster/wake.ts';
 import { failed, reasonOf, usageError } from '../../../client/errors.ts';
 import { quoted } from '../../../client/repeated-flags.ts';
 import { compareNames } from '../../../lib/base/index.ts';
@@ -58,7 +60,7 @@ export async function workerInvite(flags: WorkerInviteFlags, io: Io): Promise<vo
     const listed = await listFleets(connection.client, connection.namespace, io.signal);
     const found = chooseModel(listed, flags.model, connection);
     const workers = workersFor(found, flags, connection.embedded !== undefined);
-    const hosts = hostsOf(found, listed, connection);
+    const hosts = hostsOf(found, await listAwake(connection, { listed, model: found, wanted: 'all' }, io), connection);
     const until = new Date(Math.ceil((io.now() + flags.for) / 1000) * 1000);
     const data = { name, peerId, modelUid: modelUid(found), notAfter: until.toISOString(), hosts: hosts.join(' ') };
     const entry = await createEntry(connection, found, data, io.now());
@@ -114,10 +116,12 @@ const nameAfter = (file: string): string =>
   ).join('-');
 
 /** Peer ids of the validators that train the Model, the present host first. */
-function hostsOf({ metadata, spec, status }: Model, { nodes }: Listed, { where }: Connection): readonly string[] {
+function hostsOf({ metadata, spec, status }: Model, listed: Listed, { where }: Connection): readonly string[] {
   const rankOf = (name: string): number => Number(name !== status?.workers?.host);
-  const hosts = nodes
-    .filter((node) => node.spec.network === spec.network && trains(selectable(node), spec))
+  const trainers = listed.nodes.filter((node) => node.spec.network === spec.network && trains(selectable(node), spec));
+  const stopped = whyStopped(trainers, listed, where);
+  if (stopped !== undefined) throw stopped;
+  const hosts = trainers
     .sort(({ metadata: a }, { metadata: b }) => rankOf(a.name) - rankOf(b.name) || compareNames(a.name, b.name))
     .flatMap((node) => node.status?.peerId ?? []);
   if (hosts.length > 0) return hosts.slice(0, MAX_WORKER_HOSTS);
