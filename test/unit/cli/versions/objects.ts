@@ -109,6 +109,10 @@ export async function clusterWith(before: Model, after: Model[] = [], replies: R
   let isPatched = false;
   const look = (): Model => (isPatched ? ((after.length > 1 ? after.shift() : after[0]) ?? before) : before);
   const api = await FakeApi.start({
+    'GET /apis/murmuration.dev/v1alpha1/namespaces/default/validatornodes': {
+      metadata: { resourceVersion: '1' },
+      items: [],
+    },
     [`GET ${PATH}/models`]: () => list([look()]),
     [`GET ${PATH}/models/rows`]: look,
     [`PATCH ${PATH}/models/rows`]: () => {
