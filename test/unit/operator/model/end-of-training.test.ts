@@ -19,6 +19,7 @@ it('a target is not reached while the served version misses it', () => {
   const served = version(2500, { metrics: { accuracy: 0.942 } });
   const model = judged(stoppingAt('0.95'), aged({ ...keeping([served]), accuracy: 0.96 }));
   expect(stateOf(model, 'Converged')).toBe('False BelowTarget');
+  expect(model.status.target?.reached).toBe(false);
   expect(messageOf(model, 'Converged')).toBe('The served version has accuracy 0.942, which misses the target of 0.95.');
 });
 
@@ -31,6 +32,7 @@ it('a target is reached by a version that only the rounding of the status puts b
 it('a target is not reached by the weights in training alone', () => {
   const model = judged(stoppingAt('0.85'), aged({ age: 90, accuracy: 0.9, meetsTarget: false }));
   expect(stateOf(model, 'Converged')).toBe('False BelowTarget');
+  expect(model.status.target?.reached).toBe(false);
 });
 
 it.each<[string, Partial<ModelReport>, Partial<ModelReport>]>([
