@@ -56,7 +56,7 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     command: script('generation/main.ts'),
   },
   idle: {
-    summary: 'CPU time, writes and memory of a fleet at rest, compared with the last release',
+    summary: 'CPU time, writes and memory of a fleet at rest, compared with release 0.4.0',
     command: script('idle/main.ts'),
   },
   joint: {
@@ -132,7 +132,7 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     command: script('skewed/main.ts'),
   },
   start: {
-    summary: 'Time of the first make up, and memory of a signer, compared with the last release',
+    summary: 'Time of the first make up, and memory of a signer, compared with release 0.4.0',
     command: script('start/main.ts'),
   },
   step: {

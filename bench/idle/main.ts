@@ -2,11 +2,11 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Home } from '../../test/scenario/cluster.ts';
-import { PREVIOUS, unpack } from '../../test/unit/releases/sources.ts';
+import { unpack } from '../../test/unit/releases/sources.ts';
 import { grid, round } from '../figures.ts';
 import { commandLine, wholeNumber } from '../parts.ts';
 
-const HELP = `Measures the fleet of make up after its Model has stopped, beside the same fleet of the last release. Needs Linux.
+const HELP = `Measures the fleet of make up after its Model has stopped, beside the same fleet of release 0.4.0. Needs Linux.
 
     npm run bench -- idle [--settle N] [--minutes N]
 
@@ -72,7 +72,7 @@ for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => interrupted
 const { folder } = await Home.make();
 const homes = {
   'this checkout': await Home.make(),
-  'the last release': new Home(folder, join(await unpack(PREVIOUS, join(folder, 'release')), 'cli/main.ts')),
+  'release 0.4.0': new Home(folder, join(await unpack('0.4.0', join(folder, 'release')), 'cli/main.ts')),
 };
 try {
   for (const home of Object.values(homes)) await home.done('up', '--cluster', 'embedded', '--manifest', MANIFEST);

@@ -7,11 +7,11 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Home } from '../../test/scenario/cluster.ts';
 import { imageCommand, startSignerProcess } from '../../test/unit/cli/image-signer.ts';
-import { COMMITS, PREVIOUS, unpack } from '../../test/unit/releases/sources.ts';
+import { COMMITS, unpack } from '../../test/unit/releases/sources.ts';
 import { grid, round } from '../figures.ts';
 import { commandLine } from '../parts.ts';
 
-const HELP = `Measures the first make up of the last commit, and the memory of a signer, beside the last release. Needs Linux.
+const HELP = `Measures the first make up of the last commit, and the memory of a signer, beside release 0.4.0. Needs Linux.
 
     npm run bench -- start [--signer]
 
@@ -78,10 +78,10 @@ async function firstUp(commit: string, folder: string): Promise<readonly number[
   }
 }
 
-/** Compiles the last release as its Dockerfile does, and returns its command. */
+/** Compiles release 0.4.0 as its Dockerfile does, and returns its command. */
 async function releasedCommand(cwd: string): Promise<readonly string[]> {
-  await unpack(PREVIOUS, cwd);
-  extract(COMMITS[PREVIOUS], cwd, ['tsconfig.json', 'tsconfig.build.json']);
+  await unpack('0.4.0', cwd);
+  extract(COMMITS['0.4.0'], cwd, ['tsconfig.json', 'tsconfig.build.json']);
   execFileSync('node_modules/.bin/tsc', ['-p', 'tsconfig.build.json', '--noCheck', '--declaration', 'false'], { cwd });
   return [process.execPath, join(cwd, 'dist/cli/main.js')];
 }
@@ -103,7 +103,7 @@ async function signerFigures(command: readonly string[]): Promise<readonly numbe
 
 function print(heads: readonly string[], rows: readonly (readonly number[])[]): void {
   const named = rows.map((row, at) => [
-    at === 0 ? 'this checkout' : 'the last release',
+    at === 0 ? 'this checkout' : 'release 0.4.0',
     ...row.map((figure) => String(round(figure))),
   ]);
   console.log(grid(['program', ...heads], named));
@@ -117,7 +117,7 @@ try {
   if (!values.signer) {
     print(
       ['first step, s', 'learned, s', 'make ends, s', 'CPU s of the cluster', 'CPU s of make'],
-      [await firstUp('HEAD', join(folder, 'new')), await firstUp(COMMITS[PREVIOUS], join(folder, 'old'))],
+      [await firstUp('HEAD', join(folder, 'new')), await firstUp(COMMITS['0.4.0'], join(folder, 'old'))],
     );
   }
   const commands = [await imageCommand(), await releasedCommand(join(folder, 'release'))];
