@@ -119,7 +119,13 @@ export const PARTS: Readonly<Record<string, Part>> = {
   queues: {
     about: 'groups of pods with the real Kueue, which is compiled once',
     tests: ['apiserver/kueue/*'],
-    sources: ['src/operator/queue', 'src/operator/node/queue-place.ts', 'src/operator/code/plan.ts', 'tools/kueue.sh'],
+    sources: [
+      'src/operator/queue',
+      'src/operator/node/queue-place.ts',
+      'src/operator/fleet/upgrade/rollout.ts',
+      'src/operator/code/plan.ts',
+      'tools/kueue.sh',
+    ],
   },
   workers: {
     about: 'lent computers: rounds, replays, verdicts, and hiring',

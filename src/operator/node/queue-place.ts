@@ -56,6 +56,18 @@ function hasAllValidators({ fleet, members }: Siblings): boolean {
   return wantedOrdinals(fleet).every((ordinal) => names.has(nodeName(fleet.metadata.name, ordinal)));
 }
 
+/** No role depends on the setting. */
+const ANY_SETTING: PodSetting = { image: '', authority: '', sources: [], claims: new Set() };
+
+/** Whether a validator's pod with this spec could not take the place of its present one in a group. */
+export function needsOtherQuota(node: ValidatorNode, spec: ValidatorNode['spec']): boolean {
+  if (spec.queue === undefined) return false;
+  const [present, next] = [node, { ...node, spec }].map((one) =>
+    roleOf(buildPod(one, ANY_SETTING), one.spec.queue ?? ''),
+  );
+  return present !== next;
+}
+
 /** Equal specs in the cache are the same object, so the role is computed once for a whole fleet. */
 const roles = new WeakMap<ValidatorNode['spec'], string>();
 

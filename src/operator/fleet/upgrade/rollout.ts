@@ -1,6 +1,7 @@
 import { maxUnavailableOf, ordinalOf } from '../../../api/index.ts';
 import type { ValidatorFleet, ValidatorNode } from '../../kinds.ts';
 import { REVISION } from '../../labels.ts';
+import { needsOtherQuota } from '../../node/queue-place.ts';
 import { isPodReady } from '../../objects/pod.ts';
 import { isAwaited } from '../../objects/rest.ts';
 import { type Goal, type MemberState, stateOf } from '../member-state.ts';
@@ -109,6 +110,8 @@ function goalsOf(
     // The new revision has not run yet. A fleet that wakes risks no more validators on it than one that is awake.
     const waking = staying
       .filter((member) => hashOf(member) === from.hash && isAwaited(member.node, now))
+      // Kueue would keep the quota of the old pod, and its successor might never get any.
+      .filter(({ node }) => !needsOtherQuota(node, fleet.spec.template.spec))
       .sort((a, b) => ordinalIn(fleet, b) - ordinalIn(fleet, a));
     const spared = new Set(waking.slice(Math.max(0, maxUnavailableOf(fleet.spec) - updated.length)));
     return (member) => (spared.has(member) ? from : target);

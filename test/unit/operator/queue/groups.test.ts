@@ -96,6 +96,19 @@ describe('the validators of a fleet with a queue', () => {
     expect(filling(new Scene().change(2).run().change(2, template).run().pods)).toEqual(groups);
   });
 
+  it.each([
+    ['one', 'image', { image: 'murmuration:next' }, 2],
+    ['all', 'number of GPUs', { resources: { gpu: { count: 2 } } }, 1],
+  ])('are resumed as one group, in which %s may try another %s', (_, __, template, revisions) => {
+    const scene = new Scene().change(3).run().change(3, {}, { suspend: true }).run();
+    settle(scene.change(3, template));
+    const specs = scene
+      .list<ValidatorNode>('ValidatorNode')
+      .map(({ spec }) => JSON.stringify([spec.image, spec.resources]));
+    expect(new Set(specs).size).toBe(revisions);
+    expect(filling(scene.run().pods)).toEqual(['3 of 3']);
+  });
+
   it('all run in the end, and never overfill a group, in whatever order things happen', () => {
     const step = fc.record({
       replicas: fc.integer({ min: 0, max: 3 }),
