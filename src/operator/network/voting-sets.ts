@@ -58,7 +58,7 @@ export interface VotingPlan {
   readonly voting: ReadonlyMap<string, readonly VotingEntry[]>;
   /** The present and the last set of each model, by digest. */
   readonly sets: ReadonlyMap<string, VotingSet>;
-  /** Heights are closed: plan again soon, as reports come in. */
+  /** Heights are closed, or a change waits for the heights of the one before: plan again soon, as reports come in. */
   readonly isChanging: boolean;
 }
 
@@ -76,6 +76,7 @@ export function planVoting(world: VotingWorld): VotingPlan {
   const ofAll = wantedSet(world);
   const known = new Map(recorded?.sets);
   const voting = new Map<string, readonly VotingEntry[]>();
+  let isChanging = false;
   for (const model of models) {
     const own = amongTrainers(world, model);
     const wanted = own === world ? ofAll : wantedSet(own);
@@ -83,6 +84,8 @@ export function planVoting(world: VotingWorld): VotingPlan {
     const before = recorded?.models.find(({ uid }) => uid === model.uid);
     const entries = wanted === undefined ? before?.voting : nextEntries(model, before, wanted, own);
     if (entries !== undefined) voting.set(model.uid, entries);
+    const last = entries?.at(-1)?.set;
+    isChanging ||= last === '' || (last !== undefined && wanted !== undefined && last !== wanted.digest);
   }
   const used = new Set(
     [...voting.values()].flatMap((entries) =>
@@ -94,7 +97,7 @@ export function planVoting(world: VotingWorld): VotingPlan {
   return {
     voting,
     sets: new Map([...known].filter(([digest]) => used.has(digest))),
-    isChanging: [...voting.values()].some((entries) => entries.at(-1)?.set === ''),
+    isChanging,
   };
 }
 

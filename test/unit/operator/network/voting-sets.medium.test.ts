@@ -54,6 +54,22 @@ describe('voting sets', () => {
     expect(fleet.lastSet).toBe(fleet.wanted);
   });
 
+  it('are planned again while a second change waits for a finished model to train on', () => {
+    const fleet = fleetOf(2);
+    const { age } = fleet;
+    for (const n of [0, 1]) {
+      fleet.leave(n);
+      fleet.join(n + 2);
+      for (let round = 0; round < 10; round++) {
+        fleet.settle(1);
+        fleet.age = age;
+      }
+    }
+    expect([fleet.voters, fleet.isChanging]).toEqual([[1, 2], true]);
+    fleet.settle(20);
+    expect([fleet.voters, fleet.isChanging]).toEqual([[2, 3], false]);
+  });
+
   it('follow a fleet that has lost a node', () => {
     const fleet = fleetOf(4);
     fleet.join(4);
