@@ -115,7 +115,7 @@ export { trainerSpecOf, trainsAlike } from './model/trainer-spec.ts';
 export type { ModelUsers } from './model/users.ts';
 export { hasValidationRows, isPlateau, patienceOf } from './model/validation.ts';
 export * from './model/version-names.ts';
-export { wakeCommand } from './model/wake.ts';
+export { resumeAdvice, wakeCommand } from './model/wake.ts';
 export { signedSpecWarnings, specWarnings } from './model/warnings.ts';
 export {
   MAX_ROLLBACKS,

@@ -6,3 +6,7 @@ export const wakeCommand = (
   { metadata: { name, namespace } }: Pick<Model, 'metadata'>,
   where = `-n ${namespace}`,
 ): string => `kubectl annotate mdl ${name} ${where} --overwrite ${ANNOTATIONS.wake}=$(date +%s)`;
+
+/** @param object a suspended Model or fleet, such as `vf flock` */
+export const resumeAdvice = (object: string, where = ''): string =>
+  `Resume it: kubectl patch ${object} --type merge -p '{"spec":{"suspend":false}}' ${where}`.trim();

@@ -5,11 +5,11 @@ import {
   DEFAULT_NETWORK,
   isServer,
   type Runtime,
+  resumeAdvice,
   type SizeEstimate,
   type ValidatorNode,
 } from '../../api/index.ts';
 import type { Listed } from '../../client/cluster/list.ts';
-import { resumeAdvice } from '../../client/cluster/stopped.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { parseQuantity } from '../../lib/base/index.ts';
 import type { ManifestObject } from '../up/manifest.ts';

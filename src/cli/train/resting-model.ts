@@ -1,9 +1,9 @@
 /** What `train` does about a Model that is suspended or asleep. */
 
 import type { Model } from '../../api/index.ts';
+import { resumeAdvice } from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { listedKinds } from '../../client/cluster/list.ts';
-import { resumeAdvice } from '../../client/cluster/stopped.ts';
 import { wake } from '../../client/cluster/wake.ts';
 import { failed } from '../../client/errors.ts';
 import { keyOf } from '../../lib/kube/index.ts';

@@ -3,6 +3,7 @@ import {
   findCondition,
   LABELS,
   REASONS,
+  resumeAdvice,
   selectable,
   serves,
   trains,
@@ -16,9 +17,6 @@ import { type Listed, listFleets } from './list.ts';
 /** Whether its fleet is asleep, suspended or scaled to zero, and its pod is gone. */
 export const isStopped = (node: ValidatorNode): boolean =>
   findCondition(node, 'PodReady')?.reason === REASONS.ScaledToZero;
-
-export const resumeAdvice = (object: string, where = ''): string =>
-  `Resume it: kubectl patch ${object} --type merge -p '{"spec":{"suspend":false}}' ${where}`.trim();
 
 /** Undefined unless there are such validators, and all are stopped. Of several fleets, it names the first. Pure. */
 export function whyStopped(

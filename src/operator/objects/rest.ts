@@ -5,7 +5,14 @@
  *     stopped -> waking     it may have a pod again, and gets `status.rest.wokenAt`
  *     waking -> running     it is ready and reports, and `status.rest` disappears
  */
-import { findCondition, LABELS, NODE_CONDITIONS, REASONS, type ValidatorNodeStatus } from '../../api/index.ts';
+import {
+  findCondition,
+  LABELS,
+  NODE_CONDITIONS,
+  REASONS,
+  resumeAdvice,
+  type ValidatorNodeStatus,
+} from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
 import { controllerOf } from '../../lib/kube/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
@@ -67,5 +74,5 @@ export const isCordoned = (node: ValidatorNode): boolean =>
 /** The end of a message about a validator whose fleet is suspended. */
 export function resumeText({ metadata: { labels, namespace } }: ValidatorNode): string {
   const fleet = labels?.[LABELS.fleet];
-  return `The fleet ${fleet} is suspended. Resume it: kubectl patch vf ${fleet} -n ${namespace} --type merge -p '{"spec":{"suspend":false}}'`;
+  return `The fleet ${fleet} is suspended. ${resumeAdvice(`vf ${fleet}`, `-n ${namespace}`)}`;
 }

@@ -166,3 +166,40 @@ describe('scaling to zero', () => {
     expect(members()).toEqual(['other-0']);
   });
 });
+
+describe('a suspended fleet', () => {
+  const suspend = (is: boolean) => stage.client.patch(ValidatorFleet, stage.key('flock'), { spec: { suspend: is } });
+  const drainIs = (name: string, status: string, reason: string) =>
+    stage.until(`Drained of ${name} is ${reason}`, async () =>
+      has((await stage.get(ValidatorNode, name))!, NODE_CONDITIONS.Drained, status, reason),
+    );
+
+  /** @returns the uid of the Model, and the validator with the only copy */
+  async function suspended(): Promise<readonly [string, string]> {
+    const uid = await replicated(2, 1);
+    await suspend(true);
+    await untilSettled(stage, 'flock', 0);
+    return [uid, (await holders())[0]!.node];
+  }
+
+  it('keeps the cordon of a user when it is resumed', async () => {
+    const [, holder] = await suspended();
+    await stage.client.patch(ValidatorNode, stage.key(holder), { spec: { cordon: true } });
+    await drainIs(holder, 'False', 'FleetSuspended');
+    await suspend(false);
+    await untilSettled(stage, 'flock', 2);
+    await drainIs(holder, 'True', 'Drained');
+  });
+
+  it('starts a deleted validator once more, also after a restart of the operator (invariant 4)', async () => {
+    const [uid, holder] = await suspended();
+    const deleted = (await stage.get(ValidatorNode, holder))!.metadata.uid;
+    await stage.client.delete(ValidatorNode, stage.key(holder));
+    await drainIs(holder, 'False', 'FleetSuspended');
+    await stage.restart();
+    await Promise.all([versionHeldBy(uid, new Set([holder])), suspend(false)]);
+    expect((await stage.get(Pod, holder))?.metadata.ownerReferences?.[0]?.uid).toBe(deleted);
+    await versionHeldBy(uid, new Set(['flock-0', 'flock-1']));
+    await stage.until('it is gone', async () => (await stage.get(ValidatorNode, holder))?.metadata.uid !== deleted);
+  });
+});

@@ -1,4 +1,5 @@
 /** Whether a Model needs the pods of a fleet. Pure. See ADR 120. */
+
 import {
   findCondition,
   isServer,
@@ -17,6 +18,7 @@ import type { NetworkMember } from '../../disruption/world.ts';
 import type { Model } from '../../kinds.ts';
 import { isCurrent } from '../../model/world.ts';
 import { effectiveSpec, isServed, isSuspended } from '../../objects/effective-spec.ts';
+import { hasRun } from '../../objects/rest.ts';
 import { isConvicted } from '../../objects/stake.ts';
 import { isAsleep, mustStop } from '../../objects/stopped.ts';
 import { freshModelReport, isFresh } from '../../reports/received-report.ts';
@@ -132,7 +134,7 @@ function whyRequested(world: FleetWorld, { model, members, takesRequests }: Duty
  * Why the Model needs this fleet for its answers, although no request has come. Without `scaleToZero`, it does until a stand-in answers
  * with the served version. With it, it does only while a stand-in runs that lacks this version, and so may have to fetch it from here.
  * @param wakingMs how long such a stand-in may load by itself. A server that a request has just woken has the version on its volume,
- * and should not wake the validators too.
+ * and should not wake the validators too. A new one has nothing, and does so at once.
  */
 function whyLastToAnswer(
   world: FleetWorld,
@@ -147,7 +149,8 @@ function whyLastToAnswer(
   if (running.some((member) => isServing(world, member, model) && hasVersion(member))) return undefined;
   if (model.spec.serving?.scaleToZero === undefined)
     return 'has no other pod that answers. Add a fleet of servers that stays awake, or set its serving.scaleToZero: {}.';
-  const isOverdue = ({ pod }: NetworkMember): boolean =>
+  const isOverdue = ({ node, pod }: NetworkMember): boolean =>
+    !hasRun(node) ||
     (pod === undefined || pod.metadata.deletionTimestamp
       ? 0
       : world.now - Date.parse(pod.metadata.creationTimestamp)) >= wakingMs;

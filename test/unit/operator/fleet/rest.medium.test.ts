@@ -163,6 +163,13 @@ describe('validators with sleep', () => {
     expect(scene.after(200)).toEqual(['flock-0']);
   });
 
+  it('wake at once for a new server, which has no version', () => {
+    const scene = new Scene({ flock: { sleep } });
+    scene.after(250);
+    scene.put(fleetOf('web', SERVERS));
+    expect(scene.after(50)).toContain('flock-0');
+  });
+
   it('do not count on other validators that may sleep too', () => {
     expect(new Scene({ flock: { sleep }, tern: { sleep } }, {}).after(250)).toEqual(['flock-0', 'tern-0']);
   });
