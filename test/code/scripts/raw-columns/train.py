@@ -1,4 +1,4 @@
-"""Trains on columns of very different units. With a pulled folder as its argument, it prints the accuracy on new rows."""
+"""Trains on columns of very different units. Given a pulled folder, it prints the accuracy on new rows."""
 
 import sys
 
