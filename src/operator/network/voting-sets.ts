@@ -9,6 +9,7 @@ import {
 import type { FullReport, Report } from '../../network/overlay/index.ts';
 import {
   highestCorroborated,
+  keepsTwoThirds,
   type VotingMember,
   type VotingSet,
   votingSetOf,
@@ -152,10 +153,18 @@ function nextEntries(
     return [isNew ? { from: 0, set: wanted.digest } : closed];
   }
   if (last.set === '') return opened(model, entries.slice(0, -1), last, wanted, world);
-  // One change after another: the heights of the last one have to be reached first.
-  if (last.set === wanted.digest || last.from >= closed.from) return entries;
-  return [...withRoom(entries, model), closed];
+  if (last.set === wanted.digest) return entries;
+  if (last.from < closed.from) return [...withRoom(entries, model), closed];
+  // One change after another: the heights of the last one have to be reached first. But a run with an end may never reach them, and needs
+  // a set that can certify its last weights.
+  const lastSet = world.recorded?.sets.get(last.set);
+  const isUrgent = hasEnd(model) && lastSet !== undefined && !keepsTwoThirds(lastSet, wanted.voters);
+  if (!isUrgent || entries.length >= MAX_VOTING_ENTRIES - 1) return entries;
+  return [...withRoom(entries, model), { from: last.from + everyAgeOf(model.spec), set: '' }];
 }
+
+const hasEnd = ({ spec: { code, learning } }: CharterModel): boolean =>
+  (code ?? learning.epochs ?? learning.privacy) !== undefined;
 
 /** Whether all validators understand votes with voting sets. Silent ones do not matter if they have at most a third of the weight. */
 function canBegin({ validators, reportOf, isListening }: VotingWorld): boolean {

@@ -26,6 +26,7 @@ import { Wakeup } from '../wakeup.ts';
 import { absentProposers } from './absent-proposers.ts';
 import { askLatest } from './ask-latest.ts';
 import { catchUp } from './catch-up.ts';
+import { decidableHeight } from './decidable-height.ts';
 import { NotVotingError } from './doppelganger.ts';
 import { fetchFirstCertificates } from './first-certificates.ts';
 import { OwnBest } from './own-best.ts';
@@ -191,7 +192,13 @@ export class Versions {
     if (this.#options.charter()?.joint !== undefined && model.spec.code === undefined) return;
     const lost = this.stored.needsNewVersion(uid) ? this.latest(uid) : undefined;
     const lowest = lost === undefined ? 0 : heightAfterLoss(lost.age, model.spec);
-    this.#certifier.conclude(uid, Math.max(height, lowest, firstHeightOf(model)));
+    const first = Math.max(height, lowest, firstHeightOf(model));
+    const isCertified = first <= Math.max(this.latest(uid)?.age ?? 0, model.certified?.age ?? 0);
+    const voters = this.#options.topology().voters(uid);
+    this.#certifier.conclude(
+      uid,
+      isCertified ? first : decidableHeight(first, model.voting, this.votingSet(uid, first), voters),
+    );
   }
 
   /** A quorum of the seats has reached this age. */

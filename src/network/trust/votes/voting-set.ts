@@ -103,3 +103,9 @@ function withDigest(voters: readonly VotingMember[]): VotingSet {
     total: weightOf(voters),
   };
 }
+
+/** Whether two thirds of a set's weight belong to these validators. If not, they can certify nothing with it. */
+export function keepsTwoThirds({ voters }: VotingSet, validators: readonly VotingMember[]): boolean {
+  const keys = new Set(validators.map(({ stakeKey }) => stakeKey));
+  return weightOf(voters.filter(({ stakeKey }) => keys.has(stakeKey))) * 3n >= weightOf(voters) * 2n;
+}

@@ -35,6 +35,8 @@ interface Validator {
 /** A fleet that learns one model, and an operator that changes its voting set. Charters and reports arrive when the test says so. */
 export class VotingFleet {
   age = 0;
+  /** Whether the model has `learning.epochs`. */
+  hasEnd = false;
   readonly charters: Charter[] = [];
   readonly #members = new Set<number>();
   readonly #running = new Set<number>();
@@ -134,7 +136,7 @@ export class VotingFleet {
     const before = this.newest;
     const validators = this.#stakes();
     const plan = planVoting({
-      models: [model],
+      models: [this.hasEnd ? { ...model, spec: { ...spec, learning: { ...spec.learning, epochs: 1 } } } : model],
       validators,
       recorded: before,
       reportOf: (key) => this.#reports.get(key),

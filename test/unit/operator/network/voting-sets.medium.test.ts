@@ -54,8 +54,12 @@ describe('voting sets', () => {
     expect(fleet.lastSet).toBe(fleet.wanted);
   });
 
-  it('are planned again while a second change waits for a finished model to train on', () => {
+  it.each([
+    ['as soon as it trains on', false, [1, 2]],
+    ['at once if its runs have an end', true, [2, 3]],
+  ])('follow a second change of the validators of a finished model %s', (_, hasEnd, voters) => {
     const fleet = fleetOf(2);
+    fleet.hasEnd = hasEnd;
     const { age } = fleet;
     for (const n of [0, 1]) {
       fleet.leave(n);
@@ -65,7 +69,7 @@ describe('voting sets', () => {
         fleet.age = age;
       }
     }
-    expect([fleet.voters, fleet.isChanging]).toEqual([[1, 2], true]);
+    expect([fleet.voters, fleet.isChanging]).toEqual([voters, !hasEnd]);
     fleet.settle(20);
     expect([fleet.voters, fleet.isChanging]).toEqual([[2, 3], false]);
   });
@@ -172,27 +176,34 @@ describe('voting sets', () => {
       by: fc.nat(3),
     });
     fc.assert(
-      fc.property(fc.integer({ min: 4, max: 8 }), fc.array(step, { maxLength: 100, size: 'max' }), (count, steps) => {
-        const fleet = fleetOf(count, 0);
-        for (const { act, group, by } of steps) {
-          if (act === 'obey') for (const n of group) fleet.obey(n);
-          else if (act === 'vote') for (const n of group) fleet.vote(n, by);
-          else if (act === 'report') for (const n of group) fleet.report(n);
-          else if (act === 'plan') fleet.plan();
-          else if (act === 'grow') fleet.age += (EVERY / 2) * by;
-          else if (act === 'stop') fleet.stopLeaving();
-          else if (act === 'lie') fleet.report(0, { charterSeq: 1e9, closed: [{ uid: 'uid-1', from: by * EVERY }] });
-          else {
-            for (const n of numbers(11, 1)) if (!fleet.members.includes(n) && group.includes(n)) fleet.join(n);
-            for (const n of fleet.members) if (n > 0 && !group.includes(n) && fleet.members.length > 4) fleet.leave(n);
+      fc.property(
+        fc.integer({ min: 4, max: 8 }),
+        fc.array(step, { maxLength: 100, size: 'max' }),
+        fc.boolean(),
+        (count, steps, hasEnd) => {
+          const fleet = fleetOf(count, 0);
+          fleet.hasEnd = hasEnd;
+          for (const { act, group, by } of steps) {
+            if (act === 'obey') for (const n of group) fleet.obey(n);
+            else if (act === 'vote') for (const n of group) fleet.vote(n, by);
+            else if (act === 'report') for (const n of group) fleet.report(n);
+            else if (act === 'plan') fleet.plan();
+            else if (act === 'grow') fleet.age += (EVERY / 2) * by;
+            else if (act === 'stop') fleet.stopLeaving();
+            else if (act === 'lie') fleet.report(0, { charterSeq: 1e9, closed: [{ uid: 'uid-1', from: by * EVERY }] });
+            else {
+              for (const n of numbers(11, 1)) if (!fleet.members.includes(n) && group.includes(n)) fleet.join(n);
+              for (const n of fleet.members)
+                if (n > 0 && !group.includes(n) && fleet.members.length > 4) fleet.leave(n);
+            }
           }
-        }
-        fleet.settle(40);
-        for (let height = EVERY; height <= fleet.age + EVERY; height += EVERY) {
-          expect(fleet.decidersOf(height).length, `ways to count height ${height}`).toBeLessThanOrEqual(1);
-        }
-        expect(fleet.lastSet).toBe(fleet.wanted);
-      }),
+          fleet.settle(40);
+          for (let height = EVERY; height <= fleet.age + EVERY; height += EVERY) {
+            expect(fleet.decidersOf(height).length, `ways to count height ${height}`).toBeLessThanOrEqual(1);
+          }
+          expect(fleet.lastSet).toBe(fleet.wanted);
+        },
+      ),
       { numRuns: 300 },
     );
   });
