@@ -27,7 +27,7 @@ import { whyPaused } from '../model/improving.ts';
 import { isUserProvidedKey } from '../objects/key-secret.ts';
 import { peerIdOf, stakeKeyOf } from '../objects/pod.ts';
 import { isReservedFor } from '../objects/reservation.ts';
-import { mustStop } from '../objects/stopped.ts';
+import { mustStop, waitsForModel } from '../objects/stopped.ts';
 import { isMisplaced } from '../queue/groups.ts';
 import type { Action } from '../reconcile/action.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
@@ -270,7 +270,7 @@ async function finish(
       ? USER_SECRET_RESYNC_MS
       : undefined,
     pollDelayMs(world),
-    needsPlace(world) || world.modelAtRest !== undefined ? WAITING_POLL_MS : undefined,
+    needsPlace(world) || world.modelAtRest !== undefined || waitsForModel(world.node) ? WAITING_POLL_MS : undefined,
     ...deps.features.map((feature) => feature.requeueAfterMs?.(status)),
   );
 }

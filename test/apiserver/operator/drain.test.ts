@@ -191,6 +191,18 @@ describe('a suspended fleet', () => {
     await drainIs(holder, 'True', 'Drained');
   });
 
+  it('starts new validators after one with the Model has reported', async () => {
+    const [uid] = await suspended();
+    stage.kubelet.onRunning = () => undefined;
+    await stage.client.patch(ValidatorFleet, stage.key('flock'), { spec: { suspend: false, replicas: 3 } });
+    await stage.until('flock-2 is in the charter, and waits', async () => {
+      const found = await stage.get(ValidatorNode, 'flock-2');
+      return found?.status?.stake?.votingWeight !== undefined && has(found, 'PodReady', 'False', 'WaitingForModel');
+    });
+    await versionHeldBy(uid, new Set(['flock-0', 'flock-1', 'flock-2']));
+    await untilSettled(stage, 'flock', 3);
+  });
+
   it('starts a deleted validator once more, also after a restart of the operator (invariant 4)', async () => {
     const [uid, holder] = await suspended();
     const deleted = (await stage.get(ValidatorNode, holder))!.metadata.uid;
