@@ -20,15 +20,21 @@ export function isTooCoarse(weights: Float32Array, slots: readonly Slot[]): bool
   return slots.some((slot) => {
     const tensor = weights.subarray(slot.offset, slot.offset + slot.length);
     const least = MIN_STEPS * int8Scale(tensor);
-    if (isVariance(slot)) return tensor.some((variance) => variance + EPSILON < least);
-    let [large, zeros] = [0, 0];
-    for (let i = 0; i < tensor.length; i++) {
-      const magnitude = Math.abs(tensor[i] as number);
-      large += +(magnitude >= least);
-      zeros += +(magnitude === 0);
-    }
-    return 2 * large < tensor.length - zeros;
+    return isVariance(slot) ? tensor.some((variance) => variance + EPSILON < least) : areMostBelow(tensor, least);
   });
+}
+
+/** Zeros do not count. */
+function areMostBelow(tensor: Float32Array, least: number): boolean {
+  const { length } = tensor;
+  // It stops once the rest cannot change the result, which is usually after little more than half of the weights.
+  let lead = 0;
+  for (let i = 0; i < length && lead < length - i; i++) {
+    const magnitude = Math.abs(tensor[i] as number);
+    if (magnitude >= least) lead++;
+    else if (magnitude > 0) lead--;
+  }
+  return lead < 0;
 }
 
 /**
@@ -63,7 +69,8 @@ export class RoundingError {
     const errors = this.#errors;
     this.#slots.forEach((slot, at) => {
       if ((this.#scales[at] as number) > MAX_SCALE_RATIO * (scales[at] as number)) return;
-      const [from, to] = [slot.offset, slot.offset + slot.length];
+      const from = slot.offset;
+      const to = from + slot.length;
       for (let i = from; i < to; i++) received[i] = (received[i] as number) + (errors[i] as number);
       // A variance that was rounded to 0 must not become negative.
       if (isVariance(slot)) for (let i = from; i < to; i++) received[i] = Math.abs(received[i] as number);
