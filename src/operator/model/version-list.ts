@@ -1,16 +1,19 @@
 /** `status.versions`: which versions are listed, and with which roles. The status is the lasting memory of them. Pure. See ADR 97. */
+
 import {
   historyLengthOf,
   MAX_LISTED_VERSIONS,
   type ModelStatus,
   namedVersions,
   type StoredVersionStatus,
+  servingPolicyOf,
   VERSION_ROLES,
   type VersionRole,
   withVersionCids,
 } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
 import { lastServedFirst } from '../objects/version-history.ts';
+import { timeText } from '../reconcile/time-text.ts';
 import { isFresh } from '../reports/received-report.ts';
 import { type FindMajority, majorityAmong } from './majority.ts';
 import { describeVersion, listedIn, type VersionIdentity } from './version-details.ts';
@@ -53,8 +56,28 @@ export function knownVersions(
   };
   return [...byCid.values()].map((identity) => {
     const certificate = identity.cid === newest.cid ? certificateOf(newest) : {};
-    return describeVersion(identity, { ...recorded.get(identity.cid), ...certificate }, { majority, ourTime });
+    return describeVersion(
+      identity,
+      { ...unlistedEnd(world, majority, identity), ...recorded.get(identity.cid), ...certificate },
+      { majority, ourTime },
+    );
   });
+}
+
+/**
+ * While a fleet wakes, a pin can replace the served version before most validators are there to say when. Without that time, the version would
+ * leave the list with its details. It is dropped again for as long as the version is still served.
+ */
+function unlistedEnd(
+  { model, learners, now }: ModelWorld,
+  majority: FindMajority,
+  { cid }: VersionIdentity,
+): Partial<StoredVersionStatus> {
+  if (cid !== model.status?.servedVersion?.cid || servingPolicyOf(model.spec).kind !== 'pinned') return {};
+  const isUnlisted = majority(({ versions }) => versions && 'listed') === undefined;
+  return isUnlisted && learners.some(({ received }) => received?.report.keepsHistory)
+    ? { servedUntil: timeText(now) }
+    : {};
 }
 
 /** By CID. A status from before the list has only the served and the best version. */

@@ -102,6 +102,7 @@ export function buildHistory(components: HistoryComponents): Service {
       newestAge: stored.newest(uid)?.manifest.age ?? 0,
       ownDataAge: task?.ownData?.findings.age,
       chartered: model.history,
+      isReadingManifests: !stored.hasReadManifests(uid),
       runDigestOf(text) {
         const cid = parseBlockCid(text);
         const manifest = cid && holdings.get(cid)?.manifest;

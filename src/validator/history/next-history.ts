@@ -26,6 +26,9 @@ export function nextHistory(saved: History, world: HistoryWorld): History {
   const present = presentOf(history.run, world);
   if (present === undefined) return history;
   const before = history.approved;
+  const isHere = before !== undefined && world.runDigestOf(before.cid) !== undefined;
+  // Otherwise a version would be forgotten if another one was pinned or promoted while this validator was stopped.
+  if (before !== undefined && !isHere && world.isReadingManifests) return history;
   const chosen = world.isPinned ? (world.pinned ?? before) : choose(before, present, world);
   if (chosen === undefined || (!world.isPinned && world.rollback?.isWithdrawn(chosen))) return history;
   const isReplaced = before !== undefined && !areOfOneRun(before, chosen, present.run, world);
@@ -40,7 +43,6 @@ export function nextHistory(saved: History, world: HistoryWorld): History {
     ...(recordedLead && { lead: recordedLead }),
     ...(isOnLaterRows ? unmeasured : chosen),
   };
-  const isHere = before !== undefined && world.runDigestOf(before.cid) !== undefined;
   // A restored version only stands in. Otherwise a series of forgers could push all others out of the history.
   const isKept = isHere && before.cid !== world.rollback?.restored?.cid;
   const earlier = [...(isReplaced && isKept ? [{ ...before, until: world.now }] : []), ...history.earlier]

@@ -44,6 +44,8 @@ export interface HistoryWorld {
   /** Whether the process has just started or the spec has just changed, and most other trainers have not reported since. */
   readonly isListening: boolean;
   readonly chartered: CharterModel['history'];
+  /** After a restart: some manifests on the volume have not been read yet. */
+  readonly isReadingManifests?: boolean;
   /** The digest of a version's data and spec; undefined if its manifest is not here. */
   readonly runDigestOf: (cid: string) => string | undefined;
   readonly isLost: (cid: string) => boolean;

@@ -42,7 +42,14 @@ export function keeping(versions: readonly StoredVersionReport[], serves = versi
 export function validator(node: string, said: Partial<ModelReport> | undefined, ahead = 0): Learner {
   const base = receivedReport(node, NOW);
   const one = { uid: UID, generation: 1, age: 0, loss: 0.9, accuracy: 0.5, divergence: 0, ...said };
-  const report = { ...base.report, at: NOW + ahead, manifests: 2, splits: 2, models: [one] };
+  const report = {
+    ...base.report,
+    at: NOW + ahead,
+    manifests: 2,
+    splits: 2,
+    keepsHistory: true as const,
+    models: [one],
+  };
   return { node, weight: 1, leaving: false, received: said && { ...base, report } };
 }
 

@@ -110,6 +110,10 @@ describe('a rollback by number', () => {
     expect(effectiveSpec(edited(replaced, { learning: { resumeFrom: '700' } })).learning.resumeFrom).toBe(GOOD.cid);
   });
 
+  it('keeps the version that has answered while only the first validator has woken', () => {
+    expect(listOf(judged(pinned, four(undefined, loaded)))).toEqual(['1500 best newest earlier', '700 served']);
+  });
+
   it('is not named before it is loaded, and leaves the Model ready only for a while', () => {
     const waiting = judged(pinned, four(loading), { now: NOW - 31_000 });
     expect([waiting.status.servedVersion?.age, waiting.status.ready]).toEqual([1500, 'yes']);

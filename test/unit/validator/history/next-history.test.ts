@@ -18,6 +18,16 @@ describe('without a gate', () => {
     expect([fleet.approved, fleet.earlier]).toEqual([[1000], [800, 600, 400]]);
   });
 
+  it('the served version is kept if another one was pinned while the validator was stopped', () => {
+    const fleet = new Fleet(undefined);
+    for (const data of ['a', 'b']) fleet.certify(data, 0.8);
+    const member = fleet.members[0]!;
+    const pin = { isPinned: true, pinned: { cid: 'v100', age: 100 } };
+    fleet.step(member, { ...pin, isReadingManifests: true, runDigestOf: (cid) => (cid === 'v100' ? 'a' : undefined) });
+    fleet.step(member, pin);
+    expect(member.history).toMatchObject({ approved: { age: 100 }, earlier: [{ age: 200 }] });
+  });
+
   it('a lost version leaves the history', () => {
     const fleet = new Fleet(undefined);
     for (const data of ['a', 'b', 'c']) fleet.certify(data, 0.8);
