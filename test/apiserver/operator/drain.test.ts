@@ -199,6 +199,10 @@ describe('a suspended fleet', () => {
       const found = await stage.get(ValidatorNode, 'flock-2');
       return found?.status?.stake?.votingWeight !== undefined && has(found, 'PodReady', 'False', 'WaitingForModel');
     });
+    // Once, when the operator has listened for long enough, it reconciles all validators. The start must not depend on that.
+    await stage.until('silence counts', async () =>
+      has((await stage.get(ValidatorNode, 'flock-2'))!, 'ShardsHeld', 'Unknown', 'NoReports'),
+    );
     await versionHeldBy(uid, new Set(['flock-0', 'flock-1', 'flock-2']));
     await untilSettled(stage, 'flock', 3);
   });

@@ -1,5 +1,5 @@
 /** Compares the status of a Model with what a client sees. */
-import { ok } from 'node:assert/strict';
+import { AssertionError, ok } from 'node:assert/strict';
 import { condition, eventually } from '../cluster.ts';
 import { type Answer, type Life, TEST_ROWS } from './life.ts';
 import { BEST_ACCURACY, type Row } from './table.ts';
@@ -57,17 +57,19 @@ export async function checkStatus(life: Life): Promise<string> {
   return figures;
 }
 
-/** Fails if a request fails during the change, or if weights in training answer in place of a version. */
+/** Fails if a request fails during a change of fleets that are awake, or if weights in training answer in place of a version. */
 export async function withoutFailedRequests(life: Life, change: () => Promise<void>): Promise<void> {
+  const mayFail = life.state !== 'awake';
   let isOver = false;
   const failures: unknown[] = [];
   const hasVersion = (await life.model()).status?.servedVersion !== undefined;
   const asking = eventually('the change to end', 600, async () => {
+    if (life.isComingToRest) return isOver;
     try {
       for (const { version } of await life.ask(life.unseen.slice(0, 1)))
         ok(!hasVersion || version.cid !== undefined, 'weights in training have answered');
     } catch (error) {
-      failures.push(error);
+      if (!mayFail || error instanceof AssertionError) failures.push(error);
     }
     return isOver;
   });

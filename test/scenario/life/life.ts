@@ -17,6 +17,7 @@ export interface Answer {
 }
 
 export class Life extends WatchedModel {
+  readonly isEndless = true;
   /** Rows that no export has. */
   readonly unseen: readonly Row[];
   /** What the user has written last. */

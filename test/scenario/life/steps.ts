@@ -4,7 +4,7 @@ import { createHash, randomBytes } from 'node:crypto';
 import { globSync } from 'node:fs';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { PersistentVolumeClaim, Pod } from '../../../src/lib/kube/index.ts';
+import { PersistentVolumeClaim } from '../../../src/lib/kube/index.ts';
 import { ValidatorNode } from '../../../src/operator/kinds.ts';
 import { eventually } from '../cluster.ts';
 import { servedAnswer, withoutFailedRequests } from './checks.ts';
@@ -23,33 +23,38 @@ export async function fleetIsUp(life: Life, replaced?: string): Promise<void> {
 const newExport = (life: Life): Promise<void> =>
   withoutFailedRequests(life, async () => {
     const before = await life.until('the digest of the data', ({ observedData }) => observedData?.contentDigest);
-    await life.apply({ rows: exportedAgain(life.written.rows, life.random) });
+    await life.act(() => life.apply({ rows: exportedAgain(life.written.rows, life.random) }));
     await life.until('the new data', ({ observedData }) => (observedData?.contentDigest ?? before) !== before);
   });
 
 const editedSpec = (life: Life): Promise<void> =>
   withoutFailedRequests(life, async () => {
     const batchSize = life.oneOf([16, 24, 32, 48].filter((size) => size !== life.written.batchSize));
-    await life.apply({ batchSize, learningRate: life.oneOf(['0.03', '0.05']) });
-    await life.ready();
+    await life.act(
+      () => life.apply({ batchSize, learningRate: life.oneOf(['0.03', '0.05']) }),
+      () => life.ready(),
+    );
   });
 
 async function scaling(life: Life): Promise<void> {
-  await life.apply({
-    replicas: life.oneOf([1, 2, 3].filter((count) => count !== life.written.replicas)),
-  });
-  await fleetIsUp(life);
+  const replicas = life.oneOf([1, 2, 3].filter((count) => count !== life.written.replicas));
+  await life.act(
+    () => life.apply({ replicas }),
+    () => fleetIsUp(life),
+  );
 }
 
 async function restart(life: Life): Promise<void> {
   const { name, uid } = life.oneOf(await life.endpoints()).metadata;
-  await life.home.client.delete(Pod, { namespace: 'default', name }, { gracePeriodSeconds: life.oneOf([0, 30]) });
+  await life.act(() => life.deletePod(name, life.oneOf([0, 30])));
   await fleetIsUp(life, uid);
 }
 
 /** @param origin serves the home folder */
 async function pullAndRestore(life: Life, origin: string): Promise<void> {
   const { home, written } = life;
+  if (life.state !== 'awake')
+    await life.done('pull', written.name, '--out', join(home.folder, `at-rest-${life.rests}`));
   const { folder, saved } = await eventually('a pull of the version that has answered', 120, async () => {
     const folder = join(home.folder, `pulled-${randomBytes(4).toString('hex')}`);
     const { version, answer } = await servedAnswer(life);
@@ -81,7 +86,7 @@ async function fullVolume(life: Life): Promise<void> {
   const isFull = async (): Promise<boolean> =>
     (await home.find(ValidatorNode, name))!.status!.conditions!.some(({ reason }) => reason === 'VolumeFull');
   await withoutFailedRequests(life, async () => {
-    await writeFile(filler, Buffer.alloc(VOLUME_BYTES, 1));
+    await life.act(() => writeFile(filler, Buffer.alloc(VOLUME_BYTES, 1)));
     await eventually(`${name} to report VolumeFull`, 120, isFull);
     await rm(filler);
     await eventually(`${name} to have room again`, 120, async () => !(await isFull()));

@@ -44,7 +44,7 @@ export async function followAdvice(life: GatedLife, type: string): Promise<void>
   ok(command !== undefined, `the condition ${type} advises no command: ${message}`);
   // Only the user knows where the file is.
   const words = command.replace(/(?<=^murmur train )\S+/, life.goodFile).split(' ');
-  await life.home.done(...words.slice(1));
+  await life.done(...words.slice(1));
   await life.until(`${command} to help`, (status) => condition({ status }, type).status !== 'False');
 }
 
@@ -60,13 +60,18 @@ export async function followAllAdvice(life: GatedLife): Promise<void> {
   }
 }
 
-/** Sends requests to all endpoints during a change, and returns the replies. None comes from weights without a certificate. */
+/**
+ * Sends requests to all endpoints during a change, and returns the replies. None comes from weights without a certificate. If the fleets
+ * have rested meanwhile, failed requests are left out.
+ */
 export async function underLoad(life: GatedLife, change: () => Promise<unknown>): Promise<readonly Reply[]> {
   const replies: Reply[] = [];
   const base = (await life.model()).status?.pretrained?.base?.cid;
+  const { rests } = life;
   let isOver = false;
   const client = async (): Promise<void> => {
     for (; !isOver; await sleep(PAUSE_MS)) {
+      if (life.isComingToRest) continue;
       for (const pod of await life.endpoints()) replies.push(await life.ask(pod));
     }
   };
@@ -81,7 +86,7 @@ export async function underLoad(life: GatedLife, change: () => Promise<unknown>)
     ({ status, version }) => status === 200 && (!version?.startsWith('bafy') || version === base),
   );
   ok(wrong === undefined, `no certified version has answered: ${JSON.stringify(wrong)}`);
-  return replies;
+  return life.rests === rests ? replies : replies.filter(({ status }) => status === 200);
 }
 
 export function checkNoneFailed(replies: readonly Reply[]): void {

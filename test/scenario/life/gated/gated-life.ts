@@ -18,6 +18,7 @@ export interface Reply {
 }
 
 export class GatedLife extends WatchedModel {
+  readonly isEndless = false;
   readonly subject: Subject;
   /** While this file exists, all disks are slow. */
   readonly slowFlag: string;
@@ -55,7 +56,7 @@ export class GatedLife extends WatchedModel {
     const file = join(this.home.folder, `${quality}-${++this.#exports}.${this.subject.extension}`);
     await writeFile(file, this.subject.exportOf(quality, this.random));
     if (quality === 'good') this.goodFile = file;
-    return this.home.murmur('train', file, '--name', this.name, '--timeout', `${patient(180)}s`, ...flags);
+    return this.command('train', file, '--name', this.name, '--timeout', `${patient(180)}s`, ...flags);
   }
 
   /** Sends one request, and never repeats it. Pods of the embedded cluster have addresses of loopback. */

@@ -1,4 +1,5 @@
 /** What happens to a Model with a gate. A version that is held back stays so during the steps after it. */
+
 import { deepEqual, equal, match, notEqual, ok } from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import type { StoredVersionStatus } from '../../../../src/api/index.ts';
@@ -15,6 +16,7 @@ import {
   underLoad,
 } from './checks.ts';
 import type { GatedLife } from './gated-life.ts';
+import { addValidator, drainValidator, replaceValidator, rotateKeys, upgradeFleet } from './member-changes.ts';
 
 /** A step may return a note for the log. */
 type Step = (life: GatedLife) => Promise<unknown>;
@@ -79,7 +81,7 @@ async function badExportWithoutOperator(life: GatedLife): Promise<void> {
 }
 
 async function promotionAndRollback(life: GatedLife): Promise<string> {
-  if ((await life.model()).status?.heldBack === undefined) await badExport(life);
+  if ((await life.model()).status?.heldBack === undefined) await life.prepare(() => badExport(life));
   const good = await servedByAll(life);
   // After a restart, the trainers measure the held-back version again.
   await life.until('the verdict of the gate', (status) => condition({ status }, 'Promoted').status === 'False');
@@ -102,7 +104,7 @@ async function pinAndUnpin(life: GatedLife): Promise<void> {
   const { spec, status } = await life.model();
   const others = status!.versions!.filter(({ cid, roles }) => cid !== served.cid && roles !== undefined);
   if (others.length === 0) {
-    await goodExport(life);
+    await life.prepare(() => goodExport(life));
     return pinAndUnpin(life);
   }
   const other = life.oneOf(others);
@@ -111,17 +113,20 @@ async function pinAndUnpin(life: GatedLife): Promise<void> {
   const setVersion = async (version: string | null): Promise<void> => {
     await life.home.client.patch(Model, { namespace: 'default', name: life.name }, { spec: { serving: { version } } });
   };
+  const isAwake = life.state === 'awake';
   const before = await starts();
   const replies = await underLoad(life, async () => {
-    await setVersion(String(other.age));
-    await life.until(`version ${other.age} to answer`, ({ servedVersion }) => servedVersion?.cid === other.cid);
+    await life.act(
+      () => setVersion(String(other.age)),
+      () => life.until(`version ${other.age} to answer`, ({ servedVersion }) => servedVersion?.cid === other.cid),
+    );
     await setVersion(String(served.age));
     await life.until(`version ${served.age} to answer`, ({ servedVersion }) => servedVersion?.cid === served.cid);
     await checkAnswers(life);
     await setVersion(spec.serving?.version ?? null);
   });
   checkNoneFailed(replies);
-  equal(await starts(), before, 'the trainer was started again');
+  if (isAwake) equal(await starts(), before, 'the trainer was started again');
 }
 
 /** Replaces pods, with or without their volumes, and waits until their successors are endpoints. */
@@ -131,12 +136,14 @@ async function replace(life: GatedLife, names: readonly string[], volumes: 'kept
   const drawn = life.oneOf([0, 30]);
   // A pod that stops slowly would pass its files on to the successor of another.
   const gracePeriodSeconds = volumes === 'lost' && names.length > 1 ? 0 : drawn;
-  await Promise.all(
-    names.map(async (name) => {
-      if (volumes === 'lost')
-        await client.delete(PersistentVolumeClaim, { namespace: 'default', name: `${name}-data` });
-      await client.delete(Pod, { namespace: 'default', name }, { gracePeriodSeconds });
-    }),
+  await life.act(() =>
+    Promise.all(
+      names.map(async (name) => {
+        if (volumes === 'lost')
+          await client.delete(PersistentVolumeClaim, { namespace: 'default', name: `${name}-data` });
+        await life.deletePod(name, gracePeriodSeconds);
+      }),
+    ),
   );
   await eventually(`${names.join(', ')} to be replaced`, 180, async () => {
     const pods = (await life.endpoints()).filter(({ metadata }) => !uids.includes(metadata.uid));
@@ -196,11 +203,18 @@ async function restartOnSlowDisks(life: GatedLife): Promise<void> {
 
 async function scale(life: GatedLife, replicas: Partial<GatedLife['replicas']>): Promise<void> {
   Object.assign(life.replicas, replicas);
-  await life.home.apply(life.fleets);
-  await eventually('the fleets to have their size', 180, async () => {
-    const { items } = await life.home.client.list(Pod, { namespace: 'default' });
-    return items.length === life.replicas.flock + life.replicas.web && (await podNames(life)).length === items.length;
-  });
+  const haveSize = () =>
+    eventually('the fleets to have their size', 180, async () => {
+      const { items } = await life.home.client.list(Pod, { namespace: 'default' });
+      return items.length === life.replicas.flock + life.replicas.web && (await podNames(life)).length === items.length;
+    });
+  // A server that has the version on its volume lets the validators sleep on.
+  const outcome =
+    replicas.flock === undefined
+      ? () => life.until('an answer', (status) => condition({ status }, 'Serving').status === 'True')
+      : haveSize;
+  await life.act(() => life.home.apply(life.fleets), outcome);
+  await haveSize();
 }
 
 const scaling = (life: GatedLife): Promise<void> =>
@@ -210,12 +224,19 @@ const scaling = (life: GatedLife): Promise<void> =>
 const serverAlone = (life: GatedLife): Promise<void> =>
   withSameAnswers(life, async () => {
     const { flock } = life.replicas;
+    if (life.state !== 'awake') await life.prepare(() => scale(life, { web: 0 }));
     await scale(life, { web: 1 });
     await checkAnswers(life);
     await scale(life, { flock: 0 });
     await checkAnswers(life);
     await scale(life, { flock, web: life.oneOf([0, 1]) });
   });
+
+/** The others need room for both copies. */
+async function drain(life: GatedLife): Promise<void> {
+  await life.prepare(() => scale(life, { flock: 3 }));
+  await withSameAnswers(life, () => drainValidator(life));
+}
 
 export const GATED_STEPS = {
   goodExport,
@@ -228,5 +249,10 @@ export const GATED_STEPS = {
   restartOnSlowDisks,
   scaling,
   serverAlone,
+  replacedValidator: (life) => withSameAnswers(life, () => replaceValidator(life)),
+  newcomer: (life) => withSameAnswers(life, () => addValidator(life)),
+  drain,
+  newKeys: (life) => withSameAnswers(life, () => rotateKeys(life)),
+  upgrade: (life) => withSameAnswers(life, () => upgradeFleet(life)),
 } as const satisfies Record<string, Step>;
 export type GatedStepName = keyof typeof GATED_STEPS;
