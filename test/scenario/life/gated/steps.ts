@@ -44,8 +44,12 @@ async function goodExport(life: GatedLife): Promise<void> {
   );
 }
 
+const verdict = (life: GatedLife) =>
+  life.until('the verdict of the gate', (status) => condition({ status }, 'Promoted').status === 'False');
+
 /** @param meanwhile runs while the export is trained on */
 async function badExport(life: GatedLife, meanwhile?: () => Promise<void>): Promise<void> {
+  const { state } = life;
   const before = await servedByAll(life);
   const replies = await underLoad(life, async () => {
     const [{ code, err }] = await Promise.all([life.train('bad'), meanwhile?.()]);
@@ -54,6 +58,8 @@ async function badExport(life: GatedLife, meanwhile?: () => Promise<void>): Prom
   });
   checkNoneFailed(replies);
   checkOnlyFrom([before.cid], replies);
+  // The end of a sleep changes the spec, so the trainers give their verdict again.
+  if (state === 'asleep') await verdict(life);
   equal(condition(await life.model(), 'Promoted').reason, 'HeldBack');
 }
 
@@ -84,7 +90,7 @@ async function promotionAndRollback(life: GatedLife): Promise<string> {
   if ((await life.model()).status?.heldBack === undefined) await life.prepare(() => badExport(life));
   const good = await servedByAll(life);
   // After a restart, the trainers measure the held-back version again.
-  await life.until('the verdict of the gate', (status) => condition({ status }, 'Promoted').status === 'False');
+  await verdict(life);
   const { heldBack } = (await life.model()).status ?? {};
   const replies = await underLoad(life, async () => {
     await followAdvice(life, 'Promoted');
