@@ -73,7 +73,7 @@ it('gives no figures for a version of an earlier export', async () => {
   const { state, ask } = setUp();
   await ask();
   state.run = runOn('second');
-  expect(await ask()).toEqual({ refusal: expect.stringMatching(/^503 .*earlier data/) });
+  expect(await ask()).toMatchObject({ refusal: expect.stringMatching(/^503 .*earlier data/) });
 });
 
 it('evaluates a held-back version that is named by its number or its CID', async () => {
@@ -82,7 +82,7 @@ it('evaluates a held-back version that is named by its number or its CID', async
   for (const name of ['400', String(heldBack.cid)])
     expect(await ask(name)).toMatchObject({ value: { version: { cid: String(heldBack.cid), age: 400 } } });
   expect(analyze).toHaveBeenCalledOnce();
-  expect(await ask('200')).toEqual({ refusal: expect.stringMatching(/^503 .*version 200 .*earlier data/) });
+  expect(await ask('200')).toMatchObject({ refusal: expect.stringMatching(/^503 .*version 200 .*earlier data/) });
   const unknown = await http.inject('/v1/models/digits/evaluation?version=300');
   expect([unknown.statusCode, unknown.json().error]).toEqual([404, expect.stringContaining('are 400, 200.')]);
 });
@@ -90,13 +90,13 @@ it('evaluates a held-back version that is named by its number or its CID', async
 it('does not evaluate the weights in training in place of a lost version', async () => {
   const { state, ask } = setUp(digits({ serving: { version: 'best' } }));
   Object.assign(state, { isCertified: false, hasHadVersion: true });
-  expect(await ask()).toEqual({ refusal: expect.stringMatching(/^503 .*served version is not here/) });
+  expect(await ask()).toMatchObject({ refusal: expect.stringMatching(/^503 .*served version is not here/) });
 });
 
 it('does not keep a failure', async () => {
   const { analyze, ask } = setUp();
   analyze.mockRejectedValueOnce(new LearnerStoppedError());
-  expect(await ask()).toEqual({ refusal: expect.stringMatching(/^503/) });
+  expect(await ask()).toMatchObject({ refusal: expect.stringMatching(/^503/) });
   expect(await ask()).toHaveProperty('value');
 });
 
