@@ -4,7 +4,6 @@ import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { Pod } from '../../src/lib/kube/index.ts';
 import { Model, ValidatorFleet, ValidatorNode } from '../../src/operator/kinds.ts';
-import { endlessManifestFlag } from '../endless-manifest.ts';
 import { patient } from '../time-limits.ts';
 import { findPrometheus } from '../unit/lib/metrics/prometheus-programs.ts';
 import { panels } from '../unit/lib/metrics/queries.ts';
@@ -71,13 +70,16 @@ export function laterLife(home: () => Home): void {
 
   test('is restored with all its data after its process was killed', async () => {
     const before = await home().status('flock-0');
+    const specs = async () => (await home().client.list(Model)).items.map(({ spec }) => spec);
+    const changed = await specs();
     const processes = await home().processes();
     expect(processes.length).toBeGreaterThan(NODES.length * 2);
     process.kill(processes[0]!.pid, 'SIGKILL');
     await eventually('every process of a pod to end', 30, async () => (await left(processes)).length === 0);
     const lost = await home().murmur('status');
     expect(lost).toMatchObject({ code: 1, err: expect.stringMatching(/is not running.*\nFix: .*murmur up/) });
-    await home().done('up', '--cluster', 'embedded', await endlessManifestFlag(home().folder));
+    await home().done(...lost.err.split(': murmur ')[1]!.trim().split(' '));
+    expect(await specs()).toEqual(changed);
     const after = await eventually('flock-0 to learn on', 60, async () => {
       const status = await home().status('flock-0');
       return status.models[0]?.startedFrom !== undefined && status;

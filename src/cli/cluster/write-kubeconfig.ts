@@ -1,7 +1,9 @@
 /** Writes the kubeconfig of an embedded cluster, for murmur and kubectl. */
 import { randomUUID } from 'node:crypto';
-import { mkdir, rename, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { parse } from 'yaml';
+import { z } from 'zod';
 import { contextOf } from '../../client/cluster/find-kubeconfig.ts';
 import { yamlText } from '../render/yaml.ts';
 import type { ClusterPaths } from './embedded-paths.ts';
@@ -19,15 +21,30 @@ export interface Access {
 export async function writeKubeconfig({ name, kubeconfig }: ClusterPaths, access: Access): Promise<void> {
   const temporary = `${kubeconfig}.${randomUUID()}`;
   await mkdir(dirname(kubeconfig), { recursive: true });
-  await writeFile(temporary, yamlText(kubeconfigOf(contextOf(name), access)), { mode: 0o600 });
+  const namespace = await chosenNamespace(kubeconfig, contextOf(name));
+  await writeFile(temporary, yamlText(kubeconfigOf(contextOf(name), namespace, access)), { mode: 0o600 });
   await rename(temporary, kubeconfig);
 }
 
-const kubeconfigOf = (name: string, { server, ca, token }: Access): object => ({
+const withContexts = z.object({
+  contexts: z.array(z.object({ name: z.string(), context: z.object({ namespace: z.string().optional() }) })),
+});
+
+/** The namespace that the user has set for the context, which a restart must keep. A missing or damaged file has none. */
+async function chosenNamespace(file: string, context: string): Promise<string> {
+  try {
+    const { contexts } = withContexts.parse(parse(await readFile(file, 'utf8')));
+    return contexts.find(({ name }) => name === context)?.context.namespace ?? 'default';
+  } catch {
+    return 'default';
+  }
+}
+
+const kubeconfigOf = (name: string, namespace: string, { server, ca, token }: Access): object => ({
   apiVersion: 'v1',
   kind: 'Config',
   'current-context': name,
-  contexts: [{ name, context: { cluster: name, user: name, namespace: 'default' } }],
+  contexts: [{ name, context: { cluster: name, user: name, namespace } }],
   clusters: [{ name, cluster: { server, 'certificate-authority-data': Buffer.from(ca).toString('base64') } }],
   users: [{ name, user: { token } }],
 });

@@ -14,6 +14,7 @@ export function addUp(program: Command, io: Io): void {
       'Create a cluster, install the operator, apply a manifest and wait until its models have converged or are ready.',
     )
     .option('--manifest <file>', 'Kubernetes objects to apply', defaultManifest)
+    .option('--no-manifest', 'apply no objects, and only start or update the cluster and the operator')
     .option('--registry <host/path>', 'with --cluster current, in a checkout: build the image, and push it there')
     .addOption(
       new Option('--timeout <duration>', 'how long to wait while no download or training makes progress')

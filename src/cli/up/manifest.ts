@@ -28,7 +28,8 @@ export interface Applied {
 }
 
 /** Reads all objects of a YAML file, so that errors are found before anything is applied. */
-export async function readManifest(file: string): Promise<readonly ManifestObject[]> {
+export async function readManifest(file: string | false): Promise<readonly ManifestObject[]> {
+  if (file === false) return [];
   let text: string;
   try {
     text = decodeText(await readFile(file));

@@ -110,9 +110,9 @@ export function resumeText(
     ...given('--context', context),
     ...given('--namespace', namespace),
   ];
-  const files = given('--manifest', relative(folder, manifest));
+  const files = manifest === false ? ['--no-manifest'] : given('--manifest', relative(folder, manifest));
   const again = ['murmur up', ...files, ...same, ...given('--registry', requested.registry)].join(' ');
-  const down = ['murmur down', ...(cluster === 'current' ? files : []), ...same].join(' ');
+  const down = ['murmur down', ...(cluster === 'current' && manifest !== false ? files : []), ...same].join(' ');
   return `Continue with: ${again}. Remove it with: ${down}`;
 }
 

@@ -10,7 +10,8 @@ import { type ToolOptions, tool } from './run-program.ts';
 
 /** Flags that `up` and `down` share. */
 export interface SettingFlags extends ClusterFlags {
-  readonly manifest: string;
+  /** False with `--no-manifest`. */
+  readonly manifest: string | false;
   /** Name of the cluster and of the Helm release. */
   readonly name: string;
   readonly cluster?: ClusterKind;
@@ -22,8 +23,8 @@ export interface RequestedSettings {
   /** The requested kind of cluster. Undefined if `up` should choose. */
   readonly cluster: ClusterKind | undefined;
   readonly name: string;
-  /** Path of the manifest. */
-  readonly manifest: string;
+  /** Path of the manifest, or false for none. */
+  readonly manifest: string | false;
   readonly chart: string;
   /** An image that the cluster can pull. Undefined to build one. */
   readonly image: string | undefined;
@@ -56,7 +57,7 @@ export function readSettings(flags: SettingFlags, io: Io): RequestedSettings {
   return {
     cluster,
     name: flags.name,
-    manifest: namedFile(flags.manifest, io.folder),
+    manifest: flags.manifest !== false && namedFile(flags.manifest, io.folder),
     chart: join(projectFolder, 'charts', 'murmuration'),
     image: io.env.IMAGE === undefined || io.env.IMAGE === '' ? undefined : io.env.IMAGE,
     registry: registryOf(flags, cluster, io.env),

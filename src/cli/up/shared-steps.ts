@@ -81,8 +81,9 @@ function tell(report: Report, line: string): void {
 
 /** `fleet "flock", model "digits": unchanged`. */
 export function appliedText(applied: readonly Applied[]): string {
+  if (applied.length === 0) return 'none';
   const changes = new Set(applied.map((one) => one.change));
   const [only] = changes;
   const text = applied.map((one) => `${one.kind} "${one.name}"${changes.size > 1 ? ` ${one.change}` : ''}`).join(', ');
-  return changes.size > 1 ? text : `${text}: ${only ?? 'nothing'}`;
+  return changes.size > 1 ? text : `${text}: ${only}`;
 }

@@ -1,6 +1,7 @@
 /** Finds what still changes although the conditions of a manifest's objects look ready. */
 import {
   findCondition,
+  isTrue,
   LABELS,
   type Model,
   REASONS,
@@ -57,7 +58,11 @@ export async function unreadyPodsOf(
 ): Promise<readonly string[]> {
   const isWanted = ({ metadata }: ValidatorNode): boolean =>
     wanted.nodes.includes(metadata.name) || wanted.fleets.includes(metadata.labels?.[LABELS.fleet] ?? '');
-  const running = nodes.filter((node) => isWanted(node) && node.status?.podUid !== undefined);
+  // If the manifest names none, it is enough that the status of each is true again.
+  const namesNone = wanted.nodes.length + wanted.fleets.length === 0;
+  const running = nodes.filter(
+    (node) => (namesNone ? isTrue(node, 'Ready') : isWanted(node)) && node.status?.podUid !== undefined,
+  );
   const podsOf = async (network: string): Promise<readonly Pod[]> =>
     (await client.list(Pod, { namespace, selector: { labels: { [LABELS.network]: network } }, signal })).items;
   const networks = [...new Set(running.map(({ spec }) => spec.network))];

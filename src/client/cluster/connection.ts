@@ -113,7 +113,7 @@ export function toCommandError(
     const named = embedded === 'murmuration' ? '' : ` --name ${embedded}`;
     return failed(
       `The embedded cluster "${embedded}" is not running. Its process has ended, or the machine was restarted.`,
-      `Start it again, with all its data: murmur up${named}`,
+      `Start it again, with all its data: murmur up --no-manifest${named}`,
       error,
     );
   }
