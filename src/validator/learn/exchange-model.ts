@@ -174,6 +174,8 @@ function loopOptionsOf(
         // Refused models count too: they are what lowers the reputation of an attacker.
         if (!Number.isNaN(outcome.gain)) judged(peer, outcome.gain);
         if (outcome.accepted) merged(outcome);
+        else if (model.spec.code !== undefined)
+          log.warn({ peer, reason: outcome.reason }, "left a validator's weights out of the round");
         // A few percent of honest models are refused as well, so this is not logged as a warning. Metrics show the reputation of each peer.
         else log.debug({ peer, reason: outcome.reason }, "refused a neighbour's model");
       },
