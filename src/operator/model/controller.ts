@@ -156,7 +156,7 @@ async function reconcileModel(
     curve: target === undefined ? [] : curves.record(run, target, worstValue(received)),
     shards: shards().filter(({ metadata }) => metadata.ownerReferences?.some(({ uid }) => uid === model.metadata.uid)),
     version: deps.reports.version(overlay, modelUid(model)),
-    voters: deps.reports.voters(overlay, modelUid(model)),
+    voters: deps.reports.nextVoters(overlay, modelUid(model)),
     listening: deps.reports.isListening(overlay),
   };
   const status = modelStatus(world, refused, parts);

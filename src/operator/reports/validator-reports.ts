@@ -2,9 +2,21 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Clock } from '../../lib/base/index.ts';
 import type { ObjectKey } from '../../lib/kube/index.ts';
 import { Wakeups } from '../../lib/kube/index.ts';
-import { type Charter, factorsOfHeight, type Member, trainersOf } from '../../network/membership/index.ts';
+import {
+  type Charter,
+  type CharterModel,
+  factorsOfHeight,
+  type Member,
+  trainersOf,
+} from '../../network/membership/index.ts';
 import type { Report } from '../../network/overlay/index.ts';
-import { decodeVotesMessage, type RatedVoter, type VotingMember, type VotingSet } from '../../network/trust/index.ts';
+import {
+  cappedWeights,
+  decodeVotesMessage,
+  type RatedVoter,
+  type VotingMember,
+  type VotingSet,
+} from '../../network/trust/index.ts';
 import { networkKey, networkOfKey } from '../objects/network-key.ts';
 import { BatchedWakeups } from './batched-wakeups.ts';
 import type { CertifiedVersion } from './certified-versions.ts';
@@ -201,8 +213,28 @@ export class ValidatorReports {
     const digest = model.voting?.findLast(({ set }) => set !== '')?.set;
     if (digest === undefined) return trainersOf([...state.reports.validators], model);
     const voters = state.sets.get(digest)?.voters;
-    const [factors] = factorsOfHeight(state.reports.charter, model, Number.POSITIVE_INFINITY);
-    return factors === undefined ? voters : voters?.map((one) => ({ ...one, factor: factors.get(one.stakeKey) }));
+    return voters && withFactors(voters, state.reports.charter, model);
+  }
+
+  /**
+   * Who votes as training goes on. Voting sets change only as heights pass, so the last one of a finished model can name validators that have
+   * left, and lack their successors. Undefined while no validator runs.
+   */
+  nextVoters(network: string, uid: string): readonly RatedVoter[] | undefined {
+    const [reports, voters] = [this.of(network), this.voters(network, uid)];
+    const model = reports?.charter.models.find((one) => one.uid === uid);
+    if (reports === undefined || model === undefined || voters === undefined) return undefined;
+    // The agreement names the seats.
+    if (reports.charter.joint !== undefined) return voters;
+    const trainers = trainersOf([...reports.validators], model).filter(({ weight }) => weight > 0);
+    if (trainers.length === 0) return undefined;
+    const keys = new Set(voters.map(({ stakeKey }) => stakeKey));
+    const next = trainers.filter(
+      ({ stakeKey, peerId }) =>
+        keys.has(stakeKey) || (reports.reportOf(peerId) !== undefined && !reports.isConvicted(peerId)),
+    );
+    const isSame = next.length === keys.size && next.every(({ stakeKey }) => keys.has(stakeKey));
+    return isSame ? voters : withFactors(cappedWeights(next), reports.charter, model);
   }
 
   #now(): Moment {
@@ -242,4 +274,13 @@ export class ValidatorReports {
     state.isSettled = true;
     this.#wakeups.add(this.networks, key);
   }
+}
+
+function withFactors(
+  voters: readonly VotingMember[],
+  charter: Charter,
+  model: CharterModel,
+): readonly (VotingMember & RatedVoter)[] {
+  const [factors] = factorsOfHeight(charter, model, Number.POSITIVE_INFINITY);
+  return factors === undefined ? voters : voters.map((one) => ({ ...one, factor: factors.get(one.stakeKey) }));
 }

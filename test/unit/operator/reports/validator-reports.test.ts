@@ -8,6 +8,7 @@ import {
   encodeEvidence,
   encodeVotesMessage,
   evidenceOf,
+  faultTolerance,
   generateStakeKey,
   publicKeyOf,
   type SignedVote,
@@ -89,6 +90,26 @@ const learned = (age: number, more: Partial<ModelReport> = {}): ModelReport => (
   ...more,
 });
 const certified = { cid: CID, age: 500, bytes: 9640, chunks: 6, voters: 3, at: NOW };
+
+describe('the fault tolerance of three validators', () => {
+  const present = charter.members.slice(1);
+  const former = present.map((one) => ({ ...one, stakeKey: publicKeyOf(generateStakeKey()) }));
+
+  it.each([
+    ['still has their predecessors', [...former, ...present]],
+    ['lacks one of them', present.slice(1)],
+  ])('is their own if the last voting set %s, and is not judged while they sleep', (_, voters) => {
+    const set = votingSetOf(voters)!;
+    const sets = new Map([[set.digest, set]]);
+    const models = charter.models.map((model) => ({ ...model, voting: [{ from: 0, set: set.digest }] }));
+    const { reports, report } = scene();
+    reports.join(NETWORK, { ...charter, models }, sets);
+    for (const at of present.keys()) report(at);
+    expect(faultTolerance(reports.nextVoters(NETWORK, 'uid-1')!, spec.versions)).toEqual({ offline: 1, byzantine: 0 });
+    reports.join(NETWORK, { ...charter, models, members: [] }, sets);
+    expect(reports.nextVoters(NETWORK, 'uid-1')).toBeUndefined();
+  });
+});
 
 describe('the reports of validators', () => {
   it('wake each object at most every two seconds, however many arrive', () => {
