@@ -280,7 +280,7 @@ export const REASONS = {
   ApiKeyInvalid: 'ApiKeyInvalid',
   /** The operator cannot read the Secret with the API key. Validators keep the last key. */
   ApiKeyUnreadable: 'ApiKeyUnreadable',
-  /** No validator has the version in serving.version or learning.resumeFrom as a certified version of the model. */
+  /** No validator has the version in serving.version or learning.resumeFrom as a certified version of the model, or none sends the version that training goes on from. */
   VersionNotFound: 'VersionNotFound',
   /** Validators of an earlier release do not understand a field of the spec. */
   ValidatorsOutdated: 'ValidatorsOutdated',

@@ -100,7 +100,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   losses: {
     about: 'lost volumes, and the advice that leads back to a served version',
-    tests: ['scenario/{finished,lost-volumes,advice-after-loss}.long'],
+    tests: ['scenario/{finished,lost-volumes,advice-after-loss}.long', 'unit/validator/finished-handover.long'],
     sources: ['src/validator/replicas', 'src/validator/versions', 'src/operator/model'],
   },
   sleep: {

@@ -3,7 +3,7 @@ import { dataOf, hasOwnProbe, servingPolicyOf } from '../../api/index.ts';
 import { bestVersionOf, parseBlockCid } from '../../network/chunks/index.ts';
 import { isWithdrawn, restoredPointsOf, vouchedVersions } from '../../network/membership/index.ts';
 import type { Certificate } from '../../network/trust/index.ts';
-import { type CommandError, failed, usageError } from '../errors.ts';
+import { CommandError, failed, usageError } from '../errors.ts';
 import type { Certified } from './check-certificate.ts';
 import { cidOf, type FetchedManifest, type PullContext, readManifest } from './fetch-version.ts';
 import { type Answers, type AskOptions, findCertificate, findChosen, findStored } from './find-certificate.ts';
@@ -66,7 +66,7 @@ async function byRole(role: 'best' | 'latest', from: AskOptions, context: PullCo
   const chosen = role === 'best' && hasOwnProbe(dataOf(from.model.spec)) ? await findChosen(from) : undefined;
   if (chosen !== undefined) return byCid(chosen, from, context);
   const answers = await findCertificate(from);
-  const newest = await verified(answers, from, context);
+  const newest = await newestOf(answers, from, context);
   if (newest === undefined) {
     throw noCertificate(
       answers,
@@ -126,20 +126,43 @@ async function prove(
 ): Promise<VerifiedVersion | undefined> {
   const own = await verified(answers, from, context);
   if (own !== undefined) return own;
-  const newest = await verified(await findCertificate(from), from, context);
+  const newest = await newestOf(await findCertificate(from), from, context);
   const best = newest && earlierBest(newest);
   if (newest !== undefined && best?.version === cid) return throughLink(best, newest, answers, from, context);
   const vouched = vouchedVersions(from.model).find(({ version }) => version === cid);
-  if (vouched !== undefined) {
-    const { sources, claims } = answers;
-    const manifest = await readManifest(vouched, sources, from, context);
-    return { ...manifest, version: cid, signers: [], isVouchedFor: true, sources, claims };
-  }
+  if (vouched !== undefined) return throughCharter(vouched, answers, from, context);
   if (!isPinned(cid, from) || !answers.isKnown) return undefined;
   // Its signers have left. Validators still serve it, and the signed charter names it.
   const { manifest } = await readManifest({ version: cid }, answers.sources, from, context);
   const model = { ...from.model, certified: { version: cid, age: manifest.age } };
   return verified(await findCertificate({ ...from, model }, cid), from, context);
+}
+
+/** The version of the newest certificate, or a newer one that the charter names and whose manifest can be read. */
+async function newestOf(
+  answers: Answers,
+  from: AskOptions,
+  context: PullContext,
+): Promise<VerifiedVersion | undefined> {
+  const { certified: named, isLost } = from.model;
+  if (named !== undefined && !isLost && named.age > (answers.certified?.certificate.age ?? 0)) {
+    try {
+      return await throughCharter(named, answers, from, context);
+    } catch (error) {
+      if (!(error instanceof CommandError)) throw error;
+    }
+  }
+  return verified(answers, from, context);
+}
+
+async function throughCharter(
+  named: Link,
+  { sources, claims }: Answers,
+  from: AskOptions,
+  context: PullContext,
+): Promise<VerifiedVersion> {
+  const manifest = await readManifest(named, sources, from, context);
+  return { ...manifest, version: named.version, signers: [], isVouchedFor: true, sources, claims };
 }
 
 async function verified(

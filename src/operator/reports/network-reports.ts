@@ -250,6 +250,7 @@ const withoutNumbers = ({ backend, peers, models, held, problems }: Report): unk
     upload,
     hasEnded,
   ]),
+  models.map(({ awaitsCertificate }) => awaitsCertificate),
   held,
   problems,
 ];

@@ -7,6 +7,8 @@ export interface Copy {
   readonly chunks: number;
   /** Number of chunks of retained versions that others have, and it has not. Default: 0. */
   readonly lacking?: number;
+  /** It is about to get the certificate of the version from a validator that leaves. */
+  readonly lacksCertificate?: boolean;
   /** Its last report is recent, so others can fetch the copy now. */
   readonly live: boolean;
   /** It does not fail storage challenges, so its reports about chunks are trusted. */
@@ -96,7 +98,10 @@ function isWhole({ node, chunks }: Holder, input: HoldersInput): boolean {
   );
 }
 
-const hasRetained = (node: string, { copies }: HoldersInput): boolean => (copies.get(node)?.lacking ?? 0) === 0;
+function hasRetained(node: string, { copies }: HoldersInput): boolean {
+  const { lacking = 0, lacksCertificate = false } = copies.get(node) ?? {};
+  return lacking === 0 && !lacksCertificate;
+}
 
 function wantedHolder(node: string, input: HoldersInput): Holder {
   const before = input.before.find((holder) => holder.node === node);

@@ -1,4 +1,4 @@
-import { findCondition, type ModelShardStatus, REASONS } from '../../api/index.ts';
+import { findCondition, type ModelShardStatus, modelUid, REASONS } from '../../api/index.ts';
 import { parseQuantity } from '../../lib/base/index.ts';
 import type { Report } from '../../network/overlay/index.ts';
 import type { Model, ModelShard, ValidatorNode } from '../kinds.ts';
@@ -7,7 +7,7 @@ import { isReturning } from '../objects/rest.ts';
 import { isWanted, numberedCidOf } from '../objects/shard.ts';
 import { isConvicted } from '../objects/stake.ts';
 import { areAllStopped } from '../objects/stopped.ts';
-import { isFresh, type ReceivedReport } from '../reports/received-report.ts';
+import { isFresh, modelReport, type ReceivedReport } from '../reports/received-report.ts';
 import { type Eligibility, eligibilityOf, type Reception } from './candidates.ts';
 import { heldOf } from './held-chunks.ts';
 import type { Copy, Location } from './holders.ts';
@@ -116,13 +116,21 @@ export function shardStatuses<S extends ModelShard>(network: NetworkShards<S>, p
   const judged = contexts.map(({ shard, stored, model, version, live, retained }) => {
     const assignment = assignments.get(shard.metadata.name) ?? UNASSIGNED;
     const copies = new Map<string, Copy>();
+    const awaitsCertificate = (node: string): boolean => {
+      const received = network.received(node);
+      return (model && received && modelReport(received, modelUid(model)))?.awaitsCertificate === true;
+    };
+    const isCertificateLeaving = (shard.status?.holders ?? []).some(
+      ({ node }) => !assignment.wanted.includes(node) && !failed.has(node) && !awaitsCertificate(node),
+    );
     for (const node of new Set([...assignment.wanted, ...(shard.status?.holders ?? []).map((holder) => holder.node)])) {
       const copy = copyOf(network, node, shard, version, eligibilities);
       const report = network.received(node)?.report;
       if (copy === undefined || report === undefined) continue;
       const stage = model && reportedStage(report, shard, model);
       const loaded = shard.spec.layers && { isLoaded: stage !== undefined, milliseconds: stage?.milliseconds };
-      copies.set(node, { ...copy, lacking: retained?.lackedBy(report) ?? 0, ...loaded });
+      const lacksCertificate = isCertificateLeaving && awaitsCertificate(node);
+      copies.set(node, { ...copy, lacking: retained?.lackedBy(report) ?? 0, lacksCertificate, ...loaded });
     }
     const listening = reception.since !== undefined;
     const world: ShardWorld = {

@@ -93,6 +93,7 @@ export const versionsService = ({ charter }: Pick<ValidatorContext, 'charter'>, 
       run: (until) => versions.reports.measure(charter()?.models ?? [], until),
     },
   ],
+  modelReport: ({ uid }) => (versions.awaitsCertificate(uid) ? { awaitsCertificate: true } : {}),
   blocksInUse: () => versions.inUse(),
   stop: () => versions.stop(),
 });

@@ -1,4 +1,5 @@
 import type { Logger } from 'pino';
+import { REASONS } from '../../api/index.ts';
 import type { Snapshot } from '../../ml/learning/index.ts';
 import { FetchStalledError } from '../../network/chunks/index.ts';
 import { type CharterModel, isVouchedFor } from '../../network/membership/index.ts';
@@ -12,15 +13,20 @@ import {
   verifyCertificate,
   weightOf,
 } from '../../network/trust/index.ts';
+import { ResumeError } from '../learn/run/first-weights.ts';
 import { askLatest } from './ask-latest.ts';
 
 /** How long a starting validator waits for a certified version without any progress. */
 const IDLE_TIMEOUT_MS = 8_000;
 /** The same if the charter names a version. Connecting to its holders can take that long on a busy network. */
 const VOUCHED_IDLE_TIMEOUT_MS = 60_000;
+/** How long it waits for the manifest of a version without a certificate. A loss is confirmed sooner: see gone-versions.ts. */
+const MANIFEST_TIMEOUT_MS = 20_000;
 const POLL_MS = 200;
 /** After this time, a failed fetch is not retried. */
 const LAST_ATTEMPT_MS = 600_000;
+
+type Version = Pick<Certificate, 'version' | 'age'>;
 
 export interface CatchUpOptions {
   readonly overlay: Pick<Overlay, 'peerId' | 'request'>;
@@ -34,10 +40,16 @@ export interface CatchUpOptions {
   /** The voting set of a height of a model, where the charter names one and it is known here. */
   readonly votingSet: (uid: string, height: number) => VotingSet | undefined;
   readonly peers: () => readonly string[];
+  /** The version that the newest charter names, unless it calls it lost. The authority has signed that, so it needs no certificate. */
+  readonly named: () => Version | undefined;
+  /** Replicas fetches the manifest of the named version as soon as a peer has it. */
+  readonly hasManifest: (version: string) => boolean;
+  /** Whether a validator without weights may start although it cannot get the version. */
+  readonly mayStartWithout: () => boolean;
   /** Whether it is known that nobody can send a version. */
   readonly isLost?: (version: string) => boolean;
   /** Fetches a version and assembles its weights; undefined if it is withdrawn. Rejects when nothing arrives any more. */
-  readonly open: (certificate: Certificate, signal: AbortSignal) => Promise<Snapshot | undefined>;
+  readonly open: (version: Version, signal: AbortSignal) => Promise<Snapshot | undefined>;
   readonly sleep: (milliseconds: number, signal: AbortSignal) => Promise<void>;
   /** Monotonic clock, in milliseconds. */
   readonly monotonic: () => number;
@@ -47,7 +59,8 @@ export interface CatchUpOptions {
 /**
  * Fetches the newest certified version whose age is above `age`; undefined where neighbours know none, or cannot send it. A
  * version can be deleted while it is fetched, because newer ones exist: then the newest is asked for again.
- * It waits as long as there is progress. A validator that is alone in its network does not wait.
+ * It waits as long as there is progress. A validator that is alone in its network waits for no certificate.
+ * @throws ResumeError if the validator has no weights, and cannot get a version that may still exist
  */
 export async function catchUp(
   model: CharterModel,
@@ -61,22 +74,55 @@ export async function catchUp(
   const idle = new IdleTimeout(isVouched ? VOUCHED_IDLE_TIMEOUT_MS : IDLE_TIMEOUT_MS, monotonic);
   for (let known = options.latest(model.uid); ; known = undefined) {
     const certificate = await newest(model, { idle, isVouched, known }, options, signal);
-    if (certificate === undefined && isVouched)
-      log.warn('no neighbour has sent a valid certificate; learning from neighbours instead');
-    if (certificate === undefined || certificate.age <= age || options.isLost?.(certificate.version)) return undefined;
+    const named = await namedAbove(Math.max(age, certificate?.age ?? 0), options, signal);
+    const proven = certificate && options.isLost?.(certificate.version) ? undefined : certificate;
+    const wanted = named !== undefined && options.hasManifest(named.version) ? named : (proven ?? named);
+    if (wanted === undefined || wanted.age <= age) return undefined;
+    const { version } = wanted;
+    if (wanted !== certificate) {
+      if (!options.hasManifest(version)) return giveUp(wanted, age, options);
+      log.info({ version }, 'no neighbour has sent a valid certificate; using the version that the charter names');
+    }
     try {
-      return await open(certificate, signal);
+      return await open(wanted, signal);
     } catch (error) {
       if (signal.aborted) throw error;
       // Once for each version: the fetch was slow, or the fleet has deleted this version because it has a newer one.
-      if (error instanceof FetchStalledError) idle.progress(`attempt to fetch ${certificate.version}`);
-      const [isOver, { version }] = [idle.isOver || monotonic() >= lastAttempt, certificate];
-      const then = isOver ? 'learning from neighbours instead' : 'asking for the newest one again';
-      log.warn({ err: error, version }, `could not fetch the certified version; ${then}`);
-      if (isOver) return undefined;
+      if (error instanceof FetchStalledError) idle.progress(`attempt to fetch ${version}`);
+      if (idle.isOver || monotonic() >= lastAttempt) return giveUp(wanted, age, options, error);
+      log.warn({ err: error, version }, 'could not fetch the certified version; asking for the newest one again');
     }
     await sleep(POLL_MS, signal);
   }
+}
+
+/** The version that the charter names, unless it is lost or not above `age`. It waits a while for its manifest, or for the news of its loss. */
+async function namedAbove(age: number, options: CatchUpOptions, signal: AbortSignal): Promise<Version | undefined> {
+  const { monotonic, sleep } = options;
+  const end = monotonic() + MANIFEST_TIMEOUT_MS;
+  for (;;) {
+    const named = options.named();
+    if (named === undefined || named.age <= age || options.isLost?.(named.version)) return undefined;
+    if (options.hasManifest(named.version) || monotonic() >= end) return named;
+    await sleep(POLL_MS, signal);
+  }
+}
+
+/** Goes on without a version that could not be fetched. @throws if fresh weights would then take its place */
+function giveUp({ version, age }: Version, ownAge: number, options: CatchUpOptions, error?: unknown): undefined {
+  if (ownAge > 0 || options.isLost?.(version) || options.mayStartWithout()) {
+    options.log.warn(
+      { err: error, version },
+      'could not fetch the certified version; learning from neighbours instead',
+    );
+    return undefined;
+  }
+  if (error !== undefined && !(error instanceof FetchStalledError)) throw error;
+  throw new ResumeError(
+    REASONS.VersionNotFound,
+    `Training waits for version ${age}, which no connected validator sends. Start the validators that are down. ` +
+      'If their volumes are gone, delete them: training then starts again from the beginning.',
+  );
 }
 
 /** A timeout that restarts whenever there is progress. */

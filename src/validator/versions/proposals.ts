@@ -20,6 +20,8 @@ export interface ProposalsLinks {
   readonly model: (uid: string) => CharterModel | undefined;
   /** The newest certificate of a model. */
   readonly latest: (uid: string) => Certificate | undefined;
+  /** A newer version that only the charter names. */
+  readonly unproven: (uid: string) => CharterModel['certified'];
   readonly votingSet: (uid: string, height: number) => VotingSet | undefined;
   /** See OwnBest.lossOfBest. */
   readonly lossOfBest: (uid: string) => number | undefined;
@@ -42,6 +44,7 @@ export class Proposals {
 
   /** Builds a version from the local weights and stores it. Returns its CID; undefined if there is nothing to propose. */
   async propose(uid: string, height: number): Promise<string | undefined> {
+    if (height <= (this.#links.unproven(uid)?.age ?? 0)) return undefined;
     const model = this.#links.model(uid);
     const context = await this.#context(uid);
     const learner = this.#options.task(uid)?.learner;
@@ -63,7 +66,7 @@ export class Proposals {
     const content = await contentOf(height, learner, rules, hasOwnProbe(model.spec.data) ? offer : undefined);
     // The data may have been read again meanwhile.
     if (this.#options.task(uid)?.run !== context.run) return undefined;
-    const parent = parseBlockCid(this.#links.latest(uid)?.version ?? '');
+    const parent = parseBlockCid((this.#links.unproven(uid) ?? this.#links.latest(uid))?.version ?? '');
     const built = await buildVersionInSteps({
       model: uid,
       network,

@@ -10,7 +10,7 @@ import {
   isWithdrawn,
   startAgeOf,
 } from '../../network/membership/index.ts';
-import { serve } from '../../network/overlay/index.ts';
+import { type ModelReport, serve } from '../../network/overlay/index.ts';
 import {
   type Certificate,
   Certifier,
@@ -28,7 +28,7 @@ import { askLatest } from './ask-latest.ts';
 import { catchUp } from './catch-up.ts';
 import { decidableHeight } from './decidable-height.ts';
 import { NotVotingError } from './doppelganger.ts';
-import { fetchFirstCertificates } from './first-certificates.ts';
+import { CertificateWaits, fetchFirstCertificates } from './first-certificates.ts';
 import { OwnBest } from './own-best.ts';
 import { Proposals } from './proposals.ts';
 import { VersionReports } from './version-reports.ts';
@@ -44,6 +44,7 @@ export class Versions {
   readonly #options: VersionsOptions;
   readonly #certifier: Certifier;
   readonly #proposals: Proposals;
+  readonly #waits: CertificateWaits;
   readonly #stop = new AbortController();
   /** Files that are being written. */
   readonly #writes = new Set<Promise<unknown>>();
@@ -52,11 +53,13 @@ export class Versions {
     this.#options = options;
     this.stored = options.stored;
     this.certified = new Wakeup(options.world.sleep);
+    this.#waits = new CertificateWaits(options.world.monotonic);
     const ownBest = new OwnBest(options);
     this.reports = new VersionReports({ ...options, ownBest, monotonic: options.world.monotonic });
     this.#proposals = new Proposals(options, {
       model: (uid) => this.#model(uid),
       latest: (uid) => this.latest(uid),
+      unproven: (uid) => this.#unproven(uid),
       votingSet: (uid, height) => this.votingSet(uid, height),
       lossOfBest: (uid) => ownBest.lossOfBest(uid),
       signal: this.#stop.signal,
@@ -190,7 +193,7 @@ export class Versions {
     if (model === undefined || height <= startAgeOf(model)) return;
     // Owners end at different ages, and VotingAges brings them to one height. With `code`, all end after the agreed rounds.
     if (this.#options.charter()?.joint !== undefined && model.spec.code === undefined) return;
-    const lost = this.stored.needsNewVersion(uid) ? this.latest(uid) : undefined;
+    const lost = this.stored.needsNewVersion(uid) ? (this.#unproven(uid) ?? this.latest(uid)) : undefined;
     const lowest = lost === undefined ? 0 : heightAfterLoss(lost.age, model.spec);
     const first = Math.max(height, lowest, firstHeightOf(model));
     const isCertified = first <= Math.max(this.latest(uid)?.age ?? 0, model.certified?.age ?? 0);
@@ -206,17 +209,25 @@ export class Versions {
     this.#certifier.advance(uid, age);
   }
 
-  /** Asks a neighbour for the certificates of models that are not trained here and have none yet. Gossip brings the later ones. */
+  /** Asks neighbours for the certificates of the versions that the charter names, also while no learner runs. Gossip brings the later ones. */
   async fetchFirstCertificates(signal: AbortSignal): Promise<void> {
-    const { overlay, charter, peers, task, stored, world, log } = this.#options;
-    const connected = peers();
-    const peer = connected[Math.floor(world.random() * connected.length)];
-    if (peer === undefined) return;
-    const uids = (charter()?.models ?? []).flatMap(({ uid, certified }) =>
-      certified !== undefined && (task(uid) ?? this.latest(uid)) === undefined ? uid : [],
-    );
-    const ask = (uid: string) => askLatest(overlay, peer, uid, signal);
+    const { overlay, charter, peers, stored, world, log } = this.#options;
+    const uids = (charter()?.models ?? []).flatMap(({ uid }) => (this.#unproven(uid) === undefined ? [] : uid));
+    const ask = async (uid: string) => {
+      const known = this.latest(uid)?.age ?? 0;
+      const ahead = peers().filter((peer) => (this.#reportOf(peer, uid)?.certified?.age ?? 0) > known);
+      // Those that do not train a model have its certificate too, but do not report it.
+      const candidates = ahead.length > 0 ? ahead : peers();
+      const peer = candidates[Math.floor(world.random() * candidates.length)];
+      return peer === undefined ? undefined : askLatest(overlay, peer, uid, signal);
+    };
     await fetchFirstCertificates(uids, { ask, stored, accept: (one) => this.#certifier.accept(one), log }, signal);
+  }
+
+  /** See ModelReport.awaitsCertificate. The time limit begins with the manifest, which shows that a holder is connected. */
+  awaitsCertificate(uid: string): boolean {
+    const version = this.#unproven(uid)?.version;
+    return version !== undefined && (!this.#hasManifest(version) || this.#waits.isWaiting(version));
   }
 
   /** To be called about once a second: repeats and ends votes. */
@@ -248,8 +259,11 @@ export class Versions {
           const cid = parseBlockCid(version);
           return cid !== undefined && this.stored.isLost(cid);
         },
-        open: async (certificate, until) => {
-          const { manifest, snapshot } = await this.#proposals.open(certificate, [], until);
+        named: () => this.#named(model.uid),
+        hasManifest: (version) => this.#hasManifest(version),
+        mayStartWithout: () => this.#mayStartWithoutVersion(model),
+        open: async ({ version, age }, until) => {
+          const { manifest, snapshot } = await this.#proposals.open({ model: model.uid, version, age }, [], until);
           return isWithdrawn(model, manifest) ? undefined : snapshot();
         },
         sleep: world.sleep,
@@ -258,6 +272,37 @@ export class Versions {
       },
       signal,
     );
+  }
+
+  /** It may if its weights come from another version, or from neighbours that train. */
+  #mayStartWithoutVersion({ uid, spec }: CharterModel): boolean {
+    const { charter, peers } = this.#options;
+    // Other owners do not say what they hold. There, the operator learns of a loss only from such a start, and then reports it.
+    if (charter()?.joint !== undefined || spec.learning.resumeFrom !== undefined) return true;
+    return peers()
+      .flatMap((peer) => this.#reportOf(peer, uid) ?? [])
+      .some(({ age, loss, isAtRest }) => age > 0 && loss !== null && !isAtRest);
+  }
+
+  #named(uid: string): CharterModel['certified'] {
+    const model = this.#model(uid);
+    return model?.isLost ? undefined : model?.certified;
+  }
+
+  /** The version that the charter names, if it is newer than all certificates here. */
+  #unproven(uid: string): CharterModel['certified'] {
+    const named = this.#named(uid);
+    return named !== undefined && named.age > (this.latest(uid)?.age ?? 0) ? named : undefined;
+  }
+
+  #hasManifest(version: string): boolean {
+    const cid = parseBlockCid(version);
+    return cid !== undefined && this.#options.store.has(cid);
+  }
+
+  #reportOf(peer: string, uid: string): ModelReport | undefined {
+    const { models } = this.#options.topology().report(peer) ?? {};
+    return models?.find((one) => one.uid === uid);
   }
 
   /** One that does not train a model learns of versions before it has them. It offers the newest that it can send. */

@@ -135,6 +135,7 @@ const report = z.object({
         best: version.exactOptional(),
         pinned: version.exactOptional(),
         versions: z.array(StoredVersionReport).max(MAX_LISTED_VERSIONS).exactOptional(),
+        awaitsCertificate: z.literal(true).exactOptional(),
         // The sender's own history may differ from that in the charter.
         givenUp: z
           .array(count)

@@ -128,6 +128,8 @@ export interface ModelReport {
   readonly versions?: readonly StoredVersionReport[];
   /** The numbers of the earlier versions for which the sender's volume has no room. */
   readonly givenUp?: readonly number[];
+  /** The sender still expects the certificate of the version that the charter names. Drains wait for that. */
+  readonly awaitsCertificate?: true;
   /** From training validators: how far they are with the upload that the spec names. */
   readonly upload?: { readonly cid: string; readonly state: 'whole' | 'incomplete' | 'noRoom' };
   /**

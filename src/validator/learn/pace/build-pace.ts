@@ -30,7 +30,7 @@ export function buildPace(components: PaceComponents): Pick<ModelTaskOptions, 'p
     isAdaptive(model) &&
     isFullSpeed(model.spec, {
       age: progress.age,
-      certifiedAge: versions.latest(model.uid)?.age ?? 0,
+      certifiedAge: (versions.latest(model.uid) ?? (model.isLost ? undefined : model.certified))?.age ?? 0,
       metrics: versions.reports.of(model).best?.metrics ?? progress.metrics,
       isAtPlateau: isAtPlateau(model.uid),
       peers: peers(model.uid).map((peer) =>

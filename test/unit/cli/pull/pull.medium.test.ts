@@ -247,6 +247,17 @@ describe('the version that is pulled', () => {
     },
   );
 
+  it.each([false, true])(
+    'is the newest of the charter if its certificate is gone (with older ones: %s)',
+    async (hasOlder) => {
+      if (hasOlder) history();
+      const version = String(store(800, { signedBy: 'nobody' }).cid);
+      await stored.setSpec(spec, { certified: { version, age: 800 } });
+      const { result } = await pull('--version', 'latest');
+      expect(result).toMatchObject({ version: { cid: version }, vouchedFor: true, signedBy: [] });
+    },
+  );
+
   it('is the served one while a gate holds the best one back', async () => {
     const { old, best } = history();
     const gated = { ...spec, serving: { version: 'best', gate: {} } };

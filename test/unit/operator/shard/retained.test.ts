@@ -77,6 +77,30 @@ describe.each(Object.keys(ROLES))('a drain of the only holder of the %s version'
   });
 });
 
+describe('a drain whose next holder awaits the certificate', () => {
+  const awaits = (node: string, awaitsCertificate: true | undefined) => {
+    flock.birds.get(node)!.says = { models: [{ uid: 'uid-digits', awaitsCertificate }] } as never;
+  };
+  beforeEach(() => {
+    drainOnlyHolder('best');
+    awaits(next, true);
+  });
+
+  it('ends when it has arrived', () => {
+    flock.settle();
+    expect(states()).toEqual(['Draining', 'Fetching']);
+    awaits(next, undefined);
+    flock.settle();
+    expect(states()).toEqual([undefined, 'Verified']);
+  });
+
+  it('does not wait if the leaving one lacks it too', () => {
+    awaits(leaving, true);
+    flock.settle();
+    expect(states()).toEqual([undefined, 'Verified']);
+  });
+});
+
 describe('an earlier version', () => {
   beforeEach(() => {
     drainOnlyHolder('earlier');

@@ -1,8 +1,11 @@
 import { createHash } from 'node:crypto';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
 import type { CharterModel } from '../../../../src/network/membership/index.ts';
+import { votingSetOf } from '../../../../src/network/trust/index.ts';
 import { codeAddress } from '../../../../src/validator/code/server.ts';
 import { startValidator } from '../../../../src/validator/index.ts';
 import { patient } from '../../../time-limits.ts';
@@ -130,6 +133,58 @@ test('pods train in step, survive a replacement, and leave a best version that o
   await expect
     .poll(async () => (await fetch(route)).json(), { timeout: patient(20_000) })
     .toMatchObject({ served: { cid: last.best.cid } });
+});
+
+test('a successor gets the certificate of a finished run, and goes on from its weights even without that', async () => {
+  await using fleet = await fleetOf(2);
+  const { flock, birds } = fleet;
+  const [old, heir] = [birds[0]!, birds[1]!];
+  const voting = birds.map(({ member }, at) => ({ from: 15 * at, set: votingSetOf([member])!.digest }));
+  const apply = (model: CharterModel, ...present: typeof birds) => {
+    const members = present.map(({ member }) => member);
+    return flock.charter(
+      members,
+      [model],
+      [{ model: model.uid, index: 0, of: 1, holders: members.map((one) => one.peerId) }],
+    );
+  };
+  const ended = ({ name }: typeof old, seconds = 45) =>
+    eventually(`${name} to hold the last version with its certificate`, seconds, async () => {
+      const {
+        models: [state],
+        held,
+      } = await flock.status(name);
+      const isHeld = held.some(
+        (one: Record<string, unknown>) => one.cid === state?.certified?.cid && one.have === one.chunks,
+      );
+      return isHeld && state.hasEnded ? state.certified : undefined;
+    });
+  await apply({ ...modelWith({ rounds: 2 }), voting: voting.slice(0, 1) }, old);
+  await flock.start(old);
+  const pod = fleet.startPod(0, learns());
+  const { cid, age } = await ended(old);
+  await pod.kill();
+  await flock.stop(old.name);
+
+  const versions = { voting, certified: { version: cid, age } };
+  await apply({ ...modelWith({ rounds: 2 }), ...versions, code: { tokenDigest, isFinished: true } }, old, heir);
+  // With a clock that stands still, it never repeats its certificate by gossip.
+  await flock.start(old, { monotonic: () => 0 });
+  await ended(old);
+  await flock.start(heir);
+  expect((await ended(heir, 15)).cid).toBe(cid);
+
+  for (const { name } of birds) await flock.stop(name);
+  await rm(join(heir.folder, 'state', 'certificates'), { recursive: true });
+  await apply({ ...modelWith({ rounds: 1, config: { rate: '2' } }, 2), ...versions }, heir);
+  await flock.start(heir);
+  const given: number[][] = [];
+  fleet.startPod(1, (task, weights) => {
+    if (task.do === 'train') given.push([...weights[0]!.data]);
+    return learns()(task, weights);
+  });
+  expect((await ended(heir)).age).toBeGreaterThan(age);
+  expect(given).toEqual([[1, 0, 0]]);
 });
 
 test('failures of the code are shown, and end when it works', async () => {

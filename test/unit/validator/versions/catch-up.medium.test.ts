@@ -56,6 +56,9 @@ describe('catching up', () => {
       onNewer: ({ age }) => void told.push(age),
       validators: () => validators,
       votingSet: () => undefined,
+      named: () => undefined,
+      hasManifest: () => false,
+      mayStartWithout: () => true,
       peers: () => arrive[Math.min(looks++, arrive.length - 1)] ?? [],
       open: async ({ age }): Promise<Snapshot> => ({ age, tensors: [] }),
       sleep: async (milliseconds) => {
@@ -134,7 +137,7 @@ describe('catching up', () => {
   it('asks for the newest version again when one is deleted while it is fetched', async () => {
     const know: Record<string, Certificate> = { [anna]: at200 };
     const { parts, lines } = starting(know, [[anna]]);
-    const open = async ({ age }: Certificate): Promise<Snapshot> => {
+    const open: CatchUpOptions['open'] = async ({ age }) => {
       know[anna] = at400;
       if (age === 200) throw new Error('nobody has it any more');
       return { age, tensors: [] };
@@ -147,7 +150,7 @@ describe('catching up', () => {
     const know: Record<string, Certificate> = { [anna]: at200 };
     const { parts, waited } = starting(know, [[anna]]);
     const opened: number[] = [];
-    const open = async ({ age, version: cid }: Certificate): Promise<Snapshot> => {
+    const open: CatchUpOptions['open'] = async ({ age, version: cid }) => {
       opened.push(age);
       await parts.sleep(400_000, never);
       know[anna] = at400;
@@ -222,6 +225,38 @@ describe('catching up', () => {
     const { parts, told } = starting({ [anna]: few, [bert]: ofAnother }, [[anna, bert]]);
     expect(await catchUp(model, 0, parts, never)).toBeUndefined();
     expect(told).toEqual([]);
+  });
+
+  describe('with a version that only the charter names', () => {
+    function named(certificate?: Certificate) {
+      const { parts, ...seen } = starting({ [anna]: certificate }, [[anna, bert, carl]]);
+      const certified = { version: at400.version, age: 400 };
+      const options = { ...parts, named: () => certified, mayStartWithout: () => false };
+      const start = (changes: Partial<CatchUpOptions>, age = 0) =>
+        catchUp({ ...model, certified }, age, { ...options, ...changes }, never);
+      return { ...seen, start };
+    }
+
+    it('starts from it, also if a neighbour offers an older certificate', async () => {
+      for (const offered of [undefined, at200]) {
+        const { start, waited } = named(offered);
+        expect((await start({ hasManifest: () => waited() >= 1000 }))?.age).toBe(400);
+      }
+    });
+
+    it('refuses fresh weights while nobody sends its manifest or its chunks', async () => {
+      const open = () => Promise.reject(new FetchStalledError(at400.version, 1, 60_000, [anna]));
+      for (const changes of [{}, { hasManifest: () => true, open }])
+        await expect(named().start(changes)).rejects.toThrow('Training waits for version 400');
+    });
+
+    it('goes on without it from a checkpoint, beside neighbours that train, and as soon as it is lost', async () => {
+      expect(await named().start({}, 100)).toBeUndefined();
+      expect(await named().start({ mayStartWithout: () => true })).toBeUndefined();
+      const { start, waited } = named();
+      expect(await start({ isLost: () => waited() >= 1000 })).toBeUndefined();
+      expect(waited()).toBe(1000);
+    });
   });
 
   it('learns from neighbours when the version cannot be fetched, which is logged', async () => {
