@@ -84,6 +84,7 @@ async function waitUntilDrained(
   const namespaces = [...new Set(nodes.map(({ metadata }) => metadata.namespace ?? ''))];
   let movedAt = startedAt;
   let reportedAt = Number.NEGATIVE_INFINITY;
+  const reported = new Set<string>();
   for (;;) {
     const lists = await Promise.all(
       namespaces.map((namespace) => client.list(listedKinds.nodes, { namespace, signal: io.signal })),
@@ -107,9 +108,17 @@ async function waitUntilDrained(
         `The operator continues; to wait longer, run this again. To undo it: ${undo}`,
       );
     }
-    if (now - reportedAt >= PROGRESS_INTERVAL_MS) {
+    // What is stuck is said once, by the error.
+    const news = open
+      .filter(({ phase }) => phase !== 'stuck')
+      .map(stateText)
+      .filter((line) => !reported.has(line));
+    if (news.length > 0 && now - reportedAt >= PROGRESS_INTERVAL_MS) {
       reportedAt = now;
-      for (const state of open.slice(0, 5)) io.err.write(`${stateText(state)}\n`);
+      for (const line of news.slice(0, 5)) {
+        reported.add(line);
+        io.err.write(`${line}\n`);
+      }
     }
     await io.wait(POLL_MS, io.signal);
   }

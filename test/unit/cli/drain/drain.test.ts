@@ -90,6 +90,11 @@ describe('murmur drain', () => {
     expect(end.err).toMatch(/too few other validators\.\nFix: .*murmur drain flock-2 --undo/);
   });
 
+  it('says each thing once', async () => {
+    const { err } = await drain(['flock-2'], [...new Array(15).fill(waits), noPlace]);
+    expect(err.match(/Waiting for digits-0|too few/g)).toEqual(['Waiting for digits-0', 'too few']);
+  });
+
   it('is undone', async () => {
     expect(await drain(['flock-2', '--undo'], [])).toMatchObject({ code: 0, cordoned: [] });
   });
