@@ -7,9 +7,7 @@ import { printJson } from '../render/json.ts';
 
 /** Prints the state of the fleets and models in a namespace once. */
 export async function status(flags: ClusterFlags & OutputFlags, io: Io): Promise<void> {
-  const state = await withConnection(flags, io, ({ client, namespace }) =>
-    readFleets(client, namespace, io.now, io.signal),
-  );
+  const state = await withConnection(flags, io, (connection) => readFleets(connection, io.now, io.signal));
   if (flags.output === 'json') printJson(io.out, 'FleetState', state);
   else io.out.write(`${fleetText(state, io.out.columns ?? Number.POSITIVE_INFINITY).join('\n')}\n`);
 }

@@ -19,11 +19,10 @@ export async function top(flags: TopFlags, io: Io): Promise<void> {
   }
   const block = new LiveBlock(io.out);
   await withConnection(flags, io, async (connection) => {
-    const { client, namespace } = connection;
     let seen = false;
     while (!io.signal.aborted) {
       try {
-        const state = await readFleets(client, namespace, io.now, io.signal);
+        const state = await readFleets(connection, io.now, io.signal);
         block.draw([...fleetText(state, io.out.columns ?? 80), '', 'Press Ctrl-C to stop.']);
         seen = true;
       } catch (error) {

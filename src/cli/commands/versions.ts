@@ -1,8 +1,9 @@
 /** The commands `versions`, `rollback` and `promote`. They read the status of a Model, and change only its spec. */
-import type { Model } from '../../api/index.ts';
+import { type Model, modelStateOf } from '../../api/index.ts';
 import { chooseModel } from '../../client/cluster/choose.ts';
-import { type Connection, withConnection } from '../../client/cluster/connection.ts';
-import { listedKinds } from '../../client/cluster/list.ts';
+import { type Connection, unlessForbidden, withConnection } from '../../client/cluster/connection.ts';
+import { listedKinds, listFleets } from '../../client/cluster/list.ts';
+import { stoppedText } from '../../client/cluster/stopped.ts';
 import { failed, timedOut } from '../../client/errors.ts';
 import { duration } from '../../client/numbers.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
@@ -39,8 +40,16 @@ export const versions = (flags: VersionsFlags, io: Io): Promise<void> =>
     if (!isObserved(model)) io.note('The operator has not seen the last change of the Model yet.');
     if (flags.output === 'json') return printJson(io.out, 'VersionList', versionsJson(model));
     const list = versionsTable(model, { now: io.now(), isWide: flags.output === 'wide' });
-    io.out.write(`${[...list, ...situationText(model, connection.where, io.now())].join('\n')}\n`);
+    const situation = situationText(model, connection.where, io.now(), await askStopped(connection, model, io));
+    io.out.write(`${[...list, ...situation].join('\n')}\n`);
   });
+
+/** The user may not be allowed to read fleets. */
+async function askStopped({ client, namespace, where }: Connection, model: Model, io: Io): Promise<string | undefined> {
+  if (modelStateOf(model, [], io.now()).phase !== 'ScaledToZero') return undefined;
+  const listed = await unlessForbidden(listFleets(client, namespace, io.signal));
+  return listed && stoppedText(model, listed, where);
+}
 
 /** Pins an earlier version. */
 export const rollback = (

@@ -1,11 +1,10 @@
+import type { Connection } from '../../client/cluster/connection.ts';
 import { listFleets, listNetworks } from '../../client/cluster/list.ts';
-import type { Client } from '../../lib/kube/index.ts';
 import { type FleetState, fleetState } from './state.ts';
 
 /** Lists the custom resources of a namespace and summarises them. */
 export async function readFleets(
-  client: Client,
-  namespace: string,
+  { client, namespace, where }: Pick<Connection, 'client' | 'namespace' | 'where'>,
   now: () => number,
   signal: AbortSignal,
 ): Promise<FleetState> {
@@ -13,5 +12,5 @@ export async function readFleets(
     listFleets(client, namespace, signal),
     listNetworks(client, namespace, signal),
   ]);
-  return fleetState({ ...listed, networks }, now());
+  return fleetState({ ...listed, networks }, now(), where);
 }

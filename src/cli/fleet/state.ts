@@ -38,6 +38,7 @@ import {
   whyUnaudited,
 } from '../../api/index.ts';
 import type { Listed } from '../../client/cluster/list.ts';
+import { stoppedText } from '../../client/cluster/stopped.ts';
 import { isAsleep } from '../../client/cluster/wake.ts';
 import { compareNames, defined } from '../../lib/base/index.ts';
 import { type ChainLine, chainLines } from './chain-line.ts';
@@ -106,6 +107,8 @@ export interface ModelLine extends VersionsOfModel {
   readonly warnings?: readonly string[];
   /** Set while its validators are scaled to zero. */
   readonly scaledToZero?: true;
+  /** Which of its fleets is suspended or scaled to zero, and the command that starts it. */
+  readonly stopped?: string;
   /** Set while its trainers or its servers sleep. */
   readonly asleep?: true;
   /** Set while `spec.suspend` keeps it from being trained. */
@@ -148,6 +151,8 @@ export interface ValidatorLine {
   readonly readyText: string;
   /** What it is doing with the data of a model, such as `embedding train.csv, 40 %`. */
   readonly loading?: string;
+  /** Set while it is being deleted: what that waits for. */
+  readonly deleting?: string;
   readonly podName?: string;
   /** Node that the pod runs on. */
   readonly nodeName?: string;
@@ -183,9 +188,18 @@ export interface FleetState {
   readonly problems: readonly Problem[];
 }
 
-/** @param now milliseconds since the epoch */
-export function fleetState(listed: Listed, now: number): FleetState {
-  const models = listed.models.map((model) => modelLine(model, listed, now)).sort(byName);
+/**
+ * @param now milliseconds since the epoch
+ * @param where the flags that select the cluster, for commands in the result
+ */
+export function fleetState(listed: Listed, now: number, where?: string): FleetState {
+  const models = listed.models
+    .map((model) => {
+      const line = modelLine(model, listed, now);
+      if (line.state.phase !== 'ScaledToZero') return line;
+      return { ...line, ...defined({ stopped: stoppedText(model, listed, where ?? `-n ${line.namespace}`) }) };
+    })
+    .sort(byName);
   const fleets = listed.fleets.map(fleetLine).sort(byName);
   const validators = listed.nodes.map(validatorLine).sort(byName);
   const problems = problemsOf(listed, now);
@@ -332,6 +346,7 @@ function validatorLine(node: ValidatorNode): ValidatorLine {
     ready: isReady(node),
     readyText: ready === undefined ? 'no: not seen yet' : readyText(ready),
     loading: status?.models?.find(({ loading }) => loading !== undefined)?.loading,
+    deleting: ready?.reason === REASONS.Deleting ? ready.message : undefined,
     podName: status?.podName,
     nodeName: status?.nodeName,
     peerId: status?.peerId,

@@ -43,6 +43,7 @@ export function fleetText(state: FleetState, width: number): readonly string[] {
     ...state.models.flatMap((model) => [cut(modelText(model), width), ...detailsText(model, width)]),
     ...table(columnsFor(state), state.validators, width),
     ...loadingText(state).map((line) => cut(line, width)),
+    ...deletingText(state),
     ...workText(state, width),
     ...toleranceText(state.models).map((line) => cut(line, width)),
     ...(state.networks ?? []).map(networkText),
@@ -69,6 +70,13 @@ function loadingText({ validators }: FleetState): readonly string[] {
   );
 }
 
+/** `Deleting flock-0, flock-1: ...`. The line is not cut, since it can end with a command. */
+function deletingText({ validators }: FleetState): readonly string[] {
+  return [...Map.groupBy(validators, ({ deleting }) => deleting)].flatMap(([why, group]) =>
+    why === undefined ? [] : [`Deleting ${group.map(({ name }) => name).join(', ')}: ${printable(why)}`],
+  );
+}
+
 /** The lines below a model: all metrics of its served version and of its weights in training, and its URL. */
 function detailsText(model: ModelLine, width: number): readonly string[] {
   const { metrics, serving, pretrained } = model;
@@ -91,6 +99,7 @@ function detailsText(model: ModelLine, width: number): readonly string[] {
     ...(model.state.phase === 'Waiting' && pretrained?.download === undefined
       ? [`  waiting   ${printable(model.state.message)}`]
       : []),
+    ...(model.stopped === undefined ? [] : [`  stopped   ${printable(model.stopped)}`]),
     ...(serving?.url === undefined ? [] : [`  URL       ${serving.url}`]),
   ];
 }
@@ -209,7 +218,7 @@ function progressText(model: ModelLine): string {
   if (phase === 'Blocked') return `blocked: ${reason}`;
   if (phase === 'Asleep') return 'asleep';
   if (phase === 'Suspended') return 'suspended';
-  if (phase === 'ScaledToZero') return 'scaled to zero';
+  if (phase === 'ScaledToZero') return 'stopped';
   const plateau = plateauText(model);
   if (model.converged) {
     const after = model.timeToTarget ?? model.convergedAfter;

@@ -33,7 +33,7 @@ export function storingText({ pretrained, servingOnly, ready, state }: ModelLine
   if (pretrained === undefined || (!servingOnly && pretrained.base !== undefined)) return undefined;
   if (state.phase === 'Asleep') return 'asleep';
   if (ready) return 'ready';
-  if (state.phase === 'ScaledToZero') return 'scaled to zero';
+  if (state.phase === 'ScaledToZero') return 'stopped';
   if (pretrained.download !== undefined) return `downloading ${downloadText(pretrained.download)}`;
   return pretrained.base === undefined ? 'waiting for its files' : 'stored, not ready yet';
 }

@@ -88,8 +88,12 @@ export function versionsTable(model: Model, { now, isWide = false }: TableOption
   return versions.length === 0 ? [] : table(columns, versions);
 }
 
-/** Says what answers, and what can be done next. @param where the flags that select the cluster */
-export function situationText(model: Model, where: string, now: number): readonly string[] {
+/**
+ * Says what answers, and what can be done next.
+ * @param where the flags that select the cluster
+ * @param stopped which fleet a user has stopped, and how to start it. The status of the Model does not tell
+ */
+export function situationText(model: Model, where: string, now: number, stopped?: string): readonly string[] {
   const { lostVersion, version } = model.status ?? {};
   const isWithoutHistory = isTrained(model.spec) && version !== undefined && !hasHistory(model);
   return [
@@ -97,7 +101,7 @@ export function situationText(model: Model, where: string, now: number): readonl
       ? []
       : [`Version ${lostVersion.age} is lost: no validator has it any more. See what to do: murmur status ${where}`]),
     ...answeringText(model, where),
-    ...restText(model, now),
+    ...(stopped === undefined ? restText(model, now) : [stopped]),
     ...(isWithoutHistory
       ? ['The operator lists no earlier versions. For a history, upgrade it and the validators.']
       : []),

@@ -2,6 +2,7 @@
 import {
   findCondition,
   LABELS,
+  type Model,
   REASONS,
   resumeAdvice,
   selectable,
@@ -17,6 +18,20 @@ import { type Listed, listFleets } from './list.ts';
 /** Whether its fleet is asleep, suspended or scaled to zero, and its pod is gone. */
 export const isStopped = (node: ValidatorNode): boolean =>
   findCondition(node, 'PodReady')?.reason === REASONS.ScaledToZero;
+
+/** Whether a validator or server trains or serves the Model. */
+export const worksFor = (node: ValidatorNode, { spec }: Model): boolean =>
+  spec.network === node.spec.network && [trains, serves].some((does) => does(selectable(node), spec));
+
+/** {@link whyStopped} for the stopped ones among those that work for a Model, as one line with the fix. Pure. */
+export function stoppedText(model: Model, listed: Omit<Listed, 'shards'>, where: string): string | undefined {
+  const why = whyStopped(
+    listed.nodes.filter((node) => isStopped(node) && worksFor(node, model)),
+    listed,
+    where,
+  );
+  return why && `${why.message} ${why.fix}`;
+}
 
 /** Undefined unless there are such validators, and all are stopped. Of several fleets, it names the first. Pure. */
 export function whyStopped(
@@ -42,9 +57,7 @@ export function whyStopped(
   }
   // The fleet has been started again, and its validators have not followed yet.
   if (fleet.status?.sleep?.phase !== 'Asleep') return undefined;
-  const model = models.find(
-    ({ spec }) => spec.network === node.spec.network && [trains, serves].some((does) => does(selectable(node), spec)),
-  );
+  const model = models.find((one) => worksFor(node, one));
   return because('asleep', model === undefined ? 'Apply a Model to wake it.' : `Wake it: ${wakeCommand(model, where)}`);
 }
 

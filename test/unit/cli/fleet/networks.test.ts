@@ -68,7 +68,11 @@ describe('a Network in the state of a namespace', () => {
     onTestFinished(() => rm(folder, { recursive: true }));
     const client = Client.from(await loadKubeConfig({ kubeconfig: await api.kubeconfig(folder) }, { env: {}, folder }));
     onTestFinished(() => client.close());
-    const state = await readFleets(client, 'default', () => now, new AbortController().signal);
+    const state = await readFleets(
+      { client, namespace: 'default', where: '' },
+      () => now,
+      new AbortController().signal,
+    );
     expect(state).toEqual({ verdict: 'empty', models: [], fleets: [], validators: [], problems: [] });
   });
 });
