@@ -22,7 +22,6 @@ const kinds = {
   validators: customKind('ValidatorNode'),
   fleets: customKind('ValidatorFleet'),
   models: customKind('Model'),
-  modelsWithCode: customKind('Model'),
   namespaces: Namespace,
 } as const;
 
@@ -46,8 +45,7 @@ async function namesOf({ named, flags }: Completion, io: Io): Promise<readonly s
   const list = async (name: ResourceKind): Promise<readonly string[]> => {
     const scope = name === 'namespaces' ? {} : { namespace };
     const { items } = await client.list(kinds[name] as (typeof kinds)['models'], { ...scope, signal });
-    const fitting = items.filter(({ spec }) => name !== 'modelsWithCode' || spec?.code !== undefined);
-    return fitting.map(({ metadata }) => metadata.name);
+    return items.map(({ metadata }) => metadata.name);
   };
   try {
     return (await Promise.all(named.map(list))).flat();

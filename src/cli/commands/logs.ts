@@ -13,7 +13,7 @@ import { followChanging, keyOf, type Log, trainingLogs } from '../logs/training-
 
 /** Flags of `murmur logs`. */
 export interface LogsFlags extends ClusterFlags {
-  /** Names of validators, fleets or Models with code; empty for all of the namespace. */
+  /** Names of validators, fleets or Models; empty for all of the namespace. */
   readonly names: readonly string[];
   readonly container: LogContainer;
   readonly follow?: boolean;

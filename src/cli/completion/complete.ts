@@ -8,7 +8,7 @@ export interface Candidate {
 }
 
 /** Resources whose names are offered as completions. */
-export type ResourceKind = 'validators' | 'fleets' | 'models' | 'modelsWithCode' | 'namespaces';
+export type ResourceKind = 'validators' | 'fleets' | 'models' | 'namespaces';
 
 /** The completions of the last word. */
 export interface Completion {
@@ -23,7 +23,7 @@ const resourcesByArgument: Readonly<Record<string, readonly ResourceKind[]>> = {
   model: ['models'],
   validator: ['validators'],
   fleet: ['fleets'],
-  names: ['validators', 'fleets', 'modelsWithCode'],
+  names: ['validators', 'fleets', 'models'],
   name: ['validators'],
 };
 

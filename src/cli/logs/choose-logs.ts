@@ -3,7 +3,7 @@
 import { findCondition, LABELS, MODEL_CONDITIONS, type Model, REASONS, type ValidatorNode } from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { listedKinds } from '../../client/cluster/list.ts';
-import { isStopped } from '../../client/cluster/stopped.ts';
+import { isStopped, worksFor } from '../../client/cluster/stopped.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import { Forbidden, NotFound } from '../../lib/kube/index.ts';
@@ -23,7 +23,8 @@ interface ChosenLogs {
 const MAX_VALIDATORS = 64;
 
 /**
- * A name is a validator, a fleet, or else a Model with code. With the container `code`, validators stand for their training pods.
+ * A name is a validator, a fleet, or else a Model. A Model with code stands for its training pods, and any other for the validators and
+ * servers that work for it. With the container `code`, validators stand for their training pods.
  * Without names, the training pods come with the validators.
  * @throws CommandError
  */
@@ -36,20 +37,18 @@ export async function chooseLogs(
   const { items } = await client.list(listedKinds.nodes, { namespace, signal });
   const isOfNodes = (name: string): boolean =>
     items.some(({ metadata }) => metadata.name === name || metadata.labels?.[LABELS.fleet] === name);
-  const needsModels =
-    container === 'code' || (container === 'validator' && (names.length === 0 || !names.every(isOfNodes)));
-  const withCode = needsModels ? (await modelsWithCode(connection, signal)).map(({ metadata }) => metadata.name) : [];
+  const showsCode = container === 'code' || container === 'validator';
+  const needsModels = container === 'code' || (showsCode && names.length === 0) || !names.every(isOfNodes);
+  const all = needsModels ? await listModels(connection, signal) : [];
+  const withCode = all.filter(({ spec }) => showsCode && spec?.code !== undefined).map(({ metadata }) => metadata.name);
   const isModel = (name: string): boolean => withCode.includes(name) && (container === 'code' || !isOfNodes(name));
   const models = names.length === 0 ? withCode : names.filter(isModel);
   const others = names.filter((name) => !isModel(name));
   if (names.length > 0 && others.length === 0) return { validators: [], training: { models, validators: [] } };
-  const unknown = others.find((name) => !isOfNodes(name));
-  if (unknown !== undefined && withCode.length > 0)
-    throw usageError(
-      `Namespace ${namespace} has no validator, fleet or Model with code "${unknown}".`,
-      `Name a validator or a fleet, or one of: ${withCode.join(', ')}.`,
-    );
-  const nodes = chooseNodes(items, others, connection);
+  const named = others.flatMap((name) =>
+    isOfNodes(name) || all.length === 0 ? name : nodesOfModel(name, all, items, connection),
+  );
+  const nodes = chooseNodes(items, named, connection);
   if (nodes.length === 0) throw failed(`Namespace ${namespace} has no validators.`, 'Choose another --namespace.');
   if (nodes.length > MAX_VALIDATORS) {
     throw usageError(`These are ${nodes.length} validators, more than ${MAX_VALIDATORS}.`, 'Name some of them.');
@@ -64,13 +63,31 @@ export async function chooseLogs(
   return { validators, training: { models, validators: [] }, stopped: nodes.filter(isStopped) };
 }
 
+/** The names of those that work for a Model. @throws CommandError if there are none, or no such Model */
+function nodesOfModel(
+  name: string,
+  models: readonly Model[],
+  nodes: readonly ValidatorNode[],
+  { namespace, where }: Connection,
+): readonly string[] {
+  const model = models.find(({ metadata }) => metadata.name === name);
+  if (model === undefined)
+    throw usageError(
+      `Namespace ${namespace} has no validator, fleet or Model "${name}".`,
+      `Name a validator or a fleet, or one of: ${models.map(({ metadata }) => metadata.name).join(', ')}.`,
+    );
+  const working = nodes.filter((node) => worksFor(node, model));
+  if (working.length === 0) throw failed(`The Model ${name} has no validators.`, `See why: murmur status ${where}`);
+  return working.map(({ metadata }) => metadata.name);
+}
+
 /** Says why the chosen Models have no training pod, and so no output. */
 export async function whyNoTrainingLog(
   connection: Connection,
   { models }: TrainingChoice,
   signal: AbortSignal,
 ): Promise<string> {
-  const chosen = (await modelsWithCode(connection, signal)).filter(({ metadata }) => models.includes(metadata.name));
+  const chosen = (await listModels(connection, signal)).filter(({ metadata }) => models.includes(metadata.name));
   const reasons = chosen.flatMap((model) => {
     const { name } = model.metadata;
     const learning = findCondition(model, MODEL_CONDITIONS.Learning);
@@ -85,10 +102,10 @@ export async function whyNoTrainingLog(
 }
 
 /** None for a role that may read only validators and their logs. */
-async function modelsWithCode({ client, namespace }: Connection, signal: AbortSignal): Promise<readonly Model[]> {
+async function listModels({ client, namespace }: Connection, signal: AbortSignal): Promise<readonly Model[]> {
   try {
     const { items } = await client.list(listedKinds.models, { namespace, signal });
-    return items.filter(({ spec }) => spec?.code !== undefined);
+    return items;
   } catch (error) {
     if (error instanceof Forbidden || error instanceof NotFound) return [];
     throw error;

@@ -28,7 +28,7 @@ export function addLogs(program: Command, io: Io): void {
   const logs = program
     .command('logs')
     .description('Show the logs of validators and training pods together, by time (UTC).')
-    .argument('[names...]', 'validators, fleets, or Models with code (default: all in the namespace)')
+    .argument('[names...]', 'validators, fleets or Models (default: all in the namespace)')
     .option('-f, --follow', 'stream new lines until Ctrl-C')
     .option('-p, --previous', 'the logs from before the last restart of the containers')
     .addOption(new Option('--since <duration>', 'only the last 90s, 15m or 1h30m').argParser(readDuration))

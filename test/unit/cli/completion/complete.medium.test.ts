@@ -49,7 +49,7 @@ describe('completion', () => {
     expect(io.written.out()).toBe('flock-0\n');
   });
 
-  it('offers logs the Models with code, and no others', async () => {
+  it('offers logs the Models with and without code', async () => {
     const items = [
       { metadata: { name: 'app' }, spec: { code: { runtime: 'torch' } } },
       { metadata: { name: 'apples' }, spec: {} },
@@ -61,7 +61,7 @@ describe('completion', () => {
     });
     const io = fakeIo({ folder, env: { HOME: folder } });
     await run(['__complete', '--', 'logs', '-n', 'vision', '--kubeconfig', await api.kubeconfig(folder), 'ap'], io);
-    expect(io.written.out()).toBe('app\n');
+    expect(io.written.out()).toBe('app\napples\n');
   });
 
   it('says nothing where no cluster answers', async () => {

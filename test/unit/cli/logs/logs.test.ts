@@ -38,6 +38,15 @@ async function logs(words: readonly string[], replies = usual, io = fakeIo({ fol
 }
 
 describe('murmur logs', () => {
+  it('takes a Model without code for the validators that work for it', async () => {
+    const only = { validatorSelector: { 'murmuration.dev/fleet': 'flock' } };
+    const items = [
+      { metadata: { name: 'heart' }, spec: { network: 'default', data: {}, learning: only, serving: only } },
+    ];
+    const replies = { ...usual, 'GET /apis/murmuration.dev/v1alpha1/namespaces/default/models': { items } };
+    expect(await logs(['heart'], replies)).toMatchObject({ code: 0, err: '', out: (await logs(['flock'])).out });
+  });
+
   it('merges the logs of a fleet by time, with names', async () => {
     const { code, out, asked } = await logs(['flock']);
     expect(code).toBe(0);
