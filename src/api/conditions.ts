@@ -154,6 +154,8 @@ export const REASONS = {
   WaitingForModel: 'WaitingForModel',
   /** The validator cannot start, or hand its chunks over, until a suspended fleet is resumed. */
   FleetSuspended: 'FleetSuspended',
+  /** The validator is deleted, but none of those that stay has its chunks yet. If all are deleted, the fleet adds one to take them. */
+  LastCopy: 'LastCopy',
   /** The object is being deleted. A validator's chunks are copied to others first. */
   Deleting: 'Deleting',
   /** The validator is cordoned or being deleted, and its chunks are being copied to others. */

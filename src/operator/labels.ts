@@ -23,6 +23,9 @@ export const CORDONED_BY_FLEET = 'murmuration.dev/cordoned-by-fleet';
 /** Annotation on a ValidatorNode whose fleet wants no pods: it has none, and keeps its volume and keys. Its value is `true`, `Suspended` or `Asleep`. */
 export const SCALED_TO_ZERO = 'murmuration.dev/scaled-to-zero';
 
+/** Annotation on a ValidatorNode that its fleet has added to hold the chunks while all others are replaced. */
+export const TEMPORARY = 'murmuration.dev/temporary';
+
 /** Annotation on a StakeKeyReservation: name of the Secret that contains the key. */
 export const STAKE_SECRET = 'murmuration.dev/stake-secret';
 

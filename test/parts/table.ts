@@ -105,7 +105,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   sleep: {
     about: 'suspended Models and fleets, and fleets that sleep and wake',
-    tests: ['scenario/sleep*', 'unit/operator/fleet/rest-races.long'],
+    tests: ['scenario/sleep*', 'unit/operator/fleet/{rest-races,temporary-validator}.long'],
     sources: [
       'src/operator/fleet',
       'src/operator/objects/rest.ts',

@@ -68,7 +68,18 @@ test.each([
   );
   const { err } = await home.murmur('logs', 'tern');
   expect(err).toContain(`The fleet tern is ${state}`);
+  expect((await home.murmur('logs', 'loans')).err).toBe(err);
+  if (state !== 'asleep')
+    for (const command of ['status', 'versions loans'])
+      expect(await shell(`murmur ${command}`)).toContain(commandIn(err.trim()));
   await shell(commandIn(err.trim()));
   await eventually('the pod to be back', 60, () => home.find(Pod, 'tern-0'));
   expect(await shell(PREDICT)).toContain('repaid');
+});
+
+test('kubectl delete vn --all returns, and a fleet of one keeps its version', async () => {
+  const { cid } = (await home.find(Model, 'loans'))!.status!.servedVersion!;
+  await shell('kubectl delete vn --all');
+  await eventually('the temporary validator to be gone', 180, async () => !(await home.find(ValidatorNode, 'tern-1')));
+  expect(await shell(PREDICT)).toContain(cid);
 });

@@ -103,6 +103,31 @@ test('the suspended validator with all chunks is deleted only after the advice t
   await expectTrainedVersion();
 });
 
+/** Waits until the temporary validator is gone too. The validators can be ready only with the upload. */
+async function expectAllReplaced(successors: readonly (() => Promise<unknown>)[]): Promise<void> {
+  await Promise.all(successors.map((replaced) => replaced()));
+  await nodeWhere('flock-2', 'to be gone', (node) => node === undefined);
+  await fleetIs('Asleep');
+  await expectTrainedVersion();
+}
+
+test('the model survives the deletion of all suspended validators in turn, with the advice of murmur status', async () => {
+  await changeFleet({ suspend: true });
+  await fleetIs('Suspended');
+  const successors = [];
+  for (const name of FLOCK) {
+    successors.push(await deleteValidator(name));
+    await nodeWhere(name, 'to wait', (one) => condition(one, 'Drained').reason === 'FleetSuspended');
+  }
+  const lines = (await shell('murmur status')).split('\n');
+  await shell(commandIn(lines.find((line) => line.startsWith('Deleting flock-0'))!));
+  await expectAllReplaced(successors);
+});
+
+test('the model survives the deletion of all validators at once while they run', async () => {
+  await expectAllReplaced(await Promise.all(FLOCK.map(deleteValidator)));
+});
+
 test('the deletion of a sleeping fleet ends', async () => {
   await fleetIs('Asleep');
   await home.client.delete(ValidatorFleet, { namespace, name: 'flock' });

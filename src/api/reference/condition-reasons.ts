@@ -106,6 +106,7 @@ const node: Readonly<Record<NodeConditionType, ConditionReasons>> = {
       REASONS.Reconciled,
       REASONS.Draining,
       REASONS.FleetSuspended,
+      REASONS.LastCopy,
       REASONS.UnderReplicated,
       REASONS.CapacityExceeded,
     ],

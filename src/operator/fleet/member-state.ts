@@ -2,7 +2,8 @@ import { isTrue, LABELS, NODE_CONDITIONS, ordinalOf } from '../../api/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
 import type { Existing } from '../../lib/kube/index.ts';
 import type { ValidatorFleet, ValidatorNode } from '../kinds.ts';
-import { CORDONED_BY_FLEET, REPLACE_POD, REVISION } from '../labels.ts';
+import { CORDONED_BY_FLEET, REPLACE_POD, REVISION, TEMPORARY } from '../labels.ts';
+import { isTemporary } from '../objects/ordinals.ts';
 import { isPodReady, podHashOf } from '../objects/pod.ts';
 import { mustStop } from '../objects/stopped.ts';
 import { buildNode, templateHash } from './children/node.ts';
@@ -32,6 +33,8 @@ const annotated = (node: ValidatorNode, annotation: string, value: string): Vali
   ...node,
   metadata: { ...node.metadata, annotations: { ...node.metadata.annotations, [annotation]: value } },
 });
+
+export const asTemporary = (node: ValidatorNode): ValidatorNode => annotated(node, TEMPORARY, 'true');
 
 /** A revision, and the fleet as if its template asked for it. */
 export interface Goal {
@@ -66,7 +69,8 @@ export function stateOf(world: Pick<FleetWorld, 'podHash'>, { node, pod }: Fleet
   const { fleet, revision } = goal;
   const ordinal = ordinalOf(fleet.metadata.name, node.metadata.name) ?? 0;
   const { labels, annotations } = node.metadata;
-  const { object: wanted, hash } = wantedNode(world, ordinal, goal, annotations?.[REPLACE_POD]);
+  const { object, hash } = wantedNode(world, ordinal, goal, annotations?.[REPLACE_POD]);
+  const wanted = isTemporary(node) ? asTemporary(object) : object;
   const current =
     labels?.[LABELS.templateHash] === templateHash(fleet) &&
     annotations?.[REVISION] === revision.hash &&

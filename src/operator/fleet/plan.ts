@@ -12,7 +12,7 @@ import { disruptionGuard } from '../disruption/disruption-guard.ts';
 import { servingBlocker } from '../disruption/serving-guard.ts';
 import { ValidatorNode } from '../kinds.ts';
 import { CORDONED_BY_FLEET, SCALED_TO_ZERO } from '../labels.ts';
-import { wantedOrdinals } from '../objects/ordinals.ts';
+import { isTemporary, wantedOrdinals } from '../objects/ordinals.ts';
 import { mustStop } from '../objects/stopped.ts';
 import { planStandings } from '../queue/standing.ts';
 import type { Action } from '../reconcile/action.ts';
@@ -21,6 +21,7 @@ import { planAdoption } from './adoption.ts';
 import { buildNode } from './children/node.ts';
 import { planBudget } from './disruption-budget.ts';
 import { type MemberState, wantedNode, withOwnSwitches } from './member-state.ts';
+import { planTemporary } from './temporary-validator.ts';
 import { isRecorded, isWanted, rolloutOf } from './upgrade/rollout.ts';
 import type { FleetMember, FleetWorld } from './world.ts';
 
@@ -31,7 +32,7 @@ import type { FleetMember, FleetWorld } from './world.ts';
  *
  * Invariants (test/unit/operator/fleet/plan.medium.test.ts): an update replaces a running pod only while fewer than maxUnavailable
  * validators are unavailable, and two thirds of the voting weight and a copy of each chunk stay online; a validator is deleted
- * only after it was drained, or by a user.
+ * only after it was drained, or by a user. A temporary one is drained by its deletion.
  */
 export function planFleet(world: FleetWorld): readonly Action[] {
   const { fleet, namespaceTerminating } = world;
@@ -41,6 +42,7 @@ export function planFleet(world: FleetWorld): readonly Action[] {
     ...planGrowth(world),
     ...planUpdates(world).actions,
     ...planShrink(world),
+    ...planTemporary(world),
     ...planBudget(world),
     ...planStandings(world.members.flatMap(({ pod }) => pod ?? [])),
   ];
@@ -118,8 +120,10 @@ export function surplus({ fleet, members }: FleetWorld): readonly FleetMember[] 
 
 /** After a time at zero, surplus validators are started too: they may hold the only copies of chunks, and still have a vote. */
 function planShrink(world: FleetWorld): readonly Action[] {
-  const leaving = surplus(world).filter(({ node }) => node.metadata.deletionTimestamp === undefined);
   const isZero = world.fleet.spec.replicas === 0;
+  const leaving = surplus(world).filter(
+    ({ node }) => node.metadata.deletionTimestamp === undefined && (isZero || !isTemporary(node)),
+  );
   const actions: Action[] = leaving
     .filter(({ node }) => !isRetired(world, node))
     .map(({ node }) => ({ do: 'apply', kind: ValidatorNode, object: retired(world, node) }));

@@ -143,7 +143,11 @@ function readyCondition(
   if (refusal !== undefined) return falseCondition('Ready', refusal.reason, refusal.message);
   if (replicas === 0) return scaledToZeroCondition('Ready', world);
   if (all.length < replicas)
-    return falseCondition('Ready', REASONS.InProgress, `${all.length} of ${replicas} validators exist.`);
+    return falseCondition(
+      'Ready',
+      REASONS.InProgress,
+      `${all.length} of ${replicas} validators exist.${deletionText(world)}`,
+    );
   const leaving = surplus(world);
   const down = all.filter(({ node }) => !isTrue(node, NODE_CONDITIONS.Ready));
   const [first] = down;
@@ -174,6 +178,14 @@ function readyCondition(
     REASONS.Reconciled,
     `${replicas} of ${replicas} validators are ready.${unusedQuotaText(world)}`,
   );
+}
+
+/** What a deleted validator waits for, before it can be replaced. */
+function deletionText({ members }: FleetWorld): string {
+  const node = members.find((one) => findCondition(one.node, NODE_CONDITIONS.Ready)?.reason === REASONS.Deleting)?.node;
+  return node === undefined
+    ? ''
+    : ` ${node.metadata.name} is being deleted. ${findCondition(node, NODE_CONDITIONS.Ready)?.message}`;
 }
 
 /** What Kueue means for validators that are not ready. An updated pod may wait for the quota that its predecessor has left. */

@@ -1,8 +1,9 @@
 import { ANNOTATIONS, findCondition, isTrue, REASONS } from '../../api/index.ts';
 import type { ModelShard, ValidatorNode } from '../kinds.ts';
-import { isCordoned, isResting, resumeText } from '../objects/rest.ts';
+import { isPodReady } from '../objects/pod.ts';
+import { hasRun, isCordoned, isResting, restOf, resumeText } from '../objects/rest.ts';
 import { isCertified, isWanted } from '../objects/shard.ts';
-import { isSuspended, mustStop, stopText } from '../objects/stopped.ts';
+import { isSuspended, mustStop, stopText, waitsForModel } from '../objects/stopped.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import { DELETION_WARNING } from '../reconcile/deletion-warning.ts';
 import { isFresh } from '../reports/received-report.ts';
@@ -16,6 +17,8 @@ export interface Drain {
   readonly canTerminate: boolean;
   /** Nothing can be handed over until a fleet wakes or is resumed. */
   readonly waitsForFleet?: boolean;
+  /** It is deleted, and its fleet has no other validator yet from which its chunks could be fetched. */
+  readonly isLast?: boolean;
   readonly condition: DesiredCondition;
 }
 
@@ -28,6 +31,7 @@ export const isInService = (node: ValidatorNode): boolean =>
  * without limit, and stays if there is no other place. One that is being deleted can also go when every other validator that
  * can hold its shards does, even if these are too few, or when a user sets the skip-drain annotation. The same holds for
  * one that is stopped, whose copies stay on its volume. Unless it is only stopped, sleeping and suspended validators count among the others.
+ * While its fleet stays, a deleted validator also waits for those that do not exist yet.
  */
 export function drainOf(world: NodeWorld): Drain {
   const { node, holding, uploads = [], namespaceTerminating } = world;
@@ -65,11 +69,8 @@ export function drainOf(world: NodeWorld): Drain {
   const canTerminate = open.length === 0 || isSkipped;
   const unplaceable = all.filter(({ isShort }) => isShort).map(({ shard }) => shard);
   const isStopping = mustStop(node) && !isDeleted;
-  const awaited = awaitedValidator(world, all);
-  if (awaited !== undefined) {
-    const condition = waitingFor(awaited, node);
-    return { canTerminate: isStopping ? canTerminate : isSkipped, waitsForFleet: isResting(awaited), condition };
-  }
+  const wait = waitForOthers(world, all, open.length > 0);
+  if (wait !== undefined) return { ...wait, canTerminate: isStopping ? canTerminate : isSkipped };
   if (isStopping && (canTerminate || world.pod === undefined)) {
     const message = `The fleet is ${stopText(node)}. The chunks stay on the volume, and others cannot fetch them until it runs again.`;
     return { canTerminate, condition: falseCondition('Drained', REASONS.Reconciled, message) };
@@ -88,6 +89,63 @@ const howToSkip = ({ metadata: { name, namespace, uid, deletionTimestamp } }: Va
     ? ''
     : ` To delete it without waiting, and lose what only it holds: kubectl annotate vn ${name} ${ANNOTATIONS.skipDrain}=${uid} -n ${namespace}`;
 
+/**
+ * Why nothing can be handed over yet, although that is going to be possible.
+ * @param isCopying others that run lack something that it holds
+ */
+function waitForOthers(
+  world: NodeWorld,
+  shards: readonly Handover[],
+  isCopying: boolean,
+): Omit<Drain, 'canTerminate'> | undefined {
+  const { node, heirs } = world;
+  const awaited = awaitedValidator(world, shards);
+  const isLast = keepsLastCopy(world, shards);
+  const needsFleet = (isLast && awaited === undefined) || (mustStop(node) && (isCopying || awaited !== undefined));
+  if (needsFleet && heirs?.fleet?.isSuspended) {
+    const message = `Its chunks have to be copied first. ${resumeText(node, heirs.fleet.name)}`;
+    return { isLast, waitsForFleet: true, condition: falseCondition('Drained', REASONS.FleetSuspended, message) };
+  }
+  if (awaited !== undefined) return { isLast, waitsForFleet: isResting(awaited), condition: waitingFor(awaited, node) };
+  if (!isLast) return undefined;
+  const message = `No validator that stays has its chunks yet. ${heirText(world, shards)}${howToSkip(node)}`;
+  return { isLast, condition: falseCondition('Drained', REASONS.LastCopy, message) };
+}
+
+/**
+ * Whether a deleted validator would take a version or an upload with it, because the fleet has yet to replace its validators. A retained
+ * volume goes to the successor, and a pretrained model can be downloaded again.
+ */
+function keepsLastCopy({ node, pod, volume, heirs, uploads = [] }: NodeWorld, shards: readonly Handover[]): boolean {
+  if (heirs?.fleet === undefined || (heirs.hasCandidates && heirs.temporary.length === 0)) return false;
+  const canRun = isPodReady(pod) || (isTrue(node, 'KeysReady') && volume !== undefined);
+  if (node.spec.storage.retain === 'Retain' || !canRun) return false;
+  return (
+    uploads.some(({ copies }) => copies === 0) ||
+    shards.some(({ shard, verified }) => verified === 0 && hasTrainedChunks(shard))
+  );
+}
+
+const hasTrainedChunks = ({ status }: ModelShard): boolean =>
+  (status?.chunks ?? 0) + (status?.retainedChunks ?? 0) > (status?.base?.chunks ?? 0);
+
+function heirText({ node, heirs, uploads = [] }: NodeWorld, shards: readonly Handover[]): string {
+  const heir = heirs?.temporary.find(({ metadata }) => metadata.deletionTimestamp === undefined);
+  if (heir === undefined) return `Waiting for one of the fleet ${heirs?.fleet?.name} that can take them.`;
+  const added = `The fleet has added ${heir.metadata.name} to take them.`;
+  const isPlaced = shards.every(({ others }) => others > 0) && uploads.every(({ wanted }) => wanted > 0);
+  return isTrue(heir, 'Ready') && !isPlaced
+    ? `${added} It cannot hold all, so scale the fleet up by two or more.`
+    : `${added}${obstacleText(heir, node)}`;
+}
+
+/** What keeps one of the two from running. The leaving validator comes first, since its heir may wait for it. */
+function obstacleText(heir: ValidatorNode, leaving: ValidatorNode): string {
+  const [node, type] = isTrue(leaving, 'PodReady') ? [heir, 'Ready'] : [leaving, 'PodReady'];
+  const condition = findCondition(node, type);
+  return condition?.status === 'False' && !mustStop(node) ? ` ${node.metadata.name}: ${condition.message}` : '';
+}
+
 /** The validator that has to run again before the drain can go on. That can be the drained one itself. */
 function awaitedValidator(world: NodeWorld, shards: readonly Handover[]): ValidatorNode | undefined {
   const { node, heirs, uploads = [], now } = world;
@@ -97,10 +155,14 @@ function awaitedValidator(world: NodeWorld, shards: readonly Handover[]): Valida
 }
 
 function waitingFor(awaited: ValidatorNode, node: ValidatorNode): DesiredCondition {
-  const waiting = `The chunks are copied when ${awaited.metadata.name} runs again.`;
+  const { name } = awaited.metadata;
+  const waiting =
+    waitsForModel(awaited) && restOf(node) !== undefined
+      ? `It starts once more, so that ${name} can copy its chunks.`
+      : `The chunks are copied when ${name} runs${hasRun(awaited) ? ' again' : ''}.`;
   return isSuspended(awaited)
     ? falseCondition('Drained', REASONS.FleetSuspended, `${waiting} ${resumeText(awaited)}`)
-    : falseCondition('Drained', REASONS.Draining, `${waiting}${howToSkip(node)}`);
+    : falseCondition('Drained', REASONS.Draining, `${waiting}${obstacleText(awaited, node)}${howToSkip(node)}`);
 }
 
 /** The longest wait for replays, which is the time limit of one examination. A validator cannot delay its deletion any further. */

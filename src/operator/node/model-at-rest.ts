@@ -49,8 +49,9 @@ function keepersOf(validators: readonly ValidatorNode[], certifiedAt: number): r
   return away.filter((one) => fleets.has(fleetOf(one)));
 }
 
-/** Kueue admits the pods of a fleet together, so there a new one cannot wait for the others. */
+/** Kueue admits the pods of a fleet together, so there a new one cannot wait for the others. A deleted one is admitted alone. */
 const startsWith = (node: ValidatorNode, keeper: ValidatorNode): boolean =>
-  fleetOf(node) === fleetOf(keeper) && (hasRun(node) || node.spec.queue !== undefined);
+  fleetOf(node) === fleetOf(keeper) &&
+  (hasRun(node) || (node.spec.queue !== undefined && keeper.metadata.deletionTimestamp === undefined));
 
 const fleetOf = ({ metadata }: ValidatorNode): string | undefined => metadata.labels?.[LABELS.fleet];

@@ -136,6 +136,7 @@ export async function observeNode(
     uploads: uploadsOf(context, deps, node),
     heirs: heirsOf(node, () => ({
       validators: validators(),
+      fleets: stores.of(ValidatorFleet).list(namespace),
       candidates: candidatesOf(stores, deps, namespace, node.spec.network),
     })),
     modelAtRest: modelAtRest(node, lookup.modelsOf(stores, namespace, node.spec.network), validators),

@@ -1,4 +1,4 @@
-import { ANNOTATIONS, FINALIZER, keySecretName } from '../../api/index.ts';
+import { ANNOTATIONS, FINALIZER, keySecretName, REASONS } from '../../api/index.ts';
 import { parseQuantity, sameQuantity } from '../../lib/base/index.ts';
 import {
   controllerOf,
@@ -233,7 +233,11 @@ function planRemoval(world: NodeWorld): readonly Action[] {
   const { canTerminate, waitsForFleet } = drainOf(world);
   if (pod !== undefined && isControlledBy(pod, node)) {
     if (pod.metadata.deletionTimestamp !== undefined) return confirmedGone(node, pod);
-    return canTerminate ? [gracefulDeletion(world, pod)] : planLastPod(world);
+    if (canTerminate) return [gracefulDeletion(world, pod)];
+    // A fleet leaves its deleted validators alone, also when it is suspended.
+    if (waitsForFleet && world.heirs?.fleet?.isSuspended && controllerOf(node) !== undefined)
+      return [mustStop(node) ? gracefulDeletion(world, pod) : stopMark(node, REASONS.Suspended)];
+    return planLastPod(world);
   }
   // Until it is certain that the signer has stopped, its key is not free.
   if (world.forceDeleted !== undefined) return [];
@@ -247,14 +251,16 @@ function planRemoval(world: NodeWorld): readonly Action[] {
 function planLastPod(world: NodeWorld): readonly Action[] {
   const { node, volume } = world;
   if (restOf(node) === undefined) return [];
-  if (mustStop(node)) {
-    const patch = { metadata: { uid: node.metadata.uid, annotations: { [SCALED_TO_ZERO]: null } } };
-    return [{ do: 'patch', kind: ValidatorNode, key: keyOf(node), patch }];
-  }
+  if (mustStop(node)) return [stopMark(node, null)];
   // Until this finalizer is gone, the garbage collector deletes every new child.
   const isCollected = node.metadata.finalizers?.includes('foregroundDeletion');
   if (!runsToHandOver(node) || volume === undefined || isCollected) return [];
   return [...planService(world), ...planPod(world)];
+}
+
+function stopMark(node: Existing<ValidatorNode>, mark: string | null): Action {
+  const patch = { metadata: { uid: node.metadata.uid, annotations: { [SCALED_TO_ZERO]: mark } } };
+  return { do: 'patch', kind: ValidatorNode, key: keyOf(node), patch };
 }
 
 function planRelease({ node, reservation }: NodeWorld): readonly Action[] {

@@ -71,8 +71,7 @@ export const runsToHandOver = (node: ValidatorNode): boolean =>
 export const isCordoned = (node: ValidatorNode): boolean =>
   node.spec.cordon && !(mustStop(node) && node.metadata.annotations?.[CORDONED_BY_FLEET] !== undefined);
 
-/** The end of a message about a validator whose fleet is suspended. */
-export function resumeText({ metadata: { labels, namespace } }: ValidatorNode): string {
-  const fleet = labels?.[LABELS.fleet];
+/** The end of a message about a validator whose fleet is suspended, or that waits for this other fleet. */
+export function resumeText({ metadata: { labels, namespace } }: ValidatorNode, fleet = labels?.[LABELS.fleet]): string {
   return `The fleet ${fleet} is suspended. ${resumeAdvice(`vf ${fleet}`, `-n ${namespace}`)}`;
 }

@@ -167,6 +167,22 @@ describe('scaling to zero', () => {
   });
 });
 
+describe('deleting the only validator of a fleet', () => {
+  const uidOf = async (name: string) => (await stage.get(ValidatorNode, name))?.metadata.uid;
+
+  it('passes its chunks to its successor through a temporary validator (invariant 4)', async () => {
+    const uid = await replicated(1, 1);
+    const deleted = await uidOf('flock-0');
+    await stage.client.delete(ValidatorNode, stage.key('flock-0'));
+    await stage.until('flock-1 is assigned', async () => (await holders()).some(({ node }) => node === 'flock-1'));
+    expect(await uidOf('flock-0')).toBe(deleted);
+    await versionHeldBy(uid, new Set(['flock-0', 'flock-1']));
+    await stage.until('flock-1 is gone', async () => (await uidOf('flock-1')) === undefined);
+    await untilSettled(stage, 'flock', 1);
+    expect(await uidOf('flock-0')).not.toBe(deleted);
+  });
+});
+
 describe('a suspended fleet', () => {
   const suspend = (is: boolean) => stage.client.patch(ValidatorFleet, stage.key('flock'), { spec: { suspend: is } });
   const drainIs = (name: string, status: string, reason: string) =>

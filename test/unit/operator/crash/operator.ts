@@ -3,7 +3,13 @@ import type { Existing, KubeObject, Pod, Service } from '../../../../src/lib/kub
 import { controllerOf } from '../../../../src/lib/kube/index.ts';
 import { planFleet } from '../../../../src/operator/fleet/plan.ts';
 import { fleetStatus } from '../../../../src/operator/fleet/status.ts';
-import type { Model, ModelShard, StakeKeyReservation, ValidatorNode } from '../../../../src/operator/kinds.ts';
+import type {
+  Model,
+  ModelShard,
+  StakeKeyReservation,
+  ValidatorFleet,
+  ValidatorNode,
+} from '../../../../src/operator/kinds.ts';
 import { charterLabels } from '../../../../src/operator/labels.ts';
 import { planModel } from '../../../../src/operator/model/plan.ts';
 import { planService } from '../../../../src/operator/model/service.ts';
@@ -187,7 +193,11 @@ export class CrashOperator {
       ...world,
       others,
       isInCharter: chartered,
-      heirs: heirsOf(world.node, () => ({ validators: nodes, candidates })),
+      heirs: heirsOf(world.node, () => ({
+        validators: nodes,
+        candidates,
+        fleets: seen.list<ValidatorFleet>('ValidatorFleet'),
+      })),
       modelAtRest: modelAtRest(world.node, seen.list<Model>('Model'), () => nodes),
     };
     const wave = planNode(whole);

@@ -65,10 +65,23 @@ describe('a deleted validator at rest (invariant 4)', () => {
     expect(network.run().nodes).not.toContain(name);
   });
 
-  it('ends if all are deleted at once, as it does while they are awake, and the fleet replaces them', () => {
+  it('keeps the version if all are deleted at once, and the fleet replaces them', () => {
     const network = RestingNetwork.of(SLEEP);
+    const { isGone } = deleteKeeper(network);
     for (const name of FLOCK) network.cluster.delete('ValidatorNode', name);
-    expect([network.run().pods, network.cluster.keysMade.length]).toEqual([FLOCK, 8]);
+    expect([network.run().nodes, network.keepers.length, isGone()]).toEqual([FLOCK, 1, true]);
+  });
+
+  it('starts no pod of its suspended fleet for a new validator, and both name that fleet', () => {
+    const network = RestingNetwork.of(SUSPEND);
+    const { name, isGone } = deleteKeeper(network);
+    network.run().cluster.put(nodeOf('robin'));
+    expect([network.run().pods, network.reason(name, 'Drained'), network.reason('robin', 'Ready')]).toEqual([
+      [],
+      'FleetSuspended',
+      'FleetSuspended',
+    ]);
+    expect([resume(network).run().keepers.length, isGone()]).toEqual([1, true]);
   });
 });
 
