@@ -35,6 +35,7 @@ interface Seen {
   readonly age: number;
   readonly accuracy?: number;
   readonly startedFrom?: string;
+  readonly problem?: { readonly reason: string };
   readonly isAtRest?: true;
   readonly isResuming?: true;
   readonly certified?: { readonly cid: string; readonly age: number };
@@ -142,7 +143,11 @@ describe('runs that have ended', { timeout: patient(400_000) }, () => {
     const newcomer = await flock.hatch('flock-2');
     await charter([a, b, newcomer], withSharedData());
     await flock.start(newcomer);
-    const waiting = await until(newcomer, 'to give up catching up', ({ startedFrom }) => startedFrom);
+    const waiting = await until(
+      newcomer,
+      'to say why it waits',
+      ({ problem }) => problem?.reason === 'VersionNotFound',
+    );
     expect(waiting.map(({ age }) => age)).toEqual(models.map(() => 0));
     for (const bird of [a, b]) await flock.start(bird);
     await expectUnchanged(newcomer, a, b);
