@@ -310,10 +310,13 @@ export class StoredVersions {
     });
   }
 
-  /** The version that was the best by the owner's rows when this process last ran, if its certificate is still here. */
+  /** The version that was the best by the owner's rows when this process last ran, if it is still here. A later holder has no certificate of it. */
   #chosenBefore(uid: string): Best | undefined {
     const best = chosenOf(this.#options.history.of(uid).run?.best);
-    return this.certified(uid).some(({ cid }) => cid.equals(best?.cid)) ? best : undefined;
+    if (best === undefined) return undefined;
+    return this.#options.store.has(best.cid) || this.certified(uid).some(({ cid }) => cid.equals(best.cid))
+      ? best
+      : undefined;
   }
 
   #earlier(uid: string): readonly EarlierVersion[] {

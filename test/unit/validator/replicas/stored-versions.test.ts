@@ -9,6 +9,7 @@ import {
 import { showsPlateau } from '../../../../src/validator/learn/early-stopping.ts';
 import { StoredVersions } from '../../../../src/validator/replicas/stored-versions.ts';
 import { EMPTY_HISTORY } from '../../../../src/validator/volume/history-store.ts';
+import { LOAN_DATA } from '../../ml/data/own/loans.ts';
 import { charterOf, version } from '../fixtures.ts';
 import { digits } from '../flock.ts';
 
@@ -27,8 +28,8 @@ const best = complete(100, { validationLoss: 0.3, updates: 40 });
 const newest = complete(900, { best: bestVersionOf(best.cid, best.manifest) });
 
 /** A validator that has these certificates, newest first, and the manifests of all versions. No peer sends chunks. */
-function validator(serving: string, certified: readonly BuiltVersion[]) {
-  const model = digits({ serving: { version: serving } });
+function validator(serving: string, certified: readonly BuiltVersion[], spec: object = {}, history = EMPTY_HISTORY) {
+  const model = digits({ serving: { version: serving }, ...spec });
   const state = { certified, manifests: [older, best, newest], isFleetComplete: true };
   const stalled = () => Promise.reject(new FetchStalledError('bafy', 1, 10_000, []));
   const stored = new StoredVersions({
@@ -36,7 +37,7 @@ function validator(serving: string, certified: readonly BuiltVersion[]) {
     certificates: {
       list: () => state.certified.map(({ cid, manifest }) => ({ version: `${cid}`, age: manifest.age }) as never),
     },
-    history: { of: () => EMPTY_HISTORY },
+    history: { of: () => history },
     store: { get: async () => undefined, has: () => true },
     holdings: { get: (cid) => state.manifests.find((built) => built.cid.equals(cid)) as never },
     fetcher: { manifest: stalled, fetch: stalled },
@@ -57,6 +58,11 @@ describe('the served version', () => {
   it('is the one that the newest names as the best, which is kept without its certificate', () => {
     const { served, kept } = validator('best', [newest]);
     expect([served(), kept()]).toEqual([100, [900, 100]]);
+  });
+
+  it('is the one that was chosen on own rows before a restart, also on a successor that never had its certificate', () => {
+    const history = { ...EMPTY_HISTORY, run: { digest, from: 0, best: { cid: `${older.cid}`, age: 50 } } };
+    expect(validator('best', [newest], { data: LOAN_DATA }, history).served()).toBe(50);
   });
 
   it('stays while the manifest of a newer version is on its way', () => {
