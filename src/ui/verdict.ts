@@ -32,7 +32,7 @@ export function verdictOf(networks: readonly ShownNetwork[], problems: readonly 
     return { mood: 'bad', title, text: [...models.flatMap(stillAnswersText), readyText].join(' ') };
   }
   if (ready === 0 && fleets.length > 0 && fleets.every((fleet) => fleet.wanted === 0)) {
-    const rest = models.some(({ state }) => state.phase === 'Asleep') ? 'asleep' : 'scaled to zero';
+    const rest = models.some(({ state }) => state.phase === 'Asleep') ? 'asleep' : 'stopped';
     return { mood: 'good', title: `The validators are ${rest}.`, text: 'Their volumes and keys are kept.' };
   }
   const [only] = models;

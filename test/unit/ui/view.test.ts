@@ -109,11 +109,11 @@ describe('the view of a namespace', () => {
     ]);
   });
 
-  it('says that the validators are scaled to zero only if every fleet is', () => {
+  it('says that the validators are stopped only if every fleet is', () => {
     const models = [model(converged)];
     expect(view({ fleets: [fleet(0, 0)], models }).verdict).toEqual({
       mood: 'good',
-      title: 'The validators are scaled to zero.',
+      title: 'The validators are stopped.',
       text: 'Their volumes and keys are kept.',
     });
     expect(view({ fleets: [fleet(0, 0), fleet(2, 2)], models }).verdict?.text).toContain('0 of 2 validators');
