@@ -103,6 +103,8 @@ create() {
 }
 
 delete() {
+  # After a reboot, the nodes are still in the folder of our daemon, and would come back with it.
+  if [[ -f $CACHE/kind-$cluster.yaml && -d $CACHE/docker ]]; then "$TOOLS/docker.sh" start > /dev/null; fi
   rm -f "$CACHE/kind-$cluster.yaml"
   if docker info > /dev/null 2>&1 && [[ -n $(containers -a) ]]; then
     patiently "deleting kind cluster \"$cluster\"" "$CACHE/log/kind-$cluster.log" kind delete cluster --name "$cluster"
