@@ -34,7 +34,6 @@ export type VotingComponents = Pick<
 export function buildVoting(components: VotingComponents, opened: AsyncDisposableStack): Voting {
   const { options, state, overlay, charter, roster, topology, metrics, problems, world, log } = components;
   const signer = new MeteredSigner({ socket: options.signer }, (outcome) => metrics.signatures.inc({ outcome }));
-  opened.defer(() => signer.close());
   const witnesses = { self: overlay.peerId, validators: (uid?: string) => topology().witnesses(uid) };
   const stakeKey = () => roster.validators().find(({ peerId }) => peerId === overlay.peerId)?.stakeKey ?? '';
   const model = (uid: string) => charter()?.models.find((one) => one.uid === uid);
@@ -63,6 +62,10 @@ export function buildVoting(components: VotingComponents, opened: AsyncDisposabl
     listenHeights: listenHeightsOf(options.env?.MURMURATION_LISTEN_HEIGHTS),
     problems,
     log,
+  });
+  opened.defer(async () => {
+    await signer.close();
+    await doppelganger.settled();
   });
   overlay.subscribe('reports', (report, from) => {
     const said = topology().testimony(from, report);

@@ -91,6 +91,11 @@ export class DoppelgangerProtection {
     else if (!this.#isSaved) await this.#inTurn(async () => this.#state && this.#save(this.#state));
   }
 
+  /** Resolves when the calls so far have ended, with their writes. */
+  async settled(): Promise<void> {
+    await this.#inTurn(async () => undefined);
+  }
+
   /** Handles a valid vote of the local stake key that came from a peer. */
   async heard(vote: HeardVote): Promise<void> {
     if (isKnown(this.#last.get(vote.model), vote)) return;
