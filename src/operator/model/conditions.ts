@@ -105,6 +105,11 @@ function trainingCondition(found: Findings, serving: DesiredCondition, parts: re
     found,
     recentReports(found),
   );
+  const deleted = found.learners.filter(({ leaving }) => leaving).length;
+  if (voters < neededVoters && voters + deleted >= neededVoters) {
+    const message = `Too few validators stay to certify a version, with ${deleted} of ${voters + deleted} being deleted. A fleet replaces its own when they are gone. See murmur status.`;
+    return falseCondition('Ready', REASONS.TooFewValidators, message);
+  }
   if (voters < neededVoters) {
     return falseCondition(
       'Ready',

@@ -59,6 +59,11 @@ describe('a Model without running validators', () => {
     expect(status.target?.reached).toBe(false);
   });
 
+  it('does not ask for another fleet while their deletion waits', () => {
+    const status = next({ learners: ['a', 'b'].map((name) => silent(name, { leaving: true, stopped: true })) });
+    expect(findCondition({ status }, 'Ready')?.message).toContain('2 of 2 being deleted');
+  });
+
   it('keeps its version and its result when they are scaled to zero', () => {
     const status = next({ learners: ['a', 'b'].map((node) => silent(node, { stopped: true })) });
     for (const type of ['Ready', 'Learning', 'Replicated']) expect(is(status, type)).toBe('False ScaledToZero');
