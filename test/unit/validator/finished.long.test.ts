@@ -120,7 +120,9 @@ describe('runs that have ended', { timeout: patient(400_000) }, () => {
     await cp(copy, stateOf(a), { recursive: true });
     await flock.start(a);
     await expectUnchanged(a);
-    expect((await seenOn(a)).map(({ age }) => age)).toEqual(ended.map(({ age }) => age));
+    // A validator that has stopped just below the last version loads that one.
+    const agesIn = (seen: readonly Seen[]) => seen.map(({ age, certified }) => Math.max(age, certified!.age));
+    expect(agesIn(await seenOn(a))).toEqual(agesIn(ended));
   });
 
   test('take no step when all start at once', async () => {
