@@ -195,6 +195,7 @@ export class ServedModel {
     if (policy.kind === 'best' && model.rollback !== undefined)
       this.#served.withdraw((version) => store.isWithdrawn?.(model.uid, version) === true);
     this.#served.follow(policy.kind, store.served(model), isStored);
+    if (policy.kind === 'best') this.#served.withdraw((version) => store.isOutdated?.(model, version) === true);
     const pin = policy.kind === 'pinned' ? policy.cid : undefined;
     const base = pin === undefined ? undefined : this.#weights.named?.({ cid: pin });
     const version = this.#served.current ?? this.#served.next;

@@ -26,6 +26,8 @@ export interface VersionStore {
   hasHadVersion(model: CharterModel): boolean | undefined;
   /** Whether a version may have results of a convicted worker. */
   isWithdrawn?(uid: string, version: VersionId): boolean;
+  /** Whether a version was replaced while this validator was away, and must not answer while it catches up. */
+  isOutdated?(model: CharterModel, version: VersionId): boolean;
   /** Fetches missing chunks from neighbours. */
   read(
     cid: string,

@@ -76,6 +76,7 @@ export function buildServing(components: ServingComponents): Serving {
   const stored = versionStoreOf({
     stored: components.stored,
     retired: (uid) => receipts.retired(uid),
+    certifiedAge: (uid) => state.certificates.list(uid)[0]?.age ?? 0,
     otherTrainers: (uid) =>
       roster
         .trainersOf(uid)

@@ -8,10 +8,14 @@ import type { StoredVersions } from '../replicas/stored-versions.ts';
 
 /** After its start, a validator waits for at most this time for the reports of the other trainers. */
 const LISTEN_MS = 10_000;
+/** After this time from its start, an outdated version answers again, since the present one may be out of reach. */
+const CATCH_UP_MS = 30_000;
 
 export interface VersionStoreOptions {
   readonly stored: Pick<StoredVersions, 'list' | 'served' | 'hasHadVersion' | 'isWithdrawn' | 'read'>;
   readonly retired: (uid: string) => readonly CertifiedVersion[];
+  /** The age in the newest certificate of a model that is stored here, or 0. */
+  readonly certifiedAge: (uid: string) => number;
   /** The peer ids of this owner's other validators that train a model. */
   readonly otherTrainers: (uid: string) => readonly string[];
   readonly neighbours: Pick<Neighbours, 'report'>;
@@ -35,6 +39,18 @@ export function versionStoreOf(options: VersionStoreOptions): VersionStore {
     return isListening ? undefined : false;
   };
 
+  const agesAtStart = new Map<string, number>();
+  const isOutdated = ({ uid, certified, history }: CharterModel, { cid, age }: VersionId): boolean => {
+    if (clock.monotonic() - startedAt >= CATCH_UP_MS) return false;
+    const ageAtStart = agesAtStart.get(uid) ?? options.certifiedAge(uid);
+    agesAtStart.set(uid, ageAtStart);
+    // One that has missed no version knows better than the charter, as when a pin has just been removed.
+    if (history === undefined || ageAtStart >= (certified?.age ?? 0)) return false;
+    return history.approved === undefined
+      ? history.earlier.some(({ version }) => version === cid)
+      : age < history.approved.age;
+  };
+
   return {
     list: (uid) => stored.list(uid).map(idOf),
     retired: (uid) => retired(uid).map(idOf),
@@ -43,6 +59,7 @@ export function versionStoreOf(options: VersionStoreOptions): VersionStore {
       return version && idOf(version);
     },
     hasHadVersion,
+    isOutdated,
     isWithdrawn: (uid, { cid, age }) => stored.isWithdrawn(uid, { cid: CID.parse(cid), age }),
     read: (cid, signal) => stored.read(CID.parse(cid), signal),
   };

@@ -238,6 +238,17 @@ const serverAlone = (life: GatedLife): Promise<void> =>
     await scale(life, { flock, web: life.oneOf([0, 1]) });
   });
 
+/** A server starts with a volume from before the last export. */
+async function outdatedServer(life: GatedLife): Promise<void> {
+  await life.prepare(async () => {
+    await scale(life, { web: 1 });
+    await checkAnswers(life);
+    await scale(life, { web: 0 });
+    await goodExport(life);
+  });
+  await withSameAnswers(life, () => scale(life, { web: 1 }));
+}
+
 /** The others need room for both copies. */
 async function drain(life: GatedLife): Promise<void> {
   await life.prepare(() => scale(life, { flock: 3 }));
@@ -255,6 +266,7 @@ export const GATED_STEPS = {
   restartOnSlowDisks,
   scaling,
   serverAlone,
+  outdatedServer,
   replacedValidator: (life) => withSameAnswers(life, () => replaceValidator(life)),
   newcomer: (life) => withSameAnswers(life, () => addValidator(life)),
   drain,

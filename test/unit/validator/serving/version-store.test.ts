@@ -7,17 +7,18 @@ const model = digits();
 
 /** A validator with an empty volume, whose charter names no version. */
 function setUp() {
-  const state = { now: 0, reports: new Map<string, object>() };
+  const state = { now: 0, age: 200, reports: new Map<string, object>() };
   const store = versionStoreOf({
     stored: { hasHadVersion: () => false } as never,
     retired: () => [],
+    certifiedAge: () => state.age,
     otherTrainers: () => ['one', 'two'],
     neighbours: { report: (peer) => state.reports.get(peer) as Report | undefined },
     clock: { monotonic: () => state.now },
   });
   const hear = (peer: string, fields: object = {}) =>
     state.reports.set(peer, { models: [{ uid: model.uid, ...fields }] });
-  return { state, hear, hasHadVersion: () => store.hasHadVersion(model) };
+  return { store, state, hear, hasHadVersion: () => store.hasHadVersion(model) };
 }
 
 describe('whether a model has had a version', () => {
@@ -39,5 +40,28 @@ describe('whether a model has had a version', () => {
     const { state, hasHadVersion } = setUp();
     state.now = 10_000;
     expect(hasHadVersion()).toBe(false);
+  });
+});
+
+describe.each([
+  ['with a gate', { approved: { version: 'new', age: 400 }, earlier: [] }],
+  ['without a gate', { earlier: [{ version: 'old', age: 200 }] }],
+])('a version that was replaced %s', (_what, history) => {
+  const later = { ...model, certified: { version: 'new', age: 400 }, history };
+  const old = { cid: 'old', age: 200 };
+
+  it('is outdated on a validator that was away, for a limited time', () => {
+    const { store, state } = setUp();
+    expect(store.isOutdated?.(model, old)).toBe(false);
+    state.age = 400;
+    expect([old, { cid: 'new', age: 400 }].map((one) => store.isOutdated?.(later, one))).toEqual([true, false]);
+    state.now = 30_000;
+    expect(store.isOutdated?.(later, old)).toBe(false);
+  });
+
+  it('can return at once on one that has missed nothing', () => {
+    const { store, state } = setUp();
+    state.age = 400;
+    expect(store.isOutdated?.(later, old)).toBe(false);
   });
 });
