@@ -5,7 +5,7 @@ import type { Call, VersionStore } from '../types.ts';
 import { isByPolicy } from '../version-names.ts';
 import type { Offer } from './rank.ts';
 
-export type Policy = Pick<VersionStore, 'served' | 'hasHadVersion'>;
+export type Policy = Pick<VersionStore, 'served' | 'hasHadVersion' | 'isOutdated'>;
 
 /** A call as it is sent to one neighbour. */
 export interface Binding {
@@ -27,6 +27,7 @@ export function bindingOf(
   if (!hasData(model) || store.hasHadVersion(model) !== true) return { call, refused: [] };
   // With the same spec, it chooses by itself, since it may be a version ahead or behind. Release 0.4.0 cannot read a spec with a gate.
   if ((report?.generation ?? -1) >= model.generation) return { call, refused: ['training', model.base?.cid] };
-  const cid = store.served(model)?.cid;
-  return cid === undefined ? undefined : { call: { ...call, cid }, refused: [] };
+  const served = store.served(model);
+  if (served === undefined || store.isOutdated?.(model, served)) return undefined;
+  return { call: { ...call, cid: served.cid }, refused: [] };
 }
