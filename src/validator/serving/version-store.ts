@@ -8,8 +8,8 @@ import type { StoredVersions } from '../replicas/stored-versions.ts';
 
 /** After its start, a validator waits for at most this time for the reports of the other trainers. */
 const LISTEN_MS = 10_000;
-/** After this time from its start, an outdated version answers again, since the present one may be out of reach. */
-const CATCH_UP_MS = 30_000;
+/** Within this time after its start, the present charter has replaced the one on a validator's volume. */
+const CHARTER_MS = 30_000;
 
 export interface VersionStoreOptions {
   readonly stored: Pick<StoredVersions, 'list' | 'served' | 'hasHadVersion' | 'isWithdrawn' | 'read'>;
@@ -23,6 +23,14 @@ export interface VersionStoreOptions {
 }
 
 const idOf = ({ cid, age }: Pick<CertifiedVersion, 'cid' | 'age'>): VersionId => ({ cid: cid.toString(), age });
+
+/** Whether the charter says that another version has taken the place of this one. */
+function isReplaced({ history, isLost }: CharterModel, { cid, age }: VersionId): boolean {
+  if (history === undefined || isLost) return false;
+  return history.approved === undefined
+    ? history.earlier.some(({ version }) => version === cid)
+    : age < history.approved.age;
+}
 
 /** The versions as serving sees them. Requests and reports name versions by text. */
 export function versionStoreOf(options: VersionStoreOptions): VersionStore {
@@ -40,15 +48,18 @@ export function versionStoreOf(options: VersionStoreOptions): VersionStore {
   };
 
   const agesAtStart = new Map<string, number>();
-  const isOutdated = ({ uid, certified, history }: CharterModel, { cid, age }: VersionId): boolean => {
-    if (clock.monotonic() - startedAt >= CATCH_UP_MS) return false;
-    const ageAtStart = agesAtStart.get(uid) ?? options.certifiedAge(uid);
-    agesAtStart.set(uid, ageAtStart);
-    // One that has missed no version knows better than the charter, as when a pin has just been removed.
-    if (history === undefined || ageAtStart >= (certified?.age ?? 0)) return false;
-    return history.approved === undefined
-      ? history.earlier.some(({ version }) => version === cid)
-      : age < history.approved.age;
+  /** By uid: the CID of the version that was replaced while this validator was away, until it selects another. */
+  const outdated = new Map<string, string>();
+  const isOutdated = (model: CharterModel, version: VersionId): boolean => {
+    const { uid, certified } = model;
+    if (outdated.has(uid) && outdated.get(uid) !== stored.served(model)?.cid.toString()) outdated.delete(uid);
+    if (clock.monotonic() - startedAt < CHARTER_MS) {
+      const ageAtStart = agesAtStart.get(uid) ?? options.certifiedAge(uid);
+      agesAtStart.set(uid, ageAtStart);
+      // One that has missed no version knows better than the charter, as when a pin has just been removed.
+      if (ageAtStart < (certified?.age ?? 0) && isReplaced(model, version)) outdated.set(uid, version.cid);
+    }
+    return outdated.get(uid) === version.cid && isReplaced(model, version);
   };
 
   return {

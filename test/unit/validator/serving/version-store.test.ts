@@ -7,9 +7,9 @@ const model = digits();
 
 /** A validator with an empty volume, whose charter names no version. */
 function setUp() {
-  const state = { now: 0, age: 200, reports: new Map<string, object>() };
+  const state = { now: 0, age: 200, served: 'old', reports: new Map<string, object>() };
   const store = versionStoreOf({
-    stored: { hasHadVersion: () => false } as never,
+    stored: { hasHadVersion: () => false, served: () => ({ cid: state.served }) } as never,
     retired: () => [],
     certifiedAge: () => state.age,
     otherTrainers: () => ['one', 'two'],
@@ -50,12 +50,22 @@ describe.each([
   const later = { ...model, certified: { version: 'new', age: 400 }, history };
   const old = { cid: 'old', age: 200 };
 
-  it('is outdated on a validator that was away, for a limited time', () => {
+  it('is outdated on a validator that was away, until that has caught up', () => {
     const { store, state } = setUp();
     expect(store.isOutdated?.(model, old)).toBe(false);
     state.age = 400;
     expect([old, { cid: 'new', age: 400 }].map((one) => store.isOutdated?.(later, one))).toEqual([true, false]);
-    state.now = 30_000;
+    state.now = 3_600_000;
+    expect(store.isOutdated?.(later, old)).toBe(true);
+    expect(store.isOutdated?.({ ...later, isLost: true }, old)).toBe(false);
+    state.served = 'new';
+    expect(store.isOutdated?.(later, old)).toBe(false);
+  });
+
+  it('goes on answering on a running one until the next is loaded', () => {
+    const { store, state } = setUp();
+    store.isOutdated?.(model, old);
+    state.now = 60_000;
     expect(store.isOutdated?.(later, old)).toBe(false);
   });
 

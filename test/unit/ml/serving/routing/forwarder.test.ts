@@ -32,7 +32,12 @@ function handlerOf(
 function setUp(neighbours: Record<string, { report?: Offer; handler: RequestHandler }>) {
   const clock = new ManualClock();
   const asked: string[] = [];
-  const known = { version: 'best', served: undefined as VersionId | undefined, hasHadVersion: false };
+  const known = {
+    version: 'best',
+    served: undefined as VersionId | undefined,
+    hasHadVersion: false,
+    isOutdated: false,
+  };
   const model = () => ({ ...digits({ serving: { version: known.version } }), uid: 'uid', generation: 5 });
   const forwarder = new Forwarder({
     overlay: {
@@ -45,7 +50,7 @@ function setUp(neighbours: Record<string, { report?: Offer; handler: RequestHand
     },
     peers: () => Object.keys(neighbours),
     reportOf: (peer) => neighbours[peer]!.report,
-    store: { served: () => known.served, hasHadVersion: () => known.hasHadVersion },
+    store: { served: () => known.served, hasHadVersion: () => known.hasHadVersion, isOutdated: () => known.isOutdated },
     signerOf: () => undefined,
     clock,
     random: () => 0,
@@ -173,6 +178,10 @@ describe('once a model has had a version, a neighbour', () => {
   it.each([4, undefined])('with the generation %s cannot answer with a held-back version', async (generation) => {
     expect(await servedBy(neighbour(generation, cidOf(400)))).toBe(cidOf(200));
     expect(await servedBy(neighbour(generation, cidOf(400)), { served: undefined })).toBeUndefined();
+  });
+
+  it('is not asked for a version that is outdated here', async () => {
+    expect(await servedBy(neighbour(undefined, cidOf(400)), { isOutdated: true })).toBeUndefined();
   });
 
   it('answers with the pinned version, even if that is not known here', async () => {
