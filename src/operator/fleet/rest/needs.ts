@@ -2,6 +2,7 @@
 
 import {
   findCondition,
+  findVersion,
   isServer,
   isTrained,
   isTrue,
@@ -18,7 +19,7 @@ import type { NetworkMember } from '../../disruption/world.ts';
 import type { Model } from '../../kinds.ts';
 import { isCurrent } from '../../model/world.ts';
 import { effectiveSpec, isServed, isSuspended } from '../../objects/effective-spec.ts';
-import { hasRun } from '../../objects/rest.ts';
+import { hasRun, restOf } from '../../objects/rest.ts';
 import { isConvicted } from '../../objects/stake.ts';
 import { isAsleep, mustStop } from '../../objects/stopped.ts';
 import { freshModelReport, isFresh } from '../../reports/received-report.ts';
@@ -134,7 +135,7 @@ function whyRequested(world: FleetWorld, { model, members, takesRequests }: Duty
  * Why the Model needs this fleet for its answers, although no request has come. Without `scaleToZero`, it does until a stand-in answers
  * with the served version. With it, it does only while a stand-in runs that lacks this version, and so may have to fetch it from here.
  * @param wakingMs how long such a stand-in may load by itself. A server that a request has just woken has the version on its volume,
- * and should not wake the validators too. A new one has nothing, and does so at once.
+ * and should not wake the validators too. One that is new, or has stopped before that version existed, does so at once.
  */
 function whyLastToAnswer(
   world: FleetWorld,
@@ -149,8 +150,10 @@ function whyLastToAnswer(
   if (running.some((member) => isServing(world, member, model) && hasVersion(member))) return undefined;
   if (model.spec.serving?.scaleToZero === undefined)
     return 'has no other pod that answers. Add a fleet of servers that stays awake, or set its serving.scaleToZero: {}.';
+  const certifiedAt = Date.parse(findVersion(model.status, served ?? '')?.certifiedAt ?? '');
   const isOverdue = ({ node, pod }: NetworkMember): boolean =>
     !hasRun(node) ||
+    Date.parse(restOf(node)?.ranUntil ?? '') < certifiedAt ||
     (pod === undefined || pod.metadata.deletionTimestamp
       ? 0
       : world.now - Date.parse(pod.metadata.creationTimestamp)) >= wakingMs;
