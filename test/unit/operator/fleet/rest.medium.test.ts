@@ -1,5 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { ANNOTATIONS, findCondition, type Network, type ValidatorFleet } from '../../../../src/api/index.ts';
+import {
+  ANNOTATIONS,
+  findCondition,
+  type Model,
+  type Network,
+  type ValidatorFleet,
+} from '../../../../src/api/index.ts';
 import type { KubeObject, Pod } from '../../../../src/lib/kube/index.ts';
 import { type ModelReport, requestTag } from '../../../../src/network/overlay/index.ts';
 import { sleepStatus } from '../../../../src/operator/fleet/rest/sleep.ts';
@@ -194,6 +200,17 @@ describe('servers with sleep', () => {
     expect([scene.after(50), scene.after(200)]).toEqual(Array(2).fill(['door-0', 'web-0']));
     scene.requests = 'none';
     expect(scene.after(120)).toEqual(['door-0']);
+  });
+
+  it('get the validators back at once if the version is from after their stop', () => {
+    const scene = new Scene(fleets, ON_WEB);
+    scene.after(250);
+    const model = scene.get<Model>('Model', 'loans')!;
+    const versions = [{ cid: 'bafy', age: 500, certifiedAt: new Date(scene.now).toISOString() }];
+    scene.put({ ...model, status: { ...model.status, versions } } as KubeObject);
+    scene.said.set('web-0', { serves: undefined });
+    scene.requests = 'some';
+    expect(scene.after(60)).toContain('flock-0');
   });
 
   it('get the validators back if they have lost the version', () => {
