@@ -1,6 +1,7 @@
 /** `status.versions`: which versions are listed, and with which roles. The status is the lasting memory of them. Pure. See ADR 97. */
 
 import {
+  findVersion,
   historyLengthOf,
   MAX_LISTED_VERSIONS,
   type ModelStatus,
@@ -65,7 +66,7 @@ export function knownVersions(
 }
 
 /**
- * While a fleet wakes, a pin can replace the served version before most validators are there to say when. Without that time, the version would
+ * A pin can replace the served version before most validators have said when, as while a fleet wakes. Without that time, the version would
  * leave the list with its details. It is dropped again for as long as the version is still served.
  */
 function unlistedEnd(
@@ -75,7 +76,9 @@ function unlistedEnd(
 ): Partial<StoredVersionStatus> {
   if (cid !== model.status?.servedVersion?.cid || servingPolicyOf(model.spec).kind !== 'pinned') return {};
   const isUnlisted = majority(({ versions }) => versions && 'listed') === undefined;
-  return isUnlisted && learners.some(({ received }) => received?.report.keepsHistory)
+  const [own, pinned] = [cid, pinnedCidOf(model) ?? cid].map((one) => findVersion(model.status, one)?.data?.digest);
+  const isOtherRun = own !== undefined && pinned !== undefined && own !== pinned;
+  return (isUnlisted || isOtherRun) && learners.some(({ received }) => received?.report.keepsHistory)
     ? { servedUntil: timeText(now) }
     : {};
 }
@@ -115,6 +118,22 @@ function isKept(world: ModelWorld, newest: Newest, majority: FindMajority, versi
   return version.servedUntil !== undefined && isAnySilent;
 }
 
+function pinnedCidOf({ spec, status }: ModelWorld['model']): string | undefined {
+  const policy = servingPolicyOf(withVersionCids(spec, status));
+  return policy.kind === 'pinned' ? policy.cid : undefined;
+}
+
+/** The first `versions.history` of these. A pinned one is about to answer again, so it must not push another one out. */
+function withinHistory(
+  ended: readonly StoredVersionStatus[],
+  model: ModelWorld['model'],
+): readonly StoredVersionStatus[] {
+  const pinned = pinnedCidOf(model);
+  const others = ended.filter(({ cid }) => cid !== pinned);
+  const length = historyLengthOf(model.spec);
+  return ended.length <= length ? ended : others.slice(0, length);
+}
+
 /**
  * The list for the status, newest first. It has the versions with a role, those that the spec names, and the newest `versions.keep`.
  * An earlier version beyond `versions.history` loses that role, so the charter no longer names it and validators delete it.
@@ -126,10 +145,8 @@ export function listVersions(
 ): readonly StoredVersionStatus[] {
   const { spec } = model;
   const newestFirst = known.toSorted((a, b) => b.age - a.age || (a.cid < b.cid ? -1 : 1));
-  const earlier = lastServedFirst(newestFirst.filter(({ cid }) => cid !== roles.served)).slice(
-    0,
-    historyLengthOf(spec),
-  );
+  const ended = lastServedFirst(newestFirst.filter(({ cid }) => cid !== roles.served));
+  const earlier = withinHistory(ended, model);
   const entries = newestFirst.map((version): StoredVersionStatus => {
     const { servedUntil, ...rest } = version;
     const isEarlier = earlier.includes(version);

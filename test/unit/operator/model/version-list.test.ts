@@ -114,6 +114,24 @@ describe('a rollback by number', () => {
     expect(listOf(judged(pinned, four(undefined, loaded)))).toEqual(['1500 best newest earlier', '700 served']);
   });
 
+  it('pushes no other version out of a full history while nothing answers', () => {
+    const versions = { history: 2, keep: 1 };
+    const oldest = version(300, { until: NOW - 300_000 });
+    const full = judged(modelWith({ versions }), four(keeping([BAD, EARLIER, oldest])));
+    const silent = { ...keeping([{ ...BAD, until: NOW }, GOOD, oldest], ''), generation: 2 };
+    const during = judged(edited(full, { versions, serving: { version: '700' } }), four(silent));
+    expect(listOf(during)).toEqual(['1500 best newest earlier', '700', '300 earlier']);
+  });
+
+  it('keeps the details of the replaced version until validators list its end', () => {
+    const versions = { keep: 1 };
+    const other = version(300, { until: NOW - 300_000, data: { digest: 'ba9876543210' } });
+    const before = judged(modelWith({ versions }), four(keeping([BAD, GOOD, other], GOOD.cid)));
+    const successors = { ...keeping([BAD, version(700), version(300)], other.cid), generation: 2 };
+    const { status } = judged(edited(before, { versions, serving: { version: '300' } }), four(successors));
+    expect(status.versions?.[1]).toMatchObject({ age: 700, roles: ['earlier'], metrics: { accuracy: '0.87' } });
+  });
+
   it('is not named before it is loaded, and leaves the Model ready only for a while', () => {
     const waiting = judged(pinned, four(loading), { now: NOW - 31_000 });
     expect([waiting.status.servedVersion?.age, waiting.status.ready]).toEqual([1500, 'yes']);
