@@ -58,7 +58,7 @@ export async function unreadyPodsOf(
 ): Promise<readonly string[]> {
   const isWanted = ({ metadata }: ValidatorNode): boolean =>
     wanted.nodes.includes(metadata.name) || wanted.fleets.includes(metadata.labels?.[LABELS.fleet] ?? '');
-  // If the manifest names none, it is enough that the status of each is true again.
+  // If the manifest names no validator, this waits for all whose status says Ready: until their pods are ready, or that status is corrected.
   const namesNone = wanted.nodes.length + wanted.fleets.length === 0;
   const running = nodes.filter(
     (node) => (namesNone ? isTrue(node, 'Ready') : isWanted(node)) && node.status?.podUid !== undefined,

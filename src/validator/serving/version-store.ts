@@ -50,6 +50,10 @@ export function versionStoreOf(options: VersionStoreOptions): VersionStore {
   const agesAtStart = new Map<string, number>();
   /** By uid: the CID of the version that was replaced while this validator was away, until it selects another. */
   const outdated = new Map<string, string>();
+  /**
+   * For example, a server stops with version 200 and starts again when the charter names 400 as served. Then 200 must not answer.
+   * A server that has been running all along keeps answering with 200 until it has loaded 400.
+   */
   const isOutdated = (model: CharterModel, version: VersionId): boolean => {
     const { uid, certified } = model;
     if (outdated.has(uid) && outdated.get(uid) !== stored.served(model)?.cid.toString()) outdated.delete(uid);
