@@ -378,18 +378,26 @@ export class ModelTask {
     ]);
   }
 
-  /** Saves the weights as soon as training stops, since a crash would repeat the steps since the last checkpoint. */
+  /**
+   * Saves the weights as soon as training stops, since a crash would repeat the steps since the last checkpoint. The last models of
+   * neighbours are merged after that, so it saves again when the age stands still.
+   */
   #keepEnd(save: () => Promise<boolean>, end: AbortSignal): Promise<void> {
-    let wasPaused = false;
+    let pausedAt: number | undefined;
+    let savedAt: number | undefined;
     return this.#every(EVALUATE_MS, end, async () => {
       const { uid, spec, certified, isLost } = this.model;
       const state = this.#options.gate?.state(uid) ?? 'train';
       // This validator has started while the others were away. If they rest too, no gossip will bring their weights.
       if (state !== 'train' && this.progress.age === 0 && certified !== undefined && !isLost && !spec.suspend)
         throw new AgeOutdatedError('training may have ended; asking for the newest version again');
-      const isPaused = state === 'paused';
-      if (isPaused && !wasPaused) await save();
-      wasPaused = isPaused;
+      const { age } = this.progress;
+      const isDue = pausedAt === undefined || (age === pausedAt && age !== savedAt);
+      pausedAt = state === 'paused' ? age : undefined;
+      if (pausedAt !== undefined && isDue) {
+        savedAt = age;
+        await save();
+      }
       return EVALUATE_MS;
     });
   }
