@@ -4,7 +4,7 @@ import type { Charter, CharterModel } from './charter.ts';
 export interface RecordedCharter {
   /** Unix seconds. */
   readonly issuedAt: number;
-  readonly models: readonly Pick<CharterModel, 'uid' | 'certified'>[];
+  readonly models: readonly Pick<CharterModel, 'uid' | 'certified' | 'history'>[];
 }
 
 /** A charter whose certified versions are out of date is replaced after this time. */
@@ -13,12 +13,13 @@ const RENEW_SECONDS = 3600;
 /**
  * Whether certified versions alone are worth a new charter. Members learn about each new version from its certificate, but a validator that
  * has lost its volume needs the charter to know that it may have voted before. So a new charter names the first version of a model at once,
- * and later ones every hour.
+ * and later ones every hour. A return to an older approved version is named at once too, or validators that start would withhold it.
  */
 export function isOutdated(recorded: RecordedCharter, models: readonly CharterModel[], nowSeconds: number): boolean {
   const isOld = nowSeconds - recorded.issuedAt >= RENEW_SECONDS;
-  return models.some(({ uid, certified }) => {
-    const named = recorded.models.find((model) => model.uid === uid)?.certified;
+  return models.some(({ uid, certified, history }) => {
+    const { certified: named, history: before } = recorded.models.find((model) => model.uid === uid) ?? {};
+    if (history?.approved !== undefined && history.approved.age < (before?.approved?.age ?? 0)) return true;
     return certified !== undefined && (named === undefined || (isOld && named.age < certified.age));
   });
 }

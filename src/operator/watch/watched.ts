@@ -30,7 +30,7 @@ import { networkInUse } from '../objects/network-in-use.ts';
 import { isPodReady } from '../objects/pod.ts';
 import { isWanted } from '../objects/shard.ts';
 import { mustStop, waitsForModel } from '../objects/stopped.ts';
-import { charterHistoryOf, urgentPartOf } from '../objects/version-history.ts';
+import { charterHistoryOf } from '../objects/version-history.ts';
 import {
   trimBudget,
   trimFleet,
@@ -171,7 +171,7 @@ export const relevant = {
       status?.lostVersion,
       pretrained,
       namedVersions(spec).map((name) => resolveVersion(status, name)),
-      urgentPartOf(charterHistoryOf(model)),
+      charterHistoryOf(model),
     ];
   },
   version: ({ metadata, spec, status }: Model) => [
