@@ -11,7 +11,7 @@ import type { StoredVersionReport } from '../../network/overlay/index.ts';
 import { weightOf } from '../../network/trust/index.ts';
 import type { History, Run } from '../volume/history-store.ts';
 import type { Candidate, HistoryWorld, Opinion } from './types.ts';
-import { verdictOn } from './verdict.ts';
+import { unreadBestOf, verdictOn } from './verdict.ts';
 
 type Version = StoredVersionReport;
 
@@ -67,7 +67,7 @@ function withoutWithdrawn(history: History, { rollback, isPinned }: HistoryWorld
 /** Undefined while there is no candidate, or its run cannot be told. */
 function presentOf(known: Run | undefined, world: HistoryWorld): Present | undefined {
   const { candidate, hasOwnProbe, isListening, isPinned } = world;
-  if (candidate === undefined) return undefined;
+  if (candidate === undefined || unreadBestOf(known, world) !== undefined) return undefined;
   // After a restart, nothing shows new own data until the trainers have read them.
   const mayMissOwnData = hasOwnProbe && (isListening || ownDataAgesOf(world).length === 0);
   if (known === undefined || !mayMissOwnData) return { candidate, run: runOf(known, candidate, world) };
@@ -126,10 +126,14 @@ function chooseFirst(candidate: Candidate, world: HistoryWorld): Version | undef
   const informed = opinions.filter(({ approves }) => approves !== undefined);
   const holding = informed.filter(({ heldBack }) => heldBack !== undefined);
   if (2n * weightOf(holding) > weightOf(informed)) return heldByMost(holding, weightOf(holding), world);
+  // One that still approves the charter's version may not know the candidate yet, so its silence is no consent.
+  const isBehind = ({ approves }: Opinion): boolean =>
+    approves === chartered?.approved?.age && approves !== candidate.version.age;
+  const against = informed.filter((one) => one.heldBack !== undefined || isBehind(one));
   // A single trainer may lie. It takes most of the others to overrule the charter, or a trainer that holds the version back.
-  if (2n * (weightOf(informed) - weightOf(holding)) > totalWeight - ownWeight) return candidate.version;
+  if (2n * (weightOf(informed) - weightOf(against)) > totalWeight - ownWeight) return candidate.version;
   if (chartered?.approved === undefined) return holding.length === 0 ? candidate.version : undefined;
-  if (chartered.isHeld !== true && holding.length === 0) return candidate.version;
+  if (chartered.isHeld !== true && against.length === 0) return candidate.version;
   return chartered.approved.age <= newestAge ? fromCharter(chartered.approved) : undefined;
 }
 

@@ -22,15 +22,19 @@ export function verdictOn(
   return isOfPresentData ? { state: 'passed', comparison } : { state: 'measuring' };
 }
 
+/** The best version of the saved run, while a validator that has restarted has not read its manifest again. */
+export function unreadBestOf(run: Run | undefined, { candidate, isReadingManifests }: HistoryWorld): Run['best'] {
+  return isReadingManifests && (candidate?.version.age ?? 0) < (run?.best?.age ?? 0) ? run?.best : undefined;
+}
+
 /** What a trainer tells the other members about the gate. */
-export function opinionOf(
-  { approved, run }: History,
-  { gate, candidate, isPinned, isOfPresentData }: HistoryWorld,
-): Pick<ModelReport, 'approves' | 'heldBack'> {
+export function opinionOf({ approved, run }: History, world: HistoryWorld): Pick<ModelReport, 'approves' | 'heldBack'> {
+  const { gate, isPinned, isOfPresentData } = world;
+  const candidate = unreadBestOf(run, world) ?? world.candidate?.version;
   if (gate === undefined || approved === undefined) return {};
-  if (isPinned || run === undefined || candidate === undefined || candidate.version.cid === approved.cid)
+  if (isPinned || run === undefined || candidate === undefined || candidate.cid === approved.cid)
     return { approves: approved.age };
-  const { cid, age } = candidate.version;
+  const { cid, age } = candidate;
   // The figures of a run say nothing about a version that may belong to the next one.
   const verdict: Verdict =
     run.best?.cid === cid ? verdictOn(run, approved, gate, isOfPresentData) : { state: 'measuring' };

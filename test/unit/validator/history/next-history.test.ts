@@ -212,6 +212,26 @@ describe('a validator with an empty volume never approves the held-back version'
     expect(fleet.approved).toEqual([100]);
   });
 
+  it.each([
+    ['none', undefined],
+    ['an old one', { version: { cid: 'v100', age: 100 }, runDigest: 'a', validationLoss: 0.1, score: undefined }],
+  ])('if the trainers have restarted, and have read %s of their manifests', (_, candidate) => {
+    const fleet = holding();
+    const server = Object.assign(fleet.members[3]!, { history: EMPTY_HISTORY });
+    for (const trainer of fleet.members.slice(0, 3)) fleet.step(trainer, { candidate, isReadingManifests: true });
+    fleet.step(server);
+    expect(fleet.approved).toEqual([100]);
+    expect(fleet.heldBack).toMatchObject({ age: 200, state: 'worse' });
+  });
+
+  it('if the trainers approve the version of the charter, and do not know of another yet', () => {
+    const fleet = holding();
+    fleet.chartered = { approved: { version: 'v100', age: 100 }, earlier: [] };
+    for (const trainer of fleet.members.slice(0, 3)) trainer.opinion = { approves: 100 };
+    fleet.step(Object.assign(fleet.members[3]!, { history: EMPTY_HISTORY }));
+    expect(fleet.approved).toEqual([100]);
+  });
+
   it('if only the charter tells it', () => {
     const fleet = holding();
     fleet.chartered = { approved: { version: 'v100', age: 100 }, isHeld: true, earlier: [] };
