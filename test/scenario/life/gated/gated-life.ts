@@ -27,6 +27,8 @@ export class GatedLife extends WatchedModel {
   goodFile = '';
   /** The digest of the data whose version must answer. */
   expectedData: string | undefined;
+  /** Whether validators or their keys have changed since the last export. */
+  hasNewVoters = false;
   #exports = 0;
 
   constructor(home: Home, seed: number, subject: Subject) {
@@ -56,6 +58,7 @@ export class GatedLife extends WatchedModel {
     const file = join(this.home.folder, `${quality}-${++this.#exports}.${this.subject.extension}`);
     await writeFile(file, this.subject.exportOf(quality, this.random));
     if (quality === 'good') this.goodFile = file;
+    this.hasNewVoters = false;
     return this.command('train', file, '--name', this.name, '--timeout', `${patient(180)}s`, ...flags);
   }
 

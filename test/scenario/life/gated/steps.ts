@@ -65,6 +65,8 @@ async function badExport(life: GatedLife, meanwhile?: () => Promise<void>): Prom
 
 /** The operator is paused from when the validators have the new spec until they have certified two more versions. */
 async function badExportWithoutOperator(life: GatedLife): Promise<void> {
+  // Only the operator can complete a change of the voters, and the next run has to have begun for that.
+  if (life.hasNewVoters) await life.prepare(() => badExport(life));
   const { observedData } = (await life.model()).status ?? {};
   const operator = (await life.home.processes()).find(({ words }) => /\boperator\b/.test(words));
   ok(operator !== undefined, 'the operator has no process');
@@ -209,6 +211,7 @@ async function restartOnSlowDisks(life: GatedLife): Promise<void> {
 
 async function scale(life: GatedLife, replicas: Partial<GatedLife['replicas']>): Promise<void> {
   Object.assign(life.replicas, replicas);
+  life.hasNewVoters ||= replicas.flock !== undefined;
   const haveSize = () =>
     eventually('the fleets to have their size', 180, async () => {
       const { items } = await life.home.client.list(Pod, { namespace: 'default' });
@@ -255,6 +258,13 @@ async function drain(life: GatedLife): Promise<void> {
   await withSameAnswers(life, () => drainValidator(life));
 }
 
+const changingVoters =
+  (change: (life: GatedLife) => Promise<void>): Step =>
+  (life) => {
+    life.hasNewVoters = true;
+    return withSameAnswers(life, () => change(life));
+  };
+
 export const GATED_STEPS = {
   goodExport,
   badExport: (life) => badExport(life),
@@ -267,10 +277,10 @@ export const GATED_STEPS = {
   scaling,
   serverAlone,
   outdatedServer,
-  replacedValidator: (life) => withSameAnswers(life, () => replaceValidator(life)),
-  newcomer: (life) => withSameAnswers(life, () => addValidator(life)),
+  replacedValidator: changingVoters(replaceValidator),
+  newcomer: changingVoters(addValidator),
   drain,
-  newKeys: (life) => withSameAnswers(life, () => rotateKeys(life)),
+  newKeys: changingVoters(rotateKeys),
   upgrade: (life) => withSameAnswers(life, () => upgradeFleet(life)),
 } as const satisfies Record<string, Step>;
 export type GatedStepName = keyof typeof GATED_STEPS;
