@@ -30,7 +30,7 @@ import { networkInUse } from '../objects/network-in-use.ts';
 import { isPodReady } from '../objects/pod.ts';
 import { isWanted } from '../objects/shard.ts';
 import { mustStop, waitsForModel } from '../objects/stopped.ts';
-import { charterHistoryOf } from '../objects/version-history.ts';
+import { charterHistoryOf, urgentPartOf } from '../objects/version-history.ts';
 import {
   trimBudget,
   trimFleet,
@@ -171,7 +171,9 @@ export const relevant = {
       status?.lostVersion,
       pretrained,
       namedVersions(spec).map((name) => resolveVersion(status, name)),
-      charterHistoryOf(model),
+      urgentPartOf(charterHistoryOf(model)),
+      // After a pin, the best version can be an older one; see renewal.ts.
+      spec.serving?.gate && status?.servedVersion?.cid === status?.bestVersion?.cid,
     ];
   },
   version: ({ metadata, spec, status }: Model) => [

@@ -39,6 +39,13 @@ it.each([
   expect(JSON.stringify(relevant.charter(before)) !== JSON.stringify(relevant.charter(after))).toBe(isNeeded);
 });
 
+it('the charter is planned again when the best version answers after a pin on a newer one', () => {
+  const [pinned, best] = [serving(800), serving(700)].map((model) =>
+    relevant.charter({ ...model, status: { ...model.status, bestVersion: entry(700) } }),
+  );
+  expect(best).not.toEqual(pinned);
+});
+
 it('a Model without a gate and without earlier versions has no history in the charter', () => {
   expect(contentOf([serving(700, { spec: { serving: {} } })]).models[0]).not.toHaveProperty('history');
 });
