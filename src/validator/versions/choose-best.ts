@@ -38,8 +38,8 @@ export interface Election {
 
 /**
  * The version to beat: the one that most validators name as the best, so that they agree again after they have differed. Without a
- * certificate it counts only if more than half of all validators name it. If none is named, as after a restart of all, it is the
- * oldest that is kept, since the best version is kept whatever its age.
+ * certificate it counts only if more than half of all validators name it. If none is named, as after a restart of all, it is this
+ * validator's last choice, or the oldest that is kept, since the best version is kept whatever its age.
  */
 export function incumbentOf({
   ballots,
@@ -59,7 +59,7 @@ export function incumbentOf({
     )
     .sort((a, b) => b.votes - a.votes || b.version.age - a.version.age);
   if (isNewcomer && (ballots.length === 0 || named.length > 0)) return first?.version;
-  return first?.version ?? certified.findLast(({ cid }) => isUsable(cid));
+  return first?.version ?? [own, ...certified.toReversed()].find((one) => one !== undefined && isUsable(one.cid));
 }
 
 /** A later version replaces the incumbent when more than half of the ballots have a lower loss for it. */

@@ -121,16 +121,15 @@ export class OwnBest {
     const replaced = stored.earlier(uid).filter((cid) => !cid.equals(own?.cid));
     const certified = stored.certified(uid).filter(({ cid }) => !replaced.some((one) => one.equals(cid)));
     const isNewcomer =
-      task(uid)?.isResuming === true && own === undefined && certified.length <= 1 && others.length > 0;
+      task(uid)?.isResuming !== false && own === undefined && certified.length <= 1 && others.length > 0;
     // Without rows of its own it follows the trainers, and keeps its choice while they are away.
     const follows = isNewcomer || (task(uid) === undefined && heard.length > 0);
-    const isAtRest = follows
-      ? others.every((report) => report === undefined || report.isAtRest || report.isResuming)
-      : task(uid)?.isResuming === true || hasStopped?.(uid) === true;
+    // It takes their choice and ignores their losses, or one of two validators would be a majority while the other starts.
+    const choices = heard.map(({ best }) => ({ best, losses: [] }));
     return {
-      ballots: follows ? heard : [{ best: own && plain(own), losses: this.losses(uid) }, ...heard],
+      ballots: follows ? choices : [{ best: own && plain(own), losses: this.losses(uid) }, ...heard],
       validators: others.length + (follows ? 0 : 1),
-      isAtRest,
+      isAtRest: task(uid)?.isResuming === true || hasStopped?.(uid) === true,
       isNewcomer,
       own: own && plain(own),
       certified: certified.map(plain),

@@ -1,0 +1,61 @@
+import { pino } from 'pino';
+import { describe, expect, it } from 'vitest';
+import { cidOf, DAG_CBOR, parseBlockCid } from '../../../../src/network/chunks/index.ts';
+import type { ModelReport } from '../../../../src/network/overlay/index.ts';
+import type { Candidate } from '../../../../src/validator/versions/choose-best.ts';
+import { OwnBest, type OwnBestOptions } from '../../../../src/validator/versions/own-best.ts';
+import { LOAN_DATA } from '../../ml/data/own/loans.ts';
+import { digits } from '../flock.ts';
+
+const model = digits({ data: LOAN_DATA, serving: { version: 'best' } });
+const version = (age: number): Candidate => ({ cid: cidOf(Uint8Array.of(age), DAG_CBOR).toString(), age });
+const [best, newest] = [version(100), version(200)];
+const kept = ({ cid, age }: Candidate) => ({ cid: parseBlockCid(cid)!, age, updates: age, model: model.uid });
+
+/** On the rows of this colleague the newest version is better. It was not chosen, since one of two validators is no majority. */
+const outvoted: Partial<ModelReport> = {
+  isAtRest: true,
+  best: { ...best, updates: best.age },
+  losses: [
+    { cid: best.cid, loss: 0.5 },
+    { cid: newest.cid, loss: 0.4 },
+  ],
+};
+const undecided = { losses: [{ cid: newest.cid, loss: 0.4 }] };
+
+describe.each([
+  ['before its task exists', undefined],
+  ['while it loads its data', { learner: undefined, run: undefined, isResuming: true }],
+])('one of two validators that returns to a finished run, %s,', (_, task) => {
+  /** The age of its choice after each of the reports. */
+  async function choices(remembered: Candidate | undefined, reports: readonly (Partial<ModelReport> | undefined)[]) {
+    let chosen = remembered;
+    const stored: OwnBestOptions['stored'] = {
+      certified: () => [kept(newest)],
+      earlier: () => [],
+      best: () => chosen && kept(chosen),
+      choose(_uid, next) {
+        chosen = next;
+      },
+      isLost: () => false,
+      manifest: () => expect.unreachable(),
+      read: () => expect.unreachable(),
+    };
+    const ages: (number | undefined)[] = [];
+    for (const report of reports) {
+      const colleagues = () => [report as ModelReport | undefined];
+      const ownBest = new OwnBest({ stored, colleagues, task: () => task, log: pino({ enabled: false }) });
+      await ownBest.update(model, new AbortController().signal);
+      ages.push(chosen?.age);
+    }
+    return ages;
+  }
+
+  it('takes the best version from the other if it has lost its volume', async () => {
+    expect(await choices(undefined, [undefined, outvoted, outvoted])).toEqual([undefined, 100, 100]);
+  });
+
+  it('keeps the best version of its volume', async () => {
+    expect(await choices(best, [undefined, undecided, outvoted])).toEqual([100, 100, 100]);
+  });
+});
