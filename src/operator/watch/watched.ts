@@ -172,7 +172,7 @@ export const relevant = {
       pretrained,
       namedVersions(spec).map((name) => resolveVersion(status, name)),
       urgentPartOf(charterHistoryOf(model)),
-      // After a pin, the best version can be an older one; see renewal.ts.
+      // When a pin on 800 is removed, the best version 700 answers again. Its charter is needed at once; see membership/renewal.ts.
       spec.serving?.gate && status?.servedVersion?.cid === status?.bestVersion?.cid,
     ];
   },

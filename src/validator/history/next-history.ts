@@ -127,6 +127,7 @@ function chooseFirst(candidate: Candidate, world: HistoryWorld): Version | undef
   const holding = informed.filter(({ heldBack }) => heldBack !== undefined);
   if (2n * weightOf(holding) > weightOf(informed)) return heldByMost(holding, weightOf(holding), world);
   // One that still approves the charter's version may not know the candidate yet, so its silence is no consent.
+  // Example: the charter approves 700, and 1500 is bad. A trainer that has just started reports 700, but no hold on 1500 yet.
   const isBehind = ({ approves }: Opinion): boolean =>
     approves === chartered?.approved?.age && approves !== candidate.version.age;
   const against = informed.filter((one) => one.heldBack !== undefined || isBehind(one));
