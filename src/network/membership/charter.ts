@@ -133,7 +133,7 @@ export interface CharteredVersion {
 
 /** What validators that are new, or were away, need to know about the versions that have answered. */
 export interface CharterHistory {
-  /** Only with `serving.gate` or a pin: the version that answered when the charter was issued. Better ones may have replaced it since. */
+  /** Only with `serving.gate`, a pin or own probes: the version that answered when the charter was issued. Better ones may have replaced it since. */
   readonly approved?: CharteredVersion;
   /** Present while the gate holds a later version back. */
   readonly isHeld?: true;

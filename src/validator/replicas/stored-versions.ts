@@ -159,7 +159,7 @@ export class StoredVersions {
   /** The version that is to answer requests. Undefined with the policy `latest`, before the first certificate, and while it is not known. */
   served(model: CharterModel): Pick<CertifiedVersion, 'cid' | 'age'> | undefined {
     const { kind } = servingPolicyOf(model.spec);
-    if (kind === 'latest') return undefined;
+    if (kind === 'latest' || (kind === 'best' && this.#awaitsChoice(model))) return undefined;
     if (kind === 'best')
       return model.spec.serving?.gate === undefined ? this.candidate(model.uid) : this.approved(model.uid);
     const pinned = this.pinned(model);
@@ -308,6 +308,11 @@ export class StoredVersions {
       const isGone = this.#options.isGone?.(cid) === true && this.#options.holdings.get(cid) === undefined;
       return isGone ? [] : [{ cid, model: uid, age }];
     });
+  }
+
+  /** Whether this volume has yet to learn which version the owner's validators have chosen. The newest must not answer in its place. */
+  #awaitsChoice({ uid, spec }: CharterModel): boolean {
+    return hasOwnProbe(spec.data) && this.best(uid) === undefined && this.approved(uid) === undefined;
   }
 
   /** The version that was the best by the owner's rows when this process last ran, if it is still here. A later holder has no certificate of it. */

@@ -28,6 +28,8 @@ export interface Election {
   readonly isAtRest?: boolean;
   /** This validator's last choice. It needs no certificate, since it was checked when it was made. */
   readonly own?: Candidate | undefined;
+  /** The version that the charter names as served. It needs no certificate either, but counts only if a validator names it. */
+  readonly chartered?: Candidate | undefined;
   /** Whether this validator has only just got the newest version. It must not name that one before it knows the choice of the others. */
   readonly isNewcomer?: boolean;
   /** The kept versions that are known to be certified, newest first. */
@@ -45,11 +47,12 @@ export function incumbentOf({
   ballots,
   validators,
   own,
+  chartered,
   isNewcomer,
   certified,
   isUsable,
 }: Election): Candidate | undefined {
-  const known = own === undefined ? certified : [own, ...certified];
+  const known = [own, chartered, ...certified].filter((one) => one !== undefined);
   const named = ballots.flatMap(({ best }) => (best !== undefined && isUsable(best.cid) ? [best] : []));
   const [first] = [...Map.groupBy(named, ({ cid, age }) => `${cid} ${age}`).values()]
     .flatMap(([version, ...others]) => (version === undefined ? [] : [{ version, votes: 1 + others.length }]))

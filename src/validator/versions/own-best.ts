@@ -49,7 +49,8 @@ export class OwnBest {
   }
 
   /** Whether the choice stays as it is until another version is certified: all that can measure the newest have done so, and were heard. */
-  hasChosen({ uid, spec }: CharterModel): boolean {
+  hasChosen(model: CharterModel): boolean {
+    const { uid, spec } = model;
     if (!hasValidationRows(spec, servingPolicyOf(spec))) return true;
     const { stored, task, colleagues } = this.#options;
     const run = task(uid)?.run;
@@ -59,12 +60,13 @@ export class OwnBest {
     const isAwaited = (report: ModelReport | undefined): boolean =>
       report !== undefined &&
       (report.problem ?? report.hasEnded ?? report.losses?.find(({ cid }) => cid === newest)) === undefined;
-    const chosen = chooseBest(this.#election(uid, losses), spec.learning.earlyStopping?.minDelta);
+    const chosen = chooseBest(this.#election(model, losses), spec.learning.earlyStopping?.minDelta);
     return !colleagues(uid).some(isAwaited) && chosen?.cid === stored.best(uid)?.cid.toString();
   }
 
   /** Measures what is new, and chooses again. Never rejects; what fails is tried again in the next call. */
-  async update({ uid, spec, code }: CharterModel, signal: AbortSignal): Promise<void> {
+  async update(model: CharterModel, signal: AbortSignal): Promise<void> {
+    const { uid, spec, code } = model;
     const { stored, task, log } = this.#options;
     if (spec.data === undefined || !hasOwnProbe(spec.data) || !hasValidationRows(spec, servingPolicyOf(spec))) {
       stored.choose(uid, undefined);
@@ -78,11 +80,11 @@ export class OwnBest {
     const losses: Losses = (run && this.#losses.get(run)) ?? new Map();
     // Also without a learner, so that the best version is served and kept while the data are read.
     const choose = () =>
-      stored.choose(uid, chooseBest(this.#election(uid, losses), spec.learning.earlyStopping?.minDelta));
+      stored.choose(uid, chooseBest(this.#election(model, losses), spec.learning.earlyStopping?.minDelta));
     choose();
     if (learner === undefined || run === undefined) return;
     this.#losses.set(run, losses);
-    const election = this.#election(uid, losses);
+    const election = this.#election(model, losses);
     const wanted = [incumbentOf(election), election.ballots[0]?.best, ...election.certified.slice(0, CHALLENGERS)];
     for (const text of new Set(wanted.flatMap((version) => version?.cid ?? []))) {
       const cid = parseBlockCid(text);
@@ -106,7 +108,7 @@ export class OwnBest {
     choose();
   }
 
-  #election(uid: string, losses: Losses): Election {
+  #election({ uid, history }: CharterModel, losses: Losses): Election {
     const { stored, colleagues, task, hasStopped } = this.#options;
     const others = colleagues(uid);
     const own = stored.best(uid);
@@ -125,13 +127,17 @@ export class OwnBest {
     // Without rows of its own it follows the trainers, and keeps its choice while they are away.
     const follows = isNewcomer || (task(uid) === undefined && heard.length > 0);
     // It takes their choice and ignores their losses, or one of two validators would be a majority while the other starts.
-    const choices = heard.map(({ best }) => ({ best, losses: [] }));
+    // A validator without rows passes a choice on too: while a fleet is replaced, only the temporary one may know it.
+    const choices = others.flatMap((report) =>
+      (report?.best ?? report?.losses) === undefined ? [] : [{ best: report?.best, losses: [] }],
+    );
     return {
       ballots: follows ? choices : [{ best: own && plain(own), losses: this.losses(uid) }, ...heard],
       validators: others.length + (follows ? 0 : 1),
       isAtRest: task(uid)?.isResuming === true || hasStopped?.(uid) === true,
       isNewcomer,
       own: own && plain(own),
+      chartered: history?.approved && { cid: history.approved.version, age: history.approved.age },
       certified: certified.map(plain),
       isUsable(text) {
         const cid = parseBlockCid(text);

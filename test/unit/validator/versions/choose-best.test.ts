@@ -35,6 +35,11 @@ describe('the best version on own rows', () => {
     expect(chosen([ballot(a)], { own: a, certified: [c] })).toBe('a');
   });
 
+  it('is taken over from one validator by many newcomers if the charter names it too', () => {
+    const newcomer = { isNewcomer: true, certified: [c] };
+    expect([a, b].map((chartered) => chosen([ballot(a)], { ...newcomer, chartered }))).toEqual(['a', undefined]);
+  });
+
   it('is that of most validators after they have differed, or the later of two', () => {
     expect(chosen([ballot(c), ballot(b), ballot(b)])).toBe('b');
     expect(chosen([ballot(b), ballot(c)])).toBe('c');

@@ -55,6 +55,11 @@ describe.each([
     expect(await choices(undefined, [undefined, outvoted, outvoted])).toEqual([undefined, 100, 100]);
   });
 
+  it('takes the best version from a validator that has no rows', async () => {
+    const { losses: _losses, ...temporary } = outvoted;
+    expect(await choices(undefined, [temporary, temporary])).toEqual([100, 100]);
+  });
+
   it('keeps the best version of its volume', async () => {
     expect(await choices(best, [undefined, undecided, outvoted])).toEqual([100, 100, 100]);
   });
