@@ -1,12 +1,5 @@
 /** The part of a Model's status that is about its stored versions and their roles. Pure. */
-import {
-  hasOwnProbe,
-  hasValidationRows,
-  type ModelStatus,
-  type ServingPolicy,
-  servingPolicyOf,
-  shortCid,
-} from '../../api/index.ts';
+import { hasOwnProbe, hasValidationRows, type ModelStatus, type ServingPolicy, shortCid } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
 import type { DesiredCondition } from '../reconcile/conditions.ts';
 import { gateStatus } from './gate-status.ts';
@@ -72,9 +65,12 @@ export const servedBase = (version: ModelStatus['version']): Served => ({
 });
 
 /** The best version, as validators with more than half of the stake report it. The recorded one stays while they do not agree. */
-function bestOf({ model }: ModelWorld, { majority, isGone, isDataChanged }: ServedOptions): Version | undefined {
+function bestOf(
+  { model }: ModelWorld,
+  { majority, policy, isGone, isDataChanged }: ServedOptions,
+): Version | undefined {
   const before = isGone ? undefined : model.status;
-  const isChosen = hasOwnProbe(model.spec.data) && hasValidationRows(model.spec, servingPolicyOf(model.spec));
+  const isChosen = hasOwnProbe(model.spec.data) && hasValidationRows(model.spec, policy);
   const claim = majority(({ best, certified, isResuming }) => {
     if (best !== undefined) return versionOf(best);
     // With own probes no manifest names the best version, so a new validator may not have heard of it yet.

@@ -5,7 +5,6 @@ import {
   historyLengthOf,
   resolveVersion,
   type StoredVersionStatus,
-  servingPolicyOf,
 } from '../../api/index.ts';
 import type { CharteredVersion, CharterHistory } from '../../network/membership/index.ts';
 import type { Model } from '../kinds.ts';
@@ -20,7 +19,7 @@ export const lastServedFirst = (versions: readonly StoredVersionStatus[]): reado
 export function charterHistoryOf({ spec, status }: Pick<Model, 'spec' | 'status'>): CharterHistory | undefined {
   const earlier = lastServedFirst(status?.versions ?? []).slice(0, historyLengthOf(spec));
   // With own probes no manifest names the best version, and new validators get no certificate of it. Code has its own entry for that.
-  const isChosen = spec.code === undefined && hasOwnProbe(spec.data) && servingPolicyOf(spec).kind === 'best';
+  const isChosen = spec.code === undefined && hasOwnProbe(spec.data) && status?.serving?.policy === 'best';
   const withoutGate = { servedVersion: isChosen ? status?.servedVersion : undefined, heldBack: undefined };
   const { servedVersion, heldBack } = spec.serving?.gate === undefined ? withoutGate : (status ?? {});
   const isApproved = servedVersion !== undefined && servedVersion.cid !== heldBack?.cid;
