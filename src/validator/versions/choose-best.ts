@@ -26,6 +26,11 @@ export interface Election {
   readonly validators: number;
   /** Whether training rests. Those that are away then count for the incumbent, or each restart could bring another best version. */
   readonly isAtRest?: boolean;
+  /**
+   * The age at which this validator began to train. Versions up to it were compared before, and are treated as if training rested.
+   * Otherwise the first of three successors that gets its file would choose among them alone.
+   */
+  readonly resumedAt?: number | undefined;
   /** This validator's last choice. It needs no certificate, since it was checked when it was made. */
   readonly own?: Candidate | undefined;
   /** The version that the charter names as served. It needs no certificate either, but counts only if a validator names it. */
@@ -67,13 +72,13 @@ export function incumbentOf({
 
 /** A later version replaces the incumbent when more than half of the ballots have a lower loss for it. */
 export function chooseBest(election: Election, minDelta?: string): Candidate | undefined {
-  const { ballots, validators, isAtRest, certified, isUsable } = election;
+  const { ballots, validators, isAtRest, resumedAt = 0, certified, isUsable } = election;
   const beats = (later: Candidate, earlier: Candidate): boolean => {
     const convinced = ballots.filter(({ losses }) => {
       const lossOf = ({ cid }: Candidate): number => losses.find((one) => one.cid === cid)?.loss ?? Number.NaN;
       return lossOf(later) < betterThan(lossOf(earlier), minDelta);
     });
-    return 2 * convinced.length > (isAtRest ? validators : ballots.length);
+    return 2 * convinced.length > (isAtRest || later.age <= resumedAt ? validators : ballots.length);
   };
   let best = incumbentOf(election);
   for (const version of certified.toReversed()) {

@@ -15,7 +15,7 @@ const MAX_LOSS = 1e12;
 
 export interface OwnBestOptions {
   readonly stored: Pick<StoredVersions, 'certified' | 'earlier' | 'best' | 'choose' | 'isLost' | 'manifest' | 'read'>;
-  readonly task: (uid: string) => Pick<ModelTask, 'learner' | 'run' | 'isResuming'> | undefined;
+  readonly task: (uid: string) => Pick<ModelTask, 'learner' | 'run' | 'isResuming' | 'origin'> | undefined;
   readonly hasStopped?: (uid: string) => boolean;
   /** What each other validator of the same owner has lately reported of a model. Other owners have no say. */
   readonly colleagues: (uid: string) => readonly (ModelReport | undefined)[];
@@ -135,6 +135,7 @@ export class OwnBest {
       ballots: follows ? choices : [{ best: own && plain(own), losses: this.losses(uid) }, ...heard],
       validators: others.length + (follows ? 0 : 1),
       isAtRest: task(uid)?.isResuming === true || hasStopped?.(uid) === true,
+      resumedAt: task(uid)?.origin?.age,
       isNewcomer,
       own: own && plain(own),
       chartered: history?.approved && { cid: history.approved.version, age: history.approved.age },

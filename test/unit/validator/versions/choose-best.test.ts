@@ -28,6 +28,11 @@ describe('the best version on own rows', () => {
     expect([chosen(alone), chosen(alone, { isAtRest: true })]).toEqual(['b', 'a']);
   });
 
+  it('is not replaced with an old version by the first validator that trains again', () => {
+    const alone = [ballot(a, { a: 1, b: 0.5 })];
+    expect([a, b].map(({ age }) => chosen(alone, { resumedAt: age }))).toEqual(['b', 'a']);
+  });
+
   it('is taken over by a newcomer that has only the newest version, and kept when the others leave', () => {
     const newcomer = { isNewcomer: true, certified: [c], validators: 2 };
     const heard = [[], [ballot(a)], [ballot(a), ballot(a)], [ballot(undefined)]];

@@ -25,7 +25,7 @@ const undecided = { losses: [{ cid: newest.cid, loss: 0.4 }] };
 
 describe.each([
   ['before its task exists', undefined],
-  ['while it loads its data', { learner: undefined, run: undefined, isResuming: true }],
+  ['while it loads its data', { learner: undefined, run: undefined, origin: undefined, isResuming: true }],
 ])('one of two validators that returns to a finished run, %s,', (_, task) => {
   /** The age of its choice after each of the reports. */
   async function choices(remembered: Candidate | undefined, reports: readonly (Partial<ModelReport> | undefined)[]) {
