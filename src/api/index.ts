@@ -113,7 +113,7 @@ export { isClearlyShort, judgeTarget, meets, SHORT_FOR_MS, type TargetState } fr
 export { countsEpochsAnew, EpochsStart, TrainedRows } from './model/trained-rows.ts';
 export { trainerSpecOf, trainsAlike } from './model/trainer-spec.ts';
 export type { ModelUsers } from './model/users.ts';
-export { hasValidationRows, isPlateau, patienceOf } from './model/validation.ts';
+export { hasValidationRows, isBestChosen, isPlateau, patienceOf } from './model/validation.ts';
 export * from './model/version-names.ts';
 export { resumeAdvice, wakeCommand } from './model/wake.ts';
 export { signedSpecWarnings, specWarnings } from './model/warnings.ts';

@@ -1,5 +1,5 @@
 import { CODE_DEFAULTS } from './code-defaults.ts';
-import { dataOf } from './data.ts';
+import { dataOf, hasOwnProbe } from './data.ts';
 import { chosen } from './explicit.ts';
 import { DEFAULT_PATIENCE, type Learning } from './learning.ts';
 import type { ServingPolicy } from './serving.ts';
@@ -18,6 +18,12 @@ export function hasValidationRows(spec: ValidatedSpec, policy: ServingPolicy): b
     policy.kind !== 'latest' || spec.learning.earlyStopping !== undefined || data.split.validationRows !== undefined
   );
 }
+
+/** Whether the owner's validators choose the best version, each on its own rows. No manifest names it then. */
+export const isBestChosen = (
+  spec: ValidatedSpec & { readonly data?: Parameters<typeof hasOwnProbe>[0] },
+  policy: ServingPolicy,
+): boolean => hasOwnProbe(spec.data) && hasValidationRows(spec, policy);
 
 export function patienceOf({ code, learning: { earlyStopping } }: ValidatedSpec): number {
   const patience = earlyStopping && chosen(earlyStopping, 'patience');

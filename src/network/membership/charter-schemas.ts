@@ -143,6 +143,7 @@ export const modelsSchema = z
         .refine((labels) => Object.keys(labels).length <= MAX_MODEL_LABELS, 'has too many labels')
         .exactOptional(),
       certified: z.object({ version: cidText, age: count }).exactOptional(),
+      best: z.object({ version: cidText, age: count }).exactOptional(),
       history: history.exactOptional(),
       apiKeyDigest: keyDigest.exactOptional(),
       previousApiKeyDigest: keyDigest.exactOptional(),

@@ -84,6 +84,8 @@ export interface CharterModel {
    * be able to check the certificate, since its signers may have left.
    */
   readonly certified?: { readonly version: string; readonly age: number };
+  /** With `data.probe: own`, where no manifest names it: the best version when the charter was issued. Releases before 0.6.0 ignore it. */
+  readonly best?: { readonly version: string; readonly age: number };
   /** The versions that have answered, as the operator has recorded them. The authority vouches for them as for `certified`. */
   readonly history?: CharterHistory;
   /** SHA-256 of the model's uid, a zero byte and the API key, in hex. Absent if the spec names no key, or if it cannot be read. */
@@ -133,7 +135,7 @@ export interface CharteredVersion {
 
 /** What validators that are new, or were away, need to know about the versions that have answered. */
 export interface CharterHistory {
-  /** Only with `serving.gate`, a pin or own probes: the version that answered when the charter was issued. Better ones may have replaced it since. */
+  /** Only with `serving.gate` or a pin: the version that answered when the charter was issued. Better ones may have replaced it since. */
   readonly approved?: CharteredVersion;
   /** Present while the gate holds a later version back. */
   readonly isHeld?: true;
@@ -174,10 +176,12 @@ export const isVouchedFor = (
   model: CharterModel,
 ): boolean => vouchedVersions(model).some((one) => one.version === version && one.age === age);
 
-/** The versions that the charter names as certified: the newest, the approved one, the earlier ones, and the restore points. */
-export function vouchedVersions({ certified, history, rollback }: CharterModel): readonly CharteredVersion[] {
+/** The versions that the charter names as certified: the newest, the best, the approved one, the earlier ones, and the restore points. */
+export function vouchedVersions({ certified, best, history, rollback }: CharterModel): readonly CharteredVersion[] {
   const points = rollback?.points.flatMap(({ version, age }) => (version === undefined ? [] : { version, age })) ?? [];
-  return [certified, history?.approved, ...(history?.earlier ?? []), ...points].filter((one) => one !== undefined);
+  return [certified, best, history?.approved, ...(history?.earlier ?? []), ...points].filter(
+    (one) => one !== undefined,
+  );
 }
 
 /** A model that has data. Others are pretrained models that are only stored and served. */

@@ -1,5 +1,5 @@
 /** The part of a Model's status that is about its stored versions and their roles. Pure. */
-import { hasOwnProbe, hasValidationRows, type ModelStatus, type ServingPolicy, shortCid } from '../../api/index.ts';
+import { isBestChosen, type ModelStatus, type ServingPolicy, shortCid } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
 import type { DesiredCondition } from '../reconcile/conditions.ts';
 import { gateStatus } from './gate-status.ts';
@@ -70,11 +70,10 @@ function bestOf(
   { majority, policy, isGone, isDataChanged }: ServedOptions,
 ): Version | undefined {
   const before = isGone ? undefined : model.status;
-  const isChosen = hasOwnProbe(model.spec.data) && hasValidationRows(model.spec, policy);
   const claim = majority(({ best, certified, isResuming }) => {
     if (best !== undefined) return versionOf(best);
     // With own probes no manifest names the best version, so a new validator may not have heard of it yet.
-    return isChosen && isResuming ? undefined : certified && 'none';
+    return isResuming && isBestChosen(model.spec, policy) ? undefined : certified && 'none';
   })?.claim;
   const best = claim === 'none' ? undefined : (claim ?? before?.bestVersion);
   if (best === undefined) return undefined;

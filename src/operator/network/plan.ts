@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { isTrained, isVersionNumber, modelUid, PORTS } from '../../api/index.ts';
+import { isBestChosen, isTrained, isVersionNumber, modelUid, PORTS, servingPolicyOf } from '../../api/index.ts';
 import {
   type CharterModel,
   hasData,
@@ -27,11 +27,14 @@ import { type CharterContent, type FixedVoting, fixedVotingOf } from './part.ts'
 import { trainedRowsOf } from './trained-rows.ts';
 import { planVoting, type RecordedVoting, type VoterStates, type VotingPlan } from './voting-sets.ts';
 
-/** Digest of a charter's content. Certified and approved versions are left out, since most of them need no new charter, see renewal.ts. */
+/** Digest of a charter's content. Certified, best and approved versions are left out, since most of them need no new charter, see renewal.ts. */
 export const contentDigest = ({ members, models, placements, joint, chain }: CharterContent): string =>
   digestOf({
     members,
-    models: models.map(({ certified: _, history, ...model }) => ({ ...model, history: urgentPartOf(history) })),
+    models: models.map(({ certified: _, best: _best, history, ...model }) => ({
+      ...model,
+      history: urgentPartOf(history),
+    })),
     placements,
     ...(joint && { joint }),
     ...(chain && { chain }),
@@ -169,15 +172,18 @@ function charterModel(model: Model, members: readonly Member[], apiKeys: ApiKeyD
   const uid = modelUid(model);
   const labels = labelsOf(model);
   const certified = isTrained(model.spec) ? certifiedOf(model, members) : {};
+  const spec = effectiveSpec(model);
+  const best = isBestChosen(spec, servingPolicyOf(spec)) ? model.status?.bestVersion : undefined;
   return {
     uid,
     name,
     generation,
-    spec: withoutService(effectiveSpec(model)),
+    spec: withoutService(spec),
     ...pretrainedOf(model),
     probeSeed: probeSeed(uid),
     ...(Object.keys(labels).length === 0 ? {} : { labels }),
     ...certified,
+    ...(best && { best: { version: best.cid, age: best.age } }),
     ...apiKeys,
   };
 }

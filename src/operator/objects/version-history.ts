@@ -1,11 +1,5 @@
 /** The history of a Model's versions, as its status records it and a charter repeats it. Pure. See ADR 97. */
-import {
-  findVersion,
-  hasOwnProbe,
-  historyLengthOf,
-  resolveVersion,
-  type StoredVersionStatus,
-} from '../../api/index.ts';
+import { findVersion, historyLengthOf, resolveVersion, type StoredVersionStatus } from '../../api/index.ts';
 import type { CharteredVersion, CharterHistory } from '../../network/membership/index.ts';
 import type { Model } from '../kinds.ts';
 
@@ -18,10 +12,7 @@ export const lastServedFirst = (versions: readonly StoredVersionStatus[]): reado
 /** What a charter says about the versions that have answered; undefined if there is nothing to say. */
 export function charterHistoryOf({ spec, status }: Pick<Model, 'spec' | 'status'>): CharterHistory | undefined {
   const earlier = lastServedFirst(status?.versions ?? []).slice(0, historyLengthOf(spec));
-  // With own probes no manifest names the best version, and new validators get no certificate of it. Code has its own entry for that.
-  const isChosen = spec.code === undefined && hasOwnProbe(spec.data) && status?.serving?.policy === 'best';
-  const withoutGate = { servedVersion: isChosen ? status?.servedVersion : undefined, heldBack: undefined };
-  const { servedVersion, heldBack } = spec.serving?.gate === undefined ? withoutGate : (status ?? {});
+  const { servedVersion, heldBack } = spec.serving?.gate === undefined ? {} : (status ?? {});
   const isApproved = servedVersion !== undefined && servedVersion.cid !== heldBack?.cid;
   const approved = isApproved ? findVersion(status, servedVersion.cid) : certifiedPin({ spec, status });
   if (earlier.length === 0 && approved === undefined && heldBack === undefined) return undefined;

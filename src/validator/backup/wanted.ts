@@ -1,6 +1,6 @@
 /** Which versions of a model belong into its backup. */
 import type { CID } from 'multiformats/cid';
-import { hasOwnProbe, hasValidationRows, SavedVersion, servingPolicyOf } from '../../api/index.ts';
+import { isBestChosen, SavedVersion, servingPolicyOf } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
 import { type CharterModel, isWithdrawn } from '../../network/membership/index.ts';
 import type { StoredVersions } from '../replicas/stored-versions.ts';
@@ -31,6 +31,5 @@ function bestOf(model: CharterModel, stored: KnownVersions): CID | undefined {
   const { uid, spec } = model;
   const newest = stored.newest(uid);
   if (newest !== undefined && isWithdrawn(model, newest.manifest)) return stored.served(model)?.cid;
-  const isChoosing = hasOwnProbe(spec.data) && hasValidationRows(spec, servingPolicyOf(spec));
-  return (stored.best(uid) ?? (isChoosing ? undefined : newest))?.cid;
+  return (stored.best(uid) ?? (isBestChosen(spec, servingPolicyOf(spec)) ? undefined : newest))?.cid;
 }

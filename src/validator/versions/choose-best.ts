@@ -33,7 +33,7 @@ export interface Election {
   readonly resumedAt?: number | undefined;
   /** This validator's last choice. It needs no certificate, since it was checked when it was made. */
   readonly own?: Candidate | undefined;
-  /** The version that the charter names as served. It needs no certificate either, but counts only if a validator names it. */
+  /** The best version when the charter was issued. It needs no certificate either, but can be an hour old. */
   readonly chartered?: Candidate | undefined;
   /** Whether this validator has only just got the newest version. It must not name that one before it knows the choice of the others. */
   readonly isNewcomer?: boolean;
@@ -45,8 +45,9 @@ export interface Election {
 
 /**
  * The version to beat: the one that most validators name as the best, so that they agree again after they have differed. Without a
- * certificate it counts only if more than half of all validators name it. If none is named, as after a restart of all, it is this
- * validator's last choice, or the oldest that is kept, since the best version is kept whatever its age.
+ * certificate it counts only if the charter or more than half of all validators name it. If none is named, as after a restart of all, it
+ * is this validator's last choice, or on a new volume that of the charter. Failing that, it is the oldest that is kept, since the best
+ * version is kept whatever its age.
  */
 export function incumbentOf({
   ballots,
@@ -67,7 +68,10 @@ export function incumbentOf({
     )
     .sort((a, b) => b.votes - a.votes || b.version.age - a.version.age);
   if (isNewcomer && (ballots.length === 0 || named.length > 0)) return first?.version;
-  return first?.version ?? [own, ...certified.toReversed()].find((one) => one !== undefined && isUsable(one.cid));
+  return (
+    first?.version ??
+    [own ?? chartered, ...certified.toReversed()].find((one) => one !== undefined && isUsable(one.cid))
+  );
 }
 
 /** A later version replaces the incumbent when more than half of the ballots have a lower loss for it. */

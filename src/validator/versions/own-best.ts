@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import { hasOwnProbe, hasValidationRows, servingPolicyOf } from '../../api/index.ts';
+import { hasValidationRows, isBestChosen, servingPolicyOf } from '../../api/index.ts';
 import { parseBlockCid } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import { type ModelReport, reportLimits } from '../../network/overlay/index.ts';
@@ -68,7 +68,7 @@ export class OwnBest {
   async update(model: CharterModel, signal: AbortSignal): Promise<void> {
     const { uid, spec, code } = model;
     const { stored, task, log } = this.#options;
-    if (spec.data === undefined || !hasOwnProbe(spec.data) || !hasValidationRows(spec, servingPolicyOf(spec))) {
+    if (!isBestChosen(spec, servingPolicyOf(spec))) {
       stored.choose(uid, undefined);
       return;
     }
@@ -100,7 +100,7 @@ export class OwnBest {
       }
     }
     // What cannot be compared is remembered while anyone names it, or it would be chosen again.
-    const named = [...election.certified, ...election.ballots.map(({ best }) => best)];
+    const named = [election.chartered, ...election.certified, ...election.ballots.map(({ best }) => best)];
     for (const [cid, loss] of losses) {
       const known = loss === undefined ? named : wanted;
       if (!known.some((version) => version?.cid === cid)) losses.delete(cid);
@@ -108,7 +108,7 @@ export class OwnBest {
     choose();
   }
 
-  #election({ uid, history }: CharterModel, losses: Losses): Election {
+  #election({ uid, best }: CharterModel, losses: Losses): Election {
     const { stored, colleagues, task, hasStopped } = this.#options;
     const others = colleagues(uid);
     const own = stored.best(uid);
@@ -126,8 +126,8 @@ export class OwnBest {
       task(uid)?.isResuming !== false && own === undefined && certified.length <= 1 && others.length > 0;
     // Without rows of its own it follows the trainers, and keeps its choice while they are away.
     const follows = isNewcomer || (task(uid) === undefined && heard.length > 0);
-    // It takes their choice and ignores their losses, or one of two validators would be a majority while the other starts.
-    // A validator without rows passes a choice on too: while a fleet is replaced, only the temporary one may know it.
+    // A follower counts the choices of the others, and not their losses. Example: A and B chose 100, although 200 is better on A's rows.
+    // While B starts again, A's losses alone would elect 200. A validator without rows has no losses, and still passes its choice on.
     const choices = others.flatMap((report) =>
       (report?.best ?? report?.losses) === undefined ? [] : [{ best: report?.best, losses: [] }],
     );
@@ -138,7 +138,7 @@ export class OwnBest {
       resumedAt: task(uid)?.origin?.age,
       isNewcomer,
       own: own && plain(own),
-      chartered: history?.approved && { cid: history.approved.version, age: history.approved.age },
+      chartered: best && { cid: best.version, age: best.age },
       certified: certified.map(plain),
       isUsable(text) {
         const cid = parseBlockCid(text);

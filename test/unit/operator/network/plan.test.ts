@@ -14,6 +14,7 @@ import {
   probeSeed,
 } from '../../../../src/operator/network/plan.ts';
 import { relevant } from '../../../../src/operator/watch/watched.ts';
+import { LOAN_DATA } from '../../ml/data/own/loans.ts';
 import { Cluster, NOW, nodeOf, reportOf } from '../cluster.ts';
 
 /** The generator of secp256k1. */
@@ -383,6 +384,20 @@ describe('the charter of a model whose version is lost', () => {
     expect(planned([fresh, { ...validator('b'), hasOwnKey: false }])).toEqual([certified, voting]);
   });
 });
+
+it.each([{}, { version: 'latest' }, { version: '900' }, { gate: {} }])(
+  'names the best version by own probes with serving %j, and needs no new charter for each one',
+  (serving) => {
+    const contentWith = (data: object, age: number) => {
+      const spec = ModelSpec.parse({ data, serving, learning: { earlyStopping: {} } });
+      const bestVersion = { cid: `bafy${age}`, short: 'x', age, updates: age };
+      return charterContent(world({ models: [{ ...model, spec, status: { bestVersion } }] }));
+    };
+    expect(contentWith(LOAN_DATA, 700).models[0]?.best).toEqual({ version: 'bafy700', age: 700 });
+    expect(contentDigest(contentWith(LOAN_DATA, 800))).toBe(contentDigest(contentWith(LOAN_DATA, 700)));
+    expect(contentWith({ source: { builtin: 'digits' } }, 700).models[0]).not.toHaveProperty('best');
+  },
+);
 
 describe('servers and selectors', () => {
   const keyed = (name: string) =>

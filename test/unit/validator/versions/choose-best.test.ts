@@ -45,6 +45,14 @@ describe('the best version on own rows', () => {
     expect([a, b].map((chartered) => chosen([ballot(a)], { ...newcomer, chartered }))).toEqual(['a', undefined]);
   });
 
+  it('is that of the charter on a new volume, if no validator names one', () => {
+    const facts = { certified: [c, b], chartered: a };
+    expect(chosen([ballot(undefined)], facts)).toBe('a');
+    expect(chosen([ballot(undefined)], { ...facts, own: b })).toBe('b');
+    expect(chosen([ballot(undefined), ballot(c)], facts)).toBe('c');
+    expect(chosen([ballot(undefined)], { ...facts, isUsable: (cid) => cid !== 'a' })).toBe('b');
+  });
+
   it('is that of most validators after they have differed, or the later of two', () => {
     expect(chosen([ballot(c), ballot(b), ballot(b)])).toBe('b');
     expect(chosen([ballot(b), ballot(c)])).toBe('c');
