@@ -26,7 +26,7 @@ import { reportingVotes } from './reporting-votes.ts';
 import { readyAsleep, readySuspended, stopped } from './rest-conditions.ts';
 import { servingCondition, WRONG_SERVING } from './serving-condition.ts';
 import { storedCondition } from './stored-condition.ts';
-import { amongServing, isAnswered, isSwitching, stillLoading } from './working-condition.ts';
+import { amongServing, awaitedOwnFiles, isAnswered, isSwitching, stillLoading } from './working-condition.ts';
 import { areAsleep, currentReports, isScaledToZero, type ModelWorld, recentReports } from './world.ts';
 
 /** Every condition of a Model, Ready first. One that is undefined does not apply, and is removed from the status. */
@@ -94,7 +94,8 @@ function notServing(found: Findings, serving: DesiredCondition): DesiredConditio
 
 /** Condition Ready while a Model that enough validators report on cannot answer. */
 const notAnswering = (found: Findings, serving: DesiredCondition): DesiredCondition | undefined =>
-  (serving.reason === REASONS.VersionLost ? undefined : stillLoading(found)) ?? notServing(found, serving);
+  (serving.reason === REASONS.VersionLost ? undefined : (awaitedOwnFiles(found) ?? stillLoading(found))) ??
+  notServing(found, serving);
 
 function trainingCondition(found: Findings, serving: DesiredCondition, parts: readonly ModelPart[]): DesiredCondition {
   const { model, isWaiting } = found;
@@ -145,6 +146,11 @@ function trainingCondition(found: Findings, serving: DesiredCondition, parts: re
       `None of the ${voters} validators in network ${model.spec.network} is reporting on this model. See kubectl get vn.`,
     );
   }
+  if (areMissingStarting(found)) {
+    const message =
+      'No version can be certified until more of the new or woken validators have started. See murmur status.';
+    return falseCondition('Ready', REASONS.QuorumLost, message);
+  }
   if (withoutMajority !== undefined) {
     return falseCondition(
       'Ready',
@@ -160,6 +166,15 @@ function trainingCondition(found: Findings, serving: DesiredCondition, parts: re
     `No version can be certified: the validators that are reporting have ${reporting} of ${total} votes, and ` +
       `${model.spec.versions.quorum} are needed. Where four or more vote, each counts for less than a third. ` +
       `Repair those that are not ready (see kubectl get vn), or delete them. ${DELETION_WARNING}`,
+  );
+}
+
+/** Whether all validators that do not report still have time to start. Nobody should be told to delete them then. */
+function areMissingStarting(found: Findings): boolean {
+  const reporting = new Set(recentReports(found).map(({ node }) => node));
+  return found.learners.every(
+    ({ node, leaving, stopped, startsUntil = 0 }) =>
+      leaving || stopped || reporting.has(node) || found.now < startsUntil,
   );
 }
 

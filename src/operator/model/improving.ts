@@ -3,6 +3,7 @@ import {
   dataOf,
   findCondition,
   hasValidationRows,
+  isBestChosen,
   isPlateau,
   patienceOf,
   REASONS,
@@ -57,8 +58,9 @@ export function improvingCondition(
   if (!hasValidationRows(spec, policy)) return undefined;
   const withOwnData = dataOf(spec)?.partition === 'own' ? reports : [];
   const newRowsAge = Math.max(0, ...withOwnData.map(({ report }) => report.ownDataAge ?? 0));
-  const found = majority(({ certified, best }) => {
-    if (certified === undefined) return undefined;
+  const found = majority(({ certified, best, isResuming }) => {
+    const awaitsChoice = best === undefined && isResuming && isBestChosen(spec, policy);
+    if (certified === undefined || awaitsChoice) return undefined;
     return best === undefined ? 'unknown' : isPlateau(spec, certified.age, best, newRowsAge) ? 'plateau' : 'improving';
   });
   if (found === undefined && !isOutdated && findCondition(model, 'Improving') !== undefined)

@@ -1,17 +1,21 @@
 /** What the ValidatorNodes of a network are to one Model. Pure. */
 import {
+  findCondition,
   isServer,
   isTrained,
   isTrue,
   type ModelSpec,
   NODE_CONDITIONS,
+  REASONS,
   selectable,
   serves,
   trains,
 } from '../../api/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
+import { startsUntil } from '../objects/rest.ts';
 import { factorOf, isConvicted } from '../objects/stake.ts';
 import { isAsleep, isStopped } from '../objects/stopped.ts';
+import { onlyHoldsChunks } from '../objects/without-data.ts';
 import type { ReceivedReport } from '../reports/received-report.ts';
 import type { Learner, ModelWorld } from './world.ts';
 
@@ -39,6 +43,9 @@ export function learnersOf(
     leaving: node.metadata.deletionTimestamp !== undefined,
     stopped: isStopped(node),
     isAsleep: isAsleep(node),
+    awaitsOthers: findCondition(node, NODE_CONDITIONS.PodReady)?.reason === REASONS.WaitingForModel,
+    startsUntil: startsUntil(node),
+    onlyHoldsChunks: onlyHoldsChunks(node, spec),
     isOutOfService: isOutOfService(node),
     onlyForwards: !serves(selectable(node), spec),
     received: received(node.metadata.name),

@@ -57,6 +57,8 @@ export function learningCondition(found: Findings, parts: readonly ModelPart[]):
       `The validators that run have not gone on from version ${version.age} yet. They may need it from those that are away: see kubectl get vn.`,
     );
   const began = reports.some(({ trainedAt }) => trainedAt !== undefined);
+  if (!began && version !== undefined)
+    return falseCondition('Learning', REASONS.Pending, `No validator has gone on from version ${version.age} yet.`);
   return began
     ? falseCondition(
         'Learning',

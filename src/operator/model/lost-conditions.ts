@@ -147,8 +147,11 @@ function sendingText(found: Findings): string | undefined {
     .map(({ node }) => node)
     .sort();
   if (next === undefined) return undefined;
-  return `To train again, send each validator its own file, next ${next}: murmur own-data ${nameOf(model)} FILE --validator ${next}`;
+  return `To train again, send each validator its own file, next ${next}: ${ownDataCommand(model, next)}`;
 }
+
+export const ownDataCommand = (model: Model, node: string): string =>
+  `murmur own-data ${nameOf(model)} FILE --validator ${node}`;
 
 function incompleteText(found: Findings, { cid, age }: Version): string {
   const { model, policy } = found;

@@ -16,7 +16,7 @@ const SOURCES = { hub: 'the hub', claim: 'the claim', peers: 'other validators' 
 
 /** Condition Ready for the first problem that a validator reports of the current spec. */
 export function reportedProblem(found: Findings): DesiredCondition | undefined {
-  const reports = currentReports(found);
+  const reports = currentReports({ ...found, learners: found.learners.filter((one) => !one.onlyHoldsChunks) });
   const hasOtherSource = recentReports(found).some(
     ({ report: { pretrained, problem } }) =>
       pretrained?.base !== undefined || (pretrained?.download !== undefined && problem === undefined),

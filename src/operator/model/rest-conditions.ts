@@ -15,9 +15,16 @@ export function stopped(type: string, world: ModelWorld): DesiredCondition {
   return falseCondition(
     type,
     REASONS.ScaledToZero,
-    `The validators of network ${world.model.spec.network} are scaled to zero or suspended. The model is kept on their volumes, and continues when they run again.`,
+    whyNotStarted(world) ??
+      `The validators of network ${world.model.spec.network} are scaled to zero or suspended. The model is kept on their volumes, and continues when they run again.`,
   );
 }
+
+/** Undefined unless the only validators that stay are new ones, as when all sleepers of a fleet were just deleted. */
+export const whyNotStarted = ({ learners }: Pick<ModelWorld, 'learners'>): string | undefined =>
+  learners.every(({ leaving, awaitsOthers }) => leaving || awaitsOthers)
+    ? 'New validators start once those that have the model run again. See murmur status.'
+    : undefined;
 
 /** Whether the Service of a Model leads to a pod that holds requests. */
 const holdsRequests = ({ model, learners, others = [] }: ModelWorld): boolean =>

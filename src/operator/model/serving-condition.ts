@@ -15,7 +15,7 @@ import type { Findings } from './findings.ts';
 import { lostServing } from './lost-conditions.ts';
 import { unservedPin } from './missing-version.ts';
 import { reportedProblem } from './pretrained-condition.ts';
-import { servingAsleep } from './rest-conditions.ts';
+import { servingAsleep, whyNotStarted } from './rest-conditions.ts';
 import { missingStage } from './stages-condition.ts';
 import { amongServing, isAnswered, isSwitching } from './working-condition.ts';
 import { areAsleep, counts, currentReports, isScaledToZero } from './world.ts';
@@ -52,7 +52,8 @@ export function servingCondition(all: Findings): DesiredCondition {
     return falseCondition(
       'Serving',
       REASONS.ScaledToZero,
-      `The validators of network ${model.spec.network} that serve this Model are scaled to zero or suspended.`,
+      whyNotStarted(found) ??
+        `The validators of network ${model.spec.network} that serve this Model are scaled to zero or suspended.`,
     );
   if (reports.length === 0) {
     if (isWaiting) return unchangedCondition(model, 'Serving');

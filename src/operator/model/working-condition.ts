@@ -1,11 +1,11 @@
 import { findCondition, isTrained, modelUid, REASONS } from '../../api/index.ts';
-import type { ModelReport } from '../../network/overlay/index.ts';
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
 import { isFresh, modelReport } from '../reports/received-report.ts';
 import type { Findings } from './findings.ts';
+import { ownDataCommand } from './lost-conditions.ts';
 import { isPresentTraining } from './observed-training.ts';
 import { answerOf, UNCERTIFIED } from './served-version.ts';
-import { counts, currentReports, isCurrent } from './world.ts';
+import { counts, currentReports, isCurrent, type Learner } from './world.ts';
 
 /**
  * Condition Ready while validators still load the model. To become Ready, it must be loaded on all that are reporting: any of them can
@@ -15,9 +15,7 @@ export function stillLoading(found: Findings): DesiredCondition | undefined {
   const { model, learners, now } = found;
   const states = learners
     .filter(counts)
-    .flatMap(({ node, received }) =>
-      isFresh(received, now) ? [{ node, step: missingStep(found, modelReport(received, modelUid(model))) }] : [],
-    );
+    .flatMap((one) => (isFresh(one.received, now) ? [{ node: one.node, step: missingStep(found, one) }] : []));
   const first = states.find(({ step }) => step !== undefined);
   const loaded = states.filter(({ step }) => step === undefined).length;
   const before = findCondition(model, 'Ready');
@@ -30,7 +28,23 @@ export function stillLoading(found: Findings): DesiredCondition | undefined {
   );
 }
 
-function missingStep({ model }: Findings, report: ModelReport | undefined): string | undefined {
+/** Condition Ready while validators wait for files that only a user has, as after their volumes were replaced. */
+export function awaitedOwnFiles(found: Findings): DesiredCondition | undefined {
+  const [first, ...others] = currentReports(found)
+    .flatMap(({ node, report }) => (report.lacksOwnFile ? [node] : []))
+    .sort();
+  if (first === undefined) return undefined;
+  const more = others.length === 0 ? '' : `, like ${others.length} more`;
+  return falseCondition(
+    'Ready',
+    REASONS.InProgress,
+    `${first} is waiting for its own file${more}. Unless it is on its way, send it: ${ownDataCommand(found.model, first)}`,
+  );
+}
+
+function missingStep({ model }: Findings, { received, onlyHoldsChunks }: Learner): string | undefined {
+  if (onlyHoldsChunks) return 'only holds the chunks while the others are replaced';
+  const report = received && modelReport(received, modelUid(model));
   if (report === undefined || !isCurrent(model, report))
     return 'does not run the current spec yet. If this lasts, see its log: its release may be too old for the spec';
   if (!isTrained(model.spec)) return undefined;

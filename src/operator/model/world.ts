@@ -23,6 +23,12 @@ export interface Learner {
   readonly stopped?: boolean;
   /** Its fleet has fallen asleep. The pod may still be stopping. */
   readonly isAsleep?: boolean;
+  /** It has no pod only because the validators that have a Model do not run yet. */
+  readonly awaitsOthers?: boolean;
+  /** Unix ms until which it may take to report, since it is new or was woken. */
+  readonly startsUntil?: number | undefined;
+  /** Its fleet has added it to hold the chunks while the others are replaced, and it has no data. */
+  readonly onlyHoldsChunks?: boolean;
   /** The Service does not reach it: its pod is not ready, or it is convicted. Its last report may still be recent. */
   readonly isOutOfService?: boolean;
   /** The Model does not let it compute answers. */

@@ -28,6 +28,7 @@ import { isUserProvidedKey } from '../objects/key-secret.ts';
 import { peerIdOf, stakeKeyOf } from '../objects/pod.ts';
 import { isReservedFor } from '../objects/reservation.ts';
 import { mustStop, waitsForModel } from '../objects/stopped.ts';
+import { onlyHoldsChunks } from '../objects/without-data.ts';
 import { isMisplaced } from '../queue/groups.ts';
 import type { Action } from '../reconcile/action.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
@@ -295,7 +296,8 @@ function statusOf(
   deps: ReconcileDependencies,
 ): ValidatorNodeStatus {
   const models = lookup.modelsOf(stores, key.namespace, world.node.spec.network);
-  const isTrainedHere = ({ spec }: Model): boolean => isTrained(spec) && trains(selectable(world.node), spec);
+  const isTrainedHere = ({ spec }: Model): boolean =>
+    isTrained(spec) && trains(selectable(world.node), spec) && !onlyHoldsChunks(world.node, spec);
   const status = nodeStatus(
     world,
     new Map(models.filter(isTrainedHere).map((model) => [modelUid(model), model.metadata.name])),

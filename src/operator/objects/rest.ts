@@ -54,6 +54,12 @@ export function dueAt(node: ValidatorNode): number {
   return wokenAt === undefined ? Number.POSITIVE_INFINITY : Date.parse(wokenAt) + STARTING_MS;
 }
 
+/** Unix ms by which a new or woken validator should report; undefined once it has. */
+export function startsUntil(node: ValidatorNode): number | undefined {
+  const since = node.status?.rest?.wokenAt ?? (hasRun(node) ? undefined : node.metadata.creationTimestamp);
+  return since === undefined ? undefined : Date.parse(since) + STARTING_MS;
+}
+
 /** Whether it is away, and not overdue. */
 export const isAwaited = (node: ValidatorNode, now: number): boolean => isAway(node) && now < dueAt(node);
 

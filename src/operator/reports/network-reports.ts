@@ -250,7 +250,7 @@ const withoutNumbers = ({ backend, peers, models, held, problems }: Report): unk
     upload,
     hasEnded,
   ]),
-  models.map(({ awaitsCertificate }) => awaitsCertificate),
+  models.map(({ awaitsCertificate, lacksOwnFile }) => [awaitsCertificate, lacksOwnFile]),
   held,
   problems,
 ];

@@ -59,9 +59,13 @@ export async function buildUploads(components: UploadsComponents, opened: AsyncD
     open: uploadOpener(store, replication, world.sleep),
     // The operator must know at once that this validator has the only copy, since it may be deleted in the next second.
     gatewayRoutes: (http) => serveUploads(http, store, () => events.emit('news')),
-    modelReport({ spec }) {
+    modelReport({ uid, spec }) {
       const cid = sharedUploadOf(spec);
-      return cid === undefined ? {} : { upload: { cid, state: stateOf(cid) } };
+      const own = store.wanted.find(({ model, from }) => model === uid && from === 'client');
+      return {
+        ...(cid !== undefined && { upload: { cid, state: stateOf(cid) } }),
+        ...(own !== undefined && !store.hasBegun(own.cid) && { lacksOwnFile: true }),
+      };
     },
     onCharter(charter) {
       const models = charter.models.map(({ uid }) => uid);

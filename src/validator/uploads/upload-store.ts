@@ -92,6 +92,11 @@ export class UploadStore {
     return this.missing(upload).length === 0;
   }
 
+  /** Whether the manifest is on the volume. It is sent first. */
+  hasBegun(upload: string): boolean {
+    return this.#blocks.sizeOf(upload) > 0;
+  }
+
   /** The bytes that are here, and those of all blocks. Both are 0 without the manifest. */
   progress(upload: string): { readonly bytes: number; readonly of: number } {
     const lengths = this.#known.get(upload)?.lengths ?? new Map<string, number>();

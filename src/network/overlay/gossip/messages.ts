@@ -142,6 +142,7 @@ const report = z.object({
           .max(2 * MAX_HISTORY)
           .exactOptional(),
         upload: z.object({ cid: cidText, state: z.enum(['whole', 'incomplete', 'noRoom']) }).exactOptional(),
+        lacksOwnFile: z.literal(true).exactOptional(),
         inventory: z.array(z.string().max(reportLimits.inventoryTag)).max(reportLimits.inventory).exactOptional(),
         approves: count.exactOptional(),
         heldBack: HeldBackReport.exactOptional(),

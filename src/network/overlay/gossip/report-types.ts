@@ -132,6 +132,8 @@ export interface ModelReport {
   readonly awaitsCertificate?: true;
   /** From training validators: how far they are with the upload that the spec names. */
   readonly upload?: { readonly cid: string; readonly state: 'whole' | 'incomplete' | 'noRoom' };
+  /** `data.ownFiles` names a file for the sender, and nothing of it has arrived. */
+  readonly lacksOwnFile?: true;
   /**
    * The end of the CID of every version of which the sender has anything. So it has nothing of any other. Absent until it has checked its
    * volume, and before release 0.5.0.

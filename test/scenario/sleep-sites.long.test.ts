@@ -1,0 +1,116 @@
+/** Three unequal sites without common rows have chosen their best version, and all are replaced. See docs/guides/own-data.md. */
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { Model, ValidatorFleet, ValidatorNode } from '../../src/operator/kinds.ts';
+import { LOAN_DATA, loans } from '../unit/ml/data/own/loans.ts';
+import { condition, eventually, Home } from './cluster.ts';
+import { adviceOf, lossSteps, object } from './losses.ts';
+
+const namespace = 'default';
+const SITES = {
+  'flock-0': loans(1, 400, ({ outcome }, row) => (outcome === 'late' || row % 5 === 0) && {}),
+  'flock-1': loans(2, 1500, ({ outcome }, row) => (outcome === 'repaid' || row % 5 === 0) && {}),
+  'flock-2': loans(3, 3000),
+};
+const FLOCK = Object.keys(SITES);
+
+let home: Home;
+const { shell, atRest, modelWhere } = lossSteps(() => home);
+
+const changeModel = (spec: object) => home.client.patch(Model, { namespace, name: 'loans' }, { spec });
+const predict = () => shell('murmur predict loans --file flock-0.csv');
+const fleetIs = (name: string, reason: string) =>
+  eventually(`${name} to be ${reason}`, 240, async () => {
+    const fleet = await home.find(ValidatorFleet, name);
+    expect(condition(fleet, 'Ready'), JSON.stringify(fleet?.status)).toMatchObject({ reason });
+    return true;
+  });
+
+/** The versions with which training has ended, once it has got beyond this age. */
+async function endAfter(age: number) {
+  await modelWhere('loans', 'to have a later version', ({ status }) => (status?.version?.age ?? 0) > age);
+  const { bestVersion: best, version: newest } = (await atRest('loans')).status!;
+  expect(best!.age).toBeLessThan(newest!.age);
+  return { best: best!, newest: newest! };
+}
+
+/** Deletes all validators at once, and waits until only their successors are left. The best version must not change meanwhile. */
+async function replaceAll(best: string): Promise<void> {
+  const flock = () => Promise.all([...FLOCK, 'flock-3'].map((name) => home.find(ValidatorNode, name)));
+  const deleted = (await flock()).map((node) => node?.metadata.uid);
+  await Promise.all(FLOCK.map((name) => home.client.delete(ValidatorNode, { namespace, name })));
+  const seen: Model[] = [];
+  await eventually('the successors', 240, async () => {
+    seen.push((await home.find(Model, 'loans'))!);
+    const nodes = (await flock()).filter((node) => node !== undefined);
+    const states = nodes.map((node) => [node.metadata.name, deleted.includes(node.metadata.uid), node.status?.ready]);
+    expect(states, JSON.stringify(states)).toEqual(FLOCK.map((name) => [name, false, 'yes']));
+    return true;
+  });
+  expect(new Set(seen.map(({ status }) => status?.bestVersion?.cid))).toEqual(new Set([best]));
+  expect(new Set(seen.map((model) => condition(model, 'Improving').reason))).toEqual(new Set(['Plateau']));
+  const messages = new Set(
+    seen.flatMap((model) => ['Ready', 'Learning'].map((type) => condition(model, type).message)),
+  );
+  expect([...messages].join('\n')).not.toMatch(/no data of its own|scaled to zero|has trained this model yet/);
+}
+
+async function sendAsAdvised(name: string): Promise<void> {
+  const model = await modelWhere('loans', `to ask for the file of ${name}`, (one) =>
+    adviceOf(one, 'Ready').endsWith(name),
+  );
+  await shell(adviceOf(model, 'Ready').replace('FILE', `${name}.csv`));
+}
+
+beforeAll(async () => {
+  home = await Home.make();
+  const manifest = join(home.folder, 'fleet.yaml');
+  await writeFile(manifest, object('ValidatorFleet', 'flock', { replicas: 3 }));
+  await home.done('up', '--cluster', 'embedded', '--manifest', manifest);
+  const learning = { pace: 'adaptive', earlyStopping: { patience: 1000, minDelta: '0.02' } };
+  await home.apply(object('Model', 'loans', { architecture: { preset: 'mlp' }, data: LOAN_DATA, learning }));
+  for (const [name, rows] of Object.entries(SITES)) {
+    await writeFile(join(home.folder, `${name}.csv`), rows);
+    await shell(`murmur own-data loans ${name}.csv --validator ${name}`);
+  }
+});
+afterAll(() => home.remove());
+
+test('successors answer with the best version, and train on once they have their files', async () => {
+  const { best, newest } = await endAfter(0);
+  await replaceAll(best.cid);
+  expect(await predict()).toContain(best.cid);
+  expect(await shell('murmur pull loans -o json')).toContain(best.cid);
+  await sendAsAdvised('flock-0');
+  await modelWhere('loans', 'to be trained by one', ({ status }) => (status?.updates ?? 0) > newest.age);
+  expect(await predict()).toContain(best.cid);
+  for (const name of FLOCK.slice(1)) await sendAsAdvised(name);
+  await endAfter(newest.age);
+});
+
+test('a new server beside the sleeping fleet answers with the best version', async () => {
+  await changeModel({ serving: { scaleToZero: {} } });
+  await home.client.patch(ValidatorFleet, { namespace, name: 'flock' }, { spec: { sleep: { afterSeconds: 10 } } });
+  await fleetIs('flock', 'Asleep');
+  const best = (await home.find(Model, 'loans'))!.status!.bestVersion!;
+  await home.apply(object('ValidatorFleet', 'web', { replicas: 1, template: { spec: { role: 'server' } } }));
+  await fleetIs('web', 'Reconciled');
+  expect(await predict()).toContain(best.cid);
+  await home.client.delete(ValidatorFleet, { namespace, name: 'web' });
+  await eventually('the server to be gone', 120, async () => (await home.find(ValidatorNode, 'web-0')) === undefined);
+});
+
+test('the best version survives the replacement of sleepers while another one is pinned', async () => {
+  const { bestVersion: best, version: newest } = (await home.find(Model, 'loans'))!.status!;
+  const serve = async (version: string, cid: string): Promise<void> => {
+    await changeModel({ serving: { version } });
+    await modelWhere('loans', `to serve ${version}`, ({ status }) => status?.servedVersion?.cid === cid);
+  };
+  await serve(newest!.cid, newest!.cid);
+  await fleetIs('flock', 'Asleep');
+  await replaceAll(best!.cid);
+  expect(await predict()).toContain(newest!.cid);
+  await serve('best', best!.cid);
+  await eventually('the best version to answer', 30, async () => (await predict()).includes(best!.cid));
+});
