@@ -108,14 +108,16 @@ function listedByMost(world: ModelWorld, majority: FindMajority): readonly Versi
 /** Whether a recorded version stays. Without lists from most validators, nothing is known about it. */
 function isKept(world: ModelWorld, newest: Newest, majority: FindMajority, version: StoredVersionStatus): boolean {
   const { model, learners, others = [], now } = world;
-  const reports = recentReports({ ...world, learners: [...learners, ...others] });
+  // Deleted validators count, since their drains wait only for the versions that are listed.
+  const holders = [...learners, ...others].map((one) => ({ ...one, leaving: false }));
+  const reports = recentReports({ ...world, learners: holders });
   if (reports.some(({ report }) => report.serves === version.cid || listedIn(report, version.cid))) return true;
   const isAfterLoss = newest.age < (model.status?.version?.age ?? 0);
   if (isAfterLoss) return false;
   if (isNamedBy(model, version) || majority(({ versions }) => versions && 'listed') === undefined) return true;
-  // Validators that joined later would not bring an earlier version back into the history, so a silent one may be the last that has it.
-  const isAnySilent = learners.some(({ leaving, received }) => !leaving && !isFresh(received, now));
-  return version.servedUntil !== undefined && isAnySilent;
+  // Validators that joined later would not bring a version that has answered back into the list, so a silent one may be the last that has it.
+  const isAnySilent = learners.some(({ received }) => !isFresh(received, now));
+  return (version.servedUntil !== undefined || version.cid === model.status?.servedVersion?.cid) && isAnySilent;
 }
 
 function pinnedCidOf({ spec, status }: ModelWorld['model']): string | undefined {

@@ -67,6 +67,17 @@ describe('the list of versions', () => {
     expect(judged(replaced, learners).status.versions).toEqual(replaced.status.versions);
   });
 
+  it.each([
+    ['report', keeping([BAD, GOOD], GOOD.cid)],
+    ['are starting', undefined],
+  ])('keeps the versions that a newcomer has yet to get from deleted validators that %s', (_, said) => {
+    const learners = [...four(said).map((one) => ({ ...one, leaving: true })), validator('e', keeping([BAD], ''))];
+    const held = judged(first, four(keeping([BAD, GOOD], GOOD.cid)));
+    expect(listOf(held)).toEqual(['1500 best newest', '700 served']);
+    for (const before of [held, replaced])
+      expect(judged(before, learners).status.versions).toEqual(before.status.versions);
+  });
+
   it('loses a version that no validator keeps, unless the spec names it', () => {
     const learners = four(keeping([BAD]));
     expect(listOf(judged(replaced, learners))).toEqual(['1500 served best newest']);
