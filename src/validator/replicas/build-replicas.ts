@@ -8,7 +8,7 @@ import { BaseReplicas } from './base-replicas.ts';
 import { buildHistoryReplicas, type HistoryReplicasComponents } from './build-history-replicas.ts';
 import type { HistoryReplicas } from './history-replicas.ts';
 import { Replicas } from './replicas.ts';
-import { challengeRandomPeer } from './storage-challenges.ts';
+import { storageChallenges } from './storage-challenges.ts';
 import type { StoredVersions } from './stored-versions.ts';
 import { sweepPace } from './sweep-pace.ts';
 
@@ -65,7 +65,7 @@ export function buildReplicas(components: ReplicasComponents): ReplicaService {
     log,
   });
   const challenged = { overlay, store, holdings, neighbours, peers: roster.peers, reputation, random, nonce };
-  const challenge = (until: AbortSignal) => challengeRandomPeer(challenged, until);
+  const challenge = storageChallenges(challenged);
   const isSweepDue = sweepPace(store);
   const syncBases = (until: AbortSignal) => isSweepDue() && baseReplicas.sync(until);
   const makeRoom = async (): Promise<void> => {
