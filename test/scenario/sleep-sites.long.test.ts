@@ -8,6 +8,7 @@ import { condition, eventually, Home } from './cluster.ts';
 import { adviceOf, lossSteps, object } from './losses.ts';
 
 const namespace = 'default';
+const PATIENCE = 1000;
 const SITES = {
   'flock-0': loans(1, 400, ({ outcome }, row) => (outcome === 'late' || row % 5 === 0) && {}),
   'flock-1': loans(2, 1500, ({ outcome }, row) => (outcome === 'repaid' || row % 5 === 0) && {}),
@@ -30,13 +31,27 @@ const fleetIs = (name: string, reason: string) =>
 /** The versions with which training has ended, once it has got beyond this age. */
 async function endAfter(age: number) {
   await modelWhere('loans', 'to have a later version', ({ status }) => (status?.version?.age ?? 0) > age);
-  const { bestVersion: best, version: newest } = (await atRest('loans')).status!;
-  expect(best!.age).toBeLessThan(newest!.age);
+  // Two sites can reach a plateau before the third has its file, and the choice is final only when all have measured the newest version.
+  const { bestVersion: best, version: newest } = await eventually('all sites to rest', 120, async () => {
+    const reports = (await Promise.all(FLOCK.map((name) => home.status(name)))).flatMap(({ models }) => models);
+    const status = (await atRest('loans')).status!;
+    const losses = expect.arrayContaining([expect.objectContaining({ cid: status.version!.cid })]);
+    expect(reports).toMatchObject(
+      FLOCK.map(() => ({ isAtRest: true, best: { cid: status.bestVersion!.cid }, losses })),
+    );
+    const startedAt = Math.max(...reports.map(({ startedAtAge = Number.POSITIVE_INFINITY }) => startedAtAge));
+    return status.version!.age >= Math.max(startedAt, status.bestVersion!.age) + PATIENCE && status;
+  });
   return { best: best!, newest: newest! };
 }
 
-/** Deletes all validators at once, and waits until only their successors are left. The best version must not change meanwhile. */
-async function replaceAll(best: string): Promise<void> {
+/** Deletes all validators at once, and waits until only their successors are left. No version may lose its role meanwhile. */
+async function replaceAll(): Promise<void> {
+  const rolesOf = ({ status }: Model): string =>
+    JSON.stringify(
+      status?.versions?.flatMap(({ cid, roles, certifiedAt }) => (roles ? { cid, roles, certifiedAt } : [])),
+    );
+  const before = rolesOf((await home.find(Model, 'loans'))!);
   const flock = () => Promise.all([...FLOCK, 'flock-3'].map((name) => home.find(ValidatorNode, name)));
   const deleted = (await flock()).map((node) => node?.metadata.uid);
   await Promise.all(FLOCK.map((name) => home.client.delete(ValidatorNode, { namespace, name })));
@@ -48,7 +63,7 @@ async function replaceAll(best: string): Promise<void> {
     expect(states, JSON.stringify(states)).toEqual(FLOCK.map((name) => [name, false, 'yes']));
     return true;
   });
-  expect(new Set(seen.map(({ status }) => status?.bestVersion?.cid))).toEqual(new Set([best]));
+  expect(new Set(seen.map(rolesOf))).toEqual(new Set([before]));
   expect(new Set(seen.map((model) => condition(model, 'Improving').reason))).toEqual(new Set(['Plateau']));
   const messages = new Set(
     seen.flatMap((model) => ['Ready', 'Learning'].map((type) => condition(model, type).message)),
@@ -68,7 +83,7 @@ beforeAll(async () => {
   const manifest = join(home.folder, 'fleet.yaml');
   await writeFile(manifest, object('ValidatorFleet', 'flock', { replicas: 3 }));
   await home.done('up', '--cluster', 'embedded', '--manifest', manifest);
-  const learning = { pace: 'adaptive', earlyStopping: { patience: 1000, minDelta: '0.02' } };
+  const learning = { pace: 'adaptive', earlyStopping: { patience: PATIENCE, minDelta: '0.02' } };
   await home.apply(object('Model', 'loans', { architecture: { preset: 'mlp' }, data: LOAN_DATA, learning }));
   for (const [name, rows] of Object.entries(SITES)) {
     await writeFile(join(home.folder, `${name}.csv`), rows);
@@ -79,7 +94,7 @@ afterAll(() => home.remove());
 
 test('successors answer with the best version, and train on once they have their files', async () => {
   const { best, newest } = await endAfter(0);
-  await replaceAll(best.cid);
+  await replaceAll();
   expect(await predict()).toContain(best.cid);
   expect(await shell('murmur pull loans -o json')).toContain(best.cid);
   await sendAsAdvised('flock-0');
@@ -109,8 +124,32 @@ test('the best version survives the replacement of sleepers while another one is
   };
   await serve(newest!.cid, newest!.cid);
   await fleetIs('flock', 'Asleep');
-  await replaceAll(best!.cid);
+  await replaceAll();
   expect(await predict()).toContain(newest!.cid);
   await serve('best', best!.cid);
   await eventually('the best version to answer', 30, async () => (await predict()).includes(best!.cid));
+});
+
+test('the served version survives a replacement while the gate holds the best one back', async () => {
+  const { servedVersion: served, version: newest, versions } = (await home.find(Model, 'loans'))!.status!;
+  await home.client.patch(ValidatorFleet, { namespace, name: 'flock' }, { spec: { sleep: null } });
+  await changeModel({ serving: { gate: { promotion: 'Manual' } } });
+  // With the opposite labels, every site finds a later version better.
+  for (const [seed, name] of FLOCK.entries()) {
+    const rows = loans(seed, 600, ({ outcome }) => ({ outcome: outcome === 'late' ? 'repaid' : 'late' }));
+    await writeFile(join(home.folder, `${name}.csv`), rows);
+    await sendAsAdvised(name);
+  }
+  const { best } = await endAfter(newest!.age);
+  const { status } = await modelWhere(
+    'loans',
+    'to hold it back',
+    (one) => one.status?.heldBack?.comparison && one.status.heldBack.cid === best.cid,
+  );
+  expect(status!.servedVersion!.age, `the last version of the first files is ${newest!.age}`).toBe(served!.age);
+  expect(status!.heldBack!.comparison!.served).toEqual(versions!.find(({ cid }) => cid === served!.cid)!.lead);
+  await replaceAll();
+  expect(await predict()).toContain(served!.cid);
+  await shell('murmur promote loans');
+  expect(await predict()).toContain(best.cid);
 });

@@ -36,7 +36,9 @@ export function nextHistory(saved: History, world: HistoryWorld): History {
   // If the data change before a better version is measured, the lead of the one before it stands for the run.
   const recordedLead = recorded?.lead ?? (isReplaced ? undefined : before?.lead);
   // After new own data, a version is measured again on rows that it was not trained for. Shuffled labels would take its lead away.
-  const isOnLaterRows = recordedLead !== undefined && chosen.age <= (world.ownDataAge ?? -1);
+  // While the rows are read again, their age is unknown, and the last measurement may be such a one.
+  const rowsFrom = world.ownDataAge ?? (world.hasOwnProbe ? Number.POSITIVE_INFINITY : -1);
+  const isOnLaterRows = recordedLead !== undefined && chosen.age <= rowsFrom;
   const { metrics: _metrics, lead: _lead, ...unmeasured } = chosen;
   const { until: _until, ...approved } = {
     ...recorded,
@@ -163,7 +165,12 @@ function newerInCharter(approved: Version, world: HistoryWorld): Version | undef
 /** What was recorded about a version. Its metrics cannot be measured again once its data are replaced. */
 function knownAbout(cid: string, { approved, earlier }: History, { chartered }: HistoryWorld): Version | undefined {
   const named = [chartered?.approved ?? [], chartered?.earlier ?? []].flat().map(fromCharter);
-  return [...(approved === undefined ? [] : [approved]), ...earlier, ...named].find((one) => one.cid === cid);
+  const records = [...(approved === undefined ? [] : [approved]), ...earlier, ...named].filter(
+    (one) => one.cid === cid,
+  );
+  // A successor without data has recorded the version without a lead.
+  const lead = records.find((one) => one.lead !== undefined)?.lead;
+  return records[0] && { ...records[0], ...(lead && { lead }) };
 }
 
 const fromCharter = ({ version, ...rest }: CharteredVersion): Version => ({ cid: version, ...rest });

@@ -15,7 +15,7 @@ const MAX_LOSS = 1e12;
 
 export interface OwnBestOptions {
   readonly stored: Pick<StoredVersions, 'certified' | 'earlier' | 'best' | 'choose' | 'isLost' | 'manifest' | 'read'>;
-  readonly task: (uid: string) => Pick<ModelTask, 'learner' | 'run' | 'isResuming' | 'origin'> | undefined;
+  readonly task: (uid: string) => Pick<ModelTask, 'learner' | 'run' | 'isResuming' | 'origin' | 'ownData'> | undefined;
   readonly hasStopped?: (uid: string) => boolean;
   /** What each other validator of the same owner has lately reported of a model. Other owners have no say. */
   readonly colleagues: (uid: string) => readonly (ModelReport | undefined)[];
@@ -76,7 +76,7 @@ export class OwnBest {
       stored.choose(uid, { cid: code.best.version, age: code.best.age });
       return;
     }
-    const { learner, run } = task(uid) ?? {};
+    const { learner, run, ownData } = task(uid) ?? {};
     const losses: Losses = (run && this.#losses.get(run)) ?? new Map();
     // Also without a learner, so that the best version is served and kept while the data are read.
     const choose = () =>
@@ -85,7 +85,10 @@ export class OwnBest {
     if (learner === undefined || run === undefined) return;
     this.#losses.set(run, losses);
     const election = this.#election(model, losses);
-    const wanted = [incumbentOf(election), election.ballots[0]?.best, ...election.certified.slice(0, CHALLENGERS)];
+    // Versions from before these rows would replace the served one without passing the gate, even if only wrong labels favour them.
+    const rowsFrom = (spec.serving?.gate && ownData?.findings.age) ?? 0;
+    const challengers = election.certified.slice(0, CHALLENGERS).filter(({ age }) => age > rowsFrom);
+    const wanted = [incumbentOf(election), election.ballots[0]?.best, ...challengers];
     for (const text of new Set(wanted.flatMap((version) => version?.cid ?? []))) {
       const cid = parseBlockCid(text);
       if (cid === undefined || losses.has(text) || stored.isLost(cid)) continue;

@@ -135,6 +135,21 @@ describe('new own data, which manifests do not show,', () => {
     expect([fleet.approved, fleet.heldBack?.comparison?.served.value]).toEqual([[100], 0.86]);
   });
 
+  it('leave that lead alone while they are read again, as when the next site gets its file', () => {
+    const fleet = shuffled();
+    fleet.step(fleet.members[0]!, { ownDataAge: undefined });
+    expect(fleet.members[0]!.history.approved?.lead?.value).toBe(0.86);
+  });
+
+  it('are compared with the lead in the charter by a successor that never had the earlier rows', () => {
+    const fleet = shuffled();
+    const successor = fleet.members[0]!;
+    const { lead, ...approved } = successor.history.approved!;
+    successor.history = { ...successor.history, approved };
+    fleet.step(successor, { chartered: { approved: { version: approved.cid, age: 100, lead: lead! }, earlier: [] } });
+    expect(successor.history.approved?.lead?.value).toBe(0.86);
+  });
+
   it.each([
     ['no trainer has read its data', { otherOwnDataAges: [] }],
     ['the trainer with the new data has not been heard', { otherOwnDataAges: [0], isListening: true }],

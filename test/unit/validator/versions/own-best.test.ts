@@ -25,7 +25,10 @@ const undecided = { losses: [{ cid: newest.cid, loss: 0.4 }] };
 
 describe.each([
   ['before its task exists', undefined],
-  ['while it loads its data', { learner: undefined, run: undefined, origin: undefined, isResuming: true }],
+  [
+    'while it loads its data',
+    { learner: undefined, run: undefined, origin: undefined, ownData: undefined, isResuming: true },
+  ],
 ])('one of two validators that returns to a finished run, %s,', (_, task) => {
   /** The age of its choice after each of the reports. */
   async function choices(remembered: Candidate | undefined, reports: readonly (Partial<ModelReport> | undefined)[]) {
@@ -63,4 +66,29 @@ describe.each([
   it('keeps the best version of its volume', async () => {
     expect(await choices(best, [undefined, undecided, outvoted])).toEqual([100, 100, 100]);
   });
+});
+
+it.each([
+  ['with a gate, new rows do not choose again among earlier versions', { gate: {} }, 200, [best]],
+  ['with a gate, later versions compete', { gate: {} }, 199, [best, newest]],
+  ['without a gate, all versions compete', {}, 200, [best, newest]],
+])('%s', async (_, serving, age, expected) => {
+  const asked: string[] = [];
+  const stored: OwnBestOptions['stored'] = {
+    certified: () => [kept(newest), kept(best)],
+    earlier: () => [],
+    best: () => kept(best),
+    choose: () => undefined,
+    isLost: () => false,
+    manifest(cid) {
+      asked.push(cid.toString());
+      return Promise.reject(new Error('not here yet'));
+    },
+    read: () => expect.unreachable(),
+  };
+  const task = { learner: {}, run: {}, ownData: { findings: { age } } } as ReturnType<OwnBestOptions['task']>;
+  const ownBest = new OwnBest({ stored, colleagues: () => [], task: () => task, log: pino({ enabled: false }) });
+  const gated = digits({ data: LOAN_DATA, serving: { version: 'best', ...serving } });
+  await ownBest.update(gated, new AbortController().signal);
+  expect(asked).toEqual(expected.map(({ cid }) => cid));
 });
