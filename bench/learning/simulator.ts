@@ -16,7 +16,7 @@ import type { Learner } from '../../src/ml/learning/index.ts';
 import { STEADY, TokenAccount } from '../../src/ml/learning/index.ts';
 import type { Layout } from '../../src/ml/learning/model/weight-layout.ts';
 import { ReputationBook, trustInModels } from '../../src/network/trust/index.ts';
-import { ExchangeLoop } from '../../src/validator/learn/exchange-loop.ts';
+import { ExchangeLoop } from '../../src/validator/learn/loops/gossip/exchange-loop.ts';
 import { VirtualClock } from './clock.ts';
 import type { Partition } from './tables.ts';
 

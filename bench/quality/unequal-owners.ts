@@ -5,7 +5,7 @@ import type { Snapshot } from '../../src/ml/learning/index.ts';
 import type { Backend } from '../../src/ml/learning/runtime/tensorflow/backend.ts';
 import { createEngine, type Engine } from '../../src/ml/learning/thread/engine.ts';
 import { ReputationBook, trustInModels } from '../../src/network/trust/index.ts';
-import { RowWeights } from '../../src/validator/learn/row-weights.ts';
+import { RowWeights } from '../../src/validator/learn/loops/row-weights.ts';
 import { BestOffers } from '../../src/validator/versions/best-offers.ts';
 import { election } from './owners.ts';
 

@@ -3,9 +3,12 @@ import { seeded, seedOf } from '../../src/lib/base/index.ts';
 import { createRouting, STEADY } from '../../src/ml/learning/index.ts';
 import type { ModelReport } from '../../src/network/overlay/index.ts';
 import { ReputationBook, trustInModels } from '../../src/network/trust/index.ts';
-import { EVALUATE_MS } from '../../src/validator/learn/evaluation-turns.ts';
-import { ExchangeLoop } from '../../src/validator/learn/exchange-loop.ts';
-import { DeadlineLoop, type DeadlineLoopOptions } from '../../src/validator/learn/in-rounds/deadline-loop.ts';
+import {
+  DeadlineLoop,
+  type DeadlineLoopOptions,
+} from '../../src/validator/learn/loops/deadline-rounds/deadline-loop.ts';
+import { ExchangeLoop } from '../../src/validator/learn/loops/gossip/exchange-loop.ts';
+import { EVALUATE_MS } from '../../src/validator/learn/measuring/evaluation-turns.ts';
 import type { Exchanging } from '../../src/validator/training-gate.ts';
 import type { Machine, Use } from './machine.ts';
 import type { Network } from './network.ts';

@@ -1,7 +1,10 @@
 /** The passes of one simulated validator over the test rows. The product decides when they are due. They change nothing, so they are only charged. */
 import type { TrainingModel } from '../../src/network/membership/index.ts';
 import type { ModelReport } from '../../src/network/overlay/index.ts';
-import { SharedEvaluation, type SharedEvaluationOptions } from '../../src/validator/learn/shared-evaluation.ts';
+import {
+  SharedEvaluation,
+  type SharedEvaluationOptions,
+} from '../../src/validator/learn/measuring/shared-evaluation.ts';
 import type { ModelProgress } from '../../src/validator/learn/task-progress.ts';
 import type { Machine } from './machine.ts';
 

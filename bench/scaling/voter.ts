@@ -10,7 +10,7 @@ import {
   type Proposal,
   votingSetOf,
 } from '../../src/network/trust/index.ts';
-import { trainingRunOf } from '../../src/validator/learn/training-run.ts';
+import { trainingRunOf } from '../../src/validator/learn/run/training-run.ts';
 import { judge, type VoterContext } from '../../src/validator/versions/judge-version.ts';
 import { contentOf } from '../../src/validator/versions/propose-version.ts';
 import { votingRulesOf } from '../../src/validator/versions/voting-rules.ts';

@@ -67,7 +67,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'src/client/code',
       'src/ml/learning/thread/code',
       'src/validator/code',
-      'src/validator/learn/rounds',
+      'src/validator/learn/loops/code-rounds',
       'src/operator/code',
     ],
   },
@@ -226,7 +226,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     tests: [
       'unit/ml/{graph,pretrained,pipeline,inference,serving}/**/*',
       'unit/ml/learning/{lora,privacy}/*',
-      'unit/validator/{pretrained,estimate,http,serving,learn/embeddings}/*',
+      'unit/validator/{pretrained,estimate,http,serving,learn/data/embeddings}/*',
       'unit/validator/{adapters,split-learning}.long',
       'unit/cli/{train,pull}/*',
       'scenario/{private-lora,second-file}.long',

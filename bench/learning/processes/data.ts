@@ -5,7 +5,7 @@ import { applyScaling, partitionRows, scalingOf, splitRows } from '../../../src/
 import { prepareData } from '../../../src/ml/data/tables.ts';
 import { createLearner, type Evaluation, type Learner, type Snapshot } from '../../../src/ml/learning/index.ts';
 import type { TrainingModel } from '../../../src/network/membership/index.ts';
-import { loadFiles } from '../../../src/validator/learn/load-files.ts';
+import { loadFiles } from '../../../src/validator/learn/data/load-files.ts';
 
 /** Evaluates weights on the held-out rows. */
 export function evaluate(

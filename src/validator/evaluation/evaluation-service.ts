@@ -10,7 +10,7 @@ import { checkApiKey, noSuchModel, noSuchVersion, versionNamed } from '../../ml/
 import { FetchStalledError } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import { refuse } from '../json-server.ts';
-import { isComparable, type TrainingRun } from '../learn/training-run.ts';
+import { isComparable, type TrainingRun } from '../learn/run/training-run.ts';
 import type { StoredVersions } from '../replicas/stored-versions.ts';
 import type { Service } from '../service.ts';
 

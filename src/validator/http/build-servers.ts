@@ -2,7 +2,7 @@ import type { FastifyInstance } from 'fastify';
 import { type ListenAddress, parseListenAddress } from '../../api/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
 import { PORT_FIX, step } from '../context/start-error.ts';
-import type { LearningCurves } from '../learn/learning-curves.ts';
+import type { LearningCurves } from '../learn/measuring/learning-curves.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { BaseReplicas } from '../replicas/base-replicas.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';

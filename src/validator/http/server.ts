@@ -12,7 +12,7 @@ import {
   servePredictions,
 } from '../../ml/serving/index.ts';
 import { createServer, refuse } from '../json-server.ts';
-import type { LearningCurves } from '../learn/learning-curves.ts';
+import type { LearningCurves } from '../learn/measuring/learning-curves.ts';
 import type { Catalog } from '../serving/catalog.ts';
 
 export interface HttpOptions {

@@ -4,8 +4,8 @@ import type { CharterModel } from '../../network/membership/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { Certificate } from '../../network/trust/index.ts';
 import type { StoredVersions } from '../replicas/stored-versions.ts';
-import type { Outcome } from './target-verdict.ts';
-import type { TrainingRun } from './training-run.ts';
+import type { TrainingRun } from './run/training-run.ts';
+import type { Outcome } from './stopping/target-verdict.ts';
 
 /** What training needs of the versions that validators vote on. `Versions` of versions/versions.ts provides it. */
 export interface CertifiedVersions {

@@ -3,13 +3,13 @@ import type { CheckpointStore, Snapshot } from '../../ml/learning/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
 import type { LearnerHooks } from '../hooks.ts';
 import type { Problems } from '../problems.ts';
-import type { DataWatch } from './data-watch.ts';
-import type { NeighbourOptions } from './exchange-model.ts';
-import type { OwnFiles } from './own/own-files.ts';
-import type { RoundFiles } from './rounds/round-files.ts';
+import type { DataWatch } from './data/data-watch.ts';
+import type { OwnFiles } from './data/own/own-files.ts';
+import type { SplitKeeper } from './data/split/split-keeper.ts';
+import type { LoadedData, StartLearnerOptions } from './learner/start-learner.ts';
+import type { NeighbourOptions } from './loops/build-loop.ts';
+import type { RoundFiles } from './loops/code-rounds/round-files.ts';
 import type { RunKeeper } from './run/run-keeper.ts';
-import type { SplitKeeper } from './split/split-keeper.ts';
-import type { LoadedData, StartLearnerOptions } from './start-learner.ts';
 import type { ModelProgress } from './task-progress.ts';
 
 /** What a model task needs; shared by all tasks of a validator. */

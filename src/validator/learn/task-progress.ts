@@ -13,8 +13,8 @@ import {
 import { PretrainedError } from '../../ml/pretrained/index.ts';
 import type { ModelReport, ProblemReport } from '../../network/overlay/index.ts';
 import { NoRoomError } from '../volume/budget.ts';
-import { Crashes } from './crashes.ts';
-import type { OwnData } from './own/own-data.ts';
+import type { OwnData } from './data/own/own-data.ts';
+import { Crashes } from './learner/crashes.ts';
 import { ResumeError } from './run/first-weights.ts';
 
 /** Initial and maximum backoff before data that could not be used are read again. */

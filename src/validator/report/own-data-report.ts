@@ -2,7 +2,7 @@
 import { ownFileOf, REASONS } from '../../api/index.ts';
 import type { Member, TrainingModel } from '../../network/membership/index.ts';
 import { type ModelReport, type ProblemReport, type Report, reportLimits } from '../../network/overlay/index.ts';
-import { CONCEALED_ERROR, type OwnFindings } from '../learn/own/own-data.ts';
+import { CONCEALED_ERROR, type OwnFindings } from '../learn/data/own/own-data.ts';
 
 const SEE_LOG = 'The details are in the log of the validator: see murmur logs.';
 

@@ -11,8 +11,8 @@ import {
   reportLimits,
 } from '../../network/overlay/index.ts';
 import type { Certificate, ReputationBook } from '../../network/trust/index.ts';
-import { progressText } from '../learn/log-progress.ts';
-import { finiteOrNull } from '../learn/measurements.ts';
+import { progressText } from '../learn/data/log-progress.ts';
+import { finiteOrNull } from '../learn/measuring/measurements.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Bases } from '../pretrained/bases.ts';
 import { fittingProblem, type Problems } from '../problems.ts';

@@ -21,7 +21,7 @@ import { jobLimitsOf } from '../jobs/job-limits.ts';
 import { buildJoint } from '../joint/build-joint.ts';
 import { buildSeatReports } from '../joint/seat-reports.ts';
 import { buildLearning, curvesService } from '../learn/build-learning.ts';
-import { buildEmbeddings } from '../learn/embeddings/build-embeddings.ts';
+import { buildEmbeddings } from '../learn/data/embeddings/build-embeddings.ts';
 import { ModelTasks } from '../learn/model-tasks.ts';
 import { buildPipelines } from '../pipeline/build-pipelines.ts';
 import { stagesOn } from '../pipeline/stage-plan.ts';

@@ -12,7 +12,7 @@ import {
 } from '../../ml/user-protocol/index.ts';
 import { type Charter, hasData, type Member, type TrainingModel } from '../../network/membership/index.ts';
 import { type ProtocolServer, Refusal, refusalIfMalformed, refusalOf, serve } from '../../network/overlay/index.ts';
-import { finiteOrNull } from '../learn/measurements.ts';
+import { finiteOrNull } from '../learn/measuring/measurements.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import { feedUserRows } from './feed-user-rows.ts';
 import type { UserRows } from './user-rows.ts';

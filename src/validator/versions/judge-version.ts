@@ -8,9 +8,9 @@ import { type BestVersion, FetchStalledError, type Manifest, WrongBytesError } f
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { Proposal, Verdict } from '../../network/trust/index.ts';
 import type { Judged, WeightsCheck } from '../hooks.ts';
-import { withOneCopy } from '../learn/one-copy.ts';
+import { withOneCopy } from '../learn/learner/one-copy.ts';
 import { agreedEpochsStart, type CertifiedRun } from '../learn/run/plan-run.ts';
-import { hasSameBase, heldOutOf } from '../learn/training-run.ts';
+import { hasSameBase, heldOutOf } from '../learn/run/training-run.ts';
 import { canDescribe, type VersionContext } from './propose-version.ts';
 
 /** Backends round differently, so a claimed validation loss may differ from the measured one by this share. */

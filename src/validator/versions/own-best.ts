@@ -4,7 +4,7 @@ import { parseBlockCid } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import { type ModelReport, reportLimits } from '../../network/overlay/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
-import { isComparable, type TrainingRun } from '../learn/training-run.ts';
+import { isComparable, type TrainingRun } from '../learn/run/training-run.ts';
 import type { StoredVersions } from '../replicas/stored-versions.ts';
 import { type Ballot, type Candidate, chooseBest, type Election, incumbentOf } from './choose-best.ts';
 

@@ -5,7 +5,7 @@ import type { Learner } from '../../ml/learning/index.ts';
 import { assemble, buildVersionInSteps, type Manifest, parseBlockCid } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { Certificate, Proposal, Verdict, VotingSet } from '../../network/trust/index.ts';
-import { withOneCopy } from '../learn/one-copy.ts';
+import { withOneCopy } from '../learn/learner/one-copy.ts';
 import { transferMs } from '../member-protocols.ts';
 import { BestOffers } from './best-offers.ts';
 import { JUDGE_MS, judge, type OpenedVersion, type VoterContext } from './judge-version.ts';

@@ -2,7 +2,7 @@ import { MalformedError } from '../../lib/codec/index.ts';
 import { type ChunkFetcher, FetchStalledError, type Holdings, MANIFEST_FORMAT } from '../../network/chunks/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import { agreedEpochsStart, storedRunOf } from '../learn/run/plan-run.ts';
-import { isComparable } from '../learn/training-run.ts';
+import { isComparable } from '../learn/run/training-run.ts';
 import type { StoredVersions } from '../replicas/stored-versions.ts';
 import type { VoterContext } from './judge-version.ts';
 

@@ -5,11 +5,11 @@ import { dropOldest } from '../../lib/base/index.ts';
 import { updatesOf } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { ModelReport, VersionReport } from '../../network/overlay/index.ts';
-import type { VersionMeasurement } from '../learn/evaluation-turns.ts';
+import type { VersionMeasurement } from '../learn/measuring/evaluation-turns.ts';
+import type { SharedEvaluation } from '../learn/measuring/shared-evaluation.ts';
 import type { ModelTask } from '../learn/model-task.ts';
-import type { SharedEvaluation } from '../learn/shared-evaluation.ts';
-import type { Outcome } from '../learn/target-verdict.ts';
-import { isComparable, type TrainingRun } from '../learn/training-run.ts';
+import { isComparable, type TrainingRun } from '../learn/run/training-run.ts';
+import type { Outcome } from '../learn/stopping/target-verdict.ts';
 import type { StoredVersions } from '../replicas/stored-versions.ts';
 import type { OwnBest } from './own-best.ts';
 

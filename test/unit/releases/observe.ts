@@ -2,7 +2,7 @@
 import { API_VERSION, KINDS, type Kind, type KindName, TrainingSpec } from '../../../src/api/index.ts';
 import { sha256OfJson } from '../../../src/ml/learning/index.ts';
 import { agreedSpecOf, modelProblems } from '../../../src/network/joint/index.ts';
-import { trainingRunOf } from '../../../src/validator/learn/training-run.ts';
+import { trainingRunOf } from '../../../src/validator/learn/run/training-run.ts';
 import { auditedSpec, machine, type SpecChanges } from '../../fault/audits/machine.ts';
 
 /** A new object, or an update of one. */

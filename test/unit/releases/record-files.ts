@@ -13,7 +13,7 @@ import { realDisk } from '../../../src/lib/disk/index.ts';
 import { buildVersion } from '../../../src/network/chunks/index.ts';
 import { workerInvitationText } from '../../../src/network/membership/index.ts';
 import { backUp } from '../../../src/validator/backup/back-up.ts';
-import { trainingRunOf } from '../../../src/validator/learn/training-run.ts';
+import { trainingRunOf } from '../../../src/validator/learn/run/training-run.ts';
 import { ContributionFile } from '../../../src/worker/contribution.ts';
 import { EMPTY_LEDGER, withPaid, withWork } from '../../../src/worker/ledger.ts';
 import { type WorkFile, workFileText } from '../../../src/worker/work-file.ts';

@@ -4,7 +4,7 @@ import { MalformedError } from '../../../src/lib/codec/index.ts';
 import { BLOCK_PROTOCOL, cidOf, fetchFromPeer } from '../../../src/network/chunks/index.ts';
 import { RequestError } from '../../../src/network/overlay/index.ts';
 import { ADAPTERS_PROTOCOL, peerSource } from '../../../src/validator/adapters/adapter-peers.ts';
-import { embeddingPeers } from '../../../src/validator/learn/embeddings/embedding-peers.ts';
+import { embeddingPeers } from '../../../src/validator/learn/data/embeddings/embedding-peers.ts';
 import { BASE_CHUNK_PROTOCOL, basePeers } from '../../../src/validator/pretrained/base-peers.ts';
 
 const { signal } = new AbortController();

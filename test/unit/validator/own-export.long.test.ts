@@ -6,7 +6,7 @@ import { pino } from 'pino';
 import { expect, test } from 'vitest';
 import { planLeases } from '../../../src/operator/privacy/leases.ts';
 import { startValidator } from '../../../src/validator/index.ts';
-import { POLL_MS } from '../../../src/validator/learn/data-watch.ts';
+import { POLL_MS } from '../../../src/validator/learn/data/data-watch.ts';
 import { LOAN_DATA, loans } from '../ml/data/own/loans.ts';
 import { DIGITS } from '../ml/learning/fleet.ts';
 import { digits, eventually, Flock } from './flock.ts';

@@ -10,7 +10,7 @@ import type { Learner } from '../../../ml/learning/index.ts';
 import { FetchStalledError, type Manifest, parseBlockCid } from '../../../network/chunks/index.ts';
 import type { RestorePoint, TrainingModel } from '../../../network/membership/index.ts';
 import type { KnownVersion, StoredVersions } from '../../replicas/stored-versions.ts';
-import type { Origin } from '../start-learner.ts';
+import type { Origin } from '../learner/start-learner.ts';
 import { type LoadVersionOptions, loadVersion } from './load-version.ts';
 
 /** The version that training must go on from cannot be used. Nothing is trained until it can, or the spec changes. */

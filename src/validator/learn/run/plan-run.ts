@@ -2,7 +2,7 @@
 import type { EpochsStart, TrainedRows } from '../../../api/index.ts';
 import type { Manifest } from '../../../network/chunks/index.ts';
 import type { KnownVersion, StoredVersions } from '../../replicas/stored-versions.ts';
-import type { Origin } from '../start-learner.ts';
+import type { Origin } from '../learner/start-learner.ts';
 import type { RunRecord } from './run-record.ts';
 
 /** What tells runs apart. */

@@ -5,8 +5,7 @@ import { type Learner, specSha256Of } from '../../../ml/learning/index.ts';
 import type { Manifest } from '../../../network/chunks/index.ts';
 import { restoredPointsOf, rollbacksOf, type TrainingModel } from '../../../network/membership/index.ts';
 import type { KnownVersion, StoredVersions } from '../../replicas/stored-versions.ts';
-import type { Origin } from '../start-learner.ts';
-import { digestAfter } from '../training-run.ts';
+import type { Origin } from '../learner/start-learner.ts';
 import {
   canGoBack,
   type FirstWeights,
@@ -32,6 +31,7 @@ import {
   withRows,
 } from './plan-run.ts';
 import type { RunFile, RunRecord } from './run-record.ts';
+import { digestAfter } from './training-run.ts';
 
 export interface RunKeeperOptions {
   /** As in the newest charter. */

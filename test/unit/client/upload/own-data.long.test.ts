@@ -6,7 +6,7 @@ import { giveOwnData, type OwnDataOptions } from '../../../../src/client/upload/
 import { agreedSpecOf, withLocalFields } from '../../../../src/network/joint/index.ts';
 import type { Charter } from '../../../../src/network/membership/index.ts';
 import { createServer } from '../../../../src/validator/json-server.ts';
-import { loadFiles } from '../../../../src/validator/learn/load-files.ts';
+import { loadFiles } from '../../../../src/validator/learn/data/load-files.ts';
 import { serveUploads } from '../../../../src/validator/uploads/routes.ts';
 import { wantedUploads } from '../../../../src/validator/uploads/wanted.ts';
 import { holder, signal, temporaryFolder } from '../../validator/uploads/holder.ts';

@@ -14,7 +14,7 @@ import {
   withoutRepeats,
 } from '../../../../src/ml/data/index.ts';
 import { heldOutRows } from '../../../../src/ml/learning/thread/held-out-rows.ts';
-import { leaksAfter } from '../../../../src/validator/learn/split/agree-split.ts';
+import { leaksAfter } from '../../../../src/validator/learn/data/split/agree-split.ts';
 import { scratch } from './read-data.ts';
 
 const context = { limits: DEFAULT_DATA_LIMITS, scratch };

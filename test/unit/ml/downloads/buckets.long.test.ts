@@ -4,7 +4,7 @@ import { buffer } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { readTable } from '../../../../src/ml/data/index.ts';
 import { grantsOf, openBucket } from '../../../../src/ml/downloads/index.ts';
-import { watchFiles } from '../../../../src/validator/learn/load-files.ts';
+import { watchFiles } from '../../../../src/validator/learn/data/load-files.ts';
 import { freePort } from '../../../free-port.ts';
 import { granted, load, modelAt, secretRef, signal } from './granted.ts';
 import { CAN_RUN_SEAWEEDFS, type SeaweedFs, startSeaweedFs } from './seaweedfs.ts';

@@ -7,7 +7,7 @@ import path from 'node:path';
 import { onTestFinished } from 'vitest';
 import { GRANTS_VARIABLE, type Grant, TrainingSpec } from '../../../../src/api/index.ts';
 import type { TrainingModel } from '../../../../src/network/membership/index.ts';
-import { type LoadFilesOptions, loadFiles } from '../../../../src/validator/learn/load-files.ts';
+import { type LoadFilesOptions, loadFiles } from '../../../../src/validator/learn/data/load-files.ts';
 
 export const { signal } = new AbortController();
 export const secretRef = { name: 'granted' };

@@ -1,7 +1,7 @@
 import { readdir } from 'node:fs/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { readTable } from '../../../../src/ml/data/index.ts';
-import { watchFiles } from '../../../../src/validator/learn/load-files.ts';
+import { watchFiles } from '../../../../src/validator/learn/data/load-files.ts';
 import { MockHub } from '../pretrained/mock-hub.ts';
 import { folderWith, granted, load, modelAt, secretRef, serve, signal, writeFiles } from './granted.ts';
 

@@ -2,8 +2,11 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import type { Learner } from '../../../../src/ml/learning/index.ts';
 import type { TrainingModel } from '../../../../src/network/membership/index.ts';
-import { withOneCopy } from '../../../../src/validator/learn/one-copy.ts';
-import { CheckpointSaver, type CheckpointSaverOptions } from '../../../../src/validator/learn/save-checkpoints.ts';
+import { withOneCopy } from '../../../../src/validator/learn/learner/one-copy.ts';
+import {
+  CheckpointSaver,
+  type CheckpointSaverOptions,
+} from '../../../../src/validator/learn/learner/save-checkpoints.ts';
 
 const code = { rounds: 1, frozen: undefined, baselineLoss: 1 };
 

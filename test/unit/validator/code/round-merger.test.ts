@@ -1,8 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { completeSpec, ModelSpec, TrainingSpec } from '../../../../src/api/index.ts';
 import type { Sender } from '../../../../src/ml/learning/index.ts';
-import { RoundMerger, type RoundMergerOptions } from '../../../../src/validator/learn/rounds/round-merger.ts';
-import { RowWeights } from '../../../../src/validator/learn/row-weights.ts';
+import {
+  RoundMerger,
+  type RoundMergerOptions,
+} from '../../../../src/validator/learn/loops/code-rounds/round-merger.ts';
+import { RowWeights } from '../../../../src/validator/learn/loops/row-weights.ts';
 import { digits } from '../flock.ts';
 
 const LAST_AGE = 9;

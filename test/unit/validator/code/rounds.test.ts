@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { Patience, type RoundReport } from '../../../../src/validator/learn/rounds/patience.ts';
-import { partnersOf } from '../../../../src/validator/learn/rounds/round-partners.ts';
+import { Patience, type RoundReport } from '../../../../src/validator/learn/loops/code-rounds/patience.ts';
+import { partnersOf } from '../../../../src/validator/learn/loops/code-rounds/round-partners.ts';
 
 describe('the partners of a round', () => {
   const members = [...'abcdefghi'];

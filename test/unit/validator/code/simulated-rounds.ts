@@ -6,10 +6,10 @@ import { seeded } from '../../../../src/lib/base/index.ts';
 import type { NamedTensor, Snapshot } from '../../../../src/ml/learning/index.ts';
 import { createCodeEngine } from '../../../../src/ml/learning/thread/code/code-engine.ts';
 import type { CallCode } from '../../../../src/ml/learning/thread/code/remote-code.ts';
-import type { RoundReport } from '../../../../src/validator/learn/rounds/patience.ts';
-import { differenceOf, restoreFrame } from '../../../../src/validator/learn/rounds/round-difference.ts';
-import { RoundLoop, type RoundLoopOptions } from '../../../../src/validator/learn/rounds/round-loop.ts';
-import type { Message } from '../../../../src/validator/learn/rounds/round-mail.ts';
+import type { RoundReport } from '../../../../src/validator/learn/loops/code-rounds/patience.ts';
+import { differenceOf, restoreFrame } from '../../../../src/validator/learn/loops/code-rounds/round-difference.ts';
+import { RoundLoop, type RoundLoopOptions } from '../../../../src/validator/learn/loops/code-rounds/round-loop.ts';
+import type { Message } from '../../../../src/validator/learn/loops/code-rounds/round-mail.ts';
 
 const REPORT_MS = 2_000;
 /** Timers may be late. Most of a simulation is polls, so it has fewer. */

@@ -9,7 +9,7 @@ import { LearnerStoppedError } from '../../../../src/ml/learning/index.ts';
 import { apiKeyDigestOf } from '../../../../src/network/membership/index.ts';
 import { evaluationService } from '../../../../src/validator/evaluation/evaluation-service.ts';
 import { createServer } from '../../../../src/validator/json-server.ts';
-import { trainingRunOf } from '../../../../src/validator/learn/training-run.ts';
+import { trainingRunOf } from '../../../../src/validator/learn/run/training-run.ts';
 import { WARD_DATA } from '../../ml/learning/wards.ts';
 import { digits } from '../flock.ts';
 

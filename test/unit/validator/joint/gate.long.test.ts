@@ -4,7 +4,7 @@ import path from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { seeded } from '../../../../src/lib/base/index.ts';
-import { POLL_MS } from '../../../../src/validator/learn/data-watch.ts';
+import { POLL_MS } from '../../../../src/validator/learn/data/data-watch.ts';
 import { patients, WARD_DATA } from '../../ml/learning/wards.ts';
 import { digits, eventually, Flock } from '../flock.ts';
 import { Consortium, type Owner } from './consortium.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { seeded } from '../../../../src/lib/base/index.ts';
 import { createRouting, OwnerTurns, STEADY } from '../../../../src/ml/learning/index.ts';
-import { ExchangeLoop } from '../../../../src/validator/learn/exchange-loop.ts';
-import { RowWeights } from '../../../../src/validator/learn/row-weights.ts';
+import { ExchangeLoop } from '../../../../src/validator/learn/loops/gossip/exchange-loop.ts';
+import { RowWeights } from '../../../../src/validator/learn/loops/row-weights.ts';
 import { digits } from '../flock.ts';
 
 interface Fleet {

@@ -10,7 +10,7 @@ import { SeatMailbox } from '../../../../src/validator/joint/seat-mailbox.ts';
 import { SeatRoster } from '../../../../src/validator/joint/seat-roster.ts';
 import { SharedBlocks } from '../../../../src/validator/joint/shared-blocks.ts';
 import { VotingAges } from '../../../../src/validator/joint/voting-ages.ts';
-import { showsPlateau } from '../../../../src/validator/learn/early-stopping.ts';
+import { showsPlateau } from '../../../../src/validator/learn/stopping/early-stopping.ts';
 import { Neighbours } from '../../../../src/validator/neighbours.ts';
 import { encodeFitting } from '../../../../src/validator/report/report-size.ts';
 import { Roster } from '../../../../src/validator/roster.ts';

@@ -6,7 +6,7 @@ import { pino } from 'pino';
 import { TrainingSpec } from '../../../../src/api/index.ts';
 import { CheckpointStore, createLearner, type Snapshot } from '../../../../src/ml/learning/index.ts';
 import { createValidatorMetrics } from '../../../../src/validator/context/metrics.ts';
-import { loadFiles } from '../../../../src/validator/learn/load-files.ts';
+import { loadFiles } from '../../../../src/validator/learn/data/load-files.ts';
 import { ModelTask } from '../../../../src/validator/learn/model-task.ts';
 import { Problems } from '../../../../src/validator/problems.ts';
 

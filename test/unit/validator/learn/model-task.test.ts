@@ -16,7 +16,7 @@ import {
 } from '../../../../src/ml/learning/index.ts';
 import type { ModelReport } from '../../../../src/network/overlay/index.ts';
 import { createValidatorMetrics } from '../../../../src/validator/context/metrics.ts';
-import { DataWatch, POLL_MS } from '../../../../src/validator/learn/data-watch.ts';
+import { DataWatch, POLL_MS } from '../../../../src/validator/learn/data/data-watch.ts';
 import { ModelTask } from '../../../../src/validator/learn/model-task.ts';
 import type { ModelTaskOptions } from '../../../../src/validator/learn/task-options.ts';
 import { Problems } from '../../../../src/validator/problems.ts';

@@ -3,12 +3,12 @@ import type { Learner } from '../../../../src/ml/learning/index.ts';
 import type { PrivacyLedger } from '../../../../src/network/membership/index.ts';
 import { createValidatorMetrics } from '../../../../src/validator/context/metrics.ts';
 import { JobTraining, type JobTrainingOptions } from '../../../../src/validator/jobs/job-training.ts';
-import type { ExchangeLoop } from '../../../../src/validator/learn/exchange-loop.ts';
 import {
   type ExchangeEvents,
   exchangeLoopOf,
   type NeighbourOptions,
-} from '../../../../src/validator/learn/exchange-model.ts';
+} from '../../../../src/validator/learn/loops/build-loop.ts';
+import type { ExchangeLoop } from '../../../../src/validator/learn/loops/gossip/exchange-loop.ts';
 import { type PrivacyGateOptions, privacyGate } from '../../../../src/validator/privacy/privacy-gate.ts';
 import { StepLease } from '../../../../src/validator/privacy/step-leases.ts';
 import { allGates, type TrainingGate } from '../../../../src/validator/training-gate.ts';

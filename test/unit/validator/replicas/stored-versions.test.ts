@@ -6,7 +6,7 @@ import {
   FetchStalledError,
   type Provenance,
 } from '../../../../src/network/chunks/index.ts';
-import { showsPlateau } from '../../../../src/validator/learn/early-stopping.ts';
+import { showsPlateau } from '../../../../src/validator/learn/stopping/early-stopping.ts';
 import { StoredVersions } from '../../../../src/validator/replicas/stored-versions.ts';
 import { EMPTY_HISTORY } from '../../../../src/validator/volume/history-store.ts';
 import { LOAN_DATA } from '../../ml/data/own/loans.ts';

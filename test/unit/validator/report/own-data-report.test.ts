@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { JointCharter } from '../../../../src/network/membership/index.ts';
 import { jointReportOf } from '../../../../src/validator/joint/joint-report.ts';
-import { CONCEALED_ERROR } from '../../../../src/validator/learn/own/own-data.ts';
+import { CONCEALED_ERROR } from '../../../../src/validator/learn/data/own/own-data.ts';
 import { type OwnDataReportOptions, withOwnData } from '../../../../src/validator/report/own-data-report.ts';
 import { NOW, receivedReport } from '../../operator/cluster.ts';
 import { digits } from '../flock.ts';

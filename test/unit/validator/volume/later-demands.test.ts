@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { ModelSpec } from '../../../../src/api/index.ts';
 import { realDisk } from '../../../../src/lib/disk/index.ts';
 import type { BaseLayout } from '../../../../src/ml/downloads/base-format.ts';
-import { EmbeddingRoom } from '../../../../src/validator/learn/embeddings/embedding-room.ts';
+import { EmbeddingRoom } from '../../../../src/validator/learn/data/embeddings/embedding-room.ts';
 import { GrantedUses, type UsedBase } from '../../../../src/validator/pretrained/granted-uses.ts';
 import { NO_FOOTPRINT, NoRoomError, neededSize, promisedBytes } from '../../../../src/validator/volume/budget.ts';
 import { Volume } from '../../../../src/validator/volume/volume.ts';

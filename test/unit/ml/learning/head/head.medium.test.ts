@@ -5,7 +5,7 @@ import { headOf } from '../../../../../src/ml/learning/head/predict-with-head.ts
 import { describeModel, type EmbeddingKeeper, type EmbeddingPlan } from '../../../../../src/ml/learning/index.ts';
 import { createEngine, type Engine } from '../../../../../src/ml/learning/thread/engine.ts';
 import type { EngineOptions } from '../../../../../src/ml/learning/thread/prepared.ts';
-import { trainingRunOf } from '../../../../../src/validator/learn/training-run.ts';
+import { trainingRunOf } from '../../../../../src/validator/learn/run/training-run.ts';
 import { png, zip } from '../../data/data-files.ts';
 import { scratch } from '../../data/read-data.ts';
 import { wasm } from '../fleet.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Snapshot } from '../../../../../src/ml/learning/index.ts';
 import { decodeManifest } from '../../../../../src/network/chunks/index.ts';
-import { followExport } from '../../../../../src/validator/learn/follow-export.ts';
+import { followExport } from '../../../../../src/validator/learn/data/follow-export.ts';
 import { asked, csv, loans } from './loans.ts';
 import { type Case, pull, type Running, started, train } from './pulled-folders.ts';
 

@@ -15,7 +15,7 @@ import {
 } from '../../../../../src/ml/learning/index.ts';
 import { createEngine, type Engine, type EngineOptions } from '../../../../../src/ml/learning/thread/engine.ts';
 import { buildVersion, cidOf } from '../../../../../src/network/chunks/index.ts';
-import { trainingRunOf } from '../../../../../src/validator/learn/training-run.ts';
+import { trainingRunOf } from '../../../../../src/validator/learn/run/training-run.ts';
 import { scratch } from '../../data/read-data.ts';
 import { wasm } from '../fleet.ts';
 import { modelFolder } from '../lora/engines.ts';

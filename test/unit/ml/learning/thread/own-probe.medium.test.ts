@@ -4,7 +4,7 @@ import { readTable, tableSpecOf } from '../../../../../src/ml/data/index.ts';
 import type { EmbeddingKeeper, EmbeddingPlan } from '../../../../../src/ml/learning/index.ts';
 import { createEngine, type Engine, type EngineOptions } from '../../../../../src/ml/learning/thread/engine.ts';
 import { heldOutRows } from '../../../../../src/ml/learning/thread/held-out-rows.ts';
-import { trainingRunOf } from '../../../../../src/validator/learn/training-run.ts';
+import { trainingRunOf } from '../../../../../src/validator/learn/run/training-run.ts';
 import { png, zip } from '../../data/data-files.ts';
 import { scratch } from '../../data/read-data.ts';
 import { wasm } from '../fleet.ts';

@@ -8,7 +8,7 @@ import {
   modelProblems,
   withLocalFields,
 } from '../../../../../src/network/joint/index.ts';
-import { dataSha256Of, runOfLearner } from '../../../../../src/validator/learn/training-run.ts';
+import { dataSha256Of, runOfLearner } from '../../../../../src/validator/learn/run/training-run.ts';
 import { AGREED, CODE, LOCAL } from './agreed-code.ts';
 
 function digestsOf(given: ModelSpec) {

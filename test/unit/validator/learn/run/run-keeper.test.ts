@@ -4,10 +4,10 @@ import { ModelError } from '../../../../../src/ml/data/index.ts';
 import { type Snapshot, specSha256Of } from '../../../../../src/ml/learning/index.ts';
 import { buildVersion, FetchStalledError, type Manifest } from '../../../../../src/network/chunks/index.ts';
 import type { TrainingModel } from '../../../../../src/network/membership/index.ts';
+import type { Origin } from '../../../../../src/validator/learn/learner/start-learner.ts';
 import { runTagOf } from '../../../../../src/validator/learn/run/plan-run.ts';
 import { RunKeeper } from '../../../../../src/validator/learn/run/run-keeper.ts';
 import type { RunRecord } from '../../../../../src/validator/learn/run/run-record.ts';
-import type { Origin } from '../../../../../src/validator/learn/start-learner.ts';
 import { silent } from '../../fixtures.ts';
 import { digits } from '../../flock.ts';
 

@@ -1,0 +1,115 @@
+/** The frames of rounds wait on the volume, so that a validator's memory does not grow with its partners. See ADR 103. */
+import { randomBytes } from 'node:crypto';
+import path from 'node:path';
+import { type Disk, type DiskFile, namesIn, openStoredFile, type StoredFile } from '../../../../lib/disk/index.ts';
+import { ROUND_PART_BYTES } from '../../../member-protocols.ts';
+
+/** A message with weights. One that fits into a single part stays in memory. */
+export type Frame = Uint8Array | FrameFile;
+
+/** A frame in a file. Whoever has made it or holds it calls `discardFrame` in the end. */
+export interface FrameFile {
+  readonly byteLength: number;
+  readonly file: string;
+  readonly disk: Disk;
+  /** Its maker and the callers of `holdFrame`, unless they have discarded it. */
+  holders: number;
+}
+
+/** For a frame with several holders. Its file stays until each of them has discarded it. */
+export function holdFrame(frame: Frame | undefined): void {
+  if (frame !== undefined && 'file' in frame) frame.holders++;
+}
+
+/** Deletes the file in the background. One that cannot be deleted now is left to {@link RoundFiles.clear}. */
+export function discardFrame(frame: Frame | undefined): void {
+  if (frame !== undefined && 'file' in frame && --frame.holders <= 0)
+    frame.disk.unlink(frame.file).catch(() => undefined);
+}
+
+/** Reads a frame into memory of its own, which a learner may take over. @throws the disk's error */
+export async function readFrame(frame: Frame): Promise<Uint8Array> {
+  if (!('file' in frame)) return new Uint8Array(frame);
+  const { disk, file, byteLength } = frame;
+  return disk.readInto?.(file, new Uint8Array(byteLength)) ?? disk.readFile(file);
+}
+
+/** Opens a frame to read parts of it. It stays readable if it is discarded meanwhile. @throws the disk's error */
+export function openFrame(frame: Frame): StoredFile {
+  if ('file' in frame) return openStoredFile(frame.file);
+  const read: StoredFile['read'] = (position, into) => {
+    const part = frame.subarray(position, position + into.length);
+    into.set(part);
+    return part.length;
+  };
+  return { bytes: frame.length, read, [Symbol.dispose]: () => undefined };
+}
+
+/** A frame that is being written. */
+export interface GrowingFrame {
+  /** @throws the disk's error */
+  append(part: Uint8Array): Promise<void>;
+  /** @throws the disk's error */
+  finish(): Promise<FrameFile>;
+  /** Never rejects. */
+  abandon(): Promise<void>;
+}
+
+/** The folder with the frames of one Model. Nothing in it is synced, since no frame outlives its learner. */
+export class RoundFiles {
+  readonly #folder: string;
+  readonly #disk: Disk;
+
+  constructor(folder: string, disk: Disk) {
+    this.#folder = folder;
+    this.#disk = disk;
+  }
+
+  /** @throws the disk's error */
+  async begin(): Promise<GrowingFrame> {
+    const disk = this.#disk;
+    const frame = { byteLength: 0, file: path.join(this.#folder, randomBytes(8).toString('hex')), disk, holders: 1 };
+    await disk.mkdir(this.#folder, { recursive: true });
+    const opened: DiskFile = await disk.open(frame.file, 'wx');
+    return {
+      async append(part) {
+        await opened.writeFile(part);
+        frame.byteLength += part.length;
+      },
+      finish: () => opened.close().then(() => frame),
+      abandon: () =>
+        opened
+          .close()
+          .catch(() => undefined)
+          .then(() => discardFrame(frame)),
+    };
+  }
+
+  /** Joins pieces that have at least this many bytes in all. @throws the disk's error, or that of `pieces` */
+  async collect(minBytes: number, pieces: Iterable<Uint8Array>): Promise<Frame> {
+    if (minBytes <= ROUND_PART_BYTES) return Buffer.concat([...pieces]);
+    const growing = await this.begin();
+    try {
+      for (const piece of pieces) await growing.append(piece);
+      return await growing.finish();
+    } catch (error) {
+      await growing.abandon();
+      throw error;
+    }
+  }
+
+  /** Moves an own frame to a file. If the disk fails, it stays in memory, since the partners wait for it. */
+  async keep(bytes: Uint8Array, onError: (error: unknown) => void): Promise<Frame> {
+    if (bytes.length <= ROUND_PART_BYTES) return bytes;
+    return this.collect(bytes.length, [bytes]).catch((error: unknown) => {
+      onError(error);
+      return bytes;
+    });
+  }
+
+  /** Deletes all frames, also those that a crash has left. Never rejects: what stays is deleted the next time. */
+  async clear(): Promise<void> {
+    const names = await namesIn(this.#disk, this.#folder).catch(() => []);
+    await Promise.allSettled(names.map((name) => this.#disk.unlink(path.join(this.#folder, name))));
+  }
+}
