@@ -21,8 +21,8 @@ function holder(serving: object = { scaleToZero: { holdSeconds: 5 } }) {
     clock,
   });
   const statuses: number[] = [];
-  const ask = (verb: Call['verb'] = 'predict'): void =>
-    void demand.answer(model, { verb, body: '{}' }).then(({ status }) => statuses.push(status));
+  const ask = (verb: Call['verb'] = 'predict', body = '{}'): void =>
+    void demand.answer(model, { verb, body }).then(({ status }) => statuses.push(status));
   const stream = (signal: AbortSignal) => {
     state.isServed = true;
     return demand.answer(model, { verb: 'predict', body: 'stream', signal });
@@ -85,6 +85,17 @@ it('refuses more requests than it may hold, and lets all go when the pod stops',
   state.isDraining = true;
   await clock.pass(250);
   expect(statuses).toEqual([429, ...Array(MAX_HELD_REQUESTS).fill(503)]);
+});
+
+it('has room for large requests again once the held ones have ended', async () => {
+  const { clock, statuses, ask } = holder();
+  const body = ' '.repeat(20 * 1024 * 1024);
+  ask('predict', body);
+  ask('predict', body);
+  await clock.pass(5000);
+  ask('predict', body);
+  await clock.pass(5000);
+  expect(statuses).toEqual([429, 503, 503]);
 });
 
 it.each(['is read to its end', 'is left unread'])('reports a model until its stream %s', async (how) => {

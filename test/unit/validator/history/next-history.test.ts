@@ -94,8 +94,9 @@ describe('a gate', () => {
   it.each([
     [[0.9, 0.5, 0.5], 100],
     [[0.9, 0.9, 0.5], 200],
+    [[0.9, 0.5], 100],
   ])('follows most trainers if they measure %j', (measured, approved) => {
-    const fleet = new Fleet({});
+    const fleet = new Fleet({}, measured.length);
     fleet.certify('good', 0.86);
     for (const [index, accuracy] of measured.entries()) fleet.members[index]!.accuracy = accuracy;
     fleet.certify('next', 0.7);

@@ -49,4 +49,13 @@ describe('the guard of rounds', () => {
     expect(judge(4).reason).toContain('NaN');
     expect(judge(2).strength).toBe(1);
   });
+
+  it('does not forget a harmful round after a harmless one', () => {
+    const { guard, judge } = guardOf();
+    judge(4);
+    guard.settles(() => Number.NaN);
+    judge(2);
+    expect(guard.settles(() => 2.5)).toBe(true);
+    expect(judge(4).reason).toContain('NaN');
+  });
 });

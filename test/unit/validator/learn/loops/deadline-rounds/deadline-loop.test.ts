@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { MAX_IN_ROUNDS } from '../../../../../../src/api/index.ts';
 import { TestFleet, TIMEOUT_MS, UPDATE_MS } from './fleet.ts';
 import { expectToReunite } from './hostile-schedule.ts';
@@ -63,6 +63,24 @@ describe('training in rounds', () => {
     expect(progress).toBeGreaterThan(2.4);
     expect(fleet.distance()).toBeLessThan(1e-4);
   });
+
+  it.each([
+    ['several trusted members', 4, 1, true],
+    ['distrusted members', 4, 0.9, false],
+    ['a single member', 2, 1, false],
+  ])(
+    'decides whether the weights of %s may replace its own after missed rounds',
+    async (_, size, trust, mayReplace) => {
+      const fleet = await fleetInStep(size);
+      fleet.faults.trustIn = () => trust;
+      fleet.faults.claimedRound = (from, round) => (from === 0 ? round : round + 5);
+      const merge = vi.spyOn(fleet.members[0]!.participant, 'merge');
+      await fleet.run(3 * UPDATE_MS);
+      const relations = merge.mock.calls.map(([, sender]) => sender?.relation);
+      expect(relations).toContain('ahead');
+      expect(relations.includes('leader')).toBe(mayReplace);
+    },
+  );
 
   it('does not follow a single member to a later round', async () => {
     const fleet = await fleetInStep(4);
@@ -155,5 +173,6 @@ describe('training in rounds', () => {
     expect(fleet.members[0]?.starts.at(-1)?.filter((weight) => weight > 0).length).toBeGreaterThan(1);
   });
 
-  it.each([3, 4])('reunites the replicas in the hostile schedule %i', expectToReunite);
+  // With a simple majority as the quorum, the replicas of schedule 78 stay apart.
+  it.each([3, 4, 78])('reunites the replicas in the hostile schedule %i', expectToReunite);
 });

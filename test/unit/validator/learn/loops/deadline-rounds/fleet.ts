@@ -35,6 +35,8 @@ export interface Faults {
   delayMs(from: number, to: number): number | undefined;
   claimedRound(from: number, round: number): number;
   isPaused(member: number): boolean;
+  /** How far all others trust it. */
+  trustIn(member: number): number;
   /** Whether the guard of a validator refuses all weights. */
   refuses(member: number): boolean;
 }
@@ -47,6 +49,7 @@ export class TestFleet {
     delayMs: () => 1,
     claimedRound: (_, round) => round,
     isPaused: () => false,
+    trustIn: () => 1,
     refuses: () => false,
   };
   readonly #ids: readonly string[];
@@ -136,7 +139,7 @@ export class TestFleet {
       fanout: learning.fanout,
       members: () => ids,
       neighbours: () => ids.filter((other) => other !== id),
-      trust: () => 1,
+      trust: (peer) => faults.trustIn(Number(peer)),
       isPaused: () => faults.isPaused(index),
       random,
       sleep: clock.sleep,
