@@ -26,13 +26,9 @@ import { lastWeightsOf } from './learner/last-weights.ts';
 import { CheckpointSaver } from './learner/save-checkpoints.ts';
 import { AgeOutdatedError, ageToSkipTo, skipLostAges } from './learner/skip-lost-ages.ts';
 import { chooseStart, type Origin, startLearner } from './learner/start-learner.ts';
-import { type ExchangeEvents, exchangeLoopOf, roundLoopOf } from './loops/build-loop.ts';
-import type { RoundFiles } from './loops/code-rounds/round-files.ts';
-import { RoundLoop } from './loops/code-rounds/round-loop.ts';
-import { RoundArrivals } from './loops/code-rounds/round-transfer.ts';
-import { DeadlineLoop } from './loops/deadline-rounds/deadline-loop.ts';
+import { buildLoop, clearLoopFiles } from './loops/build-loop.ts';
 import { Deliveries } from './loops/deliveries.ts';
-import type { ExchangeLoop } from './loops/gossip/exchange-loop.ts';
+import type { TrainingLoop } from './loops/training-loop.ts';
 import { EVALUATE_MS, pauseAfter } from './measuring/evaluation-turns.ts';
 import { movedDivergence, reportedLoss } from './measuring/measurements.ts';
 import { canShareEvaluations, SharedEvaluation } from './measuring/shared-evaluation.ts';
@@ -54,8 +50,6 @@ const UNMEASURED = {
   otherMetrics: undefined,
   evaluation: undefined,
 };
-
-type Loop = ExchangeLoop | DeadlineLoop | RoundLoop;
 
 /**
  * One model on this validator, from its data to its checkpoints: loads the data, starts a learner, catches up and learns.
@@ -91,12 +85,8 @@ export class ModelTask {
   /** False once it was stopped for good. */
   #keepsWeights = true;
   #run: TrainingRun | undefined;
-  #loop: Loop | undefined;
+  #loop: TrainingLoop | undefined;
   #shared: SharedEvaluation | undefined;
-  /** These three are for a Model with `code`. The weights that are saved change only when a round settles. */
-  readonly #roundFiles: RoundFiles | undefined;
-  #arrivals: RoundArrivals | undefined;
-  #settles = 0;
   /** The revision of the learner that the shown figures were measured for. */
   #evaluatedRevision: number | undefined;
   #running: Promise<void> = Promise.resolve();
@@ -115,7 +105,6 @@ export class ModelTask {
     this.split = readsRows ? options.split?.(model) : undefined;
     this.runs = options.runs?.(() => this.#model);
     this.#options = options;
-    this.#roundFiles = readsRows ? undefined : options.roundFiles?.(model);
     this.#log = options.log.child({ model: model.name });
     if (readsRows && model.spec.data.partition === 'own')
       this.ownData = new OwnData({ ...options, files: options.ownFiles?.(model), log: this.#log });
@@ -165,24 +154,9 @@ export class ModelTask {
     return this.#learner && this.#options.sharesEvaluations?.() ? this.#shared : undefined;
   }
 
-  /** With `code`: whether the learner has the weights after the last round of all validators. */
-  get hasTrainedAllRounds(): boolean {
-    return this.#loop instanceof RoundLoop && this.#loop.isOver;
-  }
-
-  /** With `learning.inRounds`: false while it gossips or is paused. */
-  get isInRounds(): boolean | undefined {
-    return this.#loop instanceof DeadlineLoop ? this.#loop.isInRounds : undefined;
-  }
-
-  /** With `code`, a version must not lack one of its rounds. */
-  mayPropose(height: number): boolean {
-    return !(this.#loop instanceof RoundLoop) || this.#loop.hasReached(height);
-  }
-
-  /** With `code`: takes the weights of partners, while the model is loaded. */
-  get rounds(): Pick<RoundArrivals, 'receivePart'> | undefined {
-    return this.#loop && this.#arrivals;
+  /** Present while the model is loaded. */
+  get loop(): Omit<TrainingLoop, 'run' | 'close'> | undefined {
+    return this.#loop;
   }
 
   get origin(): Origin | undefined {
@@ -226,12 +200,6 @@ export class ModelTask {
     }
   }
 
-  /** Takes a neighbour's model, which is merged in the next round. @param run see RunKeeper.admits */
-  receive(from: string, message: Uint8Array, rows?: number, run?: string, round?: number): void {
-    if (this.#loop instanceof RoundLoop) return;
-    if (this.runs?.admits(run) !== false) this.#loop?.receive(from, message, rows, round);
-  }
-
   /** Stops learning and saves what was learned. With `keepsWeights`, they stay in {@link ModelTask.last}. */
   async stop({ keepsWeights = false } = {}): Promise<void> {
     this.#keepsWeights = keepsWeights;
@@ -258,7 +226,7 @@ export class ModelTask {
   async #learn(signal: AbortSignal): Promise<void> {
     const options = this.#options;
     const onProgress = progressLogger(this.#log, options.monotonic, (data) => this.#progress.set({ data }));
-    await this.#roundFiles?.clear();
+    await clearLoopFiles(this.#model, options);
     await this.sameData.begin(signal);
     await this.ownData?.begin();
     const loaded = await options.loadData(this.#model, signal, onProgress);
@@ -289,6 +257,7 @@ export class ModelTask {
     const { learner, resumed, isDiscarded = false } = await starting.finally(() => loaded.release?.());
     this.hasDiscardedWeights = isDiscarded;
     let isSound = true;
+    let loop: TrainingLoop | undefined;
     const ended = new AbortController();
     const end = AbortSignal.any([signal, ended.signal]);
     try {
@@ -316,7 +285,7 @@ export class ModelTask {
       this.#progress.set({ age: this.#origin.age });
       await this.ownData?.take(loaded, learner.misfits ?? [], this.#origin.age);
       this.sameData.check();
-      const loop = this.#exchangeLoop(learner);
+      loop = this.#buildLoop(learner);
       const ofSpec = runOfLearner(model.spec, learner, dataSha256, base);
       const run = ofSpec && withRollbacks(ofSpec, rollbacksOf(model));
       this.#run = (run && learner.split && (await this.split?.adopt(learner.split, trainedAge, run))) ?? run;
@@ -350,19 +319,15 @@ export class ModelTask {
       if (!signal.aborted) this.#progress.set(UNMEASURED);
       else if (hasBegun) await checkpoints.save(learner).catch((error: unknown) => this.#progress.report(error));
       await learner.close();
-      await this.#arrivals?.close();
-      await this.#roundFiles?.clear();
+      await loop?.close?.();
     }
   }
 
   /** Trains, exchanges, evaluates and saves until `end` or new own data; rejects when one of these fails. */
-  async #work(learner: Learner, loop: Loop, end: AbortSignal): Promise<void> {
+  async #work(learner: Learner, loop: TrainingLoop, end: AbortSignal): Promise<void> {
     const saveEvery = this.model.spec.learning.checkpointSeconds * second;
     const inTurn = oneAtATime();
-    const save = () =>
-      inTurn(() =>
-        this.#checkpoints.saveIfChanged(learner, learner.code === undefined ? learner.revision : this.#settles),
-      );
+    const save = () => inTurn(() => this.#checkpoints.saveIfChanged(learner, loop.settled ?? learner.revision));
     await Promise.race([
       loop.run(end).catch(async (error: unknown) => {
         for (const hooks of this.#options.hooks ?? []) await hooks.failed?.(this.model, error);
@@ -421,37 +386,24 @@ export class ModelTask {
     });
   }
 
-  #exchangeLoop(learner: Learner): Loop {
+  #buildLoop(learner: Learner): TrainingLoop {
     const updated = (age: number): void => {
       widenHeap();
       this.#progress.updated(age);
       this.#options.aged(this);
     };
-    const events: ExchangeEvents = {
+    return buildLoop(this.model, learner, this.#options, {
       deliveries: this.#deliveries,
       log: this.#log,
       merged: ({ age = this.progress.age, distance }) =>
         this.#progress.set({ age, divergence: movedDivergence(this.progress.divergence, distance) }),
       updated,
-    };
-    if (learner.code === undefined) return exchangeLoopOf(this.model, learner, this.#options, events);
-    const ofRounds: Parameters<typeof roundLoopOf>[3] = {
-      ...events,
       firstAge: () => this.runs?.epochsFrom?.age ?? 0,
       onSettled: ({ age, rounds }) => {
-        this.#settles++;
         this.#progress.set({ rounds });
         updated(age);
       },
-    };
-    const files = this.#roundFiles;
-    const loop = roundLoopOf(this.model, learner, this.#options, ofRounds, files);
-    this.#arrivals =
-      files &&
-      new RoundArrivals(files, learner.maxMessageBytes, (peer, frame, { rows, round, isChange, bytes }) =>
-        loop.receive(peer, { age: round, bytes: frame, isChange, receivedBytes: bytes }, rows),
-      );
-    return loop;
+    });
   }
 
   /** Calls `act` after each wait; the first wait is given, and each call returns the next. */

@@ -8,7 +8,6 @@ import type { OwnFiles } from './data/own/own-files.ts';
 import type { SplitKeeper } from './data/split/split-keeper.ts';
 import type { LoadedData, StartLearnerOptions } from './learner/start-learner.ts';
 import type { NeighbourOptions } from './loops/build-loop.ts';
-import type { RoundFiles } from './loops/code-rounds/round-files.ts';
 import type { RunKeeper } from './run/run-keeper.ts';
 import type { ModelProgress } from './task-progress.ts';
 
@@ -18,8 +17,6 @@ export interface ModelTaskOptions
     NeighbourOptions {
   /** Where checkpoints of the model are kept; asked for once. */
   readonly checkpoints: (model: TrainingModel) => Pick<CheckpointStore, 'save' | 'load'>;
-  /** Where the weights of rounds wait, for a Model with `code`; asked for once. */
-  readonly roundFiles?: (model: TrainingModel) => RoundFiles;
   readonly loadData: (model: TrainingModel, signal: AbortSignal, onProgress: OnDataProgress) => Promise<LoadedData>;
   /** Notices changes of the data; absent: they are read only at the start. */
   readonly watchData?: (model: TrainingModel) => DataWatch;

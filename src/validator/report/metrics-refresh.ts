@@ -39,9 +39,9 @@ export function refreshMetrics(
   const { updates, loss, accuracy, testMetric, divergence, certifiedUpdates, backend } = metrics;
   for (const gauge of [updates, loss, accuracy, testMetric, divergence, certifiedUpdates, backend]) gauge.reset(); // removes the lines of models that are no longer trained here
   metrics.inRounds.reset();
-  for (const { model, progress, isInRounds } of parts.tasks()) {
+  for (const { model, progress, loop } of parts.tasks()) {
     const label = { model: model.name };
-    if (isInRounds !== undefined) metrics.inRounds.set(label, Number(isInRounds));
+    if (loop?.isInRounds !== undefined) metrics.inRounds.set(label, Number(loop.isInRounds));
     metrics.updates.set(label, progress.age);
     if (progress.backend !== undefined) backend.set({ ...label, backend: progress.backend }, 1);
     if (progress.loss !== undefined) metrics.loss.set(label, progress.loss);

@@ -42,11 +42,11 @@ export function answerMembers(overlay: ProtocolServer, options: AnswerMembersOpt
   }));
   serve(overlay, ROUND_PROTOCOL, async (part, from, signal) => {
     const task = await taskFor(part.model, from, signal);
-    if (task?.rounds === undefined) throw notTraining();
+    if (task?.loop?.receivePart === undefined) throw notTraining();
     // The weights of a round are sent until they are taken.
     if (task.runs?.admits(part.run) === false)
       throw new Refusal('not-here', 'this validator is training another run of the model');
-    return task.rounds.receivePart(from, part);
+    return task.loop.receivePart(from, part);
   });
 }
 
@@ -75,6 +75,6 @@ function takeModel(task: ModelTask | undefined, from: string, { frame, rows, run
       `the message has ${frame.byteLength} bytes, the limit for this model is ${task.learner.maxMessageBytes}`,
     );
   }
-  task.receive(from, frame, rows, run, round);
+  if (task.runs?.admits(run) !== false) task.loop?.receive?.(from, frame, rows, round);
   return task.progress.age;
 }

@@ -49,7 +49,7 @@ export class Proposals {
     const context = await this.#context(uid);
     const learner = this.#options.task(uid)?.learner;
     if (model === undefined || context === undefined || learner === undefined) return undefined;
-    if (this.#options.task(uid)?.mayPropose(height) === false) return undefined;
+    if (this.#options.task(uid)?.loop?.hasReached?.(height) === false) return undefined;
     return withOneCopy(learner, () => this.#build(model, height, learner, context));
   }
 

@@ -33,7 +33,7 @@ export class CheckpointSaver {
   readonly #problemKey: string;
   /** Saves that failed in a row. */
   #failed = 0;
-  #savedChanges: number | undefined;
+  #savedChanges: number | object | undefined;
   #savedAge = 0;
 
   constructor(model: TrainingModel, options: CheckpointSaverOptions) {
@@ -62,9 +62,9 @@ export class CheckpointSaver {
 
   /**
    * Like `save`, but does not write the same weights again.
-   * @param changes counts how often the weights of snapshots have changed, in all learners; undefined if that is not known
+   * @param changes has a new value whenever the weights of snapshots have changed, in any learner; undefined if that is not known
    */
-  async saveIfChanged(learner: Learner, changes: number | undefined): Promise<boolean> {
+  async saveIfChanged(learner: Learner, changes: number | object | undefined): Promise<boolean> {
     if (changes === undefined || changes !== this.#savedChanges || this.#failed > 0) {
       const isSaved = await this.save(learner);
       if (isSaved) this.#savedChanges = changes;

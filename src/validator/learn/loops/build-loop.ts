@@ -14,14 +14,16 @@ import type { ModelReport } from '../../../network/overlay/index.ts';
 import type { ValidatorMetrics } from '../../context/metrics.ts';
 import type { TrainingGate } from '../../training-gate.ts';
 import type { World } from '../../world.ts';
+import { codeLoop } from './code-rounds/code-loop.ts';
 import type { RoundFiles } from './code-rounds/round-files.ts';
 import { roundLearner } from './code-rounds/round-learner.ts';
-import { RoundLoop, type RoundLoopOptions } from './code-rounds/round-loop.ts';
+import type { RoundLoopOptions } from './code-rounds/round-loop.ts';
 import type { Message } from './code-rounds/round-mail.ts';
 import { DeadlineLoop } from './deadline-rounds/deadline-loop.ts';
 import type { Deliveries } from './deliveries.ts';
 import { ExchangeLoop, type ExchangeLoopOptions } from './gossip/exchange-loop.ts';
 import { RowWeights } from './row-weights.ts';
+import type { TrainingLoop } from './training-loop.ts';
 
 /** What an exchange of models with neighbours needs; the same for all models of a validator. */
 export interface NeighbourOptions
@@ -52,6 +54,8 @@ export interface NeighbourOptions
     sent: { readonly message: Message; readonly rows: number | undefined },
     signal: AbortSignal,
   ) => Promise<number>;
+  /** Where the weights of those rounds wait. */
+  readonly roundFiles: (model: TrainingModel) => RoundFiles;
   /** A neighbour's model was scored on the reference set. */
   readonly judged: (peer: string, gain: number) => void;
   /** Absent: all models are trained, but those with `learning.privacy` take no step, since their learners get no lease. */
@@ -68,8 +72,8 @@ export interface NeighbourOptions
 }
 
 /** Called as one model is exchanged and trained. */
-export interface ExchangeEvents {
-  readonly deliveries: Deliveries;
+export interface ExchangeEvents extends Pick<RoundLoopOptions, 'firstAge' | 'onSettled'> {
+  readonly deliveries: Pick<Deliveries, 'taken' | 'failed'>;
   readonly log: Logger;
   /** A neighbour's model was merged. */
   readonly merged: (outcome: Pick<MergeOutcome, 'distance'> & { readonly age?: number }) => void;
@@ -77,13 +81,22 @@ export interface ExchangeEvents {
   readonly updated: (age: number) => void;
 }
 
+/** Frees the room that a loop has left in use after a crash. To be called before the data are loaded, which can take any time. */
+export async function clearLoopFiles(
+  model: TrainingModel,
+  options: Pick<NeighbourOptions, 'roundFiles'>,
+): Promise<void> {
+  if (model.spec.code !== undefined) await options.roundFiles(model).clear();
+}
+
 /** The loop that trains a model and exchanges it with neighbours, as its spec says; counted in the metrics. */
-export function exchangeLoopOf(
+export function buildLoop(
   model: TrainingModel,
   learner: Learner,
   options: NeighbourOptions,
   events: ExchangeEvents,
-): ExchangeLoop | DeadlineLoop {
+): TrainingLoop {
+  if (learner.code !== undefined) return buildCodeLoop(model, learner, options, events);
   const common = loopOptionsOf(model, learner, options, events);
   if (!trainsInRounds(model.spec)) return new ExchangeLoop(common);
   return new DeadlineLoop({
@@ -98,18 +111,17 @@ export function exchangeLoopOf(
   });
 }
 
-/** The same for a Model with `code`. */
-export function roundLoopOf(
+function buildCodeLoop(
   model: TrainingModel,
   learner: Learner,
   options: NeighbourOptions,
-  events: ExchangeEvents & Pick<RoundLoopOptions, 'firstAge' | 'onSettled'>,
-  files: RoundFiles | undefined,
-): RoundLoop {
+  events: ExchangeEvents,
+): TrainingLoop {
+  const files = options.roundFiles(model);
   // Other owners open heights by the age in reports. It must grow only once a round has settled.
   const merged: ExchangeEvents['merged'] = ({ distance }) => events.merged({ distance });
   const common = loopOptionsOf(model, learner, options, { ...events, merged });
-  return new RoundLoop({
+  const ofRounds: RoundLoopOptions = {
     ...common,
     learner: roundLearner(learner, { metered: common.learner, files, random: options.random, log: events.log }),
     send: async (peer, message, signal) =>
@@ -128,7 +140,8 @@ export function roundLoopOf(
       if (options.seat?.ownerOf(peer) !== undefined) return { ...report, rounds: model.spec.code?.rounds ?? 0 };
       return (report.generation ?? 0) >= model.generation ? report : undefined;
     },
-  });
+  };
+  return codeLoop(ofRounds, files, learner.maxMessageBytes);
 }
 
 function loopOptionsOf(

@@ -9,7 +9,7 @@ import type { ModelTask } from '../model-task.ts';
 export interface EpochsOptions {
   readonly task: (
     uid: string,
-  ) => (Pick<ModelTask, 'model' | 'run' | 'progress'> & Partial<Pick<ModelTask, 'hasTrainedAllRounds'>>) | undefined;
+  ) => (Pick<ModelTask, 'model' | 'run' | 'progress'> & Partial<Pick<ModelTask, 'loop'>>) | undefined;
   /** The ages that the other trainers report. */
   readonly ages: (uid: string) => readonly number[];
   /** That of the newest certified version. */
@@ -29,7 +29,7 @@ export function epochsGate({ task: taskOf, ages, manifest, certifyAt }: EpochsOp
   const doneTask = (uid: string) => {
     const task = taskOf(uid);
     if (task?.run === undefined) return undefined;
-    return task.hasTrainedAllRounds === true || endedAt.get(task) === task.progress.age ? task : undefined;
+    return task.loop?.isOver === true || endedAt.get(task) === task.progress.age ? task : undefined;
   };
   const missingHeight = ({ model, run, progress }: NonNullable<ReturnType<typeof taskOf>>): number | undefined => {
     const newest = manifest(model.uid);

@@ -105,6 +105,9 @@ function task(
     ages: () => [],
     reports: () => [],
     send: async () => undefined,
+    roundFiles() {
+      throw new Error('The Model has no code.');
+    },
     judged: () => undefined,
     aged: () => undefined,
     random: () => 0.5,

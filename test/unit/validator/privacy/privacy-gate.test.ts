@@ -4,8 +4,8 @@ import type { PrivacyLedger } from '../../../../src/network/membership/index.ts'
 import { createValidatorMetrics } from '../../../../src/validator/context/metrics.ts';
 import { JobTraining, type JobTrainingOptions } from '../../../../src/validator/jobs/job-training.ts';
 import {
+  buildLoop,
   type ExchangeEvents,
-  exchangeLoopOf,
   type NeighbourOptions,
 } from '../../../../src/validator/learn/loops/build-loop.ts';
 import type { ExchangeLoop } from '../../../../src/validator/learn/loops/gossip/exchange-loop.ts';
@@ -42,7 +42,7 @@ async function exchange(steps: number, changes: Partial<PrivacyGateOptions> | 'n
     now: () => 0,
     monotonic: () => 0,
   };
-  const loop = exchangeLoopOf(
+  const loop = buildLoop(
     model,
     { update } as Learner,
     { ...alone, gate, metrics: createValidatorMetrics() } as unknown as NeighbourOptions,

@@ -18,8 +18,7 @@ export interface RoundLearner extends Pick<Learner, 'update'> {
 export interface RoundLearnerOptions {
   /** The learner as the gates have wrapped it. */
   readonly metered: Exchanging;
-  /** Absent: own frames stay in memory, and are sent whole. */
-  readonly files: RoundFiles | undefined;
+  readonly files: RoundFiles;
   readonly random: () => number;
   readonly log: Logger;
 }
@@ -27,7 +26,7 @@ export interface RoundLearnerOptions {
 export function roundLearner(learner: Learner, { metered, files, random, log }: RoundLearnerOptions): RoundLearner {
   const onError = (error: unknown): undefined =>
     void log.warn({ err: error }, 'the weights of the round cannot be written to the volume, and wait in memory');
-  const keep = async (bytes: Uint8Array): Promise<Frame> => files?.keep(bytes, onError) ?? bytes;
+  const keep = (bytes: Uint8Array): Promise<Frame> => files.keep(bytes, onError);
   return {
     async update(leased) {
       if (leased !== 0) {
@@ -41,7 +40,7 @@ export function roundLearner(learner: Learner, { metered, files, random, log }: 
         const bytes = await metered.message();
         if (bytes === undefined) return undefined;
         const seed = Math.floor(2 ** 32 * random());
-        const difference = base && files && (await differenceOf(bytes, base, files, seed).catch(onError));
+        const difference = base && (await differenceOf(bytes, base, files, seed).catch(onError));
         return { bytes: await keep(bytes), ...(base && difference && { difference: { bytes: difference, base } }) };
       }),
     change: () => withOneCopy(learner, async () => keep(await learner.change())),

@@ -3,6 +3,7 @@ import type { Sender } from '../../../../ml/learning/index.ts';
 import { Wakeup } from '../../../wakeup.ts';
 import { ExchangeLoop, type ExchangeLoopOptions, RECHECK_MS } from '../gossip/exchange-loop.ts';
 import { RoundAverage } from '../round-average.ts';
+import type { TrainingLoop } from '../training-loop.ts';
 import { type Contribution, type Missed, type RoundFacts, RoundSchedule } from './round-schedule.ts';
 import { RoundTimes } from './round-times.ts';
 
@@ -37,7 +38,7 @@ export interface DeadlineLoopOptions extends Omit<ExchangeLoopOptions, 'send' | 
  *
  * The messages are those of gossip, with the number of the round. So gossip goes on with peers that send none, and where rounds do not pay.
  */
-export class DeadlineLoop {
+export class DeadlineLoop implements TrainingLoop {
   readonly #options: DeadlineLoopOptions;
   readonly #gossip: ExchangeLoop;
   readonly #times = new RoundTimes();

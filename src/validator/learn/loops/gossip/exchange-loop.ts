@@ -12,6 +12,7 @@ import { Wakeup } from '../../../wakeup.ts';
 import type { World } from '../../../world.ts';
 import type { AdaptivePace } from '../pace/adaptive-pace.ts';
 import type { RowWeights } from '../row-weights.ts';
+import type { TrainingLoop } from '../training-loop.ts';
 
 /** What the loop works with. */
 export interface ExchangeLoopOptions extends Pick<World, 'random' | 'sleep' | 'monotonic' | 'now'> {
@@ -81,7 +82,7 @@ interface Sending {
  * the result, and repeat. `routing` decides whom to send to and `sendPolicy` how often. No validator depends on another: a slow send
  * overlaps the next rounds, and of each neighbour only the newest model is kept until it is merged.
  */
-export class ExchangeLoop {
+export class ExchangeLoop implements TrainingLoop {
   readonly #options: ExchangeLoopOptions;
   readonly #inbox = new Map<string, Received>();
   /** Receivers of messages that are being made or sent. */

@@ -30,6 +30,9 @@ it('keeps the weights of a model when its strategy is changed', async () => {
     ages: () => [],
     reports: () => [],
     send: async () => undefined,
+    roundFiles() {
+      throw new Error('The Model has no code.');
+    },
     judged: () => undefined,
     aged: () => undefined,
     random: () => 0.5,

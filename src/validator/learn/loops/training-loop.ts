@@ -1,0 +1,31 @@
+import type { Updated } from '../../../ml/learning/index.ts';
+import type { NextPart, RoundPart } from '../../member-protocols.ts';
+
+/**
+ * Trains one learner, and exchanges its weights with other validators. docs/how-it-works.md compares the loops, and build-loop.ts chooses one.
+ * A loop leaves out the members that mean nothing to it.
+ *
+ * Guarantees, which test/unit/validator/learn/loops/all-loops.test.ts checks for each loop
+ * - The updates of all validators add up, however small they are.
+ * - A distrusted peer counts less, and a convicted one not at all.
+ * - With `learning.weighByRows`, a smaller site counts less. A false number of rows gives no model more weight than an honest one has.
+ * - Nothing is trained while a gate is closed, or after the end of `run`.
+ */
+export interface TrainingLoop {
+  /** Runs until aborted. Rejects when the learner stops. */
+  run(signal: AbortSignal): Promise<void>;
+  /** Takes weights that travel in one message. @param rows how many the sender claims to have @param round absent if it gossips */
+  receive?(peer: string, message: Uint8Array, rows?: number, round?: number): void;
+  /** Takes a part of weights that travel in several messages. @throws Refusal */
+  receivePart?(peer: string, part: RoundPart): Promise<NextPart>;
+  /** Present if the loop can fall back to gossip. False while it does, or is paused. */
+  readonly isInRounds?: boolean;
+  /** Present if the run has a last round: whether the learner has the weights of all validators after it. */
+  readonly isOver?: boolean;
+  /** Present if weights are saved only between rounds. It is another object whenever those weights have changed. */
+  readonly settled?: Updated | undefined;
+  /** Whether the weights have all that a version of this height must have. Absent: always. */
+  hasReached?(height: number): boolean;
+  /** Deletes what the loop has put on the volume. To be called after the learner is closed. Never rejects. */
+  close?(): Promise<void>;
+}
