@@ -18,7 +18,7 @@ import { shardCountOf } from './division.ts';
 import type { Findings } from './findings.ts';
 import { heldOutCondition } from './held-out-status.ts';
 import { learningCondition } from './learning-condition.ts';
-import { lostReplicas } from './lost-conditions.ts';
+import { awaitedOwnFiles, lostReplicas } from './lost-conditions.ts';
 import { isPinStored, unknownResumeFrom } from './missing-version.ts';
 import type { ModelPart } from './part.ts';
 import { notStored, reportedProblem } from './pretrained-condition.ts';
@@ -26,7 +26,7 @@ import { reportingVotes } from './reporting-votes.ts';
 import { readyAsleep, readySuspended, stopped } from './rest-conditions.ts';
 import { servingCondition, WRONG_SERVING } from './serving-condition.ts';
 import { storedCondition } from './stored-condition.ts';
-import { amongServing, awaitedOwnFiles, isAnswered, isSwitching, stillLoading } from './working-condition.ts';
+import { amongServing, isAnswered, isSwitching, stillLoading } from './working-condition.ts';
 import { areAsleep, currentReports, isScaledToZero, type ModelWorld, recentReports } from './world.ts';
 
 /** Every condition of a Model, Ready first. One that is undefined does not apply, and is removed from the status. */

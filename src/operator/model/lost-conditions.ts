@@ -150,7 +150,21 @@ function sendingText(found: Findings): string | undefined {
   return `To train again, send each validator its own file, next ${next}: ${ownDataCommand(model, next)}`;
 }
 
-export const ownDataCommand = (model: Model, node: string): string =>
+/** Condition Ready while validators wait for files that only a user has, as after their volumes were replaced. */
+export function awaitedOwnFiles(found: Findings): DesiredCondition | undefined {
+  const [first, ...others] = currentReports(found)
+    .flatMap(({ node, report }) => (report.lacksOwnFile ? [node] : []))
+    .sort();
+  if (first === undefined) return undefined;
+  const more = others.length === 0 ? '' : `, like ${others.length} more`;
+  return falseCondition(
+    'Ready',
+    REASONS.InProgress,
+    `${first} is waiting for its own file${more}. Unless it is on its way, send it: ${ownDataCommand(found.model, first)}`,
+  );
+}
+
+const ownDataCommand = (model: Model, node: string): string =>
   `murmur own-data ${nameOf(model)} FILE --validator ${node}`;
 
 function incompleteText(found: Findings, { cid, age }: Version): string {

@@ -2,7 +2,6 @@ import { findCondition, isTrained, modelUid, REASONS } from '../../api/index.ts'
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
 import { isFresh, modelReport } from '../reports/received-report.ts';
 import type { Findings } from './findings.ts';
-import { ownDataCommand } from './lost-conditions.ts';
 import { isPresentTraining } from './observed-training.ts';
 import { answerOf, UNCERTIFIED } from './served-version.ts';
 import { counts, currentReports, isCurrent, type Learner } from './world.ts';
@@ -25,20 +24,6 @@ export function stillLoading(found: Findings): DesiredCondition | undefined {
     'Ready',
     REASONS.InProgress,
     `${loaded} of ${states.length} validators have loaded the model. ${first.node} ${first.step}.`,
-  );
-}
-
-/** Condition Ready while validators wait for files that only a user has, as after their volumes were replaced. */
-export function awaitedOwnFiles(found: Findings): DesiredCondition | undefined {
-  const [first, ...others] = currentReports(found)
-    .flatMap(({ node, report }) => (report.lacksOwnFile ? [node] : []))
-    .sort();
-  if (first === undefined) return undefined;
-  const more = others.length === 0 ? '' : `, like ${others.length} more`;
-  return falseCondition(
-    'Ready',
-    REASONS.InProgress,
-    `${first} is waiting for its own file${more}. Unless it is on its way, send it: ${ownDataCommand(found.model, first)}`,
   );
 }
 
