@@ -8,7 +8,7 @@ import { startNodes } from './nodes.ts';
 
 /** How far the pulled version may be below Flower. */
 const MAX_GAP = 0.02;
-const DIVISIONS = ['sorted', 'dirichlet'];
+const DIVISIONS = ['sorted', 'dirichlet', 'tenfold', 'hundredfold'];
 const ATTACKS = ['none', 'noise', 'zeros', 'reversed', 'reversed-tenfold'];
 
 const HELP = `Trains a Flower app on handwritten digits that are divided by label: with Flower's FedAvg, and on validators with the defaults of code.
@@ -17,7 +17,8 @@ Compares the version that murmur pull gives with Flower's last round, on the sam
     npm run bench -- skewed [--members N,N] [--divisions A,B] [--attacks A,B] [--seed N] [--runs N] [--fanout N]
 
   --members N,N    numbers of validators, and of Flower's nodes (default 4,8)
-  --divisions A,B  sorted: equal parts of the rows, sorted by label. dirichlet: unequal parts (default: both)
+  --divisions A,B  sorted: equal parts of the rows, sorted by label. dirichlet: unequal parts. tenfold, hundredfold: the first
+                   member has so many times the rows of each other one, and theirs are sorted by label (default: all)
   --attacks A,B    what the first member sends: ${ATTACKS.join(', ')} (default none)
   --seed N         seed of the first run, for the rows, the first weights and the batches (default 101)
   --runs N         runs of each kind, each with the next seed (default 3)

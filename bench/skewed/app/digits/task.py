@@ -11,6 +11,8 @@ BATCH = 16
 # The lower, the more the nodes differ in their labels and sizes.
 DIRICHLET_ALPHA = 0.3
 MIN_ROWS = 30
+# The rows of the first node, as a multiple of those of each other one.
+RATIOS = {"tenfold": 10, "hundredfold": 100}
 
 Model = dict[str, np.ndarray]
 Rows = tuple[np.ndarray, np.ndarray]
@@ -35,6 +37,10 @@ def own_rows(seed: int, division: str, index: int, of: int) -> tuple[Rows, Rows]
     pixels, labels = (column[TEST_ROWS:] for column in _shuffled(seed))
     if division == "sorted":
         parts = np.array_split(np.argsort(labels, kind="stable"), of)
+    elif division in RATIOS:
+        large = len(labels) * RATIOS[division] // (RATIOS[division] + of - 1)
+        others = large + np.argsort(labels[large:], kind="stable")
+        parts = [np.arange(large), *np.array_split(others, of - 1)]
     else:
         parts = _by_dirichlet(labels, of, np.random.default_rng([seed, of]))
     rows = np.random.default_rng([seed, index]).permutation(parts[index])
@@ -71,7 +77,7 @@ def _forward(model: Model, pixels: np.ndarray) -> tuple[np.ndarray, np.ndarray]:
 def train_epoch(model: Model, rows: Rows, step_size: float, random: np.random.Generator) -> Model:
     pixels, labels = rows
     model = {name: tensor.copy() for name, tensor in model.items()}
-    for batch in np.array_split(random.permutation(len(labels)), len(labels) // BATCH):
+    for batch in np.array_split(random.permutation(len(labels)), max(1, len(labels) // BATCH)):
         hidden, probabilities = _forward(model, pixels[batch])
         output_step = (probabilities - np.eye(10)[labels[batch]]) * step_size / len(batch)
         hidden_step = (output_step @ model["output.weight"].T) * (hidden > 0)
