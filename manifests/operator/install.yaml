@@ -5717,6 +5717,13 @@ spec:
                       items:
                         type: string
                         maxLength: 253
+                    limited:
+                      description: Validators that had notably more rows in the finished run than their partners counted for them.
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 253
                 lostVersion:
                   description: A certified version that no validator has any more. Absent once a version with as many updates is certified.
                   type: object

@@ -67,7 +67,7 @@ const fields = z.object({
 export const code = withRules(fields, codeTensorsRules);
 export type ModelCode = z.output<typeof code>;
 
-/** How many names `status.code.leftOut` has at most. */
+/** How many names `status.code.leftOut` and `limited` have at most. */
 export const MAX_LEFT_OUT = 16;
 
 export const codeStatus = z.object({
@@ -95,6 +95,11 @@ export const codeStatus = z.object({
     .max(MAX_LEFT_OUT)
     .optional()
     .describe('Validators without working code when the others finished the run.'),
+  limited: z
+    .array(z.string().max(253))
+    .max(MAX_LEFT_OUT)
+    .optional()
+    .describe('Validators that had notably more rows in the finished run than their partners counted for them.'),
 });
 
 const WITH_CODE = { cel: 'has(self.code)', words: 'with code' };

@@ -39,8 +39,20 @@ export function codeStatus(world: RunWorld): CodeStatus {
   const rounds = roundsStatus(model, reports);
   const leftOut = isFinished(model) ? (model.status?.code?.leftOut ?? []) : leftOutAtEnd(world);
   if (leftOut === undefined || !hasResult(model) || needsNewVersion(world)) return rounds;
-  return { ...rounds, finished: runDigest(model), ...(leftOut.length > 0 && { leftOut }) };
+  const limited = isFinished(model) ? (model.status?.code?.limited ?? []) : limitedAtEnd(world);
+  return {
+    ...rounds,
+    finished: runDigest(model),
+    ...(leftOut.length > 0 && { leftOut }),
+    ...(limited.length > 0 && { limited }),
+  };
 }
+
+const limitedAtEnd = (world: RunWorld): string[] =>
+  currentReports(world)
+    .flatMap(({ node, report }) => (report.areRowsLimited ? [node] : []))
+    .sort()
+    .slice(0, MAX_LEFT_OUT);
 
 /**
  * A run ends when a quorum has ended it, and no other validator is still at work. One that is silent or has a problem, such as a pod that is

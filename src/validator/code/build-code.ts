@@ -94,7 +94,11 @@ export function buildCode(components: CodeComponents): Service {
     const [task, pod] = [tasks.get(model.uid), pods.get(model.uid)?.pod];
     if (task === undefined || pod === undefined) return {};
     const { age, problem, rounds = model.spec.code?.rounds } = task.progress;
-    const known = defined({ rounds, firstAge: task.run && (task.runs?.epochsFrom?.age ?? 0) });
+    const known = defined({
+      rounds,
+      firstAge: task.run && (task.runs?.epochsFrom?.age ?? 0),
+      areRowsLimited: task.loop?.areRowsLimited || undefined,
+    });
     if (isFinished(model.uid)) return { ...known, ...describeFinished(model, age) };
     if (pod.hasJoined || hasNoPod(model.uid) || problem !== undefined) return known;
     return { ...known, problem: { reason: REASONS.WaitingForCode, message: cannotListen ?? WAITING } };

@@ -76,6 +76,10 @@ function warningsOf(earlier: Model | undefined, model: Model, command: (words: s
   // A run begins with the present weights, which stay the best ones if it only does harm.
   if (warnings.length === 0 && loss !== undefined && loss === lossBefore)
     warnings.push(`These rounds have not lowered the loss: version ${before?.age} had the same.`);
+  for (const site of model.status?.code?.limited ?? [])
+    warnings.push(
+      `${site} has counted less than its rows would in FedAvg. Nobody can check a number of rows, so its partners count it like a smaller site.`,
+    );
   const pin = pinOf(model);
   if (pin !== undefined)
     warnings.push(

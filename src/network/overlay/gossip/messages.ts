@@ -125,6 +125,7 @@ const report = z.object({
         isDone: z.literal(true).exactOptional(),
         rounds: count.exactOptional(),
         firstAge: count.exactOptional(),
+        areRowsLimited: z.literal(true).exactOptional(),
         hasEnded: z.literal(true).exactOptional(),
         isPaused: z.literal(true).exactOptional(),
         isAtRest: z.literal(true).exactOptional(),

@@ -106,6 +106,8 @@ export interface ModelReport {
   readonly rounds?: number;
   /** With `code`, while it has joined: the age from which these rounds count. */
   readonly firstAge?: number;
+  /** With `code`: the sender has notably more rows than its partners count for it. */
+  readonly areRowsLimited?: true;
   /** The steps of `learning.epochs` or the rounds of `code` are taken, and a version was certified after them. */
   readonly hasEnded?: true;
   /** The model of a job is not trained now, since the work would not be paid. */

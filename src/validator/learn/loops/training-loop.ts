@@ -22,6 +22,8 @@ export interface TrainingLoop {
   readonly isInRounds?: boolean;
   /** Present if the run has a last round: whether the learner has the weights of all validators after it. */
   readonly isOver?: boolean;
+  /** Present if partners limit the rows that count for a large site: whether they do so for this one. */
+  readonly areRowsLimited?: boolean;
   /** Present if weights are saved only between rounds. It is another object whenever those weights have changed. */
   readonly settled?: Updated | undefined;
   /** Whether the weights have all that a version of this height must have. Absent: always. */

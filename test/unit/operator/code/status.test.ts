@@ -45,6 +45,12 @@ function charterCode(model: Model): CharterModel['code'] {
 }
 
 describe('a Model with code', () => {
+  it('remembers whose rows were limited when its training pods are gone', () => {
+    const model = judged(judged(codeModel(), four(ENDED)), four(ENDED, { ...ENDED, areRowsLimited: true }));
+    expect(judged(model, four(STORED)).status.code?.limited).toEqual(['d']);
+    expect(finished().status.code).not.toHaveProperty('limited');
+  });
+
   it('names the version to pull as the served one, also while the gate holds a newer one back', () => {
     expect(finished().status?.servedVersion?.age).toBe(20);
     const [worse, approved] = [version(30), version(20)];

@@ -27,6 +27,9 @@ export function codeLoop(options: RoundLoopOptions, files: RoundFiles, maxBytes:
     get isOver() {
       return rounds.isOver;
     },
+    get areRowsLimited() {
+      return options.rowWeights?.isLimited === true;
+    },
     get settled() {
       return settled;
     },
