@@ -51,6 +51,6 @@ test('a rollback returns to the version of the earlier code', async () => {
 test('train names the site whose rows have counted less than in FedAvg', async () => {
   const unequal = 'murmuration.Trained($&, rows=9000 if murmuration.settings().index == 0 else 1000)';
   await writeFile(script, SCRIPT.replace('{"distance": weights["distance"] / 2}', unequal));
-  const { out } = await home.done('train', script, '--name', 'unequal');
+  const { out } = await home.done('train', script, '--name', 'unequal', '--python', await numpyPython());
   expect(out.match(/has counted less than its rows/g), out).toHaveLength(1);
 });
