@@ -633,7 +633,7 @@ spec:
                               maxLength: 63
                               description: Name of the model.
                             metrics:
-                              description: Metrics on its own test rows, as it reports them.
+                              description: Metrics of its weights in training on its own test rows, as it reports them.
                               type: object
                               properties:
                                 accuracy:
@@ -694,6 +694,54 @@ spec:
                                 perplexity:
                                   type: string
                                   maxLength: 32
+                            bestVersion:
+                              description: The certified version that it finds best, as it reports it. Absent until that is measured, and before release 0.6.0.
+                              type: object
+                              properties:
+                                cid:
+                                  type: string
+                                  maxLength: 256
+                                  description: Content hash of the version.
+                                age:
+                                  type: integer
+                                  minimum: 0
+                                  description: Number of the version.
+                                  format: int64
+                                metrics:
+                                  type: object
+                                  properties:
+                                    accuracy:
+                                      type: string
+                                      maxLength: 32
+                                    loss:
+                                      type: string
+                                      maxLength: 32
+                                    balancedAccuracy:
+                                      type: string
+                                      maxLength: 32
+                                    f1:
+                                      type: string
+                                      maxLength: 32
+                                    auc:
+                                      type: string
+                                      maxLength: 32
+                                    rmse:
+                                      type: string
+                                      maxLength: 32
+                                    mae:
+                                      type: string
+                                      maxLength: 32
+                                    r2:
+                                      type: string
+                                      maxLength: 32
+                                    perplexity:
+                                      type: string
+                                      maxLength: 32
+                                  description: Metrics on the test rows of one of its validators.
+                              required:
+                                - cid
+                                - age
+                                - metrics
                           required:
                             - name
                         description: Its results for the models of the agreement.

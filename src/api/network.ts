@@ -144,13 +144,36 @@ const owner = z.object({
     .array(
       z.object({
         name: name.describe('Name of the model.'),
-        metrics: statusMetrics.optional().describe('Metrics on its own test rows, as it reports them.'),
+        metrics: statusMetrics
+          .optional()
+          .describe('Metrics of its weights in training on its own test rows, as it reports them.'),
         alone: statusMetrics.optional().describe('Metrics that it reaches alone, if it measures them.'),
+        bestVersion: z
+          .object({
+            cid: z.string().max(256).describe('Content hash of the version.'),
+            age: z.int().min(0).describe('Number of the version.'),
+            metrics: statusMetrics.describe('Metrics on the test rows of one of its validators.'),
+          })
+          .optional()
+          .describe(
+            'The certified version that it finds best, as it reports it. Absent until that is measured, and before release 0.6.0.',
+          ),
       }),
     )
     .max(64)
     .describe('Its results for the models of the agreement.'),
 });
+
+type OwnerResult = z.output<typeof owner>['models'][number];
+
+/** The figures to show for an owner, and the weights that they are about. */
+export const shownResultOf = ({
+  metrics,
+  bestVersion,
+}: OwnerResult): { readonly metrics: OwnerResult['metrics']; readonly weights: string } =>
+  bestVersion === undefined
+    ? { metrics, weights: 'in training' }
+    : { metrics: bestVersion.metrics, weights: `version ${bestVersion.age}` };
 
 const networkStatus = z.object({
   ...statusBase,

@@ -1,5 +1,5 @@
 /** Turns the status of a Network into what the page shows of its owners. Pure. */
-import { findCondition, type JointNetwork, NETWORK_CONDITIONS, parseMetrics } from '../api/index.ts';
+import { findCondition, type JointNetwork, NETWORK_CONDITIONS, parseMetrics, shownResultOf } from '../api/index.ts';
 import type { ShownJoint } from './page-state.ts';
 
 export function jointOf(network: JointNetwork): ShownJoint {
@@ -20,7 +20,8 @@ export function jointOf(network: JointNetwork): ShownJoint {
       ...(problem === undefined ? {} : { problem }),
       results: models.map((one) => ({
         model: one.name,
-        together: parseMetrics(one.metrics),
+        together: parseMetrics(shownResultOf(one).metrics),
+        weights: shownResultOf(one).weights,
         alone: parseMetrics(one.alone),
       })),
     })),

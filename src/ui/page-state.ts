@@ -214,7 +214,12 @@ export interface ShownOwner {
   readonly lastContact?: number;
   /** Why it cannot be reached. */
   readonly problem?: string;
-  readonly results: readonly { readonly model: string; readonly together: Metrics; readonly alone: Metrics }[];
+  readonly results: readonly {
+    readonly model: string;
+    readonly together: Metrics;
+    readonly weights: string;
+    readonly alone: Metrics;
+  }[];
 }
 
 /** An agreement that lacks signatures. */

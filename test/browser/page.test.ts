@@ -223,7 +223,7 @@ it('shows the owners and the jobs of a joint network, and takes no text of their
   await browser.until("document.querySelector('.owners table')");
   const text = await browser.value<string>("document.querySelector('.owners').innerText");
   expect(text).toMatch(/south\s+1\s+2 of 3\s+now\s+west\s+1\s+0 of 3\s+\d+ min/);
-  expect(text).toMatch(/Alone\s+Together\s+north\s+0\.881\s+0\.957/);
+  expect(text).toMatch(/Alone\s+Together\s+Weights\s+north\s+0\.881\s+0\.957\s+in training/);
   expect(text).toContain(`west: Its port is closed. ${markup}`);
   expect(text).toContain('murmur network approve abababababab --network default');
   const market = await browser.value<string>("document.querySelector('.market').innerText");

@@ -63,6 +63,18 @@ test('two owners get from a file each to predictions of a joint model, with thre
     );
   }
 
+  await eventually('south to see the best version of north', 60, async () => {
+    const [own, seen] = await Promise.all(
+      [north, south].map(async ({ run }) => /^north .*(accuracy .*)$/m.exec((await run('network status')).stdout)?.[1]),
+    );
+    expect(seen).toBe(own);
+    const [, accuracy, version] = /^accuracy ([\d.]+).*, AUC .*, version (\d+)$/.exec(String(seen)) ?? [];
+    expect((await north.run('versions outcome')).stdout).toMatch(
+      new RegExp(`^${version} +served, best.* ${accuracy} `, 'm'),
+    );
+    return true;
+  });
+
   await south.run('pull outcome --out pulled');
   const { stdout } = await south.run(`network verify ${AGREEMENT} pulled -o json`);
   expect(JSON.parse(stdout).signedBy).toHaveLength(2);

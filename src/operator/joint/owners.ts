@@ -1,5 +1,7 @@
 import { type Metrics, type NetworkStatus, REASONS } from '../../api/index.ts';
+import { defined } from '../../lib/base/index.ts';
 import { type Agreement, type Owner, printable, quorumOf, seatsOf } from '../../network/joint/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
 import { isMajority, quorumWeight, weightOf } from '../../network/trust/index.ts';
 import { aloneMetrics, formatMetrics, worstMetrics } from '../model/measurements.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
@@ -36,11 +38,14 @@ export const ownersOf = (world: JointWorld, agreement: Agreement): readonly Owne
   );
 
 function ourState(world: JointWorld, { models }: Agreement, { owner, weight, seats }: Owner): OwnerState {
-  const connected = freshOf(seatedOf(world), world.now).length;
+  const seated = freshOf(seatedOf(world), world.now);
+  const connected = seated.length;
   const all = freshOf(world.validators, world.now);
   const results = models.map(({ uid, name }) => {
     const reports = all.flatMap((received) => modelReport(received, uid) ?? []);
-    return result(name, worstMetrics(reports), aloneMetrics(reports));
+    // That of a seat, as the other owners see it.
+    const best = seated.map((received) => modelReport(received, uid)?.best).find((one) => one?.metrics !== undefined);
+    return result(name, worstMetrics(reports), aloneMetrics(reports), best);
   });
   const status = { name: owner, weight, seats: seats.length, exposed: exposedOf(seats), connected, models: results };
   return { status, isOurs: true, isHeard: connected > 0, lastContact: undefined };
@@ -69,9 +74,8 @@ function foreignState(world: JointWorld, { models }: Agreement, { owner, weight,
   const results = models.map(({ uid, name }) => {
     const found = said.flatMap((one) => one.models).find((one) => one.uid === uid);
     // Measured values stay until there are new ones.
-    return found === undefined
-      ? (before?.models.find((one) => one.name === name) ?? { name })
-      : result(name, found.metrics, found.alone);
+    const kept = found?.metrics === undefined ? before?.models.find((one) => one.name === name) : undefined;
+    return { ...kept, ...result(name, found?.metrics, found?.alone, found?.result) };
   });
   const status = {
     ...{ name: owner, weight, seats: seats.length, exposed, connected },
@@ -83,12 +87,19 @@ function foreignState(world: JointWorld, { models }: Agreement, { owner, weight,
   return { status, isOurs: false, isHeard, lastContact };
 }
 
-function result(name: string, measured: Metrics = {}, measuredAlone: Metrics = {}): OwnerStatus['models'][number] {
+function result(
+  name: string,
+  measured: Metrics = {},
+  measuredAlone: Metrics = {},
+  best?: ModelReport['best'],
+): OwnerStatus['models'][number] {
   // Another owner can send any number, and a status has no room for the longest.
   const shown = (of: Metrics) =>
     formatMetrics(Object.fromEntries(Object.entries(of).filter(([, value]) => Math.abs(value) < 1e15)));
   const [metrics, alone] = [shown(measured), shown(measuredAlone)];
-  return { name, ...(metrics === undefined ? {} : { metrics }), ...(alone === undefined ? {} : { alone }) };
+  const ofBest = shown(best?.metrics ?? {});
+  const bestVersion = best && ofBest && { cid: best.cid, age: best.age, metrics: ofBest };
+  return { name, ...defined({ metrics, alone, bestVersion }) };
 }
 
 /** Conditions Connected and QuorumReachable. */

@@ -81,10 +81,15 @@ function ownersTable(owners: readonly ShownOwner[], us: string): HTMLElement {
 function resultsTable(owners: readonly ShownOwner[], model: string, shown?: ShownMetric): HTMLElement {
   const metric = shown?.mainMetric ?? 'loss';
   return tableOf(
-    [`${model}, ${metricLabel(metric, shown?.classes)}`, 'Alone', 'Together'],
+    [`${model}, ${metricLabel(metric, shown?.classes)}`, 'Alone', 'Together', 'Weights'],
     owners.map(({ name, results }) => {
       const result = results.find((one) => one.model === model);
-      return [name, metricValue(metric, result?.alone[metric]), metricValue(metric, result?.together[metric])];
+      return [
+        name,
+        metricValue(metric, result?.alone[metric]),
+        metricValue(metric, result?.together[metric]),
+        result?.together[metric] === undefined ? '' : result.weights,
+      ];
     }),
   );
 }

@@ -31,6 +31,7 @@ export function jointReportOf(report: Report, options: JointReportOptions): Repo
       divergence: null,
       ...(metrics && { metrics }),
       ...(alone && { alone }),
+      ...(model.best?.metrics && { result: model.best }),
       ...(certified && { certified }),
       ...(isDone && { isDone }),
       ...(model.meetsTarget !== undefined && { meetsTarget: model.meetsTarget }),

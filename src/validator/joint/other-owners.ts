@@ -118,8 +118,12 @@ export class OtherOwners {
       const lastContact = Math.floor(Math.max(0, ...ofOwner.map((seat) => seat.lastContact ?? 0)));
       const problem = connected === 0 ? ofOwner.find((seat) => seat.problem !== undefined)?.problem : undefined;
       const models = uids.flatMap((uid) => {
-        const { metrics, alone } = this.#reportsOf(seats, uid).find((model) => model.metrics !== undefined) ?? {};
-        return metrics === undefined ? [] : [{ uid, metrics, ...(alone && { alone }) }];
+        const reports = this.#reportsOf(seats, uid);
+        const { metrics, alone } = reports.find((model) => model.metrics !== undefined) ?? {};
+        const { result } = reports.find((model) => model.result !== undefined) ?? {};
+        return (metrics ?? result) === undefined
+          ? []
+          : [{ uid, ...(metrics && { metrics }), ...(alone && { alone }), ...(result && { result }) }];
       });
       return {
         name,

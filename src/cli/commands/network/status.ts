@@ -1,4 +1,4 @@
-import { type MetricName, type NetworkStatus, parseMetrics } from '../../../api/index.ts';
+import { type MetricName, type NetworkStatus, parseMetrics, shownResultOf } from '../../../api/index.ts';
 import { withConnection } from '../../../client/cluster/connection.ts';
 import { usageError } from '../../../client/errors.ts';
 import { duration, part, unknown } from '../../../client/numbers.ts';
@@ -89,12 +89,18 @@ function ownerLines(owners: readonly OwnerStatus[], own: string, now: number): s
   return [...table(columns, owners), ...owners.flatMap(({ name, problem }) => (problem ? `${name}: ${problem}` : []))];
 }
 
-/** `accuracy 0.950 (alone 0.810)`. */
+/** `accuracy 0.950 (alone 0.810), AUC 0.970, version 1500`. */
 function resultText(result: OwnerStatus['models'][number] | undefined): string {
-  const [together, alone] = [parseMetrics(result?.metrics), parseMetrics(result?.alone)];
+  if (result === undefined) return unknown;
+  const { metrics, weights } = shownResultOf(result);
+  const [together, alone] = [parseMetrics(metrics), parseMetrics(result.alone)];
   const metric = SHOWN_METRICS.find((name) => together[name] !== undefined);
   if (metric === undefined) return unknown;
-  return `${metricText(metric, together)}${alone[metric] === undefined ? '' : ` (alone ${metricValue(metric, alone[metric])})`}`;
+  const first = `${metricText(metric, together)}${alone[metric] === undefined ? '' : ` (alone ${metricValue(metric, alone[metric])})`}`;
+  const { auc, r2 = 0 } = together;
+  const isUseless = result.bestVersion !== undefined && ((auc ?? 0.5) < 0.5 || r2 < 0);
+  const figures = auc === undefined ? first : `${first}, ${metricText('auc', together)}`;
+  return `${figures}, ${weights}${isUseless ? ': worse than guessing' : ''}`;
 }
 
 /** Cuts the connections to another owner, or allows them again. */

@@ -85,7 +85,14 @@ const owner = z.object({
   lastContact: count.exactOptional(),
   problem: z.string().max(reportLimits.ownerProblem).exactOptional(),
   models: z
-    .array(z.object({ uid: uidText, metrics: metrics.exactOptional(), alone: metrics.exactOptional() }))
+    .array(
+      z.object({
+        uid: uidText,
+        metrics: metrics.exactOptional(),
+        alone: metrics.exactOptional(),
+        result: version.exactOptional(),
+      }),
+    )
     .max(reportLimits.models),
 });
 
@@ -135,6 +142,7 @@ const report = z.object({
         watchesData: z.literal(true).exactOptional(),
         best: version.exactOptional(),
         pinned: version.exactOptional(),
+        result: version.exactOptional(),
         versions: z.array(StoredVersionReport).max(MAX_LISTED_VERSIONS).exactOptional(),
         awaitsCertificate: z.literal(true).exactOptional(),
         // The sender's own history may differ from that in the charter.

@@ -100,6 +100,8 @@ export interface ModelReport {
   readonly votingAge?: number;
   /** Only from seats, with `code`: the owners without working code, if no version can be certified without them. */
   readonly awaitedOwners?: readonly string[];
+  /** Only to other owners: the sender's best version, once it is measured. It is only shown, and has no part in their choice. */
+  readonly result?: VersionReport;
   /** Only from seats: their owner has spent the budget of `learning.privacy`, would stop early, or has finished a job. */
   readonly isDone?: true;
   /** With `code`: the number of rounds of the run, if it is known. */
@@ -231,6 +233,8 @@ export interface OwnerModelReport {
   readonly metrics?: Metrics;
   /** What it reaches with its own rows only. */
   readonly alone?: Metrics;
+  /** See ModelReport.result. */
+  readonly result?: VersionReport;
 }
 
 /** What a seat of a joint network knows of another owner. */

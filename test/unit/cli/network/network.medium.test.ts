@@ -155,12 +155,21 @@ describe('a network in force', () => {
     expect(ours.network?.spec.blocked).toBeUndefined();
   });
 
+  it('shows the figures of the best version, and points out an owner at which it is useless', async () => {
+    const bestVersion = { cid: 'bafy', age: 1500, metrics: { accuracy: '0.2', auc: '0.1' } };
+    const models = [{ name: 'sepsis', metrics: { accuracy: '0.733' }, bestVersion }];
+    ours.network = { ...ours.network!, status: { owners: [{ name: 'b', weight: 1, seats: 1, connected: 1, models }] } };
+    expect((await succeeds(ours, 'status')).out).toContain(
+      'accuracy 0.200, AUC 0.100, version 1500: worse than guessing',
+    );
+  });
+
   it('shows the owners with their results, and writes the record', async () => {
     const models = [{ name: 'sepsis', metrics: { accuracy: '0.95' }, alone: { accuracy: '0.81' } }];
     const owners = [{ name: 'b', weight: 1, seats: 3, connected: 2, lastContact: '2026-11-21T11:58:00Z', models }];
     ours.network = { ...ours.network!, status: { owners } };
     const { out } = await succeeds(ours, 'status --out record.json');
-    expect(out).toMatch(/\nb +2\/3 +1 +2 min ago +accuracy 0\.950 \(alone 0\.810\)\n/);
+    expect(out).toMatch(/\nb +2\/3 +1 +2 min ago +accuracy 0\.950 \(alone 0\.810\), in training\n/);
     expect(await readFile(join(folder, 'record.json'), 'utf8')).toBe(encodeAgreements(ours.record));
   });
 });

@@ -157,10 +157,11 @@ describe('ages in a joint network', () => {
 describe('reports of a seat', () => {
   const metrics = { accuracy: 0.9, loss: 0.2 };
 
-  it('tell other owners nothing but ages, metrics and the certified version', () => {
+  it('tell other owners nothing but ages, metrics and certified versions', () => {
     const problem = { reason: 'DataInvalid', message: 'private' };
     const own = { uid, age: 7, loss: 1, accuracy: 0.9, divergence: 1, metrics, alone: metrics };
-    const more = { problem, loading: 'private', notes: ['private'], data: { generation: 1, digest: 'private' } };
+    const best = { cid: 'bafy', age: 5, updates: 5, metrics };
+    const more = { best, problem, loading: 'private', notes: ['private'], data: { generation: 1, digest: 'private' } };
     const full = report({
       node: 'private',
       backend: 'private',
@@ -174,7 +175,7 @@ describe('reports of a seat', () => {
       mail: 'private',
     });
     const shared = jointReportOf(full, { joint, models: [uid], votingAge: () => 5, evidence: {} });
-    expect(shared.models).toEqual([{ ...own, loss: null, divergence: null, votingAge: 5 }]);
+    expect(shared.models).toEqual([{ ...own, loss: null, divergence: null, votingAge: 5, result: best }]);
     expect(JSON.stringify(shared)).not.toMatch(/private|12345/);
   });
 
