@@ -13,7 +13,7 @@ function validator(startsAfterMs: number) {
   const learning = {
     learner: { maxMessageBytes: 10 },
     progress: { age: 7 },
-    receive: (from: string) => taken.push(from),
+    loop: { receive: (from: string) => taken.push(from) },
   };
   const handlers = new Map<string, RequestHandler>();
   answerMembers({ roleOf: () => 'validator', handle: (protocol, _, handler) => void handlers.set(protocol, handler) }, {
