@@ -43,7 +43,7 @@ export const STAGES: readonly Stage[] = [
     'requests and channels',
     /\/overlay\/(requests|direct-channels)\/|answer-members|onStreamRead|afterWrite/,
   ),
-  stage('message', 'exchange loop: routing, trust, metrics', /\/learn\/exchange-|\/learn\/build-learning/),
+  stage('message', 'exchange loop: routing, trust, metrics', /\/(exchange-loop|build-loop|build-learning)\./),
   stage('message', 'calls between threads', /MessagePort/),
   stage('round', 'reports, checkpoints, timers of other services', /\/src\/(?!lib\/base|validator\/(wakeup|world))/),
   stage('shared', 'event loop, promises, wake-ups', /^/),
