@@ -3,12 +3,14 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Model, ValidatorFleet, ValidatorNode } from '../../src/operator/kinds.ts';
+import { type Ballot, chooseBest } from '../../src/validator/versions/choose-best.ts';
 import { LOAN_DATA, loans } from '../unit/ml/data/own/loans.ts';
 import { condition, eventually, Home } from './cluster.ts';
 import { adviceOf, lossSteps, object } from './losses.ts';
 
 const namespace = 'default';
 const PATIENCE = 1000;
+const MIN_DELTA = '0.02';
 const SITES = {
   'flock-0': loans(1, 400, ({ outcome }, row) => (outcome === 'late' || row % 5 === 0) && {}),
   'flock-1': loans(2, 1500, ({ outcome }, row) => (outcome === 'repaid' || row % 5 === 0) && {}),
@@ -31,14 +33,21 @@ const fleetIs = (name: string, reason: string) =>
 /** The versions with which training has ended, once it has got beyond this age. */
 async function endAfter(age: number) {
   await modelWhere('loans', 'to have a later version', ({ status }) => (status?.version?.age ?? 0) > age);
-  // Two sites can reach a plateau before the third has its file, and the choice is final only when all have measured the newest version.
+  // Two sites can reach a plateau before the third has its file, and the choice is final only when all have measured the newest versions.
   const { bestVersion: best, version: newest } = await eventually('all sites to rest', 120, async () => {
     const reports = (await Promise.all(FLOCK.map((name) => home.status(name)))).flatMap(({ models }) => models);
     const status = (await atRest('loans')).status!;
-    const losses = expect.arrayContaining([expect.objectContaining({ cid: status.version!.cid })]);
+    const rivals = status.versions!.filter(
+      (one) => one.age > Math.max(status.bestVersion!.age, status.version!.age - PATIENCE),
+    );
+    const losses = expect.arrayContaining(rivals.map(({ cid }) => expect.objectContaining({ cid })));
     expect(reports).toMatchObject(
       FLOCK.map(() => ({ isAtRest: true, best: { cid: status.bestVersion!.cid }, losses })),
     );
+    // They may not have heard each other's losses yet, which could elect a later version.
+    const ballots = reports as unknown as readonly Ballot[];
+    const election = { ballots, validators: FLOCK.length, certified: status.versions!, isUsable: () => true };
+    expect(chooseBest(election, MIN_DELTA)?.cid).toBe(status.bestVersion!.cid);
     const startedAt = Math.max(...reports.map(({ startedAtAge = Number.POSITIVE_INFINITY }) => startedAtAge));
     return status.version!.age >= Math.max(startedAt, status.bestVersion!.age) + PATIENCE && status;
   });
@@ -83,7 +92,7 @@ beforeAll(async () => {
   const manifest = join(home.folder, 'fleet.yaml');
   await writeFile(manifest, object('ValidatorFleet', 'flock', { replicas: 3 }));
   await home.done('up', '--cluster', 'embedded', '--manifest', manifest);
-  const learning = { pace: 'adaptive', earlyStopping: { patience: PATIENCE, minDelta: '0.02' } };
+  const learning = { pace: 'adaptive', earlyStopping: { patience: PATIENCE, minDelta: MIN_DELTA } };
   await home.apply(object('Model', 'loans', { architecture: { preset: 'mlp' }, data: LOAN_DATA, learning }));
   for (const [name, rows] of Object.entries(SITES)) {
     await writeFile(join(home.folder, `${name}.csv`), rows);
