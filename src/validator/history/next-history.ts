@@ -36,7 +36,8 @@ export function nextHistory(saved: History, world: HistoryWorld): History {
   // If the data change before a better version is measured, the lead of the one before it stands for the run.
   const recordedLead = recorded?.lead ?? (isReplaced ? undefined : before?.lead);
   // After new own data, a version is measured again on rows that it was not trained for. Shuffled labels would take its lead away.
-  // While the rows are read again, their age is unknown, and the last measurement may be such a one.
+  // Example: version 100 had .86 on the first file, and has .50 on a shuffled one. If the task then restarts, it does not know for a moment
+  // since when it has its rows, but the .50 is still remembered. So an unknown age counts as later, and the .86 stays.
   const rowsFrom = world.ownDataAge ?? (world.hasOwnProbe ? Number.POSITIVE_INFINITY : -1);
   const isOnLaterRows = recordedLead !== undefined && chosen.age <= rowsFrom;
   const { metrics: _metrics, lead: _lead, ...unmeasured } = chosen;

@@ -3,7 +3,7 @@ import type { NextPart, RoundPart } from '../../member-protocols.ts';
 
 /**
  * Trains one learner, and exchanges its weights with other validators. docs/how-it-works.md compares the loops, and build-loop.ts chooses one.
- * A loop leaves out the members that mean nothing to it.
+ * A loop omits the optional properties that do not apply to it. For example, gossip has no last round, and so no `isOver`.
  *
  * Guarantees, which test/unit/validator/learn/loops/all-loops.test.ts checks for each loop
  * - The updates of all validators add up, however small they are.
