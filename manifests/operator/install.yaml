@@ -3610,6 +3610,19 @@ spec:
                     inRounds:
                       description: "For strategy: gossip. true: all validators train from the same weights, wait briefly for each other, and go on from the mean. That needs fewer rows, above all with localSteps: 1. They gossip if they are more than 16, or while messages take longer than training. Default: false."
                       type: boolean
+                    commonRounds:
+                      description: "{}: all members agree on the result of each round, which is that of FedAvg, on the best version and on the end. It is for sites whose rows differ. Default: each validator decides alone which weights it merges."
+                      type: object
+                      properties:
+                        maxShare:
+                          description: "In a joint network, the largest share that one owner has in a round, whatever rows it claims. Default: twice an equal share."
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.commonRounds.maxShare must be a decimal number in quotes such as "0.4".
+                            - rule: self.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.matches(r'^[0-9.]+$')
+                              message: learning.commonRounds.maxShare must be from "0" to "1" such as "0.4".
                     localSteps:
                       description: "Training steps between two exchanges. Default: 10; 2 with LoRA; 50 with code, where they are the optimizer steps in a round of a training loop."
                       type: integer

@@ -21,6 +21,13 @@ export { CODE_DEFAULTS } from './model/code-defaults.ts';
 export { MAX_EARLIER_RUNS, roundOfVersion } from './model/code-rounds.ts';
 export { codeMemoryBytes, codeVolumeBytes, MAX_CODE_WEIGHTS } from './model/code-size.ts';
 export { type CodeTensors, codeTensorsOf, tensorsDifference, weightsIn } from './model/code-tensors.ts';
+export {
+  CommonRoundsStatus,
+  hasCommonRounds,
+  MAX_LISTED_MEMBERS,
+  MAX_ROUND_VOTERS,
+  maxShareOf,
+} from './model/common-rounds.ts';
 export * from './model/complete-spec.ts';
 export {
   chosenTestRows,
@@ -113,7 +120,7 @@ export { isClearlyShort, judgeTarget, meets, SHORT_FOR_MS, type TargetState } fr
 export { countsEpochsAnew, EpochsStart, TrainedRows } from './model/trained-rows.ts';
 export { trainerSpecOf, trainsAlike } from './model/trainer-spec.ts';
 export type { ModelUsers } from './model/users.ts';
-export { hasValidationRows, isBestChosen, isPlateau, patienceOf } from './model/validation.ts';
+export { hasValidationRows, isBestChosen, isJudgedLocally, isPlateau, patienceOf } from './model/validation.ts';
 export * from './model/version-names.ts';
 export { resumeAdvice, wakeCommand } from './model/wake.ts';
 export { signedSpecWarnings, specWarnings } from './model/warnings.ts';

@@ -185,6 +185,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'learning.pace': agreed('0.4.0', { views: [], olderReaders: 'ignore' }),
   // It decides only when weights are merged. Validators that ignore it gossip with the others.
   'learning.inRounds': agreed('0.5.0', { views: [], olderReaders: 'ignore' }),
+  'learning.commonRounds': agreed('0.6.0', { fields: ['maxShare'] }),
   // The last step follows from the size of one fleet.
   'learning.epochs': { since: '0.4.0', instead: 'use learning.target' },
   'learning.gradientAccumulationSteps': agreed('0.4.0'),

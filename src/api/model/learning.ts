@@ -5,6 +5,7 @@ import { atMostOne, integer, type Rule, withRules } from '../rules.ts';
 import { UNSTORED_DEFAULT } from '../structural.ts';
 import { audit } from './audit.ts';
 import { classWeights } from './class-weights.ts';
+import { commonRounds } from './common-rounds.ts';
 import { explicit, GENERAL_DEFAULTS } from './explicit.ts';
 import { versionName } from './history.ts';
 import { isHigherBetter, METRIC_NAMES } from './metrics.ts';
@@ -168,6 +169,12 @@ export const learning = withRules(
         'For strategy: gossip. true: all validators train from the same weights, wait briefly for each other, and go on from the mean. ' +
           `That needs fewer rows, above all with localSteps: 1. They gossip if they are more than ${MAX_IN_ROUNDS}, or while ` +
           'messages take longer than training. Default: false.',
+      ),
+    commonRounds: commonRounds
+      .optional()
+      .describe(
+        '{}: all members agree on the result of each round, which is that of FedAvg, on the best version and on the end. ' +
+          'It is for sites whose rows differ. Default: each validator decides alone which weights it merges.',
       ),
     localSteps: integer(1, 10_000)
       .default(GENERAL_DEFAULTS.localSteps)

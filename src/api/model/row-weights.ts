@@ -1,5 +1,6 @@
 import { has, type Rule } from '../rules.ts';
 import type { Architecture } from './architecture.ts';
+import { hasCommonRounds } from './common-rounds.ts';
 import { dataOf, type ModelData } from './data.ts';
 import type { Learning } from './learning.ts';
 import { isTabular } from './tabular.ts';
@@ -8,7 +9,7 @@ interface WeighedSpec {
   readonly code?: object | undefined;
   readonly architecture: Pick<Architecture, 'preset'>;
   readonly data?: Pick<ModelData, 'partition'> | undefined;
-  readonly learning: Pick<Learning, 'weighByRows' | 'strategy' | 'privacy'>;
+  readonly learning: Pick<Learning, 'weighByRows' | 'strategy' | 'privacy' | 'commonRounds'>;
 }
 
 const canWeigh = (spec: WeighedSpec): boolean =>
@@ -16,7 +17,8 @@ const canWeigh = (spec: WeighedSpec): boolean =>
 
 /** Whether validators tell each other their numbers of rows, and merge by them. */
 export const weighsByRows = (spec: WeighedSpec): boolean =>
-  canWeigh(spec) && (spec.learning.weighByRows ?? (isTabular(spec) || spec.code !== undefined));
+  canWeigh(spec) &&
+  (spec.learning.weighByRows ?? (isTabular(spec) || spec.code !== undefined || hasCommonRounds(spec)));
 
 export const rowWeightsRule: Rule = {
   cel:

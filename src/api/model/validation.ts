@@ -1,4 +1,5 @@
 import { CODE_DEFAULTS } from './code-defaults.ts';
+import { hasCommonRounds } from './common-rounds.ts';
 import { dataOf, hasOwnProbe } from './data.ts';
 import { chosen } from './explicit.ts';
 import { DEFAULT_PATIENCE, type Learning } from './learning.ts';
@@ -6,7 +7,7 @@ import type { ServingPolicy } from './serving.ts';
 
 interface ValidatedSpec {
   readonly code?: object | undefined;
-  readonly learning: Pick<Learning, 'earlyStopping'>;
+  readonly learning: Pick<Learning, 'earlyStopping' | 'commonRounds'>;
   readonly data?: { readonly split: { readonly validationRows?: number | undefined } } | undefined;
 }
 
@@ -14,16 +15,21 @@ interface ValidatedSpec {
 export function hasValidationRows(spec: ValidatedSpec, policy: ServingPolicy): boolean {
   const data = dataOf(spec);
   if (data === undefined) return false;
+  // Each owner has its own policy, but all must report a loss.
+  if (hasCommonRounds(spec)) return true;
   return (
     policy.kind !== 'latest' || spec.learning.earlyStopping !== undefined || data.split.validationRows !== undefined
   );
 }
 
-/** Whether the owner's validators choose the best version, each on its own rows. No manifest names it then. */
-export const isBestChosen = (
-  spec: ValidatedSpec & { readonly data?: Parameters<typeof hasOwnProbe>[0] },
-  policy: ServingPolicy,
-): boolean => hasOwnProbe(spec.data) && hasValidationRows(spec, policy);
+type ProbedSpec = ValidatedSpec & { readonly data?: Parameters<typeof hasOwnProbe>[0] };
+
+/** Whether each validator compares versions on its own rows alone. No manifest names the best one then. */
+export const isJudgedLocally = (spec: ProbedSpec): boolean => hasOwnProbe(spec.data) && !hasCommonRounds(spec);
+
+/** Whether the owner's validators choose the best version among themselves. */
+export const isBestChosen = (spec: ProbedSpec, policy: ServingPolicy): boolean =>
+  isJudgedLocally(spec) && hasValidationRows(spec, policy);
 
 export function patienceOf({ code, learning: { earlyStopping } }: ValidatedSpec): number {
   const patience = earlyStopping && chosen(earlyStopping, 'patience');

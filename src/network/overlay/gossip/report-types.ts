@@ -2,6 +2,7 @@ import type {
   BackupReport,
   BaseVersion,
   ClassSummary,
+  CommonRoundsStatus,
   HeldOutReport,
   LayerRange,
   Metrics,
@@ -110,6 +111,8 @@ export interface ModelReport {
   readonly firstAge?: number;
   /** With `code`: the sender has notably more rows than its partners count for it. */
   readonly areRowsLimited?: true;
+  /** With `learning.commonRounds`, while the model is loaded. */
+  readonly commonRounds?: CommonRoundsStatus;
   /** The steps of `learning.epochs` or the rounds of `code` are taken, and a version was certified after them. */
   readonly hasEnded?: true;
   /** The model of a job is not trained now, since the work would not be paid. */

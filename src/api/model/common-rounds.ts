@@ -1,0 +1,53 @@
+/** `learning.commonRounds`: all members agree on the result of each round, on the best weights, and on the end. See ADR 135. */
+import { z } from 'zod';
+import { fraction } from '../quantity.ts';
+
+/** The most validators, or seats, that can train one Model in common rounds. Each of them gets the weights of all. */
+export const MAX_ROUND_VOTERS = 64;
+/** How many members and names `status.commonRounds` lists at most. */
+export const MAX_LISTED_MEMBERS = 16;
+
+export const commonRounds = z.object({
+  maxShare: fraction('learning.commonRounds.maxShare', '0.4')
+    .optional()
+    .describe(
+      'In a joint network, the largest share that one owner has in a round, whatever rows it claims. Default: twice an equal share.',
+    ),
+});
+
+export const hasCommonRounds = (spec: { readonly learning: { readonly commonRounds?: object | undefined } }): boolean =>
+  spec.learning.commonRounds !== undefined;
+
+/** The largest share of one among so many owners. It is never below an equal share, since the shares add up to 1. */
+export const maxShareOf = (rounds: z.output<typeof commonRounds> | undefined, owners: number): number =>
+  Math.min(1, Math.max(1 / owners, Number(rounds?.maxShare ?? 2 / owners)));
+
+const name = z.string().max(253);
+const count = z.int().min(0);
+
+const member = z.object({
+  name: name.describe('A validator, or an owner of a joint network.'),
+  rounds: count.describe('Number of rounds of the run in which its weights counted.'),
+  share: z.number().min(0).max(1).describe('Its share in the last of them.'),
+  limited: z.boolean().optional().describe('true: its rows would have given it more than maxShare.'),
+  shortened: count.optional().describe('Number of rounds in which its change was shortened.'),
+  refused: count.optional().describe('Number of rounds in which its weights had numbers that are not finite.'),
+});
+
+/** As a validator reports it, and as the status of the Model shows it. */
+export const CommonRoundsStatus = z.object({
+  round: count.describe('Number of rounds of the run that have a result.'),
+  members: z
+    .array(member)
+    .max(MAX_LISTED_MEMBERS)
+    .describe('Who has taken part. In a larger fleet, those that have not counted fully come first.'),
+  waitingFor: z
+    .array(name)
+    .max(MAX_LISTED_MEMBERS)
+    .optional()
+    .describe('The members for which the present round has waited for more than ten seconds.'),
+  lacksQuorum: z.boolean().optional().describe('true: too many members are away for the rounds to go on.'),
+  plateau: z.boolean().optional().describe('true: the loss on the validation rows of all has stopped falling.'),
+  final: z.boolean().optional().describe('true: the rounds have ended, and their best and last weights are certified.'),
+});
+export type CommonRoundsStatus = z.output<typeof CommonRoundsStatus>;
