@@ -10,6 +10,10 @@ export interface ValidatorEventMap {
   certified: [];
   /** A certified version has got its metrics, or another one is chosen as the best. */
   measured: [];
+  /** The weights of a peer were judged for a merge. */
+  weightsJudged: [uid: string, peer: string, isAccepted: boolean];
+  /** This validator will not vote for the version that a peer has proposed. */
+  versionRejected: [uid: string, proposer: string, height: number];
   /** The last files of a deleted Model are gone, so nothing has to be remembered of it. See volume/leftovers.ts. */
   forgotten: [uid: string];
   /** In a joint network, a quorum of the seats has reached this age of a model, so a new version may be due. */

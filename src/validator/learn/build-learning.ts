@@ -271,6 +271,7 @@ function modelTaskOptions(components: LearningComponents): Omit<ModelTaskOptions
       sendRound(overlay, peer, { ...headOf(uid, rows), message }, signal),
     roundFiles: ({ uid }) => new RoundFiles(path.join(state.checkpoints(uid), 'rounds'), world.disk),
     judged: (peer, gain) => reputation.mergeEffect(peer, gain),
+    onVerdict: (uid, peer, isAccepted) => components.events.emit('weightsJudged', uid, peer, isAccepted),
     random: world.random,
     // A validator is idle only while all its models are at rest, so this slows no training.
     sleep: components.idleness.sleep,

@@ -71,6 +71,7 @@ export function buildVersions(components: VersionsComponents): Versions {
     peers,
     onCertified: () => events.emit('certified'),
     onMeasured: () => events.emit('measured'),
+    onRejected: (uid, proposer, height) => events.emit('versionRejected', uid, proposer, height),
     problems,
     world,
     metrics,

@@ -111,6 +111,7 @@ export class Proposals {
       log,
     });
     if (model !== undefined && verdict !== 'later') metrics.votes.inc({ model: model.name, verdict });
+    if (verdict === 'reject') this.#options.onRejected?.(proposal.model, proposal.proposer, proposal.age);
     return verdict;
   }
 

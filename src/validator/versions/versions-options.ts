@@ -59,6 +59,7 @@ export interface VersionsOptions extends Pick<OwnBestOptions, 'colleagues'> {
   readonly onCertified: (certificate: Certificate) => void;
   /** See the event `measured`. */
   readonly onMeasured?: () => void;
+  readonly onRejected?: (uid: string, proposer: string, height: number) => void;
   readonly problems: Problems;
   readonly world: Pick<World, 'random' | 'now' | 'monotonic' | 'sleep'>;
   readonly metrics: ValidatorMetrics;

@@ -58,6 +58,8 @@ export interface NeighbourOptions
   readonly roundFiles: (model: TrainingModel) => RoundFiles;
   /** A neighbour's model was scored on the reference set. */
   readonly judged: (peer: string, gain: number) => void;
+  /** It was merged, or refused for what it would do to the local model. */
+  readonly onVerdict?: (uid: string, peer: string, isAccepted: boolean) => void;
   /** Absent: all models are trained, but those with `learning.privacy` take no step, since their learners get no lease. */
   readonly gate?: TrainingGate;
   /** Absent: all models have a fixed pace. */
@@ -186,6 +188,7 @@ function loopOptionsOf(
         metrics.exchangeBytes.inc({ model: name, direction: 'in' }, bytes);
         // Refused models count too: they are what lowers the reputation of an attacker.
         if (!Number.isNaN(outcome.gain)) judged(peer, outcome.gain);
+        if (outcome.accepted || !Number.isNaN(outcome.gain)) options.onVerdict?.(uid, peer, outcome.accepted);
         if (outcome.accepted) merged(outcome);
         else if (model.spec.code !== undefined)
           log.warn({ peer, reason: outcome.reason }, "left a validator's weights out of the round");
