@@ -1,5 +1,5 @@
 /** Derives a joint Model from an owner's table, and checks a table against one. Nothing leaves this machine. */
-import { hasOwnProbe, type OwnReading, TrainingSpec, withValue } from '../../api/index.ts';
+import { hasOwnProbe, isJudgedLocally, type OwnReading, TrainingSpec, withValue } from '../../api/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { plural } from '../../client/numbers.ts';
 import { defined } from '../../lib/base/index.ts';
@@ -77,7 +77,8 @@ export async function withOwnCategories(model: AgreedModel, own: OwnFileFlags, i
 
 /** Reads a table as our validator will. Of other files, it only checks that they can be opened. @throws CommandError */
 export async function checkOwnFile(model: AgreedModel, own: OwnFileFlags, io: Io): Promise<void> {
-  const { data, task } = TrainingSpec.parse(model.spec);
+  const spec = TrainingSpec.parse(model.spec);
+  const { data, task } = spec;
   const { schema } = data;
   if (data.partition !== 'own') {
     throw usageError(
@@ -89,13 +90,16 @@ export async function checkOwnFile(model: AgreedModel, own: OwnFileFlags, io: Io
   const table = await readAs(model, own, hasOwnProbe(data) ? readToSplit : readTable, io);
   try {
     const absent = (schema.classes ?? []).filter((_, label) => !table.labels.includes(label));
-    if (absent.length > 0 && hasOwnProbe(data)) {
+    const lack = printable(`${own.file} has no row of these classes: ${absent.join(', ')}.`);
+    if (absent.length > 0 && isJudgedLocally(spec)) {
       throw failed(
-        printable(`${own.file} has no row of these classes: ${absent.join(', ')}.`),
-        'Each owner needs rows of every class. Add some, or ask for an invitation from a file without these classes.',
+        lack,
+        'Add some, or agree on a Model with learning.commonRounds, in which an owner may lack classes.',
       );
     }
     io.note(`${own.file} has ${plural(table.rows, 'row')} for model ${model.name}.`);
+    if (absent.length > 0 && hasOwnProbe(data))
+      io.note(`! ${lack} The model learns them from other owners, and your figures say nothing about them.`);
     const misfits = misfitsOf({ own: table, schema, hasQuantities: true, isRegression: task === 'regression' });
     for (const misfit of misfits) io.note(`! ${printable(misfit)}`);
   } finally {

@@ -1,4 +1,11 @@
-import { chosenTestRows, hasOwnProbe, hasValidationRows, servingPolicyOf, splitWayOf } from '../../../api/index.ts';
+import {
+  chosenTestRows,
+  hasOwnProbe,
+  hasValidationRows,
+  isJudgedLocally,
+  servingPolicyOf,
+  splitWayOf,
+} from '../../../api/index.ts';
 import {
   checkTestRows,
   concatRows,
@@ -59,7 +66,8 @@ export function heldOutRows(
   const { train, validation, summary } = split;
   // Sums depend on the order of rows, which must stay that of release 0.3.0.
   const fitted = summary.isByPosition ? splitRows(table.rows, sizes).train : concatRows(validation, train);
-  if (!hasOwnProbe(data)) return { ...split, fitted, reference: referenceRows(train, probeSeed) };
+  // In common rounds nobody judges the weights of others, so a site needs no class and holds out no further row.
+  if (!isJudgedLocally(spec)) return { ...split, fitted, reference: referenceRows(train, probeSeed) };
   // Models are judged on rows that nobody trains on. On its training rows, a validator's own model would beat all others.
   const examples = oneOfEachClass(table, concatRows(validation, train));
   const others = (all: Rows): Rows => rowsWhere(all, (row) => !examples.has(row));
@@ -132,5 +140,6 @@ const tooFew = (what: string): DataError =>
   new DataError(
     'DataMalformed',
     `The validator's own data have ${what}, so it cannot judge the models of others. Add such rows, or set ` +
-      'data.source to a reference file that has all classes and that all validators may read.',
+      'data.source to a reference file that has all classes and that all validators may read. In a joint network, a Model ' +
+      'with learning.commonRounds needs neither.',
   );

@@ -91,9 +91,19 @@ it('removes its fleet and Network if the owner does not sign', async () => {
   expect([theirs.fleet, theirs.network]).toEqual([undefined, undefined]);
 });
 
+it('takes an owner that lacks a class only in common rounds, and says so', async () => {
+  await write('b.csv', rows.replaceAll('admitted', 'home'));
+  await invite('model.spec.learning.commonRounds', undefined);
+  expect((await theirs.murmur(ACCEPT, 'yes')).err).toMatch(/these classes: admitted.*learning\.commonRounds/s);
+  expect([theirs.fleet, theirs.network]).toEqual([undefined, undefined]);
+  await invite('model.spec.learning.commonRounds', {});
+  const { code, err } = await theirs.murmur(ACCEPT, 'yes');
+  expect(code, err).toBe(0);
+  expect(err).toContain('no row of these classes: admitted. The model learns them from other owners');
+});
+
 it.each<[string, () => unknown, string?]>([
   ['pulse', () => write('b.csv', rows.replace('pulse', 'rate'))],
-  ['no row of these classes: admitted', () => write('b.csv', rows.replaceAll('admitted', 'home'))],
   ['has to reach you', () => invite('card.seats', [{ ...a.card.seats[0], addresses: [] }])],
   ['backup is not part of', () => invite('model.spec.backup', { url: 's3://lake/ward' })],
   ['murmur network invite', () => write('ward-invitation.json', rows)],

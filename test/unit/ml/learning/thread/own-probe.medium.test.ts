@@ -170,3 +170,67 @@ describe('learning.baseline', () => {
     expect(trainingRunOf(spec, one.input, '')).toEqual(trainingRunOf(specOf({ probe: 'own' }), plain.input, ''));
   });
 });
+
+describe('a site in common rounds', () => {
+  const learning = { commonRounds: {}, classWeights: { balanced: true } };
+  const base = { cid: 'bert', folder: tinyModel('bert'), cache: scratch };
+  const healthy = (rows: number) => patients(2, rows).replaceAll(',ill', ',well');
+  const noColumns = { label: undefined, missing: undefined };
+  const images = (count: number, classes: readonly string[]) =>
+    zip(
+      Object.fromEntries(
+        Array.from({ length: count }, (_, i) => [`${classes[i % classes.length]}/${i}.png`, png(2, 2, [i, 9, i, 0])]),
+      ),
+    );
+  const tables = (preset: string) => ({
+    spec: specOf({}, { architecture: { preset }, learning: { ...learning, baseline: true } }),
+    files: [patients(1, 600), healthy(6)],
+  });
+  const texts = (more: object) => ({
+    spec: specOf(
+      { ...noColumns, text: ['text'], schema: { classes: ['colour', 'bank', 'animal'] } },
+      { architecture: { pretrained: { hub: 'tiny/model', ...more } }, learning },
+    ),
+    files: [
+      ticketsCsv(45),
+      Buffer.from(ticketsCsv(6, 50))
+        .toString()
+        .replace(/\b(colour|animal)\b/g, 'bank'),
+    ],
+  });
+  const kinds = {
+    'a linear model': tables('logistic'),
+    'the tabular preset': tables('tabular'),
+    images: {
+      spec: specOf({ ...noColumns, shape: [2, 2, 1], schema: { classes: ['light', 'dark'] } }, { learning }),
+      files: [images(60, ['light', 'dark']), images(6, ['dark'])],
+    },
+    'a head': texts({}),
+    'an adapter': texts({ lora: { rank: 2 } }),
+  };
+
+  it.each(Object.entries(kinds))(
+    'begins like the others with six rows of one class: %s',
+    async (_, { spec, files }) => {
+      const options = spec.architecture.pretrained && { base };
+      const [large, small] = [await learner(files[0]!, spec, options), await learner(files[1]!, spec, options)];
+      expect(trainingRunOf(spec, small.input, '')).toEqual(trainingRunOf(spec, large.input, ''));
+      expect(small.snapshot()).toEqual(large.snapshot());
+      expect(trained(small, 2).snapshot().tensors).not.toEqual(large.snapshot().tensors);
+      expect([small.validate(), small.evaluate().loss].every(Number.isFinite)).toBe(true);
+    },
+  );
+
+  it('has no AUC with one class', async () => {
+    const { metrics } = trained(await learner(healthy(50), specOf({}, { learning }))).evaluate();
+    expect(metrics).toMatchObject({ accuracy: 1 });
+    expect(metrics?.auc ?? Number.NaN).toBeNaN();
+  });
+
+  it('trains on all rows that are neither test nor validation rows', async () => {
+    const spec = specOf({}, { learning });
+    const table = await readTable(Buffer.from(patients(1, 6)), 'rows', tableSpecOf(spec.data, undefined));
+    const { test, validation, train } = heldOutRows(table, { model: { uid: 'u', name: 'wards', spec, probeSeed: 7 } });
+    expect([test.length, validation.length, train.length]).toEqual([2, 1, 3]);
+  });
+});
