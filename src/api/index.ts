@@ -27,7 +27,9 @@ export {
   MAX_LISTED_MEMBERS,
   MAX_ROUND_VOTERS,
   maxShareOf,
+  type ShownRounds,
 } from './model/common-rounds.ts';
+export { awaitedMembersText, commonRoundsText, memberRows } from './model/common-rounds-text.ts';
 export * from './model/complete-spec.ts';
 export {
   chosenTestRows,
@@ -123,7 +125,7 @@ export type { ModelUsers } from './model/users.ts';
 export { hasValidationRows, isBestChosen, isJudgedLocally, isPlateau, patienceOf } from './model/validation.ts';
 export * from './model/version-names.ts';
 export { resumeAdvice, wakeCommand } from './model/wake.ts';
-export { signedSpecWarnings, specWarnings } from './model/warnings.ts';
+export { maxShareWarnings, signedSpecWarnings, specWarnings } from './model/warnings.ts';
 export {
   MAX_ROLLBACKS,
   MAX_WORKERS,

@@ -153,6 +153,10 @@ export interface ShownModel extends VersionsOfModel {
   /** Set if training no longer finds better versions. */
   readonly plateau?: { readonly isStopped: boolean; readonly message: string };
   readonly workers?: WorkersStatus;
+  readonly commonRounds?: {
+    readonly summary: string;
+    readonly members: readonly Readonly<Record<'name' | 'rounds' | 'share' | 'remarks', string>>[];
+  };
   /** Which weights answer: best, latest or pinned. */
   readonly policy?: string;
   readonly isTrainingServed?: true;

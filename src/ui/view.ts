@@ -1,6 +1,7 @@
 /** Turns the listed objects into what the page shows. Pure. */
 
 import {
+  commonRoundsText,
   findCondition,
   headlineOf,
   heldOutWarnings,
@@ -11,6 +12,7 @@ import {
   type Model,
   type ModelShard,
   mainMetricOf,
+  memberRows,
   modelStateOf,
   type Network,
   NODE_CONDITIONS,
@@ -181,6 +183,10 @@ function modelOf(
         ? { isStopped: earlyStopping !== undefined, message: improving.message }
         : undefined,
     workers: status?.workers,
+    commonRounds: status?.commonRounds && {
+      summary: commonRoundsText(status.commonRounds),
+      members: memberRows(status.commonRounds),
+    },
     policy: serving?.policy,
     isTrainingServed: isTrainingServed(model) || undefined,
     loaded: serving?.validators,

@@ -56,6 +56,12 @@ function cardOf(model: string) {
   };
 }
 
+it('lists the members of common rounds', async () => {
+  const text = await cardOf('spans').text('.round-members');
+  expect(text).toMatch(/Round 10 waits for south.*north\s+7 of 9\s+25.0 %\s+shortened in 2 rounds/s);
+  expect(await cardOf('birds').use('.round-members', 'checkVisibility()')).toBe(false);
+});
+
 it('lists the workers of a model that has some', async () => {
   const text = await cardOf('spans').text('.workers');
   expect(text).toMatch(/1 of 1 connected, 12 tasks.*laptop\s+working\s+6\s+60\s+2030-01-31/s);

@@ -44,6 +44,11 @@ const tableModel = (name: string, number: number, task: string, label: string): 
 });
 
 const worker = { peerId: '', until: '2030-01-31T00:00:00Z', tasks: 6, rows: 60 };
+const ROUNDS = {
+  round: 9,
+  members: [{ name: 'north', rounds: 7, share: '0.25', shortened: 2 }],
+  waitingFor: ['south'],
+};
 const WORKERS = {
   ...{ addresses: [], invited: 1, connected: 1, working: 1, dropped: 1, tasks: 12, rows: 120, replays: 7 },
   peers: [
@@ -107,7 +112,10 @@ export async function startModels(
         return statusCode !== 503;
       });
     const servedVersion = best && { cid: best.cid, short: 'bafy', age: best.age, updates: best.updates };
-    await create('models', name, 'Model', spec, { servedVersion, ...(name === 'spans' && { workers: WORKERS }) });
+    await create('models', name, 'Model', spec, {
+      servedVersion,
+      ...(name === 'spans' && { workers: WORKERS, commonRounds: ROUNDS }),
+    });
   }
   return async ({ path: proxied, method, headers, body = null, signal }) => {
     const answer = await request(`${url}${unproxied(proxied)?.path}`, { method, headers, body, signal });

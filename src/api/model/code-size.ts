@@ -17,6 +17,8 @@ const COPIES_IN_MEMORY = 7;
 const CHECKPOINTS = 3;
 /** The best version if it is not among the newest, the own proposal, and that of another validator. */
 const FURTHER_VERSIONS = 3;
+/** Common rounds keep so many results, beside the weights of each member. */
+const KEPT_RESULTS = 6;
 const USUAL_VALIDATORS = 4;
 /** Chunks leave a twentieth of a volume free, and at least this much. */
 const MIN_RESERVE_BYTES = 64 * MIB;
@@ -24,7 +26,7 @@ const MIN_RESERVE_BYTES = 64 * MIB;
 /** The fields of a spec that decide how many copies of the weights are stored. */
 interface StoringSpec {
   readonly versions: { readonly keep?: number | undefined; readonly history?: number | undefined };
-  readonly learning?: { readonly fanout?: number | undefined } | undefined;
+  readonly learning?: { readonly fanout?: number | undefined; readonly commonRounds?: object | undefined } | undefined;
 }
 
 /** Weights are kept with 32 bits each. */
@@ -40,6 +42,14 @@ export const codeMemoryBytes = (weights: number): number => PROCESS_BYTES + COPI
  */
 export function codeVolumeBytes(weights: number, spec?: StoringSpec, validators = USUAL_VALIDATORS): number {
   const { keep = DEFAULT_KEEP, history = DEFAULT_HISTORY } = spec?.versions ?? {};
+  const ofRounds =
+    spec?.learning?.commonRounds === undefined ? exchangedCopies(spec, validators) : validators + KEPT_RESULTS;
+  const content = (CHECKPOINTS + keep + FURTHER_VERSIONS + history + ofRounds) * bytesOf(weights);
+  return Math.ceil(content + Math.max(content / 16, Math.min(content, MIN_RESERVE_BYTES)));
+}
+
+/** Without common rounds. */
+function exchangedCopies(spec: StoringSpec | undefined, validators: number): number {
   const fanout = spec?.learning?.fanout ?? CODE_DEFAULTS.fanout;
   const others = validators - 1;
   // The partners of this round, and those of the next, which may be the last one.
@@ -47,6 +57,5 @@ export function codeVolumeBytes(weights: number, spec?: StoringSpec, validators 
   const sent = Math.min(others, 1);
   // Each frame of a round may also be there as a difference, with a quarter of its bytes.
   const differences = (Math.min(others, fanout) + sent) / 4;
-  const content = (CHECKPOINTS + keep + FURTHER_VERSIONS + history + received + sent + differences) * bytesOf(weights);
-  return Math.ceil(content + Math.max(content / 16, Math.min(content, MIN_RESERVE_BYTES)));
+  return received + sent + differences;
 }

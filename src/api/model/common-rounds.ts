@@ -34,7 +34,7 @@ const member = z.object({
   refused: count.optional().describe('Number of rounds in which its weights had numbers that are not finite.'),
 });
 
-/** As a validator reports it, and as the status of the Model shows it. */
+/** As a validator reports it. */
 export const CommonRoundsStatus = z.object({
   round: count.describe('Number of rounds of the run that have a result.'),
   members: z
@@ -51,3 +51,12 @@ export const CommonRoundsStatus = z.object({
   final: z.boolean().optional().describe('true: the rounds have ended, and their best and last weights are certified.'),
 });
 export type CommonRoundsStatus = z.output<typeof CommonRoundsStatus>;
+
+/** As the status of the Model shows it. Kubernetes objects have decimal text in place of floats. */
+export const ShownRounds = CommonRoundsStatus.extend({
+  members: z
+    .array(member.extend({ share: z.string().max(32).describe('Its share in the last of them, from 0 to 1.') }))
+    .max(MAX_LISTED_MEMBERS)
+    .describe(CommonRoundsStatus.shape.members.description ?? ''),
+});
+export type ShownRounds = z.output<typeof ShownRounds>;

@@ -22,6 +22,7 @@ const features = {
   receipts: { title: 'receipts', path: 'serving.receipts', value: 'always' },
   pace: { title: 'adaptive pace', path: 'learning.pace', value: 'adaptive' },
   rounds: { title: 'rounds', path: 'learning.inRounds', value: true },
+  commonRounds: { title: 'common rounds', path: 'learning.commonRounds' },
   trainers: { title: 'selected trainers', path: 'learning.validatorSelector' },
   workers: { title: 'workers', path: 'learning.workers' },
   resume: { title: 'resumeFrom', path: 'learning.resumeFrom' },
@@ -141,6 +142,31 @@ export const PAIRS: readonly Pair[] = [
     of: ['rounds', 'job'],
     is: 'refused',
     says: 'learning.inRounds cannot be used in a job, whose budget sets the pace: remove it.',
+  },
+  {
+    of: ['commonRounds', 'audits'],
+    is: 'refused',
+    says: 'learning.commonRounds cannot be used with learning.audit, which checks the updates of gossip: remove one of them.',
+  },
+  {
+    of: ['commonRounds', 'workers'],
+    is: 'refused',
+    says: 'learning.commonRounds cannot be used with learning.workers, whose host has rounds of its own: remove one of them.',
+  },
+  {
+    of: ['commonRounds', 'pipeline'],
+    is: 'refused',
+    says: 'learning.commonRounds cannot be used with pipeline, since each member must train the whole model: remove one of them.',
+  },
+  {
+    of: ['commonRounds', 'rounds'],
+    is: 'refused',
+    says: 'learning.commonRounds cannot be used with learning.inRounds, which is another kind of rounds: remove one of them.',
+  },
+  {
+    of: ['commonRounds', 'job'],
+    is: 'refused',
+    says: 'learning.commonRounds cannot be used in a job, whose budget sets the pace: remove it.',
   },
   {
     of: ['trainers', 'audits'],
@@ -306,6 +332,11 @@ export const PAIRS: readonly Pair[] = [
     of: ['compression', 'rounds'],
     is: 'limited',
     says: 'Only bits can be set, since each round averages all weights.',
+  },
+  {
+    of: ['compression', 'commonRounds'],
+    is: 'limited',
+    says: 'All weights are sent with 32 bits, so that all members compute the same result.',
   },
   { of: ['compression', 'workers'], is: 'limited', says: GOSSIP_ONLY },
   { of: ['compression', 'code'], is: 'limited', says: 'Only bits can be set, since each round merges all weights.' },

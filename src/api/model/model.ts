@@ -10,6 +10,8 @@ import { backup } from './backup.ts';
 import { ClassSummary } from './classes.ts';
 import { code, codeRules, codeStatus, codeTransition } from './code.ts';
 import { codeTensorsTransition } from './code-tensors.ts';
+import { ShownRounds } from './common-rounds.ts';
+import { commonRoundsRules, commonRoundsTransition } from './common-rounds-rules.ts';
 import { curvatureRules } from './curvature.ts';
 import { data, IS_TRAINED, type ModelData } from './data.ts';
 import { explicit, GENERAL_DEFAULTS } from './explicit.ts';
@@ -78,6 +80,7 @@ export const modelTransitions: readonly Transition[] = [
   privacyTransition,
   codeTransition,
   codeTensorsTransition,
+  commonRoundsTransition,
   immutable('pipeline', 'Create a new Model: it shares the stored files of the pretrained model.'),
 ];
 
@@ -150,6 +153,7 @@ export const ModelSpec = withRules(
     ...privacyRules,
     rowWeightsRule,
     ...curvatureRules,
+    ...commonRoundsRules,
     ...auditRules,
     ...workerRules,
     ...receiptRules,
@@ -253,6 +257,9 @@ const modelStatus = z.object({
     .optional()
     .describe('How the model is served.'),
   code: codeStatus.optional().describe('The run of spec.code.'),
+  commonRounds: ShownRounds.optional().describe(
+    'With learning.commonRounds: how far the rounds are, and who has counted in them.',
+  ),
   lostVersion: z
     .object({
       cid: z.string().max(128).describe('CID of the version.'),

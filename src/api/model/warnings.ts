@@ -1,6 +1,7 @@
 /** Settings that are valid, but do not do what they seem to. Earlier releases accept them, so they cannot be refused. Pure. */
 import { deepEqual } from '../../lib/base/index.ts';
 import { fieldAt } from '../rules.ts';
+import { CODE_DEFAULTS } from './code-defaults.ts';
 import { completeSpec, isComplete, type SpecOrigin } from './complete-spec.ts';
 import { ONLY_OWN_DATA } from './data.ts';
 import { chosen, GENERAL_DEFAULTS } from './explicit.ts';
@@ -15,8 +16,13 @@ export function specWarnings(given: ModelSpec, origin: SpecOrigin = {}): readonl
   const { written = given } = origin;
   const spec = completeSpec(given, origin);
   if (!isTraining(spec)) return untrainedWarnings(spec);
-  if (spec.code !== undefined) return unusedWithCode(spec, written);
-  return [...changedDefaults(spec, written), ...unusedOptimizerFields(spec, written), ...unusedFields(spec, written)];
+  if (spec.code !== undefined) return [...unusedWithCode(spec, written), ...unusedInCommonRounds(spec, written)];
+  return [
+    ...changedDefaults(spec, written),
+    ...unusedOptimizerFields(spec, written),
+    ...unusedFields(spec, written),
+    ...unusedInCommonRounds(spec, written),
+  ];
 }
 
 /** For the spec of an agreement or a job. No operator chooses its tokenization, since all owners need the same. */
@@ -137,4 +143,37 @@ function unusedFields(spec: ModelSpec, written: unknown): readonly string[] {
       isWritten('batchSize') &&
       noEffect('learning.batchSize', 'with learning.privacy, whose samplingRate replaces it'),
   ].filter((warning) => warning !== false);
+}
+
+function unusedInCommonRounds({ learning, code }: ModelSpec, written: unknown): readonly string[] {
+  if (learning.commonRounds === undefined) return [];
+  const defaults = { ...GENERAL_DEFAULTS, ...WITNESS_DEFAULTS, ...(code && CODE_DEFAULTS) };
+  const isWritten = (name: 'merge' | 'peers'): boolean =>
+    isComplete(written) ? learning[name] !== defaults[name] : fieldAt(written, `learning.${name}`) !== undefined;
+  const isSet = {
+    'learning.merge': isWritten('merge'),
+    'learning.mergeLimit': learning.mergeLimit !== undefined,
+    'learning.peers': isWritten('peers'),
+    // The API server stores the defaults of these two, so only another value shows a choice.
+    'learning.fanout': learning.fanout !== defaults.fanout,
+    'learning.compression': learning.compression.bits === 32,
+    'code.completeRounds': code?.completeRounds !== undefined,
+  };
+  return Object.entries(isSet).flatMap(([field, is]) =>
+    is ? noEffect(field, 'with learning.commonRounds, where each round averages the exact weights of all') : [],
+  );
+}
+
+/** @param owners how many the agreement has; undefined outside a joint network */
+export function maxShareWarnings(spec: object, owners: number | undefined): readonly string[] {
+  const field = 'learning.commonRounds.maxShare';
+  const share = fieldAt(spec, field);
+  if (share === undefined) return [];
+  if (owners === undefined)
+    return [noEffect(field, 'outside a joint network, since rows count as they are in a fleet')];
+  return Number(share) < 1 / owners
+    ? [
+        `${field} is "${share}", which is less than an equal share of ${owners} owners, so all count equally: raise it, or remove it.`,
+      ]
+    : [];
 }

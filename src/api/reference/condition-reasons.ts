@@ -184,6 +184,7 @@ const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
       REASONS.JobPaused,
       REASONS.Suspended,
       REASONS.VersionNotFound,
+      REASONS.QuorumLost,
       REASONS.Stuck,
     ],
   },

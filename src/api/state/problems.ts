@@ -137,7 +137,7 @@ function modelProblemsOf(model: Model, nodes: readonly ValidatorNode[], now: num
 
 /** The conditions that need attention because a Model cannot train or answer. The first is the gravest. */
 export const blockingConditionsOf = (model: Conditioned, now: number): readonly Condition[] =>
-  [readinessFaultOf(model, now), lostVersionOf(model), codeFaultOf(model, now), servingFaultOf(model)].filter(
+  [readinessFaultOf(model, now), lostVersionOf(model), roundsFaultOf(model, now), servingFaultOf(model)].filter(
     (one) => one !== undefined,
   );
 
@@ -182,12 +182,17 @@ function ifFalse(object: Conditioned, type: string): Condition | undefined {
   return condition?.status === 'False' ? condition : undefined;
 }
 
-const codeReasons: readonly string[] = [REASONS.CodeFailed, REASONS.RuntimeRefused, REASONS.WaitingForCode];
+const roundReasons: readonly string[] = [
+  REASONS.CodeFailed,
+  REASONS.RuntimeRefused,
+  REASONS.WaitingForCode,
+  REASONS.QuorumLost,
+];
 
-/** Code that does not train: a problem also while the Model is Ready, because it has a version to pull. */
-function codeFaultOf(object: Conditioned, now: number): Condition | undefined {
+/** Code that does not train, or rounds without a quorum: a problem also while the Model is Ready, because it has a version to pull. */
+function roundsFaultOf(object: Conditioned, now: number): Condition | undefined {
   const learning = findCondition(object, MODEL_CONDITIONS.Learning);
-  if (learning === undefined || !codeReasons.includes(learning.reason) || !needsAttention(object, learning, now))
+  if (learning === undefined || !roundReasons.includes(learning.reason) || !needsAttention(object, learning, now))
     return undefined;
   return readinessFaultOf(object, now)?.reason === learning.reason ? undefined : learning;
 }
@@ -200,7 +205,7 @@ function missingCodeOf(model: Model, members: readonly ValidatorNode[], now: num
   const learning = findCondition(model, MODEL_CONDITIONS.Learning);
   if (learning?.status !== 'True') return undefined;
   const named = members.find(({ metadata }) => learning.message.includes(` ${metadata.name}: `));
-  const waiting = named && codeFaultOf(named, now);
+  const waiting = named && roundsFaultOf(named, now);
   return waiting && { ...waiting, message: learning.message };
 }
 

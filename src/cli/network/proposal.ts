@@ -1,5 +1,5 @@
 /** Makes a first agreement, or a successor, from what an administrator asks for. Pure. */
-import { ModelSpec, signedSpecWarnings } from '../../api/index.ts';
+import { fieldAt, ModelSpec, maxShareWarnings, signedSpecWarnings } from '../../api/index.ts';
 import { usageError } from '../../client/errors.ts';
 import { FULL_FACTOR, isRecord } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
@@ -80,7 +80,10 @@ function changed(draft: Agreement, wishes: Wishes, newUid: () => string): Propos
   const models = [...draft.models.filter((one) => !isReplaced(one)), ...given.map(({ model }) => model)];
   try {
     const agreement = checkAgreement({ ...rest, owners: ownersOf(draft, wishes), models, ...(chain && { chain }) });
-    return { agreement, notes: given.flatMap(({ notes }) => notes) };
+    const ofShares = models.flatMap(({ name, spec }) =>
+      maxShareWarnings(spec, agreement.owners.length).map((one) => `Model ${name}: ${one}`),
+    );
+    return { agreement, notes: [...given.flatMap(({ notes }) => notes), ...ofShares] };
   } catch (error) {
     if (!(error instanceof MalformedError)) throw error;
     throw usageError(`This proposal is not valid: ${error.message}.`, 'Correct the cards, models or flags.');
@@ -132,6 +135,7 @@ export function modelOf(
   const local = removed.filter((field) => field !== 'network');
   const warnings = signedSpecWarnings(ModelSpec.parse(given), { written: given }).map((one) => `Model ${name}: ${one}`);
   const uid = draft?.models.find((one) => one.name === name)?.uid;
+  if (uid !== undefined) checkSameRounds({ uid, name, spec }, draft);
   const isKept = uid !== undefined && changeProblems({ uid, name, spec }, draft).length === 0;
   return {
     model: { uid: isKept ? uid : newUid(), name, spec },
@@ -143,4 +147,22 @@ export function modelOf(
       )
       .concat(warnings),
   };
+}
+
+/**
+ * New manifests have common rounds by default. That alone must not make a trained model start again.
+ * @throws CommandError
+ */
+function checkSameRounds(model: AgreedModel, draft: Agreement | undefined): void {
+  const field = 'learning.commonRounds';
+  const [problem, ...others] = changeProblems(model, draft);
+  if (!problem?.startsWith(field) || others.length > 0) return;
+  const fix =
+    fieldAt(model.spec, field) === undefined
+      ? `Add ${field}: {} to its manifest.`
+      : 'Remove it from the manifest, as murmur network model --no-common-rounds does.';
+  throw usageError(
+    `Model ${model.name} exists, so ${field} cannot be added or removed.`,
+    `${fix} To start again, give the Model another name.`,
+  );
 }

@@ -2,6 +2,7 @@ import { Registry } from 'prom-client';
 import { processMetrics } from '../../lib/metrics/index.ts';
 import { fleetMetrics } from '../fleet/metrics.ts';
 import { Gauges } from '../metrics/gauges.ts';
+import { commonRoundsMetrics } from '../model/common-rounds-metrics.ts';
 import { modelMetrics } from '../model/metrics.ts';
 import { networkMetrics } from '../network/metrics.ts';
 import { nodeMetrics } from '../node/metrics.ts';
@@ -14,7 +15,7 @@ export type OperatorMetrics = ReturnType<typeof operatorMetrics>;
 export function operatorMetrics(registry: Registry = new Registry(), release?: string) {
   processMetrics(registry, release);
   const gauges = new Gauges(registry);
-  return {
+  const metrics = {
     registry,
     gauges,
     ...nodeMetrics(gauges),
@@ -23,4 +24,6 @@ export function operatorMetrics(registry: Registry = new Registry(), release?: s
     ...fleetMetrics(gauges),
     ...networkMetrics(gauges),
   };
+  metrics.addModelSeries(commonRoundsMetrics(gauges));
+  return metrics;
 }

@@ -50,6 +50,7 @@ const importantFields = (status: ModelStatus): unknown => [
   status.startedAt,
   status.target?.reachedAt,
   status.observedData,
+  [status.commonRounds?.final, status.commonRounds?.waitingFor],
   { ...status.pretrained, download: status.pretrained?.download?.source },
 ];
 

@@ -1,4 +1,4 @@
-import type { PretrainedStatus, ServingPolicy } from '../../api/index.ts';
+import type { PretrainedStatus, ServingPolicy, ShownRounds } from '../../api/index.ts';
 import type { DesiredCondition } from '../reconcile/conditions.ts';
 import type { ServedStatus } from './served-status.ts';
 import type { TargetProgress } from './target-progress.ts';
@@ -20,6 +20,7 @@ export interface Findings extends ModelWorld {
   readonly promoted: DesiredCondition | undefined;
   /** Absent for a model without validation rows. */
   readonly improving: DesiredCondition | undefined;
+  readonly commonRounds: ShownRounds | undefined;
   /** The operator has just started and the last status still applies, so missing reports change nothing. */
   readonly isWaiting: boolean;
 }

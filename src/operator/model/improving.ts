@@ -2,21 +2,21 @@ import {
   type Condition,
   dataOf,
   findCondition,
+  hasCommonRounds,
   hasValidationRows,
   isBestChosen,
   isPlateau,
   patienceOf,
   REASONS,
-  type ServingPolicy,
 } from '../../api/index.ts';
 import { median } from '../../network/trust/index.ts';
 import type { Model } from '../kinds.ts';
 import { isSuspended } from '../objects/effective-spec.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
+import type { Findings } from './findings.ts';
 import type { FindMajority } from './majority.ts';
 import { isTrainingStopped } from './target-progress.ts';
-import type { RecentReport } from './world.ts';
 
 // Why training rests, as condition Learning of Models and ValidatorNodes says it.
 export const BUDGET_SPENT =
@@ -43,28 +43,34 @@ const NOT_COMPARED = unknownCondition(
   'No certified version has been measured on the validation rows yet.',
 );
 
-/**
- * Whether training still finds better versions; undefined for a model without validation rows.
- * @param isOutdated the recorded condition is about other data, or about weights that are gone
- */
+interface ImprovingOptions extends Pick<Findings, 'policy' | 'reports' | 'commonRounds'> {
+  readonly majority: FindMajority;
+  /** The recorded condition is about other data, or about weights that are gone. */
+  readonly isOutdated: boolean;
+}
+
+/** Whether training still finds better versions; undefined for a model without validation rows. */
 export function improvingCondition(
   model: Model,
-  policy: ServingPolicy,
-  majority: FindMajority,
-  isOutdated: boolean,
-  reports: readonly RecentReport[],
+  { policy, majority, isOutdated, reports, commonRounds }: ImprovingOptions,
 ): DesiredCondition | undefined {
   const { spec } = model;
   if (!hasValidationRows(spec, policy)) return undefined;
   const withOwnData = dataOf(spec)?.partition === 'own' ? reports : [];
   const newRowsAge = Math.max(0, ...withOwnData.map(({ report }) => report.ownDataAge ?? 0));
+  // With early stopping, all take a plateau for the end of the training. So it is shown only once the result is final.
+  const isCommonPlateau = hasCommonRounds(spec)
+    ? commonRounds?.plateau === true && (spec.learning.earlyStopping === undefined || commonRounds.final === true)
+    : undefined;
   const found = majority(({ certified, best, isResuming }) => {
     const awaitsChoice = best === undefined && isResuming && isBestChosen(spec, policy);
     if (certified === undefined || awaitsChoice) return undefined;
-    return best === undefined ? 'unknown' : isPlateau(spec, certified.age, best, newRowsAge) ? 'plateau' : 'improving';
+    if (best === undefined) return 'unknown';
+    return (isCommonPlateau ?? isPlateau(spec, certified.age, best, newRowsAge)) ? 'plateau' : 'improving';
   });
-  if (found === undefined && !isOutdated && findCondition(model, 'Improving') !== undefined)
-    return unchangedCondition(model, 'Improving');
+  const recorded = findCondition(model, 'Improving');
+  const isStale = isOutdated || (isCommonPlateau === false && recorded?.reason === REASONS.Plateau);
+  if (found === undefined && !isStale && recorded !== undefined) return unchangedCondition(model, 'Improving');
   if (found === undefined || found.claim === 'unknown') return NOT_COMPARED;
   const updates = median(found.reports.map(({ report, weight }) => ({ value: report.best?.updates ?? 0, weight })));
   const best = `The best version so far has ${Math.round(updates)} updates.`;

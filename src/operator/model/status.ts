@@ -20,6 +20,7 @@ import { defaultVersionOf, effectiveSpec, isServed } from '../objects/effective-
 import { updateConditions } from '../reconcile/conditions.ts';
 import { formatMeasurement, mean } from '../reconcile/numbers.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
+import { commonRoundsStatus } from './common-rounds-status.ts';
 import { isReplicated, modelConditions } from './conditions.ts';
 import { classesStatus, dataStatus } from './data-status.ts';
 import { shardCountOf } from './division.ts';
@@ -72,7 +73,9 @@ export function modelStatus(
   const isVersionServed = policy.kind !== 'latest' && served.servedVersion !== undefined;
   const shortfall = isVersionServed ? shortfallOf(model.spec.learning.target, servedMetrics) : undefined;
   const goal = progressOf({ ...world, curve: isOutdated ? [] : world.curve, reports, isWaiting, shortfall }, before);
-  const improving = improvingCondition(model, policy, majority, isOutdated, reports);
+  const isCodeFinished = parts.some((part) => part.status?.code?.finished !== undefined);
+  const commonRounds = commonRoundsStatus(world, { reports, isOutdated, isCodeFinished });
+  const improving = improvingCondition(model, { policy, majority, isOutdated, reports, commonRounds });
   const found = {
     ...world,
     reports,
@@ -85,6 +88,7 @@ export function modelStatus(
     served,
     promoted,
     improving,
+    commonRounds,
   };
   const desired = modelConditions(found, refused, parts);
   // Our conditions go once they no longer apply. HeldOut is about the weights, so it outlasts the reports.
@@ -125,7 +129,7 @@ export function modelStatus(
           observedData,
           observedTraining: observedTrainingOf(model),
           ...measured,
-          ...defined({ servedMetrics }),
+          ...defined({ servedMetrics, commonRounds }),
           ...dataStatus(reports, before),
           ...classesStatus(reports, before),
           ...heldOutStatus(reports, before),

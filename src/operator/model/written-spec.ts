@@ -1,10 +1,12 @@
 /** Which values of a Model's spec were chosen, and what its status says about them. Pure. See ADR 42. */
 
 import {
+  agreedUidOf,
   defaultedFields,
   fieldAt,
   hasOwnDefaults,
   type ModelStatus,
+  maxShareWarnings,
   specWarnings,
   unknownFields,
 } from '../../api/index.ts';
@@ -24,6 +26,7 @@ export const modelWarnings = (model: Model): readonly string[] => [
     .map((path) => `${path} is unknown to the operator: upgrade it to the release of the CRDs.`),
   ...overruledValues(model),
   ...specWarnings(model.spec, originOf(model)),
+  ...(agreedUidOf(model) === undefined ? maxShareWarnings(model.spec, undefined) : []),
 ];
 
 /** To write a value that is already filled in changes nothing in the spec. Only kubectl's copy of the manifest shows it. */

@@ -1,4 +1,5 @@
 import {
+  awaitedMembersText,
   findCondition,
   isServer,
   NODE_CONDITIONS,
@@ -335,6 +336,8 @@ function learningCondition(world: NodeWorld, paused: PausedModels): DesiredCondi
   if (pauses.every((why) => why !== undefined)) return stopped;
   if (now - trainedAt < (world.longestRoundMs ?? 0))
     return trueCondition('Learning', REASONS.Reconciled, 'The validator is training.');
+  const [awaited] = models.flatMap(({ commonRounds }) => awaitedMembersText(commonRounds) ?? []);
+  if (awaited !== undefined) return falseCondition('Learning', REASONS.Pending, awaited);
   return falseCondition(
     'Learning',
     REASONS.Stuck,

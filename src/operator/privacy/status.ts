@@ -1,7 +1,8 @@
-import { type ModelStatus, type Privacy, REASONS } from '../../api/index.ts';
+import { hasCommonRounds, type ModelStatus, type Privacy, REASONS } from '../../api/index.ts';
 import { budgetOf } from '../../ml/learning/privacy/budget.ts';
 import type { Model } from '../kinds.ts';
-import { BUDGET_SPENT } from '../model/improving.ts';
+import type { Findings } from '../model/findings.ts';
+import { BUDGET_SPENT, isEarlyStopped } from '../model/improving.ts';
 import type { ModelPart } from '../model/part.ts';
 import type { RecentReport } from '../model/world.ts';
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
@@ -12,9 +13,10 @@ export function privacyPart({ spec, status }: Model, leasedSteps = 0): ModelPart
   if (privacy === undefined) return {};
   // The count never falls.
   const steps = Math.max(leasedSteps, status?.privacy?.spentSteps ?? 0);
+  const ownEnd = ({ reports }: Findings) => (steps < privacy.steps ? undefined : budgetSpent(privacy, reports));
   return {
     status: privacyStatus(privacy, steps),
-    learning: ({ reports }) => (steps < privacy.steps ? undefined : budgetSpent(privacy, reports)),
+    learning: (found) => (hasCommonRounds(spec) ? commonEnd(found, ownEnd(found) !== undefined) : ownEnd(found)),
     whyIdle: ({ reports }) => waitsForLease(reports),
   };
 }
@@ -32,6 +34,19 @@ function budgetSpent(privacy: Privacy, reports: readonly RecentReport[]): Desire
     ({ report: { privacy: lease } }) => lease !== undefined && (lease.left > 0 || lease.seen < privacy.steps),
   );
   return hasSteps ? undefined : falseCondition('Learning', REASONS.PrivacyBudgetSpent, BUDGET_SPENT);
+}
+
+/** Common rounds end for all members at once, also for one that has come late and has steps left. */
+function commonEnd(
+  { model, commonRounds, improving, reports }: Findings,
+  isSpentHere: boolean,
+): DesiredCondition | undefined {
+  if (!commonRounds?.final) {
+    const message = 'The steps of learning.privacy are taken. The result of the rounds is not final yet.';
+    return isSpentHere ? falseCondition('Learning', REASONS.Pending, message) : undefined;
+  }
+  const hasOtherEnd = isEarlyStopped(model, improving) || reports.some(({ report }) => report.isAtTarget);
+  return hasOtherEnd && !isSpentHere ? undefined : falseCondition('Learning', REASONS.PrivacyBudgetSpent, BUDGET_SPENT);
 }
 
 /** Condition Learning of a model that nobody trains because no steps are leased; undefined if that is not the cause. */

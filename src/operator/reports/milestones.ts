@@ -16,6 +16,7 @@ export function hasPassedMilestone(
     ({ loss }) => loss !== null,
     ({ certified }) => certified !== undefined,
     ({ hasEnded }) => hasEnded === true,
+    ({ commonRounds }) => commonRounds?.final === true,
     ({ certified, best }) => certified !== undefined && best !== undefined && isPlateau(spec, certified.age, best),
   ];
   return milestones.some((isPassed) => isPassed(report) && !isPassed(before));

@@ -3,6 +3,7 @@ import type { ShownModel } from '../page-state.ts';
 import { askerOf, type Panel } from './ask.ts';
 import { el } from './dom.ts';
 import { makeEvaluation } from './evaluation.ts';
+import { makeRoundMembers } from './round-members.ts';
 import { makeTry } from './try-model.ts';
 import { makeVersions } from './versions.ts';
 import { makeWorkers } from './workers.ts';
@@ -15,6 +16,7 @@ export function makePanels(first: ShownModel, showsErrors: boolean): Panel {
   const hasErrors = answers && !first.isServingOnly && first.task !== 'generation';
   const panels = [
     ...(first.isServingOnly ? [] : [makeVersions(first, showsErrors)]),
+    makeRoundMembers(),
     makeWorkers(),
     ...(hasErrors ? [makeEvaluation(first, ask, showsErrors)] : []),
     ...(answers ? [makeTry(first, ask)] : []),

@@ -30,6 +30,7 @@ const USES: Readonly<Record<FeatureName, Values>> = {
   receipts: { 'serving.receipts': 'always' },
   pace: { 'learning.pace': 'adaptive' },
   rounds: { 'learning.inRounds': true },
+  commonRounds: { 'learning.commonRounds': {} },
   trainers: { 'learning.validatorSelector': { pool: 'gpu' } },
   workers: { 'learning.workers.admit': 'Invited' },
   resume: { 'learning.resumeFrom': '100' },
@@ -69,7 +70,9 @@ describe('the matrix of features', () => {
     const released = cells.filter(
       (cell) =>
         !cell.some((name) =>
-          ['pace', 'rounds', 'trainers', 'adapter', 'template', 'workers', 'resume', 'code'].includes(name),
+          ['pace', 'rounds', 'commonRounds', 'trainers', 'adapter', 'template', 'workers', 'resume', 'code'].includes(
+            name,
+          ),
         ),
     );
     expect(released.filter((cell) => refusals(cell).length > 0).map(String)).toEqual([

@@ -2379,6 +2379,27 @@ spec:
                 - rule: "!(has(self.learning) && has(self.learning.clip)) || self.learning.clip != 'curvature' || (!has(self.learning.inRounds) || !self.learning.inRounds)"
                   message: "learning.clip cannot be curvature with learning.inRounds, since it is made for models that are merged as they come: remove one of them."
                   fieldPath: .learning.clip
+                - rule: "!(has(self.learning) && has(self.learning.commonRounds)) || (has(self.data) || has(self.code))"
+                  message: "learning.commonRounds needs data or code to train with: remove it."
+                  fieldPath: .learning.commonRounds
+                - rule: "!(has(self.learning) && has(self.learning.commonRounds)) || !has(self.learning.strategy) || self.learning.strategy == 'gossip'"
+                  message: "learning.commonRounds can only be used with strategy: gossip: remove it, or remove learning.strategy."
+                  fieldPath: .learning.commonRounds
+                - rule: "!(has(self.learning) && has(self.learning.commonRounds)) || !has(self.learning.clip) || self.learning.clip != 'curvature'"
+                  message: "learning.commonRounds cannot be used with learning.clip: curvature, by which each validator judges alone: remove one of them."
+                  fieldPath: .learning.commonRounds
+                - rule: "!(has(self.learning) && has(self.learning.commonRounds)) || !(has(self.learning) && has(self.learning.tokens))"
+                  message: "learning.tokens cannot be used with learning.commonRounds, where weights are sent once in each round: remove one of them."
+                  fieldPath: .learning.tokens
+                - rule: "!(has(self.learning) && has(self.learning.commonRounds)) || !(has(self.learning) && has(self.learning.compression) && has(self.learning.compression.partitions))"
+                  message: "learning.compression.partitions cannot be used with learning.commonRounds, which averages all weights: remove one of them."
+                  fieldPath: .learning.compression.partitions
+                - rule: "!(has(self.learning) && has(self.learning.commonRounds)) || !(has(self.learning) && has(self.learning.epochs))"
+                  message: "learning.epochs cannot be used with learning.commonRounds, whose members end together: set learning.earlyStopping instead."
+                  fieldPath: .learning.epochs
+                - rule: "!(has(self.learning) && has(self.learning.commonRounds)) || !(has(self.data) && has(self.data.users))"
+                  message: "data.users cannot be used with learning.commonRounds, whose members are only validators: remove one of them."
+                  fieldPath: .data.users
                 - rule: "!has(self.learning) || !has(self.learning.audit) || (has(self.data) || has(self.code))"
                   message: "learning.audit needs data, since it audits training: set data, or remove learning.audit."
                   fieldPath: .learning.audit
@@ -2454,6 +2475,18 @@ spec:
                 - rule: "!((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true && (has(self.code)))"
                   message: "learning.inRounds cannot be used with code, which always trains in rounds: remove it."
                   fieldPath: .learning.inRounds
+                - rule: "!((has(self.learning) && has(self.learning.commonRounds)) && (has(self.learning) && has(self.learning.audit)))"
+                  message: "learning.commonRounds cannot be used with learning.audit, which checks the updates of gossip: remove one of them."
+                  fieldPath: .learning.commonRounds
+                - rule: "!((has(self.learning) && has(self.learning.commonRounds)) && (has(self.learning) && has(self.learning.workers)))"
+                  message: "learning.commonRounds cannot be used with learning.workers, whose host has rounds of its own: remove one of them."
+                  fieldPath: .learning.commonRounds
+                - rule: "!((has(self.learning) && has(self.learning.commonRounds)) && (has(self.pipeline)))"
+                  message: "learning.commonRounds cannot be used with pipeline, since each member must train the whole model: remove one of them."
+                  fieldPath: .learning.commonRounds
+                - rule: "!((has(self.learning) && has(self.learning.commonRounds)) && (has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true)"
+                  message: "learning.commonRounds cannot be used with learning.inRounds, which is another kind of rounds: remove one of them."
+                  fieldPath: .learning.commonRounds
                 - rule: "!((has(self.learning) && has(self.learning.validatorSelector)) && (has(self.learning) && has(self.learning.audit)))"
                   message: "learning.validatorSelector cannot be used with learning.audit, in which all validators check each other: remove one of them."
                   fieldPath: .learning.validatorSelector
@@ -2520,6 +2553,9 @@ spec:
                 - rule: "!has(self.code) || !has(oldSelf.code) || (has(self.code.tensors) == has(oldSelf.code.tensors) && (!has(self.code.tensors) || self.code.tensors == oldSelf.code.tensors))"
                   message: "code.tensors cannot be changed once the Model exists: create a new Model."
                   fieldPath: .code.tensors
+                - rule: (has(self.learning) && has(self.learning.commonRounds)) == (has(oldSelf.learning) && has(oldSelf.learning.commonRounds))
+                  message: "learning.commonRounds cannot be added or removed once the Model exists: create a new Model."
+                  fieldPath: .learning.commonRounds
                 - rule: has(self.pipeline) == has(oldSelf.pipeline) && (!has(self.pipeline) || self.pipeline == oldSelf.pipeline)
                   message: "pipeline cannot be changed once set. Create a new Model: it shares the stored files of the pretrained model."
                   fieldPath: .pipeline
@@ -3321,6 +3357,71 @@ spec:
                       items:
                         type: string
                         maxLength: 253
+                commonRounds:
+                  description: "With learning.commonRounds: how far the rounds are, and who has counted in them."
+                  type: object
+                  properties:
+                    round:
+                      type: integer
+                      minimum: 0
+                      description: Number of rounds of the run that have a result.
+                      format: int64
+                    members:
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                            maxLength: 253
+                            description: A validator, or an owner of a joint network.
+                          rounds:
+                            type: integer
+                            minimum: 0
+                            description: Number of rounds of the run in which its weights counted.
+                            format: int64
+                          share:
+                            type: string
+                            maxLength: 32
+                            description: Its share in the last of them, from 0 to 1.
+                          limited:
+                            description: "true: its rows would have given it more than maxShare."
+                            type: boolean
+                          shortened:
+                            description: Number of rounds in which its change was shortened.
+                            type: integer
+                            minimum: 0
+                            format: int64
+                          refused:
+                            description: Number of rounds in which its weights had numbers that are not finite.
+                            type: integer
+                            minimum: 0
+                            format: int64
+                        required:
+                          - name
+                          - rounds
+                          - share
+                      description: Who has taken part. In a larger fleet, those that have not counted fully come first.
+                    waitingFor:
+                      description: The members for which the present round has waited for more than ten seconds.
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 253
+                    lacksQuorum:
+                      description: "true: too many members are away for the rounds to go on."
+                      type: boolean
+                    plateau:
+                      description: "true: the loss on the validation rows of all has stopped falling."
+                      type: boolean
+                    final:
+                      description: "true: the rounds have ended, and their best and last weights are certified."
+                      type: boolean
+                  required:
+                    - round
+                    - members
                 lostVersion:
                   description: A certified version that no validator has any more. Absent once a version with as many updates is certified.
                   type: object

@@ -3,6 +3,7 @@
 import {
   findCondition,
   findVersion,
+  hasCommonRounds,
   isServer,
   isTrained,
   isTrue,
@@ -17,6 +18,7 @@ import { type ModelReport, requestTag } from '../../../network/overlay/index.ts'
 import { isServing } from '../../disruption/serving-guard.ts';
 import type { NetworkMember } from '../../disruption/world.ts';
 import type { Model } from '../../kinds.ts';
+import { whyPaused } from '../../model/improving.ts';
 import { isCurrent } from '../../model/world.ts';
 import { effectiveSpec, isServed, isSuspended } from '../../objects/effective-spec.ts';
 import { hasRun, restOf } from '../../objects/rest.ts';
@@ -101,6 +103,8 @@ function whyTrained(world: FleetWorld, { model, members }: Duty): string | undef
   if (trainers.some((member) => reportOf(world, member, model)?.isAtRest !== true))
     return 'is being trained. Training ends by learning.earlyStopping, stopAtTarget, epochs or code.rounds, or by suspend.';
   if (isSuspended(model) || isServer(world.fleet.spec.template)) return undefined;
+  if (hasCommonRounds(spec) && !model.status?.commonRounds?.final && whyPaused(model) !== REASONS.TargetReached)
+    return 'has no final result of its rounds yet.';
   if (spec.data?.users !== undefined) return 'takes rows of users, which can arrive at any time.';
   if (world.members.some((member) => reportOf(world, member, model)?.watchesData))
     return 'reads files that can change while its spec stays the same. Set data.sha256, or upload the files.';

@@ -221,3 +221,14 @@ describe('servers with sleep', () => {
     expect(scene.after(250)).toEqual(['door-0', 'flock-0', 'web-0']);
   });
 });
+
+it('a fleet with common rounds sleeps only once their result is final', () => {
+  const scene = new Scene({ flock: { sleep } }, { ...TO_ZERO, learning: { commonRounds: {} } });
+  expect(scene.after(400)).toEqual(['flock-0']);
+  const model = scene.get<Model>('Model', 'loans')!;
+  scene.put({
+    ...model,
+    status: { ...model.status, commonRounds: { round: 9, members: [], final: true } },
+  } as KubeObject);
+  expect(scene.after(400)).toEqual([]);
+});

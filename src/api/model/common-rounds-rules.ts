@@ -1,0 +1,36 @@
+/** What `learning.commonRounds` needs of the other fields. Its pairs with other features are in features.ts. */
+import { has, type Rule, type Transition } from '../rules.ts';
+import { IS_TRAINED } from './data.ts';
+import { refuse } from './pretrained-rules.ts';
+
+const FIELD = 'learning.commonRounds';
+const WITH_ROUNDS = { cel: has(FIELD), words: `with ${FIELD}` };
+
+const needs = (cel: string, says: string): Rule => ({
+  cel: `!${has(FIELD)} || ${cel}`,
+  says: `${FIELD} ${says}`,
+  at: `.${FIELD}`,
+});
+
+export const commonRoundsRules: readonly Rule[] = [
+  needs(IS_TRAINED, 'needs data or code to train with: remove it.'),
+  needs(
+    "!has(self.learning.strategy) || self.learning.strategy == 'gossip'",
+    'can only be used with strategy: gossip: remove it, or remove learning.strategy.',
+  ),
+  needs(
+    "!has(self.learning.clip) || self.learning.clip != 'curvature'",
+    'cannot be used with learning.clip: curvature, by which each validator judges alone: remove one of them.',
+  ),
+  ...refuse(['learning.tokens'], WITH_ROUNDS, ', where weights are sent once in each round: remove one of them.'),
+  ...refuse(['learning.compression.partitions'], WITH_ROUNDS, ', which averages all weights: remove one of them.'),
+  ...refuse(['learning.epochs'], WITH_ROUNDS, ', whose members end together: set learning.earlyStopping instead.'),
+  ...refuse(['data.users'], WITH_ROUNDS, ', whose members are only validators: remove one of them.'),
+];
+
+/** Votes and best versions mean something else in common rounds, so the versions of one Model cannot be of both kinds. */
+export const commonRoundsTransition: Transition = {
+  cel: `${has(FIELD)} == ${has(FIELD, 'oldSelf')}`,
+  says: `${FIELD} cannot be added or removed once the Model exists: create a new Model.`,
+  at: `.${FIELD}`,
+};

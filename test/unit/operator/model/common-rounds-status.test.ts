@@ -1,0 +1,117 @@
+import { describe, expect, test } from 'vitest';
+import { type CommonRoundsStatus, type Model, problemsOf } from '../../../../src/api/index.ts';
+import { operatorMetrics } from '../../../../src/operator/context/metrics.ts';
+import { whyPaused } from '../../../../src/operator/model/improving.ts';
+import type { ModelPart } from '../../../../src/operator/model/part.ts';
+import { type Learner, modelStatus } from '../../../../src/operator/model/status.ts';
+import { privacyPart } from '../../../../src/operator/privacy/status.ts';
+import { NOW } from '../cluster.ts';
+import { edited, four, GOOD, judged, keeping, messageOf, modelWith, stateOf, validator } from './reporting-fleet.ts';
+
+const learning = { commonRounds: {}, earlyStopping: {} };
+const OWN = { source: { builtin: 'digits' }, partition: 'own' };
+const model = modelWith({ learning });
+const members = [{ name: 'a', rounds: 9, share: 1 }];
+const SHOWN = { round: 9, members: [{ name: 'a', rounds: 9, share: '1' }] };
+const saying = (more: Partial<CommonRoundsStatus> = {}) => ({
+  ...keeping([GOOD]),
+  commonRounds: { round: 9, members, ...more },
+});
+const FINAL = { ...saying({ plateau: true, final: true }), isAtRest: true } as const;
+
+function withPart(of: Model, learners: readonly Learner[], part: ModelPart): Model {
+  const world = { model: of, now: NOW, learners, shards: [], version: FINAL.certified, listening: true, curve: [] };
+  return { ...of, status: modelStatus(world, [], [part]) };
+}
+
+describe('status.commonRounds', () => {
+  test('ignores what one validator of four claims', () => {
+    const liar = saying({ members: [], final: true, plateau: true, waitingFor: ['a'], lacksQuorum: true });
+    expect(judged(model, four(saying(), liar)).status.commonRounds).toEqual(SHOWN);
+  });
+
+  test('shows the median of rounds that differ', () => {
+    const learners = [900, 7, 8].map((round) => validator(`v${round}`, saying({ round })));
+    expect(judged(model, learners).status.commonRounds?.round).toBe(8);
+  });
+
+  test('stays while nobody reports, but without its waits', () => {
+    const silent = (said: object) => judged(judged(model, four(said)), four(undefined)).status.commonRounds;
+    expect(silent(FINAL)).toEqual({ ...SHOWN, plateau: true, final: true });
+    expect(silent(saying({ waitingFor: ['d'] }))).toEqual(SHOWN);
+  });
+
+  test('is not final after a change of the training, but stays so after one of the serving', () => {
+    const changedTo = (spec: object) => judged(edited(judged(model, four(FINAL)), spec), four(FINAL));
+    const patient = changedTo({ learning: { ...learning, earlyStopping: { patience: 9000 } } });
+    expect([patient.status.commonRounds, whyPaused(patient)]).toEqual([undefined, undefined]);
+    expect(changedTo({ learning, serving: { gate: {} } }).status.commonRounds?.final).toBe(true);
+  });
+
+  test('is not final while one validator reads or trains new own rows, but stays so while one restarts', () => {
+    const fresh = modelWith({ learning, data: OWN });
+    const ended = judged(fresh, four(FINAL));
+    const isFinal = (of: Model, last: object) => judged(of, four(FINAL, last)).status.commonRounds?.final;
+    expect([isFinal(fresh, {}), isFinal(ended, saying()), isFinal(ended, {})]).toEqual([undefined, undefined, true]);
+  });
+
+  test('outlasts a finished run of code, whatever new validators report', () => {
+    const part = { status: { code: { finished: 'digest' } } };
+    const ended = withPart(modelWith({ learning, data: undefined, code: { runtime: 'torch' } }), four(FINAL), part);
+    expect(withPart(ended, four(saying({ round: 0, members: [] })), part).status?.commonRounds).toEqual({
+      ...SHOWN,
+      plateau: true,
+      final: true,
+    });
+  });
+});
+
+describe('the conditions of common rounds', () => {
+  test('show an early stop only once the result is final', () => {
+    expect(whyPaused(judged(model, four({ ...FINAL, ...saying({ plateau: true }) })))).toBeUndefined();
+    expect(stateOf(judged(model, four(FINAL)), 'Learning')).toBe('False EarlyStopped');
+  });
+
+  test('take a plateau from the members, and not from the age of the best version', () => {
+    const endless = modelWith({ learning: { commonRounds: {} } });
+    const old = { ...saying(), certified: { ...FINAL.certified!, age: 90_000 } };
+    expect(stateOf(judged(endless, four(old)), 'Improving')).toBe('True Reconciled');
+    expect(stateOf(judged(endless, four(saying({ plateau: true }))), 'Improving')).toBe('False Plateau');
+  });
+
+  test('show a spent budget only once the result is final, also at a member with steps left', () => {
+    const secret = modelWith({ data: OWN, learning: { commonRounds: {}, privacy: { epsilon: '3', steps: 10 } } });
+    const state = (said: object, steps: number) =>
+      stateOf(withPart(secret, four(said), privacyPart(secret, steps)), 'Learning');
+    expect(state(saying(), 10)).toBe('False Pending');
+    expect([state(FINAL, 10), state(FINAL, 5)]).toEqual(Array(2).fill('False PrivacyBudgetSpent'));
+  });
+
+  test('say whom one of two validators waits for', () => {
+    const learners = [validator('a', saying({ waitingFor: ['b'] })), validator('b', saying())];
+    expect(messageOf(judged(model, learners), 'Learning')).toContain('Round 10 waits for b.');
+  });
+
+  test('show a lack of quorum without a majority of reports', () => {
+    const left = judged(model, four(undefined, saying({ waitingFor: ['a', 'b', 'c'], lacksQuorum: true })));
+    expect(stateOf(left, 'Learning')).toBe('False QuorumLost');
+  });
+
+  test('make a lasting lack of other owners a problem', () => {
+    const models = [judged(model, four(saying({ waitingFor: ['south'], lacksQuorum: true })))];
+    const problems = problemsOf({ models, fleets: [], nodes: [], shards: [] }, NOW + 120_000);
+    expect(problems.map(({ message }) => message).join()).toContain('waits for south');
+  });
+});
+
+test('the metrics of common rounds name each member', async () => {
+  const metrics = operatorMetrics();
+  const learners = four(saying({ members: [{ name: 'a', rounds: 9, share: 0.25, shortened: 2 }], waitingFor: ['b'] }));
+  const world = { model, now: NOW, learners, shards: [], version: undefined, listening: true, curve: [] };
+  metrics.observeModel(world, modelStatus(world));
+  const text = await metrics.registry.metrics();
+  expect(text).toMatch(/model_common_rounds\{.*\} 9/);
+  expect(text).toMatch(/member_share_ratio\{.*member="a"\} 0.25/);
+  expect(text).toMatch(/member_rounds\{.*member="a",state="shortened"\} 2/);
+  expect(text).toMatch(/member_awaited_bool\{.*member="b"\} 1/);
+});
