@@ -89,6 +89,8 @@ export const MODEL_CONDITIONS = {
   Audited: 'Audited',
   /** No test row or validation row was ever trained on. Models have this condition once their data are read. */
   HeldOut: 'HeldOut',
+  /** No validator or owner keeps refusing the weights or versions of another one. A Model gets this condition when it is first False. */
+  Cooperating: 'Cooperating',
   /** The best versions are written to backup.url. The message says how to restore the last one. Only models with backup have this condition. */
   BackedUp: 'BackedUp',
   /** The Service for workers leads to a validator that can give them tasks. Only models with learning.workers have this condition. */
@@ -293,6 +295,10 @@ export const REASONS = {
   NoPeers: 'NoPeers',
   /** The validator trains, but no other validator accepts its model. */
   LearnsAlone: 'LearnsAlone',
+  /** A validator or owner keeps leaving the weights of another one out of its model. */
+  WeightsRefused: 'WeightsRefused',
+  /** Validators or owners reject each other's versions, so that none is certified. */
+  VersionsRejected: 'VersionsRejected',
   /** Training has stopped for no known reason. */
   Stuck: 'Stuck',
   /** The model has not reached its target yet. */

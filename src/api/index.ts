@@ -101,6 +101,7 @@ export {
   SizeEstimate,
 } from './model/pretrained.ts';
 export { BATCH_NORMALIZATION_REFUSED, BUDGET_FIELDS, type Privacy } from './model/privacy.ts';
+export { gravestRefusals, MAX_REFUSALS, PeerRefusal, REFUSALS_FIX, refusalsText } from './model/refusals.ts';
 export { weighsByRows } from './model/row-weights.ts';
 export type { DataSchema } from './model/schema.ts';
 export * from './model/selectors.ts';

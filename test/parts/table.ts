@@ -64,6 +64,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     sources: [
       'python',
       'samples/code',
+      'src/validator/refusals',
       'src/client/code',
       'src/ml/learning/thread/code',
       'src/validator/code',
@@ -208,7 +209,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   joint: {
     about: 'networks of several owners, and users who contribute rows',
-    tests: ['unit/validator/{joint,users}/*', 'unit/cli/user/*', 'scenario/{joint,two-owners}.long'],
+    tests: ['unit/validator/{joint,users}/*', 'unit/cli/user/*', 'scenario/{joint,two-owners,owners-refuse}.long'],
     sources: [
       'src/network/joint',
       'src/network/overlay/joint',

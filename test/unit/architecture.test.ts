@@ -111,6 +111,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'users',
     'evidence',
     'receipts',
+    'refusals',
     'joint',
     'workers',
     'settlement',

@@ -260,6 +260,17 @@ groups:
           summary: "Model {{ $labels.namespace }}/{{ $labels.model }} has got no training update for 15 minutes."
           description: 'No validator trains it.{{ with printf `murmuration_model_state{namespace="%s",model="%s"}` $labels.namespace $labels.model | query }} Its state is {{ . | first | label "phase" }}: {{ . | first | label "reason" }}.{{ end }}'
           runbook: docs/runbooks.md#murmurationmodelnotlearning
+      # A finished run keeps its condition, so refused weights alone alert only for a day.
+      - alert: MurmurationValidatorsRefuseEachOther
+        expr: >-
+          max by (namespace, network, model, reason) (murmuration_model_unmet_condition{condition="Cooperating"}) == 1 unless max by (namespace, network, model, reason) (murmuration_model_unmet_condition{reason="WeightsRefused"} offset 1d) == 1 unless on (namespace, network) max_over_time(murmuration_network_scaled_to_zero_bool[5m]) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Validators of model {{ $labels.namespace }}/{{ $labels.model }} keep refusing each other: {{ $labels.reason }}."
+          description: "Condition Cooperating of the Model says who refuses whom. Sites that just differ need a new Model with learning.commonRounds."
+          runbook: docs/runbooks.md#murmurationvalidatorsrefuseeachother
       - alert: MurmurationPrivacyBudgetSpent
         expr: >-
           max by (namespace, network, model) (murmuration_model_privacy_budget_spent_bool) == 1 unless max by (namespace, network, model) (murmuration_model_converged_bool) == 1 unless max by (namespace, network, model) (murmuration_model_privacy_budget_spent_bool offset 1d) == 1

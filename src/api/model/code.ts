@@ -89,7 +89,11 @@ export const codeStatus = z.object({
     .string()
     .max(64)
     .optional()
-    .describe('Digest of the spec whose last version is certified. While it is the present one, no training pods run.'),
+    .describe('Digest of the spec whose run has ended. While it is the present one, no training pods run.'),
+  uncertified: z
+    .boolean()
+    .optional()
+    .describe('true: the run has ended without its last version, since validators rejected each other.'),
   leftOut: z
     .array(z.string().max(253))
     .max(MAX_LEFT_OUT)

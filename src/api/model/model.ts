@@ -33,6 +33,7 @@ import { pipeline, pipelineRules } from './pipeline.ts';
 import { pretrainedStatus } from './pretrained.ts';
 import { architectureTransitions, pretrainedRules } from './pretrained-rules.ts';
 import { privacyRules, privacyStatus, privacyTransition } from './privacy.ts';
+import { MAX_REFUSALS, PeerRefusal } from './refusals.ts';
 import { rowWeightsRule } from './row-weights.ts';
 import { schemaRules } from './schema-rules.ts';
 import { receiptRules, serving } from './serving.ts';
@@ -316,6 +317,11 @@ const modelStatus = z.object({
     })
     .optional()
     .describe('How many rows are held out: the fewest of all validators. See condition HeldOut.'),
+  refusals: z
+    .array(PeerRefusal)
+    .max(MAX_REFUSALS)
+    .optional()
+    .describe('Who refuses whose weights or versions, the gravest first. With code, it stays after the run.'),
   privacy: privacyStatus.optional().describe('How much of the budget of learning.privacy is spent.'),
   workers: workersStatus.optional().describe('With learning.workers: where workers connect, and what they do.'),
   updates: count.optional().describe('Largest number of training updates on any validator.'),

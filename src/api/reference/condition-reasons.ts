@@ -163,6 +163,7 @@ const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
       REASONS.ValidatorsOutdated,
       REASONS.ApiKeyUnreadable,
       REASONS.WaitingForCode,
+      REASONS.VersionsRejected,
       ...UNTRAINABLE,
     ],
   },
@@ -177,6 +178,7 @@ const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
       REASONS.EarlyStopped,
       REASONS.EpochsCompleted,
       REASONS.RoundsCompleted,
+      REASONS.VersionsRejected,
       REASONS.WaitingForCode,
       REASONS.RuntimeRefused,
       REASONS.CodeFailed,
@@ -222,6 +224,7 @@ const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
   },
   Promoted: { reasons: [REASONS.InProgress, REASONS.HeldBack, REASONS.PromotionRequired] },
   Improving: { reasons: [REASONS.NoVersion, REASONS.Plateau] },
+  Cooperating: { reasons: [REASONS.WeightsRefused, REASONS.VersionsRejected] },
   HeldOut: { reasons: [REASONS.NeverTrainedOn, REASONS.SplitKept, ...LEAKS] },
   BackedUp: { reasons: [REASONS.Pending, REASONS.BackupFailed, REASONS.BackupExists] },
   WorkersReady: {

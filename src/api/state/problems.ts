@@ -126,10 +126,12 @@ function modelProblemsOf(model: Model, nodes: readonly ValidatorNode[], now: num
   const isRepeated = ({ reason }: Condition): boolean =>
     repeatedReasons.includes(reason) && members.some((node) => readinessFaultOf(node, now)?.reason === reason);
   const workers = ifFalse(model, MODEL_CONDITIONS.WorkersReady);
+  const cooperating = ifFalse(model, MODEL_CONDITIONS.Cooperating);
   return [
     ...blockingConditionsOf(model, now).filter((one) => !isRepeated(one)),
     ifFalse(model, MODEL_CONDITIONS.BackedUp),
     ifFalse(model, MODEL_CONDITIONS.Promoted),
+    cooperating?.reason === REASONS.WeightsRefused ? cooperating : undefined,
     workers?.reason === REASONS.Pending ? undefined : workers,
     missingCodeOf(model, members, now),
   ].flatMap((one) => (one === undefined ? [] : toProblem(model, one)));
@@ -137,9 +139,13 @@ function modelProblemsOf(model: Model, nodes: readonly ValidatorNode[], now: num
 
 /** The conditions that need attention because a Model cannot train or answer. The first is the gravest. */
 export const blockingConditionsOf = (model: Conditioned, now: number): readonly Condition[] =>
-  [readinessFaultOf(model, now), lostVersionOf(model), roundsFaultOf(model, now), servingFaultOf(model)].filter(
-    (one) => one !== undefined,
-  );
+  [
+    readinessFaultOf(model, now),
+    lostVersionOf(model),
+    roundsFaultOf(model, now),
+    servingFaultOf(model),
+    deadlockOf(model),
+  ].filter((one) => one !== undefined);
 
 function readinessFaultOf(object: Conditioned, now: number): Condition | undefined {
   const ready = findCondition(object, COMMON_CONDITIONS.Ready);
@@ -180,6 +186,14 @@ function networkProblemsOf(network: Resource, now: number): readonly Problem[] {
 function ifFalse(object: Conditioned, type: string): Condition | undefined {
   const condition = findCondition(object, type);
   return condition?.status === 'False' ? condition : undefined;
+}
+
+/** Rejected versions are a problem also while the Model is Ready, because earlier weights answer or can be pulled. */
+function deadlockOf(model: Conditioned): Condition | undefined {
+  const [cooperating, ready] = [ifFalse(model, MODEL_CONDITIONS.Cooperating), ifFalse(model, COMMON_CONDITIONS.Ready)];
+  return cooperating?.reason === REASONS.VersionsRejected && ready?.reason !== cooperating.reason
+    ? cooperating
+    : undefined;
 }
 
 const roundReasons: readonly string[] = [

@@ -13,12 +13,15 @@ import { isTransient } from '../up/follow.ts';
 import type { Report } from '../up/show-steps.ts';
 import { isObserved } from '../versions/serving-watch.ts';
 import type { Ending } from './ending.ts';
+import { hasRejections, isDeadlocked, rejectionError } from './refusals.ts';
 
 const POLL_MS = 500;
 /** The first versions from new data or code often fail at the gate, so only the last verdict is shown. */
 const VERDICTS: readonly string[] = [REASONS.HeldBack, REASONS.PromotionRequired];
 /** Until a new best version is measured, the verdict of the gate is about the one before it. */
 const VERDICT_MS = 3000;
+/** Validators that gossip may still come together, for example after a corrected file. */
+const DEADLOCK_MS = 60_000;
 
 /** The Model at one moment. Its status is about its present spec. */
 export interface Look {
@@ -36,6 +39,7 @@ export class ModelWatch {
   readonly #noted = new Set<string>();
   #advancedAt: number;
   #undecidedAt: number;
+  #deadlockedAt: number | undefined;
 
   constructor(written: Model, report: Report, io: Io) {
     this.#written = written;
@@ -50,11 +54,12 @@ export class ModelWatch {
 
   /**
    * Ends once no new stage has been reached for `timeout` milliseconds.
-   * @throws CommandError if the Model is deleted, or gets other data or code
+   * @throws CommandError if the Model is deleted, gets other data or code, or gets no version because validators reject each other
    */
-  async *looks({ client, namespace }: Connection, timeout: number): AsyncGenerator<Look, void> {
+  async *looks({ client, namespace, where }: Connection, timeout: number): AsyncGenerator<Look, void> {
     const io = this.#io;
     const notes = new WaitNotes({ now: io.now, note: this.#report.note });
+    let last: Model | undefined;
     for (; io.now() - this.#advancedAt < timeout; await io.wait(POLL_MS, io.signal)) {
       const listed = await listFleets(client, namespace, io.signal).catch((error: unknown) => {
         if (!isTransient(error)) throw error;
@@ -67,9 +72,20 @@ export class ModelWatch {
           notes.see(modelStateOf(model, listed.nodes, io.now()));
         continue;
       }
+      last = model;
+      if (this.#isHopeless(model)) throw rejectionError(model, where);
       const nodes = listed.nodes.filter(({ spec }) => spec.network === model.spec.network && !isServer({ spec }));
       yield { model, listed, state: fleetState({ models: [model], nodes, fleets: [], shards: [] }, io.now()) };
     }
+    if (hasRejections(last)) throw rejectionError(last, where);
+  }
+
+  /** A run of code has an end of its own, which is awaited. */
+  #isHopeless(model: Model): boolean {
+    if (model.spec.code !== undefined) return model.status?.code?.uncertified === true;
+    const now = this.#io.now();
+    this.#deadlockedAt = isDeadlocked(model) ? (this.#deadlockedAt ?? now) : undefined;
+    return now - (this.#deadlockedAt ?? now) >= DEADLOCK_MS;
   }
 
   /** Records how far the training is. @returns whether that is progress, since it has not been at this stage before */

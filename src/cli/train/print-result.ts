@@ -13,6 +13,7 @@ import { doubtsOf } from './doubts.ts';
 import type { Trained } from './follow.ts';
 import { heldBackError, pinnedWarning } from './gate.ts';
 import type { Prepared } from './prepare.ts';
+import { refusalWarnings } from './refusals.ts';
 import { classesOf, nextCommands, resultText } from './result.ts';
 
 interface Run extends Pick<Prepared, 'found' | 'isPretrained'> {
@@ -45,7 +46,11 @@ export function printResult(run: Run, result: Result, io: Io): void {
   const { name } = model.metadata;
   const murmur = murmurCommand(isCheckout(), io.env);
   const command = commandIn(cluster, settings, io);
-  const warnings = [...doubtsOf(evaluation, { model, found, command }), ...heldOutWarnings(model)];
+  const warnings = [
+    ...doubtsOf(evaluation, { model, found, command }),
+    ...heldOutWarnings(model),
+    ...refusalWarnings(model),
+  ];
   const hasMoreEpochs = settings.epochs !== undefined && settings.epochs !== earlier?.spec.learning.epochs;
   if (hasMoreEpochs && earlier?.status?.updates === model.status?.updates)
     warnings.push('Nothing was trained: the Model had taken the steps of these epochs already. Raise --epochs.');

@@ -8,6 +8,7 @@ export * from './gossip/convictions.ts';
 export * from './gossip/inventory.ts';
 export * from './gossip/messages.ts';
 export * from './gossip/models-in-turn.ts';
+export type { DisputeReport, RefusedPeer } from './gossip/refusal-reports.ts';
 export * from './gossip/version-reports.ts';
 export * from './joint/buyer-node.ts';
 export { jointAddress } from './joint/seats.ts';

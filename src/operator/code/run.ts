@@ -1,5 +1,6 @@
 /** Whether the run of a Model's code is over. Pure. */
 import { findCondition, MAX_LEFT_OUT, type ModelStatus, REASONS } from '../../api/index.ts';
+import type { ModelReport } from '../../network/overlay/index.ts';
 import type { Model } from '../kinds.ts';
 import { lacksChunks } from '../model/lost-conditions.ts';
 import { observedTrainingOf } from '../model/observed-training.ts';
@@ -28,9 +29,9 @@ function needsNewVersion(world: Reported): boolean {
   return [version, bestVersion].some((one) => one !== undefined && lacksChunks(world, one.cid));
 }
 
-/** Whether the status records that the last version of the present spec is certified, and that version is not lost. */
+/** Whether the status records that the last version of the present spec is certified, and that version is not lost; or that it never will be. */
 export const isFinished = (model: Model): boolean =>
-  model.status?.code?.finished === runDigest(model) && hasResult(model);
+  model.status?.code?.finished === runDigest(model) && (model.status.code.uncertified === true || hasResult(model));
 
 /** The next `status.code`. A run stays finished while validators restart or join, whatever they report. */
 export function codeStatus(world: RunWorld): CodeStatus {
@@ -38,15 +39,21 @@ export function codeStatus(world: RunWorld): CodeStatus {
   const reports = currentReports(world).map(({ report }) => report);
   const rounds = roundsStatus(model, reports);
   const leftOut = isFinished(model) ? (model.status?.code?.leftOut ?? []) : leftOutAtEnd(world);
-  if (leftOut === undefined || !hasResult(model) || needsNewVersion(world)) return rounds;
+  const uncertified = isFinished(model) ? model.status?.code?.uncertified === true : haveGivenUp(reports);
+  if (leftOut === undefined || (!uncertified && (!hasResult(model) || needsNewVersion(world)))) return rounds;
   const limited = isFinished(model) ? (model.status?.code?.limited ?? []) : limitedAtEnd(world);
   return {
     ...rounds,
     finished: runDigest(model),
+    ...(uncertified && { uncertified }),
     ...(leftOut.length > 0 && { leftOut }),
     ...(limited.length > 0 && { limited }),
   };
 }
+
+/** One that has ended the run knows its certificate, which the others will get too. */
+const haveGivenUp = (reports: readonly ModelReport[]): boolean =>
+  reports.some(({ dispute }) => dispute?.hasGivenUp) && !reports.some(({ hasEnded }) => hasEnded);
 
 const limitedAtEnd = (world: RunWorld): string[] =>
   currentReports(world)
@@ -60,7 +67,7 @@ const limitedAtEnd = (world: RunWorld): string[] =>
  * @returns the names of those that have not ended it; undefined while the run goes on
  */
 function leftOutAtEnd(world: RunWorld): string[] | undefined {
-  const ended = currentReports(world).filter(({ report }) => report.hasEnded);
+  const ended = currentReports(world).filter(({ report }) => report.hasEnded || report.dispute?.hasGivenUp);
   const others = world.learners
     .filter(counts)
     .map(({ node }) => node)

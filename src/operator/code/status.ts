@@ -3,6 +3,7 @@ import { REASONS } from '../../api/index.ts';
 import type { Findings } from '../model/findings.ts';
 import { whyNothingToPull } from '../model/lost-conditions.ts';
 import type { ModelPart } from '../model/part.ts';
+import { uncertifiedCondition } from '../model/refusals-status.ts';
 import { counts, type RecentReport } from '../model/world.ts';
 import { longestRoundMs } from '../objects/effective-spec.ts';
 import { evictionWarning } from '../queue/standing.ts';
@@ -21,7 +22,9 @@ export function codePart(world: CodeWorld, reported: RunWorld): ModelPart {
   const isOver = code.finished !== undefined;
   return {
     status: { code },
-    whyNotReady: (found) => whyNotReady(world, found, isOver),
+    whyNotReady: (found) =>
+      whyNotReady(world, found, isOver) ??
+      (code.uncertified && found.versions.version === undefined ? uncertifiedCondition('Ready', found) : undefined),
     learning: (found) =>
       isOver ? endCondition(code, found) : (awaitedOwnersCondition(found.reports) ?? learningCondition(world, found)),
   };

@@ -23,6 +23,7 @@ import { awaitedOwnFiles, lostReplicas } from './lost-conditions.ts';
 import { isPinStored, unknownResumeFrom } from './missing-version.ts';
 import type { ModelPart } from './part.ts';
 import { notStored, reportedProblem } from './pretrained-condition.ts';
+import { cooperatingCondition } from './refusals-status.ts';
 import { reportingVotes } from './reporting-votes.ts';
 import { readyAsleep, readySuspended, stopped } from './rest-conditions.ts';
 import { servingCondition, WRONG_SERVING } from './serving-condition.ts';
@@ -56,6 +57,7 @@ export function modelConditions(
     ...kstatusOf(ready),
     heldOutCondition(found, found.reports),
     backupCondition(found),
+    cooperatingCondition(found, parts.find((part) => part.status?.code)?.status?.code),
   ].filter((one) => one !== undefined);
 }
 

@@ -34,6 +34,7 @@ import { dataInUse } from './observed-data.ts';
 import { observedTrainingOf } from './observed-training.ts';
 import type { ModelPart } from './part.ts';
 import { pretrainedStatus } from './pretrained-status.ts';
+import { refusalsOf } from './refusals-status.ts';
 import { type Served, servedBase, servedStatus } from './served-status.ts';
 import { countServing } from './served-version.ts';
 import { predictUrl } from './service.ts';
@@ -101,6 +102,7 @@ export function modelStatus(
     serviceRefusal === undefined
       ? { service: serviceName(model.metadata.name), url: predictUrl(model, pretrained) }
       : {};
+  const refusals = refusalsOf(world);
   const agreedUid = agreedUidOf(model);
   const warnings = [...parts.flatMap((part) => part.warning ?? []), ...modelWarnings(model)].slice(0, 8);
   const total = world.hasNoShards ? 0 : shardCountOf(model, shards);
@@ -133,6 +135,7 @@ export function modelStatus(
           ...dataStatus(reports, before),
           ...classesStatus(reports, before),
           ...heldOutStatus(reports, before),
+          ...(refusals.length > 0 && { refusals }),
           ...goal,
         }
       : {}),

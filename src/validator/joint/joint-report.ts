@@ -6,7 +6,7 @@ export interface JointReportOptions {
   readonly joint: JointCharter;
   /** uids of the agreement's models. A model of the owner alone may still be stopping. */
   readonly models: readonly string[];
-  /** Whether a peer is a seat of another owner. Only the tallies of those are shared. */
+  /** Whether a peer is a seat of another owner. Only the tallies and refusals of those are shared. */
   readonly isForeign?: (peer: string) => boolean;
   readonly votingAge: (uid: string) => number | undefined;
   /** Evidence and convictions in the joint network. */
@@ -23,6 +23,7 @@ export function jointReportOf(report: Report, options: JointReportOptions): Repo
   const shared = (model: ModelReport): ModelReport => {
     const { uid, age, accuracy, metrics, alone, certified, isDone, commitment, split, rounds, problem } = model;
     const votes = votingAge(uid);
+    const refuses = model.refuses?.filter(({ peer }) => isForeign?.(peer)) ?? [];
     return {
       uid,
       age,
@@ -37,6 +38,7 @@ export function jointReportOf(report: Report, options: JointReportOptions): Repo
       ...(model.meetsTarget !== undefined && { meetsTarget: model.meetsTarget }),
       ...(commitment && { commitment }),
       ...(split && { split }),
+      ...(refuses.length > 0 && { refuses }),
       // With `code`, the others must know whether to wait for our rounds. They do not learn why there are none.
       ...(rounds !== undefined && problem && { problem: { reason: REASONS.WaitingForCode, message: '' } }),
       ...(votes === undefined ? {} : { votingAge: votes }),

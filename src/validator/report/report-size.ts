@@ -15,7 +15,7 @@ const MIN_COMMITMENTS = 8;
 
 /**
  * Encodes a report within the limit of gossip, 16 KiB. What does not fit is left out, the least important first: lists of versions,
- * all pins but one, single workers, buffer maps from the end of the list, most tallies, notes on data, the ends of long messages, some commitments, reputation from the end, metrics of other owners from the end, metrics, splits, the rest of audits, evidence, backups, the rest of workers, the state of bases. A missing map only means that others keep
+ * all pins but one, single workers, all refusals but one, buffer maps from the end of the list, most tallies, notes on data, the ends of long messages, some commitments, reputation from the end, metrics of other owners from the end, metrics, splits, the rest of audits, evidence, backups, the rest of workers and refusals, the state of bases. A missing map only means that others keep
  * their copies longer, and the operator keeps the notes that it knows.
  * @throws MalformedError when the report is invalid for another reason than its size
  */
@@ -56,6 +56,7 @@ function smallerThan(report: Report): Report | undefined {
   if (models.some(({ estimate }) => estimate !== undefined))
     return { ...report, models: models.map(({ estimate, ...model }) => model) };
   if (models.some(({ workers }) => workers?.peers.length)) return { ...report, models: models.map(withFewerWorkers) };
+  if (models.some((model) => refusalCountOf(model) > 1)) return { ...report, models: models.map(withFewerRefusals) };
   const fewerMaps = withFewerMaps(report);
   if (fewerMaps !== undefined) return fewerMaps;
   if (models.some(({ versions }) => versions !== undefined))
@@ -100,6 +101,8 @@ function smallerThan(report: Report): Report | undefined {
     return { ...report, models: models.map(({ backup, ...model }) => model) };
   if (models.some(({ workers }) => workers !== undefined))
     return { ...report, models: models.map(({ workers, ...model }) => model) };
+  if (models.some(({ refuses, dispute }) => (refuses ?? dispute) !== undefined))
+    return { ...report, models: models.map(({ refuses, dispute, ...model }) => model) };
   const last = models.findLast(({ pretrained }) => pretrained !== undefined);
   if (last === undefined) return undefined;
   const { pretrained, ...plain } = last;
@@ -140,6 +143,19 @@ function withFewerWorkers(model: ModelReport): ModelReport {
   return workers
     ? { ...model, workers: { ...workers, peers: workers.peers.slice(0, workers.peers.length >> 1) } }
     : model;
+}
+
+const refusalCountOf = ({ refuses = [], dispute }: ModelReport): number =>
+  Math.max(refuses.length, dispute?.refusals.length ?? 0);
+
+function withFewerRefusals(model: ModelReport): ModelReport {
+  const { refuses, dispute } = model;
+  const kept = Math.ceil(refusalCountOf(model) / 2);
+  return {
+    ...model,
+    ...(refuses && { refuses: refuses.slice(0, kept) }),
+    ...(dispute && { dispute: { ...dispute, refusals: dispute.refusals.slice(0, kept) } }),
+  };
 }
 
 function withoutCommitment(report: Report, model: ModelReport | undefined): Report {

@@ -30,6 +30,7 @@ import { basesService, buildBases } from '../pretrained/build-bases.ts';
 import { buildPrivacy } from '../privacy/build-privacy.ts';
 import { buildAnswerChecks } from '../receipts/build-answer-checks.ts';
 import { buildReceipts } from '../receipts/build-receipts.ts';
+import { buildRefusals } from '../refusals/build-refusals.ts';
 import { buildAnnouncer } from '../replicas/build-announcer.ts';
 import { buildChunks } from '../replicas/build-chunks.ts';
 import { buildInventory } from '../replicas/build-inventory.ts';
@@ -213,6 +214,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     // Before learning, whose tasks need its pods.
     code: uploads && buildCode({ ...context, tasks, versions, uploads: uploads.open }),
     learning,
+    refusals: learning && buildRefusals({ ...context, tasks, versions }),
     jobs,
     privacy,
     backup: learning && buildBackup({ ...context, stored }),

@@ -3340,9 +3340,12 @@ spec:
                           - round
                           - lastAge
                     finished:
-                      description: Digest of the spec whose last version is certified. While it is the present one, no training pods run.
+                      description: Digest of the spec whose run has ended. While it is the present one, no training pods run.
                       type: string
                       maxLength: 64
+                    uncertified:
+                      description: "true: the run has ended without its last version, since validators rejected each other."
+                      type: boolean
                     leftOut:
                       description: Validators without working code when the others finished the run.
                       maxItems: 16
@@ -3525,6 +3528,46 @@ spec:
                   required:
                     - testRows
                     - validationRows
+                refusals:
+                  description: Who refuses whose weights or versions, the gravest first. With code, it stays after the run.
+                  maxItems: 8
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      by:
+                        type: string
+                        maxLength: 253
+                        description: The validator that refuses. Between owners, it is the name of the owner.
+                      of:
+                        type: string
+                        maxLength: 253
+                        description: The validator or owner that is refused.
+                      weights:
+                        type: integer
+                        minimum: 0
+                        description: How often its weights were not merged.
+                        format: int64
+                      judged:
+                        type: integer
+                        minimum: 0
+                        description: How often they were judged. Without code, both numbers are about the last 20 times.
+                        format: int64
+                      lasting:
+                        type: boolean
+                        description: "true: its weights are refused so often that condition Cooperating is False."
+                      versions:
+                        type: integer
+                        minimum: 0
+                        description: Number of its versions that were rejected since the last certified one.
+                        format: int64
+                    required:
+                      - by
+                      - of
+                      - weights
+                      - judged
+                      - lasting
+                      - versions
                 privacy:
                   description: How much of the budget of learning.privacy is spent.
                   type: object

@@ -21,6 +21,7 @@ import type { CodeSource } from '../../train/code/source.ts';
 import { followTraining, type Trained } from '../../train/follow.ts';
 import { heldBackError, noGateNote, pinnedWarning } from '../../train/gate.ts';
 import { droppedFields, refusedFields } from '../../train/older-cluster.ts';
+import { refusalWarnings } from '../../train/refusals.ts';
 import { resultText } from '../../train/result.ts';
 import { byteProgress, runStep } from '../../train/steps.ts';
 import { commandsText } from '../../up/next-commands.ts';
@@ -185,6 +186,7 @@ export function printResult(
   const warnings = [
     ...(evaluation?.warnings ?? []).map(({ message }) => message),
     ...heldOutWarnings({ status }),
+    ...refusalWarnings(model),
     ...(ending === 'pinned' ? [pinnedWarning(model, (words) => `murmur ${words} ${where}`)] : []),
   ];
   if (flags.output === 'json') {

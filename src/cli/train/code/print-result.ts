@@ -14,6 +14,7 @@ import type { Cluster } from '../cluster.ts';
 import { codeEndingOf } from '../ending.ts';
 import { heldBackError } from '../gate.ts';
 import { commandIn } from '../print-result.ts';
+import { refusalWarnings } from '../refusals.ts';
 import { isAgreedCode } from './agreed.ts';
 import type { CodeSource } from './source.ts';
 
@@ -76,9 +77,10 @@ function warningsOf(earlier: Model | undefined, model: Model, command: (words: s
   // A run begins with the present weights, which stay the best ones if it only does harm.
   if (warnings.length === 0 && loss !== undefined && loss === lossBefore)
     warnings.push(`These rounds have not lowered the loss: version ${before?.age} had the same.`);
+  warnings.push(...refusalWarnings(model));
   for (const site of model.status?.code?.limited ?? [])
     warnings.push(
-      `${site} has counted less than its rows would in FedAvg. Nobody can check a number of rows, so its partners count it like a smaller site.`,
+      `${site} has more rows than its partners count for it. Nobody can check a number of rows, so they take that of a smaller site.`,
     );
   const pin = pinOf(model);
   if (pin !== undefined)

@@ -8,6 +8,7 @@ import {
   LayerRange,
   MAX_HISTORY,
   MAX_LISTED_VERSIONS,
+  MAX_REFUSALS,
   MAX_STAGES,
   PretrainedPin,
   SizeEstimate,
@@ -21,6 +22,7 @@ import { MAX_GOSSIP_BYTES } from '../limits.ts';
 import { forgeriesReport, verdictsReport, workersReport } from '../workers/report.ts';
 import { auditReportSchema } from './audit-reports.ts';
 import { convictionsSchema } from './convictions.ts';
+import { DisputeReport, RefusedPeer } from './refusal-reports.ts';
 import type { Report } from './report-types.ts';
 import { HeldBackReport, reportedMetrics as metrics, StoredVersionReport } from './version-reports.ts';
 
@@ -130,6 +132,8 @@ const report = z.object({
         ownDataAge: count.exactOptional(),
         votingAge: count.exactOptional(),
         awaitedOwners: z.array(z.string().max(63)).max(reportLimits.owners).exactOptional(),
+        refuses: z.array(RefusedPeer).max(MAX_REFUSALS).exactOptional(),
+        dispute: DisputeReport.exactOptional(),
         isDone: z.literal(true).exactOptional(),
         rounds: count.exactOptional(),
         firstAge: count.exactOptional(),

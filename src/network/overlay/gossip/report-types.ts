@@ -15,6 +15,7 @@ import type { Credit } from '../../audit/index.ts';
 import type { ForgeryReport, VerdictsReport, WorkersReport } from '../workers/report.ts';
 import type { AuditReport } from './audit-reports.ts';
 import type { ConvictionReport } from './convictions.ts';
+import type { DisputeReport, RefusedPeer } from './refusal-reports.ts';
 import type { HeldBackReport, StoredVersionReport } from './version-reports.ts';
 
 /** The newest certified version of a model on one validator. */
@@ -101,6 +102,9 @@ export interface ModelReport {
   readonly votingAge?: number;
   /** Only from seats, with `code`: the owners without working code, if no version can be certified without them. */
   readonly awaitedOwners?: readonly string[];
+  /** Whose weights or versions it refuses. Other owners are not told of those within its fleet. */
+  readonly refuses?: readonly RefusedPeer[];
+  readonly dispute?: DisputeReport;
   /** Only to other owners: the sender's best version, once it is measured. It is only shown, and has no part in their choice. */
   readonly result?: VersionReport;
   /** Only from seats: their owner has spent the budget of `learning.privacy`, would stop early, or has finished a job. */

@@ -9,7 +9,7 @@ import type { ModelRules } from './certifier-options.ts';
 import type { ModelState } from './heights.ts';
 
 /** A run uses at most this many heights above its last one, which limits what a faulty peer can add to the number of its version. */
-const SPARE_HEIGHTS = 8;
+export const SPARE_HEIGHTS = 8;
 
 /**
  * The age that the last weights count as having. A validator may propose heights up to its age, and vote on one more.

@@ -185,6 +185,13 @@ export const cases: Readonly<Record<string, AlertCase>> = {
     reason: 'VersionLost',
   }),
   MurmurationModelNotLearning: one(model, 'murmuration_model_updates', '500x120', '0+10x120'),
+  MurmurationValidatorsRefuseEachOther: one(
+    { ...model, reason: 'WeightsRefused' },
+    'murmuration_model_unmet_condition',
+    '1x120',
+    '1x2 stale',
+    unmet('Cooperating'),
+  ),
   MurmurationPrivacyBudgetSpent: one(model, 'murmuration_model_privacy_budget_spent_bool', '1x120', '0x120'),
   MurmurationAccuracyFell: one(model, 'murmuration_model_accuracy_ratio', '0.95x10 0.8x110', '0.95x10 0.93x110'),
   MurmurationModelsDrift: one(model, 'murmuration_model_divergence_ratio', '0.9x120', '0.02x120'),

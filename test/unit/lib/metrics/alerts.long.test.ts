@@ -26,6 +26,7 @@ const SILENT_AT_ZERO = new Set(
     'ShardLost',
     'ShardUnderReplicated',
     'VersionHeldBack',
+    'ValidatorsRefuseEachOther',
   ].map((name) => `Murmuration${name}`),
 );
 

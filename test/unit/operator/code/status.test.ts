@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { findCondition, type Model, roundOfVersion } from '../../../../src/api/index.ts';
+import { findCondition, type Model, problemsOf, roundOfVersion } from '../../../../src/api/index.ts';
 import type { CharterModel } from '../../../../src/network/membership/index.ts';
 import type { ModelReport } from '../../../../src/network/overlay/index.ts';
 import { codeCharterPart } from '../../../../src/operator/code/charter.ts';
@@ -262,5 +262,59 @@ describe('the rounds in the status', () => {
     const longer = edited(ofEighteen(), codeSpec({ rounds: 30 }));
     const { code } = judged(longer, at(27, { rounds: 30, generation: 2 })).status;
     expect([20, 25].map((age) => roundOfVersion(code, age))).toEqual([18, 25]);
+  });
+});
+
+describe('code whose validators refuse each other', () => {
+  const refusal = { by: 'd', of: 'a', weights: 10, judged: 15, lasting: true, versions: 0 };
+  const dispute = { refusals: [refusal], isDeadlocked: false, hasGivenUp: false };
+  const GIVEN_UP = {
+    age: 20,
+    dispute: { refusals: [{ ...refusal, versions: 3 }], isDeadlocked: true, hasGivenUp: true },
+  };
+
+  it('has a condition and an event, and keeps the refusals when the run is over and validators restart', () => {
+    const reports = four(ENDED, { ...ENDED, dispute });
+    const first = judged(codeModel(), reports);
+    expect(modelEvents(undefined, first.status)).toContainEqual(
+      expect.objectContaining({ type: 'Warning', reason: 'WeightsRefused' }),
+    );
+    const later = judged(judged(first, reports), four(STORED));
+    expect(later.status.refusals).toEqual([refusal]);
+    expect(messageOf(later, 'Cooperating')).toMatch(/^d has refused the weights of a 10 of 15 times\..*commonRounds/);
+    expect(findCondition(finished(), 'Cooperating')).toBeUndefined();
+  });
+
+  it('clears the condition when the weights are merged again', () => {
+    const recovered = { dispute: { ...dispute, refusals: [{ ...refusal, judged: 40, lasting: false }] } };
+    const model = judged(judged(codeModel(), four({}, { dispute })), four({}, recovered));
+    expect(findCondition(model, 'Cooperating')?.status).toBe('True');
+  });
+
+  it.each([
+    ['without any version', {}, 'False'],
+    ['with an earlier version', STORED, 'True'],
+  ])('ends %s, frees its pods, and stays ended', (_, stored, ready) => {
+    const model = judged(judged(codeModel(), four({ ...stored, ...GIVEN_UP })), four({ ...stored, hasEnded: true }));
+    expect(findCondition(model, 'Ready')?.status).toBe(ready);
+    expect(messageOf(model, 'Learning')).toContain('could not be certified. d has rejected 3 versions of a');
+    expect(verbs({ ...started(fleet(codeModel())), model })).toEqual(Array(4).fill('delete'));
+    const problems = problemsOf({ models: [model], fleets: [], nodes: [], shards: [] }, NOW);
+    expect(problems.map(({ reason }) => reason)).toEqual(['VersionsRejected']);
+  });
+
+  it('is not ended by the word of one validator', () => {
+    expect(judged(codeModel(), four({}, GIVEN_UP)).status.code).not.toHaveProperty('finished');
+  });
+
+  it('begins anew with another spec', () => {
+    const model = judged(
+      edited(judged(codeModel(), four(GIVEN_UP)), codeSpec({ rounds: 30 })),
+      four({ ...GIVEN_UP, generation: 1 }),
+    );
+    expect([model.status.refusals, model.status.code?.uncertified, findCondition(model, 'Cooperating')]).toEqual(
+      Array(3).fill(undefined),
+    );
+    expect(verbs(fleet(model))).toContain('create');
   });
 });

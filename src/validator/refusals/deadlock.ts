@@ -1,0 +1,52 @@
+/** Whether rejections keep a model from getting a version. Pure. */
+import type { Member } from '../../network/membership/index.ts';
+import type { RefusedPeer } from '../../network/overlay/index.ts';
+import { isQuorum, type QuorumRules, SPARE_HEIGHTS, weightOf } from '../../network/trust/index.ts';
+import { MAX_OFFERS } from '../versions/best-offers.ts';
+
+/** After so many failed proposals, those who have not proposed yet are no longer awaited. Between two camps, some may never have to. */
+const MANY_PROPOSALS = 8;
+
+export interface Voter extends Pick<Member, 'peerId' | 'weight'> {
+  readonly refuses: readonly Pick<RefusedPeer, 'peer' | 'versions' | 'height'>[];
+}
+
+/**
+ * The voters whose proposals, from a height on, were rejected by so many that the rest is no quorum. So a minority can claim what it likes.
+ * @returns for each of them, how many of its proposals have failed in that way
+ */
+function blockedProposers(voters: readonly Voter[], rules: QuorumRules, from: number): readonly number[] {
+  const total = weightOf(voters);
+  return voters.flatMap(({ peerId }) => {
+    const rejectionsBy = ({ refuses }: Voter): number =>
+      refuses.find(({ peer, height }) => peer === peerId && height >= from)?.versions ?? 0;
+    const blocks = (times: number): boolean => {
+      const rest = voters.filter((voter) => rejectionsBy(voter) < times);
+      return !isQuorum({ weight: weightOf(rest), voters: rest.length }, total, rules);
+    };
+    const failed = voters.map(rejectionsBy).filter((times) => times > 0 && blocks(times));
+    return failed.length === 0 ? [] : Math.max(...failed);
+  });
+}
+
+/** One failed height is no deadlock, and neither is one bad proposer. @param certified the age of the newest certified version, or 0 */
+export function isDeadlocked(voters: readonly Voter[], rules: QuorumRules, certified: number): boolean {
+  const failed = blockedProposers(voters, rules, certified + 1);
+  const proposals = failed.reduce((sum, times) => sum + times, 0);
+  return failed.some((times) => times > 1) && (failed.length === voters.length || proposals >= MANY_PROPOSALS);
+}
+
+/**
+ * Whether the last weights of a run will never be certified: those of every voter were rejected, or no height is left. At the first heights,
+ * proposers may offer their best weights instead, so rejections there prove nothing.
+ * @param first the height at which the run has ended
+ */
+export function isHopeless(
+  voters: readonly Voter[],
+  rules: QuorumRules & { readonly everyAge: number },
+  first: number,
+): boolean {
+  const blockedAfter = (heights: number): number =>
+    blockedProposers(voters, rules, first + heights * rules.everyAge).length;
+  return blockedAfter(MAX_OFFERS) >= Math.max(1, voters.length) || blockedAfter(SPARE_HEIGHTS) > 0;
+}
