@@ -132,6 +132,10 @@ const owner = z.object({
   seats: count.describe('Number of its seats.'),
   exposed: count.optional().describe('Number of its seats that have an address. The others only dial out.'),
   connected: count.describe('Number of its seats that ours are connected to. For us: seats that report.'),
+  indirect: z
+    .boolean()
+    .optional()
+    .describe('true: both its seats and ours only dial out, and we hear from it through another owner.'),
   lastContact: z
     .string()
     .max(64)

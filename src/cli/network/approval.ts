@@ -15,6 +15,7 @@ import {
 } from '../../network/joint/index.ts';
 import type { Io } from '../io.ts';
 import { confirm } from '../io.ts';
+import { checkAddresses } from './check-addresses.ts';
 import {
   authorityOf,
   changeSpec,
@@ -70,6 +71,7 @@ export async function approve(options: ApprovalOptions, io: Io): Promise<readonl
     const verdict = maySign(list, digest, authority);
     if (!verdict.ok) throw failed(verdict.message);
     checkOurCard(network, agreement, current, authority);
+    checkAddresses(agreement, current);
     const isJoining = !current?.owners.some((one) => one.authority === authority);
     // The last signature puts the agreement in force at once.
     if (isJoining && pending.missing.length === 1) await checkNoOtherModels(connection, network.name, agreement);

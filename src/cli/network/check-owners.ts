@@ -37,6 +37,7 @@ function checkOwner(owner: Owner, us: Owner, who: string, now: number): Finding 
   if (blocked === true)
     return warning(`${who} is blocked.`, 'To connect again, remove it from spec.blocked of the Network.');
   if (connected > 0) return ok(`${who} is connected with ${connected} of ${seats} seats.`);
+  if (owner.indirect === true) return ok(`${who} only dials out, as we do, and is reached through another owner.`);
   const bothOnlyDial = exposed === 0 && us.exposed === 0;
   const why = bothOnlyDial
     ? 'both sides only dial'
@@ -44,9 +45,12 @@ function checkOwner(owner: Owner, us: Owner, who: string, now: number): Finding 
       ? 'it only dials, and has not reached our seats'
       : problem;
   const because = why === undefined ? '.' : `: ${why.replace(/\.$/, '')}.`;
-  const fix = bothOnlyDial ? EXPOSE : `Ask ${owner.name} to run murmur doctor, which shows its side.`;
+  const fix = `Ask ${owner.name} to run murmur doctor, which shows its side.`;
   if (lastContact !== undefined && now - Date.parse(lastContact) < HEARD_MS)
-    return warning(`${who} is heard from, but not connected, so we exchange no models with it${because}`, fix);
+    return warning(
+      `${who} is heard from, but not connected, so we exchange no models with it${because}`,
+      bothOnlyDial ? EXPOSE : fix,
+    );
   const since = lastContact === undefined ? '' : ` since ${lastContact}`;
   return error(`${who} cannot be reached${since}${because}`, fix);
 }

@@ -37,7 +37,7 @@ import {
   peerIdText,
   uidText,
 } from './schemas.ts';
-import { MAX_VOTING_ENTRIES } from './voting.ts';
+import { MAX_EARLIER_VOTING, MAX_VOTING_ENTRIES } from './voting.ts';
 
 /** Schemas of the blocks of a charter. Besides these limits, a whole charter has at most 1 MiB. */
 
@@ -108,6 +108,12 @@ const votingEntries = z
   .refine((entries) => entries.slice(0, -1).every(({ set }) => set !== ''), 'closes heights below open ones')
   .readonly();
 
+const earlierVoting = z.object({
+  set: digestText,
+  quorum: z.string().regex(/^\d{1,3}\/\d{1,3}$/, 'is not a fraction'),
+  factors: z.array(factorPercent).exactOptional(),
+});
+
 const worker = z.object({
   peerId: peerIdText,
   name: nameText.max(63),
@@ -149,6 +155,7 @@ export const modelsSchema = z
       previousApiKeyDigest: keyDigest.exactOptional(),
       configMapCid: cidText.exactOptional(),
       voting: votingEntries.exactOptional(),
+      earlierVoting: z.array(earlierVoting).max(MAX_EARLIER_VOTING).exactOptional(),
       isLost: z.literal(true).exactOptional(),
       lostAt: count.exactOptional(),
       code: z

@@ -11,7 +11,7 @@ import {
 } from '../../api/index.ts';
 import type { ChainCharter } from './chain-charter.ts';
 import type { RollbackLedger } from './rollbacks.ts';
-import type { VotingEntry } from './voting.ts';
+import type { EarlierVoting, VotingEntry } from './voting.ts';
 
 /**
  * What a member may do. Validators learn, vote and hold chunks. A server only answers requests. An observer (the operator) only listens.
@@ -114,6 +114,8 @@ export interface CharterModel {
   readonly trained?: TrainedRows;
   /** The voting sets of its heights, ascending by `from`. Absent, and for heights below the first entry: the members vote. */
   readonly voting?: readonly VotingEntry[];
+  /** In a joint network, the other seats that have voted on this model. The newest come first. */
+  readonly earlierVoting?: readonly EarlierVoting[];
   /** The first height for which the earlier factors of the members no longer count. Absent: 0. */
   readonly factorsFrom?: number;
   /** Present if the spec has `learning.privacy`. */

@@ -10,6 +10,18 @@ export interface VotingEntry {
 /** Maximum number of entries of a model. */
 export const MAX_VOTING_ENTRIES = 12;
 
+/** The seats of an earlier agreement of a joint network. They no longer vote, but what they have certified stays valid. */
+export interface EarlierVoting {
+  /** Digest of their voting set. */
+  readonly set: string;
+  readonly quorum: string;
+  /** In percent, in the order of the set. Absent: all are 100. */
+  readonly factors?: readonly number[];
+}
+
+/** Maximum number of these of a model. */
+export const MAX_EARLIER_VOTING = 8;
+
 /** How votes for a height are counted. */
 export type NamedVoting =
   /** By the weights of the members, with votes of version 1. */

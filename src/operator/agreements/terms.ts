@@ -16,6 +16,7 @@ import { jobIdOf } from '../jobs/models.ts';
 import type { Model } from '../kinds.ts';
 import type { FixedVoting } from '../network/part.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
+import { earlierSeatsOf } from './earlier-voting.ts';
 import { inForce } from './hand-over.ts';
 import type { AgreementRecord } from './record.ts';
 
@@ -75,7 +76,8 @@ export function termsOf(world: TermsWorld): Terms | undefined {
   if (agreement === undefined || spec === undefined || id === undefined) return lastTerms(world);
   const earlier = record.resolved.chain.map((one) => one.agreement).filter(({ number }) => number < agreement.number);
   const spentKeys = spentSeats(agreement, earlier).map(({ stakeKey }) => stakeKey);
-  const agreed = { ...agreedTerms(agreement, id, spec), spentKeys };
+  const terms = agreedTerms(agreement, id, spec);
+  const agreed = { ...terms, spentKeys, voting: { ...terms.voting, earlier: earlierSeatsOf(agreement, earlier) } };
   // The record was lost, and the other owners have not sent the later agreements yet.
   if (charter?.joint?.id === id && charter.joint.number > agreement.number) return lastTerms(world) ?? agreed;
   return agreed;
@@ -117,7 +119,8 @@ function lastTerms({ spec, record, authority, models, charter, sets }: TermsWorl
     spec?.owner !== joint.owner || isRemoved || (id ?? joint.id) !== joint.id || (id === undefined && isAlone(charter));
   // A network that only trains jobs has no agreed model. It stays joint while its Network exists.
   const isMarket = charter.chain !== undefined && !hasLeft;
-  const digest = kept[0]?.voting?.[0]?.set ?? (isMarket ? [...sets.keys()][0] : undefined);
+  const named = charter.models[0]?.voting?.[0]?.set ?? [...sets.keys()][0];
+  const digest = kept[0]?.voting?.[0]?.set ?? (isMarket ? named : undefined);
   if (digest === undefined) return undefined;
   const seats = charter.members.flatMap(({ owner, name, peerId, stakeKey, weight, factor, addresses }) =>
     owner === undefined ? [] : [{ owner, name, peerId, stakeKey, weight, ...(factor && { factor }), addresses }],

@@ -51,7 +51,20 @@ function ourState(world: JointWorld, { models }: Agreement, { owner, weight, sea
   return { status, isOurs: true, isHeard: connected > 0, lastContact: undefined };
 }
 
-function foreignState(world: JointWorld, { models }: Agreement, { owner, weight, seats }: Owner): OwnerState {
+/** Our `spec.addresses` can give another owner an address that the agreement lacks. */
+const dialledOf = ({ network }: JointWorld, { owner, seats }: Owner): number =>
+  Math.max(exposedOf(seats), network.spec.addresses?.some((one) => one.owner === owner) ? 1 : 0);
+
+/** The owners that pass on what we and another owner send each other. None if one of us can dial the other, or we block it. */
+function ownersBetween(world: JointWorld, { owners }: Agreement, other: Owner): readonly string[] {
+  const blocked = world.network.spec.blocked ?? [];
+  const exposed = owners.filter((one) => dialledOf(world, one) > 0 && !blocked.includes(one.owner));
+  const isDirect = exposed.some((one) => one === other || one.authority === world.authority);
+  return isDirect || blocked.includes(other.owner) ? [] : exposed.map(({ owner }) => owner);
+}
+
+function foreignState(world: JointWorld, agreement: Agreement, other: Owner): OwnerState {
+  const { owner, weight, seats } = other;
   const { network, now } = world;
   const said = freshOf(seatedOf(world), now)
     .flatMap(({ report, at }) => {
@@ -64,14 +77,18 @@ function foreignState(world: JointWorld, { models }: Agreement, { owner, weight,
     .sort((a, b) => (b.at ?? 0) - (a.at ?? 0));
   const before = network.status?.owners?.find(({ name }) => name === owner);
   const connected = Math.min(seats.length, Math.max(0, ...said.map((one) => one.connected)));
-  const exposed = network.spec.addresses?.some((one) => one.owner === owner)
-    ? Math.max(1, exposedOf(seats))
-    : exposedOf(seats);
+  const exposed = dialledOf(world, other);
   const heardAt = said[0]?.at;
   const lastContact = heardAt ?? (before?.lastContact === undefined ? undefined : Date.parse(before.lastContact));
   const isHeard = connected > 0 || (heardAt !== undefined && now - heardAt < HEARD_MS);
-  const problem = connected > 0 ? undefined : said.find((one) => one.problem !== undefined)?.problem;
-  const results = models.map(({ uid, name }) => {
+  const between = ownersBetween(world, agreement, other).join(' or ');
+  const isIndirect = connected === 0 && isHeard && between !== '';
+  const cause =
+    between === ''
+      ? said.find((one) => one.problem !== undefined)?.problem
+      : `it only dials out, as we do; both of us have to be connected to ${between}`;
+  const problem = connected > 0 || isIndirect ? undefined : cause;
+  const results = agreement.models.map(({ uid, name }) => {
     const found = said.flatMap((one) => one.models).find((one) => one.uid === uid);
     // Measured values stay until there are new ones.
     const kept = found?.metrics === undefined ? before?.models.find((one) => one.name === name) : undefined;
@@ -79,6 +96,7 @@ function foreignState(world: JointWorld, { models }: Agreement, { owner, weight,
   });
   const status = {
     ...{ name: owner, weight, seats: seats.length, exposed, connected },
+    ...(isIndirect && { indirect: true }),
     ...(lastContact === undefined ? {} : { lastContact: timeText(lastContact - (lastContact % CONTACT_STEP_MS)) }),
     ...(network.spec.blocked?.includes(owner) ? { blocked: true } : {}),
     ...(problem === undefined ? {} : { problem: printable(problem).slice(0, 1024) }),

@@ -1,5 +1,5 @@
 import type { ObjectKey, Stores } from '../../lib/kube/index.ts';
-import type { Charter, CharterModel, Member } from '../../network/membership/index.ts';
+import type { Charter, CharterModel, EarlierVoting, Member } from '../../network/membership/index.ts';
 import type { VotingSet } from '../../network/trust/index.ts';
 import type { Model } from '../kinds.ts';
 import type { RoomRule } from '../model/charter-room.ts';
@@ -22,6 +22,13 @@ export interface FixedVoting {
   readonly digest: string;
   /** May be unknown after a restore from a backup. */
   readonly set: VotingSet | undefined;
+  /** The sets that have voted on a model before, by its uid. */
+  readonly earlier?: ReadonlyMap<string, readonly EarlierSeats[]>;
+}
+
+export interface EarlierSeats {
+  readonly entry: EarlierVoting;
+  readonly set: VotingSet;
 }
 
 /** What a feature contributes to one charter. Its functions are pure, and each gets the result of the part before. */

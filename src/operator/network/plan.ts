@@ -113,9 +113,17 @@ function scoresOf({ nodes, nowSeconds, scoreOf }: NetworkWorld): (member: Member
     nowSeconds - Date.parse(created.get(name) ?? '') / 1000 >= FACTOR_SECONDS ? scoreOf?.(name) : undefined;
 }
 
-function withFixedVoting(content: CharterContent, { digest, set }: FixedVoting): ReturnType<typeof withVoting> {
-  const models = content.models.map((model) => ({ ...model, voting: [{ from: 0, set: digest }] }));
-  return { content: { ...content, models }, sets: new Map(set && [[digest, set]]), isVotingChanging: false };
+function withFixedVoting(
+  content: CharterContent,
+  { digest, set, earlier }: FixedVoting,
+): ReturnType<typeof withVoting> {
+  const models = content.models.map((model) => {
+    const earlierVoting = earlier?.get(model.uid)?.map(({ entry }) => entry) ?? [];
+    return { ...model, voting: [{ from: 0, set: digest }], ...(earlierVoting.length > 0 && { earlierVoting }) };
+  });
+  const named = [set ?? [], ...models.map(({ uid }) => earlier?.get(uid)?.map((one) => one.set) ?? [])].flat();
+  const sets = new Map(named.map((one) => [one.digest, one]));
+  return { content: { ...content, models }, sets, isVotingChanging: false };
 }
 
 /** Adds the voting sets of each model to a charter. */

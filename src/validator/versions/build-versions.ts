@@ -5,6 +5,7 @@ import type { Chunks } from '../replicas/build-chunks.ts';
 import type { StoredVersions } from '../replicas/stored-versions.ts';
 import type { Service } from '../service.ts';
 import { sourcesOf } from '../topology.ts';
+import { isOfEarlierSeats } from './earlier-seats.ts';
 import { Versions } from './versions.ts';
 import type { VotingKey } from './versions-options.ts';
 import type { VotingSets } from './voting-sets.ts';
@@ -31,7 +32,7 @@ export interface VersionsComponents
   readonly chunks: Pick<Chunks, 'holdings' | 'fetcher'>;
   readonly stored: StoredVersions;
   readonly hasStopped: (uid: string) => boolean;
-  readonly votingSets: Pick<VotingSets, 'ruleOf'>;
+  readonly votingSets: Pick<VotingSets, 'ruleOf' | 'get'>;
 }
 
 export function buildVersions(components: VersionsComponents): Versions {
@@ -47,6 +48,10 @@ export function buildVersions(components: VersionsComponents): Versions {
       return active === undefined ? options.network : wireName(active);
     },
     votingSet: (uid, height) => votingSets.ruleOf(uid, height),
+    isOfEarlierSet(certificate, latest) {
+      const model = charter()?.models.find(({ uid }) => uid === certificate.model);
+      return model !== undefined && isOfEarlierSeats(certificate, latest, model, (digest) => votingSets.get(digest));
+    },
     key: voting,
     store: state.chunks,
     holdings,

@@ -39,6 +39,8 @@ export interface CatchUpOptions {
   readonly keepers?: (() => readonly Pick<CertifyingMember, 'peerId'>[]) | undefined;
   /** The voting set of a height of a model, where the charter names one and it is known here. */
   readonly votingSet: (uid: string, height: number) => VotingSet | undefined;
+  /** See CertifierOptions.isOfEarlierSet. */
+  readonly isOfEarlierSet?: ((certificate: Certificate, latest: Certificate | undefined) => boolean) | undefined;
   readonly peers: () => readonly string[];
   /** The version that the newest charter names, unless it calls it lost. The authority has signed that, so it needs no certificate. */
   readonly named: () => Version | undefined;
@@ -185,8 +187,8 @@ async function newest(
       const { certificate } = answer;
       if (certificate === undefined || certificate.model !== model.uid || certificate.age <= (best?.age ?? 0)) continue;
       const set = votingSet(certificate.model, certificate.age);
-      if (isVouchedFor(certificate, model) || isTrusted(certificate, validators(), model.spec.versions, set))
-        best = certificate;
+      const isKnown = isVouchedFor(certificate, model) || options.isOfEarlierSet?.(certificate, best);
+      if (isKnown || isTrusted(certificate, validators(), model.spec.versions, set)) best = certificate;
       else if (certificate.v === 2 && certificate.set !== set?.digest) answered.delete(answer.peer);
     }
     if (best !== undefined && best !== known) {

@@ -37,6 +37,8 @@ export interface VersionsOptions extends Pick<OwnBestOptions, 'colleagues'> {
   readonly key: VotingKey | undefined;
   /** Whose votes count for a height. Default: always those of the members. */
   readonly votingSet?: (uid: string, height: number) => VotingRule;
+  /** Whether the seats of an earlier agreement have signed a certificate that follows the newest one. Default: never. */
+  readonly isOfEarlierSet?: (certificate: Certificate, latest: Certificate | undefined) => boolean;
   readonly store: ChunkStore;
   readonly holdings: Holdings;
   readonly fetcher: ChunkFetcher;

@@ -90,6 +90,7 @@ export class Versions {
         return spec && votingRulesOf(spec, charter()?.chain !== undefined);
       },
       ...(options.votingSet === undefined ? {} : { votingSet: options.votingSet }),
+      ...(options.isOfEarlierSet && { isOfEarlierSet: options.isOfEarlierSet }),
       factors: (uid, height) => {
         const model = this.#model(uid);
         const active = charter();
@@ -254,6 +255,7 @@ export class Versions {
         validators: () => topology().trainers(model.uid),
         keepers: this.#options.keepers,
         votingSet: (uid, height) => this.votingSet(uid, height),
+        isOfEarlierSet: this.#options.isOfEarlierSet,
         peers,
         isLost: (version) => {
           const cid = parseBlockCid(version);

@@ -162,5 +162,7 @@ export class VotingSets {
 
 const namedIn = (charter: Charter | undefined): ReadonlySet<string> =>
   new Set(
-    (charter?.models ?? []).flatMap(({ voting }) => (voting ?? []).flatMap(({ set }) => (set === '' ? [] : [set]))),
+    (charter?.models ?? []).flatMap(({ voting = [], earlierVoting = [] }) =>
+      [...voting, ...earlierVoting].flatMap(({ set }) => (set === '' ? [] : [set])),
+    ),
   );

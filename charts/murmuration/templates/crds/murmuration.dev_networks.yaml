@@ -611,6 +611,9 @@ spec:
                         minimum: 0
                         description: "Number of its seats that ours are connected to. For us: seats that report."
                         format: int64
+                      indirect:
+                        description: "true: both its seats and ours only dial out, and we hear from it through another owner."
+                        type: boolean
                       lastContact:
                         description: When our seats last heard from it, also through others. Rounded down to 10 s.
                         type: string

@@ -18,6 +18,7 @@ import type { ChainFlags } from '../../chain/connect.ts';
 import { hasPolicy, type PolicyFlags } from '../../chain/policy.ts';
 import type { Io } from '../../io.ts';
 import { type ApprovalFlags, approve, checkedCosts, progressOf, progressText } from '../../network/approval.ts';
+import { checkAddresses } from '../../network/check-addresses.ts';
 import { readCard, readModels, writeOwnFile } from '../../network/files.ts';
 import { authorityOf, type JointNetwork, readNetwork } from '../../network/joint-network.ts';
 import { firstAgreement, type Proposal, successorOf, type Wishes } from '../../network/proposal.ts';
@@ -146,6 +147,7 @@ async function writeProposal(
   io: Io,
 ): Promise<void> {
   await checkedCosts(agreement, async () => 'not asked');
+  checkAddresses(agreement, resolveAgreements(chain).current);
   const list = [...chain, { agreement, signatures: {} }];
   const progress = progressOf(list, agreement);
   const verdict = maySign(list, progress.digest, agreement.owners[0]?.authority ?? '');

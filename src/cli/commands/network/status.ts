@@ -78,7 +78,10 @@ function ownerLines(owners: readonly OwnerStatus[], own: string, now: number): s
   const models = [...new Set(owners.flatMap((owner) => owner.models.map(({ name }) => name)))];
   const columns = [
     { head: 'OWNER', cell: ({ name }: OwnerStatus) => `${name}${name === own ? ' (you)' : ''}` },
-    { head: 'SEATS', cell: ({ connected, seats }: OwnerStatus) => part(connected, seats) },
+    {
+      head: 'SEATS',
+      cell: ({ connected, seats, indirect }: OwnerStatus) => (indirect ? 'indirect' : part(connected, seats)),
+    },
     { head: 'WEIGHT', cell: ({ weight }: OwnerStatus) => String(weight) },
     { head: 'LAST CONTACT', cell: contact },
     ...models.map((model) => ({

@@ -119,7 +119,9 @@ async function signAndJoin(
 /** Has no time limit, since it waits for a person. */
 async function awaitOthers(connection: Connection, { network }: Part, { say }: Report, io: Io): Promise<void> {
   const result = ({ object: { spec, status } }: JointNetwork) => {
-    const absent = status?.owners?.find(({ name, connected }) => name !== spec.owner && connected === 0);
+    const absent = status?.owners?.find(
+      ({ name, connected, indirect }) => name !== spec.owner && connected === 0 && !indirect,
+    );
     if (absent === undefined) return status?.owners;
     say(printable(`waiting until ${absent.name} runs murmur network train. ${absent.problem ?? ''}`.trim()));
     return undefined;

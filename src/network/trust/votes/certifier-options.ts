@@ -48,6 +48,8 @@ export interface CertifierOptions {
   readonly rules: (model: string) => ModelRules | undefined;
   /** Whose votes count for a height. Default: always those of the members. */
   readonly votingSet?: (model: string, height: number) => VotingRule;
+  /** Verifies a certificate whose set no longer votes, and says whether it follows the newest one. Default: none does. */
+  readonly isOfEarlierSet?: (certificate: Certificate, latest: Certificate | undefined) => boolean;
   /** The factors that count for a height. A certificate needs the majority by one table, and the first decides the turns. Default: none. */
   readonly factors?: (model: string, height: number) => readonly Factors[];
   /** The peers that seem to have nothing to propose for a model. Their turns are short. Default: none. */

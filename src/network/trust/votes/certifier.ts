@@ -217,7 +217,8 @@ export class Certifier {
     const set = rule.kind === 'set' ? rule.set : undefined;
     if (certificate.v === 1 && rule.kind !== 'members') return 'ignored';
     if (certificate.v === 2 && certificate.set !== set?.digest) {
-      state.pending = certificate; // a newer charter may name its voting set, or the set is being fetched
+      if (this.#options.isOfEarlierSet?.(certificate, latest)) this.#certified(state, certificate, false);
+      else state.pending = certificate; // a newer charter may name its voting set, or the set is being fetched
       return 'taken';
     }
     const verify = (signed: SignedVote): boolean => state.tally.has(signed) || this.#verify(signed);
