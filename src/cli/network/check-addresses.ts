@@ -1,7 +1,7 @@
 /** Refuses an agreement whose owners could not reach each other as its models need. Pure. See ADR 137. */
 import { hasCommonRounds, ModelSpec } from '../../api/index.ts';
 import { failed } from '../../client/errors.ts';
-import type { AgreedModel, Agreement } from '../../network/joint/index.ts';
+import { type AgreedModel, type Agreement, fromAgreed } from '../../network/joint/index.ts';
 
 type Parties = Pick<Agreement, 'owners' | 'models'>;
 
@@ -37,6 +37,6 @@ const diallingOwners = ({ owners }: Parties): readonly string[] =>
 
 /** Without common rounds, nobody passes on the weights of code, so owners would compute different averages. */
 function needsAllConnections(model: AgreedModel): boolean {
-  const spec = ModelSpec.safeParse(model.spec).data;
+  const spec = ModelSpec.safeParse(fromAgreed(model.spec)).data;
   return spec?.code !== undefined && !hasCommonRounds(spec);
 }

@@ -111,7 +111,7 @@ const votingEntries = z
 const earlierVoting = z.object({
   set: digestText,
   quorum: z.string().regex(/^\d{1,3}\/\d{1,3}$/, 'is not a fraction'),
-  factors: z.array(factorPercent).exactOptional(),
+  factors: z.array(factorPercent).readonly().exactOptional(),
 });
 
 const worker = z.object({
@@ -155,7 +155,7 @@ export const modelsSchema = z
       previousApiKeyDigest: keyDigest.exactOptional(),
       configMapCid: cidText.exactOptional(),
       voting: votingEntries.exactOptional(),
-      earlierVoting: z.array(earlierVoting).max(MAX_EARLIER_VOTING).exactOptional(),
+      earlierVoting: z.array(earlierVoting).max(MAX_EARLIER_VOTING).readonly().exactOptional(),
       isLost: z.literal(true).exactOptional(),
       lostAt: count.exactOptional(),
       code: z

@@ -17,7 +17,7 @@ export interface VersionContextOptions {
 
 export interface JointVersions {
   /**
-   * Whether the present seats have certified a version. Until then none is the best, since a new seat cannot check the certificates of
+   * Whether the present seats have certified a version. Until then none is the best, since a new seat may not have the certificates of
    * earlier agreements, and all must agree on it.
    */
   readonly hasCertificate: boolean;

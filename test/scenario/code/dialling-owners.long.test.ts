@@ -1,12 +1,12 @@
 /** Four owners with clusters of their own, of which only the hub has an address. The tests build on each other. */
 import { execFileSync } from 'node:child_process';
-import { cp, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { API_VERSION } from '../../../src/api/index.ts';
 import { listedKinds } from '../../../src/client/cluster/list.ts';
 import { numpyPython } from '../../code/python.ts';
-import { condition, eventually, freePort, Home } from '../cluster.ts';
+import { eventually, freePort, Home } from '../cluster.ts';
 
 const SCRIPT = 'test/scenario/code/regions.py';
 const [FOUNDERS, ALL] = [
@@ -23,7 +23,7 @@ const run = (owner: string, line: string) =>
   homes.get(owner)!.done(...line.split(' ').map((word) => (word.startsWith('@') ? path(word.slice(1)) : word)));
 const json = async (owner: string, line: string) => JSON.parse((await run(owner, `${line} -o json`)).out);
 const modelOf = (owner: string) => homes.get(owner)!.find(listedKinds.models, 'regions');
-const train = (owner: string) => run(owner, `train @code/regions.py --name regions --config site=${ALL.indexOf(owner)} --timeout 90s`);
+const train = (owner: string) => run(owner, `train @${owner}/regions.py --name regions --timeout 90s`);
 
 const write = (kind: string, name: string, spec: object) =>
   writeFile(path(`${name}.yaml`), JSON.stringify({ apiVersion: API_VERSION, kind, metadata: { name }, spec }));
@@ -51,7 +51,11 @@ async function expectFedAvg(owners: readonly string[], sites: readonly number[])
 beforeAll(async () => {
   python = await numpyPython();
   for (const owner of ALL) homes.set(owner, await Home.make({ VIRTUAL_ENV: join(python, '../..') }));
-  await cp(SCRIPT, path('code/regions.py'));
+  const script = await readFile(SCRIPT, 'utf8');
+  for (const [site, owner] of ALL.entries()) {
+    await mkdir(path(owner));
+    await writeFile(path(`${owner}/regions.py`), script.replace('site=0', `site=${site}`));
+  }
   await write('ValidatorFleet', 'flock', { replicas: 1, template: { spec: { network: 'study' } } });
 });
 afterAll(() => Promise.all([...homes.values()].map((home) => home.remove())));
@@ -69,13 +73,13 @@ test('two owners that only dial out need common rounds for their code', async ()
 
 test('they get the weights of FedAvg through the hub, and see no problem', async () => {
   await Promise.all(
-    FOUNDERS.map((owner, site) => run(owner, `network train @study.json @code/regions.py --config site=${site} --yes --timeout 90s`)),
+    FOUNDERS.map((owner) => run(owner, `network train @study.json @${owner}/regions.py --yes --timeout 90s`)),
   );
   await expectFedAvg(FOUNDERS, [3, 3, 3, 3]);
   const { out } = await run('east', 'network status');
   expect(out).toMatch(/^west +indirect/m);
   expect(out).not.toContain('west:');
-  expect(condition(await homes.get('east')!.find(listedKinds.networks, 'study'), 'Connected').status).toBe('True');
+  expect((await json('east', 'network status')).problems).toEqual([]);
 });
 
 test('an owner that is added after the last round gets the same version, even without code', async () => {
@@ -91,17 +95,22 @@ test('when it gives its code, it is told that its rows need more rounds', async 
   const before = (await modelOf('hub'))?.status?.bestVersion?.cid;
   const { out, err } = await train('late');
   expect((await modelOf('late'))?.status?.bestVersion?.cid).toBe(before);
-  expect(out + err).toContain('more code.rounds');
+  expect(out + err).toContain('More rounds need a new agreement');
 });
 
 test('more rounds are agreed through the hub, and the rows of all count in them', async () => {
   await writeModel(6);
   await run('late', 'network propose --model @regions.yaml --yes');
   for (const owner of FOUNDERS.toReversed()) {
-    await eventually(`the proposal to reach ${owner}`, 60, async () => (await json(owner, 'network status')).pending[0]);
+    await eventually(
+      `the proposal to reach ${owner}`,
+      60,
+      async () => (await json(owner, 'network status')).pending[0],
+    );
     await run(owner, 'network approve --yes');
   }
-  for (const owner of ALL) await eventually('more rounds', 60, async () => (await modelOf(owner))?.spec.code?.rounds === 6);
+  for (const owner of ALL)
+    await eventually('more rounds', 60, async () => (await modelOf(owner))?.spec.code?.rounds === 6);
   await Promise.all(ALL.map(train));
   await expectFedAvg(ALL, [3, 3, 3, 3, 4, 4]);
 });

@@ -37,10 +37,9 @@ def compare(file, *rounds):
     print(np.abs(load_file(file)["w"] - w).max())
 
 
-def serve():
+def serve(site):
     import murmuration
 
-    site = int(murmuration.settings().config.get("site", "0"))
     points, labels = draw(site, 300, 1)
     murmuration.serve(
         {"w": np.zeros((3, 3))},
@@ -52,4 +51,4 @@ def serve():
 if len(sys.argv) > 1:
     compare(*sys.argv[1:])
 else:
-    serve()
+    serve(site=0)

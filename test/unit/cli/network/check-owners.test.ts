@@ -48,6 +48,15 @@ it('warns of two owners that only dial and depend on a third', () => {
   ]);
 });
 
+it('is content with an owner that is reached through another', () => {
+  const [first] = said(
+    owner('a', { exposed: 0 }),
+    owner('b', { exposed: 0, connected: 0, indirect: true }),
+    owner('c'),
+  );
+  expect(first).toMatch(/^ok: Owner b .* through another owner/);
+});
+
 it('blames no other owner while our own seats do not report', () => {
   expect(said(owner('a', { connected: 0, exposed: 0 }), owner('b', { connected: 0, exposed: 0 }))).toEqual([
     'error: No seat of ours in network ward is reporting.',

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type Agreement, encodeAgreements, resolveAgreements } from '../../../../src/network/joint/index.ts';
+import { AGREED } from '../../network/joint/code/agreed-code.ts';
 import { a, b, c, first, MODEL, ownersOf, SPEC, signed } from '../../network/joint/owners.ts';
 import { OwnerCluster } from './owner-cluster.ts';
 
@@ -57,6 +58,13 @@ describe('founding a network', () => {
     expect((await ours.murmur('join by-a.json')).code).toBe(1);
     const { out } = await succeeds(ours, 'join by-a.json ward.json -o json');
     expect(JSON.parse(out)).toMatchObject({ kind: 'NetworkJoined', number: 1, owners: ['a', 'b'], models: ['sepsis'] });
+  });
+
+  it('does not sign an agreement whose owners cannot reach each other', async () => {
+    const owners = ownersOf([a, b, c]).map((one, at) => ({ ...one, seats: one.seats.slice(at === 0 ? 0 : 1) }));
+    await offer({ owners, models: [{ ...MODEL, spec: AGREED }] });
+    expect((await ours.murmur('sign ward.json --yes')).err).toContain('b, c only dial out');
+    expect(ours.network?.spec.approved).toBeUndefined();
   });
 
   it('signs nothing without a yes', async () => {

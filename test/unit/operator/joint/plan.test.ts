@@ -362,6 +362,21 @@ describe('the status of a Network', () => {
     expect(findCondition({ status }, 'Connected')?.message).toContain('c: the connection was refused.');
   });
 
+  it('has no problem with an owner that only dials out, as we do, while it is heard', () => {
+    const owners = first.agreement.owners.map((one) =>
+      one.owner === 'b' ? one : { ...one, seats: one.seats.map((seat) => ({ ...seat, addresses: [] })) },
+    );
+    const ofC = (lastContact: number, agreement: Agreement = { ...first.agreement, owners }, spec = {}) => {
+      const said = { name: 'c', connected: 0, lastContact, problem: 'no connection', models: [] };
+      const { indirect, problem } = ownersOf(world({ owners: [heard, said], spec }), agreement)[2]!.status;
+      return { indirect, problem };
+    };
+    expect(ofC(490_000)).toEqual({ indirect: true });
+    expect(ofC(400_000)).toEqual({ problem: expect.stringContaining('have to be connected to b') });
+    expect(ofC(490_000, first.agreement)).toEqual({ problem: 'no connection' });
+    expect(ofC(490_000, undefined, { blocked: ['c'] })).toEqual({ problem: 'no connection' });
+  });
+
   it('shows competing successors', async () => {
     const list = [first, await signedBy(successor(), b), await signedBy(successor({ models: [] }), c)];
     expect(findCondition({ status: statusOf(world({ list })) }, 'Settled')?.reason).toBe('AgreementsConflict');

@@ -15,14 +15,21 @@ const present = next(ofThree, { owners: ownersOf([b, c, d]) });
 function certified(agreement: Agreement, age: number, ...signers: readonly Party[]): Certificate {
   const set = votingSetOfAgreement(agreement);
   const about = { network: agreementDigest(ofTwo), model: MODEL.uid, age, version: VERSION, set: set.digest };
-  const votes = signers.flatMap(({ stakeKeys }) => stakeKeys).map((key) => {
-    const vote = { v: 2, ...about, voter: key.publicKey } as const;
-    return { vote, signature: key.sign(voteDigest(vote)) };
-  });
+  const votes = signers
+    .flatMap(({ stakeKeys }) => stakeKeys)
+    .map((key) => {
+      const vote = { v: 2, ...about, voter: key.publicKey } as const;
+      return { vote, signature: key.sign(voteDigest(vote)) };
+    });
   return certificateOf(votes, set)!;
 }
 
-function isTaken(certificate: Certificate, latest?: Certificate, earlier = [ofTwo, ofThree], more: Partial<CharterModel> = {}) {
+function isTaken(
+  certificate: Certificate,
+  latest?: Certificate,
+  earlier = [ofTwo, ofThree],
+  more: Partial<CharterModel> = {},
+) {
   const seats = earlierSeatsOf(present, earlier).get(MODEL.uid)!;
   const model = {
     ...{ ...MODEL, spec: ModelSpec.parse(MODEL.spec), generation: 1, probeSeed: 0, ...more },
