@@ -87,7 +87,7 @@ export async function readNetwork(
 export const problemsOf = ({ status }: Network): string[] => [
   ...new Set(
     (status?.conditions ?? [])
-      .filter((one) => one.status === 'False' && one.type !== 'Settled')
+      .filter((one) => one.status === 'False' && one.type !== 'Settled' && one.message !== '')
       .map((one) => printable(one.message)),
   ),
 ];
