@@ -14,6 +14,8 @@ export interface TrainingGate {
   state(uid: string): TrainingState;
   /** See ModelReport.isDone. A model that is done here may still be trained for the sake of others. */
   isDone?(uid: string): boolean;
+  /** Whether this validator will never get another step for the model. */
+  isSpent?(uid: string): boolean;
   /** Whether the model needs no learner under this charter. Asked with each charter. */
   isOver?(uid: string): boolean;
   /** Wraps each new learner, to count or ration its work. */
@@ -29,6 +31,7 @@ export const allGates = (gates: () => readonly TrainingGate[]): Required<Trainin
   state: (uid) =>
     gates().reduce<TrainingState>((state, gate) => (state === 'train' ? gate.state(uid) : state), 'train'),
   isDone: (uid) => gates().some((gate) => gate.isDone?.(uid)),
+  isSpent: (uid) => gates().some((gate) => gate.isSpent?.(uid)),
   isOver: (uid) => gates().some((gate) => gate.isOver?.(uid)),
   meter: (model, learner) => gates().reduce((inner, gate) => gate.meter?.(model, inner) ?? inner, learner),
 });

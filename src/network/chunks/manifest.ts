@@ -81,6 +81,8 @@ const provenanceShape = {
   epochsFrom: z.object({ age: count, rows: count }).readonly().optional(),
   /** How often training had gone back behind convicted workers. Absent: never. */
   rollbacks: count.optional(),
+  /** With `learning.commonRounds`: the signed decision that names these weights, a Claim of the module `validator`. */
+  commonRound: z.record(z.string(), z.unknown()).optional(),
   /** A frozen model that the tensors are added to. */
   base: cidSchema.optional(),
   /** Loss on the validation rows. Present if this version is the best so far. */

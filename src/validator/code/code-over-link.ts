@@ -1,4 +1,4 @@
-import { DEFAULT_CODE_TIMEOUT_SECONDS, type ModelCode } from '../../api/index.ts';
+import { DEFAULT_CODE_TIMEOUT_SECONDS, hasCommonRounds, type ModelCode } from '../../api/index.ts';
 import { seedOf } from '../../lib/base/index.ts';
 import {
   CodeFailedError,
@@ -52,8 +52,8 @@ export function codeOverLink(link: Link, { uid, spec }: ModelInit, code: ModelCo
       const answer = await ask({ fields: { do: 'train', round, ...slot }, body: safetensorsParts(weights), place });
       const tensors = weightsOf(answer, `in round ${round}`);
       const { result } = answer;
-      // Nothing can be weighed by zero rows.
-      const rows = result.rows || undefined;
+      // Only common rounds can weigh by zero rows.
+      const rows = result.rows === 0 && hasCommonRounds(spec) ? 0 : result.rows || undefined;
       return { tensors, rows, loss: result.loss ?? Number.NaN, isFinished: result.finished === true };
     },
     async evaluate(weights, round) {

@@ -18,9 +18,10 @@ import type { EmbeddingKeepers } from './data/embeddings/build-embeddings.ts';
 import { loadFiles, loadFilesOfCode, watchFiles } from './data/load-files.ts';
 import { ownFilesOf } from './data/own/own-files.ts';
 import { buildSplits } from './data/split/build-splits.ts';
-import { RoundFiles } from './loops/code-rounds/round-files.ts';
 import { sendRound } from './loops/code-rounds/round-transfer.ts';
+import { buildCommonLoops } from './loops/common-rounds/build-common-loops.ts';
 import { buildPace } from './loops/pace/build-pace.ts';
+import { RoundFiles } from './loops/round-files.ts';
 import { LearningCurves } from './measuring/learning-curves.ts';
 import { ModelTask } from './model-task.ts';
 import type { ModelTasks } from './model-tasks.ts';
@@ -99,8 +100,10 @@ export function buildLearning(components: LearningComponents): Learning {
     manifest: (uid) => (versions.stored.needsNewVersion(uid) ? undefined : versions.stored.newest(uid)?.manifest),
     certifyAt: (uid, height) => versions.certifyLast(uid, height),
   });
+  const isFinal = (uid: string): boolean => tasks.get(uid)?.loop?.common?.isFinal === true;
+  const commonEnd: TrainingGate = { state: (uid) => (isFinal(uid) ? 'paused' : 'train'), isDone: isFinal };
   const needsNoTraining = (uid: string): boolean =>
-    epochs.hasEnded(uid) || [pause, plateau].some((one) => one.state(uid) === 'paused');
+    epochs.hasEnded(uid) || [pause, plateau, commonEnd].some((one) => one.state(uid) === 'paused');
   // The operator then deletes the training pods, without which nothing can be measured.
   const hasEnded = (model: CharterModel): boolean => {
     const { uid, spec } = model;
@@ -117,6 +120,7 @@ export function buildLearning(components: LearningComponents): Learning {
   };
   const gate = allGates(() => [
     epochs,
+    commonEnd,
     suspension,
     plateau,
     pause,
@@ -132,6 +136,7 @@ export function buildLearning(components: LearningComponents): Learning {
     return {
       ...((isSuspended(uid) || hasStopped || gate.isOver(uid)) && { isAtRest: true }),
       ...pause.report(uid),
+      ...(task.loop?.common && { commonRounds: task.loop.common.status }),
       ...(task.isResuming && versions.stored.hasHadVersion(task.model) && { isResuming: true }),
       ...((task.sameData.mayChange || hasOwnVolume) && { watchesData: true }),
     };
@@ -148,10 +153,11 @@ export function buildLearning(components: LearningComponents): Learning {
     onUnreadable: (file, error) => log.warn({ file, err: error }, 'cannot be read and is left out'),
     disk: world.disk,
   });
+  const commonLoop = buildCommonLoops({ ...components, gate });
   const create = (model: TrainingModel, slot: TrainingSlot): ModelTask => {
     const hooks = services().flatMap((service) => service.learnerHooks ?? []);
     const { ids: members, peers: neighbours } = roster.trainersOf(model.uid);
-    return new ModelTask(model, slot, { ...options, ...pace, members, neighbours, gate, hooks });
+    return new ModelTask(model, slot, { ...options, ...pace, members, neighbours, gate, hooks, commonLoop });
   };
   const onCharter = (charter: Charter): Promise<void> => {
     splits.follow(charter);

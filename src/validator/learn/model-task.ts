@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import { trainsAlike } from '../../api/index.ts';
+import { hasCommonRounds, trainsAlike } from '../../api/index.ts';
 import { deepEqual, oneAtATime } from '../../lib/base/index.ts';
 import { widenHeap } from '../../lib/threads/index.ts';
 import {
@@ -175,9 +175,8 @@ export class ModelTask {
 
   /** Takes the model of a newer charter. @returns false if that needs a new task; nothing has changed then */
   follow(model: TrainingModel): boolean {
-    // While restored weights are pinned by their former CID, the learner offers them as the best ones.
-    const pinsPulled = ({ spec }: TrainingModel): boolean => spec.serving?.version === (this.#pulledVersion ?? null);
-    if (!trainsAlike(model.spec, this.#model.spec) || pinsPulled(model) !== pinsPulled(this.#model)) return false;
+    if (!trainsAlike(model.spec, this.#model.spec) || this.#pinsPulled(model) !== this.#pinsPulled(this.#model))
+      return false;
     if (rollbacksOf(model) !== rollbacksOf(this.#model)) return false;
     this.#model = model;
     return true;
@@ -285,10 +284,10 @@ export class ModelTask {
       this.#progress.set({ age: this.#origin.age });
       await this.ownData?.take(loaded, learner.misfits ?? [], this.#origin.age);
       this.sameData.check();
-      loop = this.#buildLoop(learner);
       const ofSpec = runOfLearner(model.spec, learner, dataSha256, base);
       const run = ofSpec && withRollbacks(ofSpec, rollbacksOf(model));
       this.#run = (run && learner.split && (await this.split?.adopt(learner.split, trainedAge, run))) ?? run;
+      loop = hasCommonRounds(model.spec) ? this.#buildCommonLoop(learner) : this.#buildLoop(learner);
       if (needsCheckpoint) await checkpoints.save(learner);
       this.#shared = this.#sharedEvaluationFrom(this.#origin.age);
       this.#learner = learner;
@@ -406,6 +405,32 @@ export class ModelTask {
     });
   }
 
+  #buildCommonLoop(learner: Learner): TrainingLoop {
+    const [{ commonLoop }, run] = [this.#options, this.#run];
+    if (commonLoop === undefined || run === undefined) throw new RangeError('This task cannot train in common rounds.');
+    return commonLoop({
+      ...{ model: this.model, learner, run, log: this.#log, pinsFirst: this.#pinsPulled(this.model) },
+      firstAge: () => this.runs?.epochsFrom?.age ?? 0,
+      countFrom: async (age) => {
+        if (learner.code === undefined) return;
+        this.runs?.countFrom(age);
+        await learner.repartition(this.#slot());
+      },
+      rowsAge: () => this.ownData?.findings.age ?? 0,
+      isFailing: () => this.progress.problem !== undefined,
+      onTaken: (taken) => this.#progress.set({ ...taken, divergence: 0 }),
+      onTrained: ({ age }) => {
+        widenHeap();
+        this.#progress.trained(age);
+      },
+    });
+  }
+
+  /** While restored weights are pinned by their former CID, they stay the best ones. */
+  #pinsPulled({ spec }: TrainingModel): boolean {
+    return spec.serving?.version === (this.#pulledVersion ?? null);
+  }
+
   /** Calls `act` after each wait; the first wait is given, and each call returns the next. */
   async #every(first: number, signal: AbortSignal, act: () => Promise<number>): Promise<void> {
     let wait = first;
@@ -422,7 +447,8 @@ export class ModelTask {
   async #evaluate(learner: Learner): Promise<number> {
     this.sameData.check();
     await this.split?.check();
-    if (this.#ageToSkipTo(this.progress.age) !== undefined) {
+    // The age of common rounds is agreed, so no member can skip any.
+    if (!hasCommonRounds(this.model.spec) && this.#ageToSkipTo(this.progress.age) !== undefined) {
       await this.#checkpoints.save(learner);
       throw new AgeOutdatedError('the versions are lost; starting the learner again at an age above theirs');
     }

@@ -8,6 +8,8 @@ import type { OwnFiles } from './data/own/own-files.ts';
 import type { SplitKeeper } from './data/split/split-keeper.ts';
 import type { LoadedData, StartLearnerOptions } from './learner/start-learner.ts';
 import type { NeighbourOptions } from './loops/build-loop.ts';
+import type { CommonTask } from './loops/common-rounds/build-common-loops.ts';
+import type { TrainingLoop } from './loops/training-loop.ts';
 import type { RunKeeper } from './run/run-keeper.ts';
 import type { ModelProgress } from './task-progress.ts';
 
@@ -36,6 +38,8 @@ export interface ModelTaskOptions
   readonly sharesEvaluations?: () => boolean;
   /** The model has its first figures, which the operator waits for. */
   readonly onFirstFigures?: () => void;
+  /** Needed for Models with `learning.commonRounds`. */
+  readonly commonLoop?: (task: CommonTask) => TrainingLoop;
   readonly hooks?: readonly LearnerHooks[];
   readonly problems: Problems;
 }

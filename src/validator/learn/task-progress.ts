@@ -82,6 +82,11 @@ export class TaskProgress {
 
   updated(age: number): void {
     this.set({ age });
+    this.trained(age);
+  }
+
+  /** The own training has reached an age. In common rounds, the model has that age only once the round is decided. */
+  trained(age: number): void {
     if (this.#divergedAt !== undefined && age > this.#divergedAt) this.#clearProblem();
   }
 

@@ -1,4 +1,4 @@
-import { everyAgeOf, loraSettingsOf } from '../../api/index.ts';
+import { everyAgeOf, hasCommonRounds, loraSettingsOf } from '../../api/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
 import type { LeaseReport, ModelReport } from '../../network/overlay/index.ts';
 import type { Exchanging, TrainingGate, TrainingState } from '../training-gate.ts';
@@ -6,6 +6,9 @@ import type { StepLease } from './step-leases.ts';
 
 /** Rounds without a step and without news in which a validator still exchanges models, so that all get the last steps of the others. */
 const SETTLING_ROUNDS = 20;
+
+const isSpent = ({ left, seen }: LeaseReport, { steps }: { readonly steps: number }): boolean =>
+  left === 0 && seen >= steps;
 
 interface Task {
   readonly model: TrainingModel;
@@ -61,16 +64,21 @@ export function privacyGate({ task: taskOf, lease, reports, isAwaited, certifyAt
       if (task === undefined || budget === undefined) return 'train';
       const { age = 0, quietRounds = 0 } = runs.get(task) ?? {};
       const { report } = lease(uid);
+      // Common rounds settle and certify their last weights themselves.
+      if (hasCommonRounds(task.model.spec)) return report.left > 0 ? 'train' : 'blocked';
       if (report.left > 0 || quietRounds < SETTLING_ROUNDS) return 'train';
       const others = reports(uid);
-      const isSpent = ({ left, seen }: LeaseReport): boolean => left === 0 && seen >= budget.steps;
-      if (isSpent(report) && others.every(({ privacy }) => privacy === undefined || isSpent(privacy))) {
+      if (isSpent(report, budget) && others.every(({ privacy }) => privacy === undefined || isSpent(privacy, budget))) {
         spent.add(task);
         const everyAge = everyAgeOf(task.model.spec);
         certifyAt(uid, Math.ceil(age / everyAge) * everyAge);
       }
       // A validator that is new, or has lost its volume, may find no certified version to start from.
       return others.every((other) => other.age >= age) && !isAwaited(uid) ? 'blocked' : 'train';
+    },
+    isSpent(uid) {
+      const budget = taskOf(uid)?.model.spec.learning.privacy;
+      return budget !== undefined && isSpent(lease(uid).report, budget);
     },
     isDone(uid) {
       const task = taskOf(uid);

@@ -1,5 +1,5 @@
 import type { CID } from 'multiformats/cid';
-import { hasOwnProbe, servingPolicyOf } from '../../api/index.ts';
+import { isJudgedLocally, servingPolicyOf } from '../../api/index.ts';
 import { dropOldest } from '../../lib/base/index.ts';
 import type { NamedTensor } from '../../lib/codec/index.ts';
 import {
@@ -123,7 +123,8 @@ export class StoredVersions {
 
   /** The best version, as the newest names it; undefined if versions are not compared. */
   best(uid: string): Best | undefined {
-    if (hasOwnProbe(this.#model(uid)?.spec.data))
+    const spec = this.#model(uid)?.spec;
+    if (spec !== undefined && isJudgedLocally(spec))
       return this.#chosen.has(uid) ? this.#chosen.get(uid) : this.#chosenBefore(uid);
     const newest = this.newest(uid);
     if (newest === undefined || isWithdrawn(this.#model(uid), newest.manifest)) return undefined;
@@ -312,7 +313,7 @@ export class StoredVersions {
 
   /** Whether this volume has yet to learn which version the owner's validators have chosen. The newest must not answer in its place. */
   #awaitsChoice({ uid, spec }: CharterModel): boolean {
-    return hasOwnProbe(spec.data) && this.best(uid) === undefined && this.approved(uid) === undefined;
+    return isJudgedLocally(spec) && this.best(uid) === undefined && this.approved(uid) === undefined;
   }
 
   /** The version that was the best by the owner's rows when this process last ran, if it is still here. A later holder has no certificate of it. */

@@ -1,6 +1,7 @@
 import { decodeSignedCharter } from '../../network/membership/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
 import { PORT_FIX, step } from '../context/start-error.ts';
+import { serveRounds } from '../learn/loops/common-rounds/serve-rounds.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Service } from '../service.ts';
 import { answerMembers } from './answer-members.ts';
@@ -25,6 +26,7 @@ export function buildNetwork(components: NetworkComponents): Service {
     mayGet: (peer, cid) => topology().mayRead(peer, { kind: 'block', cid }),
     sleep: world.sleep,
   });
+  serveRounds(components, tasks);
   overlay.onInteraction((peer, event) => state.reputation.interaction(peer, event));
   overlay.subscribe('reports', (report, from) => {
     if (!roster.isOutsider(from)) neighbours.onReport(from, report);

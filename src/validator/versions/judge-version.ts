@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import { everyAgeOf, hasOwnProbe } from '../../api/index.ts';
+import { everyAgeOf, hasCommonRounds, hasOwnProbe } from '../../api/index.ts';
 import { deepEqual } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
 import { ModelError } from '../../ml/data/index.ts';
@@ -11,7 +11,8 @@ import type { Judged, WeightsCheck } from '../hooks.ts';
 import { withOneCopy } from '../learn/learner/one-copy.ts';
 import { agreedEpochsStart, type CertifiedRun } from '../learn/run/plan-run.ts';
 import { hasSameBase, heldOutOf } from '../learn/run/training-run.ts';
-import { canDescribe, type VersionContext } from './propose-version.ts';
+import { canDescribe } from './propose-version.ts';
+import { checkRound, type RoundsContext } from './round-versions.ts';
 
 /** Backends round differently, so a claimed validation loss may differ from the measured one by this share. */
 const LOSS_TOLERANCE = 0.001;
@@ -23,7 +24,7 @@ const MIN_LOSS_TOLERANCE = 1e-6;
 export const JUDGE_MS = 10_000;
 
 /** What a voter knows besides the weights. */
-export interface VoterContext extends VersionContext {
+export interface VoterContext extends RoundsContext {
   /** The best version if it is lost. Proposers that have not noticed still name it. */
   readonly lostBest?: BestVersion | undefined;
   readonly newestRun?: CertifiedRun | undefined;
@@ -76,11 +77,13 @@ export async function judge(proposal: Proposal, options: JudgeOptions): Promise<
     if (!describes(manifest, proposal)) return 'reject';
     // The certificate of the version that it names as the best has not arrived yet.
     if (manifest.v === 2 && (manifest.best?.age ?? 0) > context.certifiedAge) return 'later';
-    const objection =
-      checkClaims(manifest, model.spec) ??
-      checkManifest(manifest, context) ??
-      checkEpochsStart(manifest, context, model.spec) ??
-      (await withOneCopy(learner, () => checkWeights(opened, learner, context, model.spec, options)));
+    if (hasCommonRounds(model.spec) && context.rounds === undefined) return 'later';
+    const objection = context.rounds
+      ? (checkManifest(manifest, context) ?? (await withOneCopy(learner, () => checkResult(opened, context))))
+      : (checkClaims(manifest, model.spec) ??
+        checkManifest(manifest, context) ??
+        checkEpochsStart(manifest, context, model.spec) ??
+        (await withOneCopy(learner, () => checkWeights(opened, learner, context, model.spec, options))));
     if (objection === undefined) return 'accept';
     const { why, ...numbers } = objection;
     const { age, proposer } = proposal;
@@ -127,8 +130,18 @@ function checkManifest(manifest: Manifest, context: VoterContext): Objection | u
     const isRight = isSame(best, incumbent) || (lostBest !== undefined && isSame(best, lostBest));
     return isRight ? undefined : { why: 'it does not name the best version' };
   }
-  if (incumbent === undefined || validationLoss <= incumbent.validationLoss) return undefined;
+  // Common rounds measure the best weights again, since members and rows change.
+  if (incumbent === undefined || context.rounds !== undefined || validationLoss <= incumbent.validationLoss)
+    return undefined;
   return { why: 'it is not better than the best version', theirs: validationLoss, ours: incumbent.validationLoss };
+}
+
+async function checkResult(
+  { manifest, snapshot }: OpenedVersion,
+  context: VoterContext,
+): Promise<Objection | undefined> {
+  const why = await checkRound(manifest, async () => (await snapshot()).tensors, context);
+  return why === undefined ? undefined : { why };
 }
 
 /** A wrong start would end the epochs early, or prolong them. Only certified facts count, since voters may have begun at different ages. */

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import { hasValidationRows, isBestChosen, servingPolicyOf } from '../../api/index.ts';
+import { hasCommonRounds, hasValidationRows, isBestChosen, servingPolicyOf } from '../../api/index.ts';
 import { parseBlockCid } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import { type ModelReport, reportLimits } from '../../network/overlay/index.ts';
@@ -51,7 +51,7 @@ export class OwnBest {
   /** Whether the choice stays as it is until another version is certified: all that can measure the newest have done so, and were heard. */
   hasChosen(model: CharterModel): boolean {
     const { uid, spec } = model;
-    if (!hasValidationRows(spec, servingPolicyOf(spec))) return true;
+    if (hasCommonRounds(spec) || !hasValidationRows(spec, servingPolicyOf(spec))) return true;
     const { stored, task, colleagues } = this.#options;
     const run = task(uid)?.run;
     const losses = run && this.#losses.get(run);

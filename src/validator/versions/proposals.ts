@@ -1,5 +1,5 @@
 import type { CID } from 'multiformats/cid';
-import { hasOwnProbe } from '../../api/index.ts';
+import { hasCommonRounds, hasOwnProbe } from '../../api/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
 import type { Learner } from '../../ml/learning/index.ts';
 import { assemble, buildVersionInSteps, type Manifest, parseBlockCid } from '../../network/chunks/index.ts';
@@ -11,6 +11,7 @@ import { BestOffers } from './best-offers.ts';
 import { JUDGE_MS, judge, type OpenedVersion, type VoterContext } from './judge-version.ts';
 import { contentOf } from './propose-version.ts';
 import { ProtectedBlocks } from './protected-blocks.ts';
+import { contentOfRound } from './round-versions.ts';
 import { type JointVersions, versionContext } from './version-context.ts';
 
 import type { VersionsOptions } from './versions-options.ts';
@@ -63,9 +64,11 @@ export class Proposals {
     const { uid } = model;
     const offer = () => this.#offers.next(learner, this.#links.lossOfBest(uid));
     const rules = { ...context, minDelta: model.spec.learning.earlyStopping?.minDelta };
-    const content = await contentOf(height, learner, rules, hasOwnProbe(model.spec.data) ? offer : undefined);
+    const content = hasCommonRounds(model.spec)
+      ? await contentOfRound(height, context)
+      : await contentOf(height, learner, rules, hasOwnProbe(model.spec.data) ? offer : undefined);
     // The data may have been read again meanwhile.
-    if (this.#options.task(uid)?.run !== context.run) return undefined;
+    if (content === undefined || this.#options.task(uid)?.run !== context.run) return undefined;
     const parent = parseBlockCid((this.#links.unproven(uid) ?? this.#links.latest(uid))?.version ?? '');
     const built = await buildVersionInSteps({
       model: uid,

@@ -11,7 +11,7 @@ export interface VersionContextOptions {
   readonly fetcher: Pick<ChunkFetcher, 'manifest'>;
   readonly holdings: Pick<Holdings, 'follow'>;
   readonly peers: () => readonly string[];
-  readonly task: (uid: string) => (Pick<ModelTask, 'run'> & Partial<Pick<ModelTask, 'runs'>>) | undefined;
+  readonly task: (uid: string) => (Pick<ModelTask, 'run'> & Partial<Pick<ModelTask, 'runs' | 'loop'>>) | undefined;
   readonly manifestFormat: () => number;
 }
 
@@ -43,7 +43,7 @@ export async function versionContext(
       if (!(error instanceof FetchStalledError || error instanceof MalformedError)) throw error;
     }
   }
-  const { run, runs } = task(uid) ?? {};
+  const { run, runs, loop } = task(uid) ?? {};
   if (run === undefined) return undefined;
   const newest = stored.newest(uid)?.manifest;
   const named =
@@ -56,7 +56,9 @@ export async function versionContext(
   const own = runs?.epochsFrom;
   return {
     run,
-    epochsFrom: own && agreedEpochsStart(own, run.sha256, newestRun),
+    epochsFrom: loop?.common === undefined ? own && agreedEpochsStart(own, run.sha256, newestRun) : own,
+    rounds: loop?.common,
+    newest,
     newestRun,
     incumbent: isLost ? undefined : best,
     lostBest: isLost ? best : undefined,

@@ -1,3 +1,4 @@
+import { hasCommonRounds } from '../../api/index.ts';
 import type { Snapshot } from '../../ml/learning/index.ts';
 import { parseBlockCid, versionOfDigest } from '../../network/chunks/index.ts';
 import type { Charter } from '../../network/membership/index.ts';
@@ -181,7 +182,7 @@ export class Versions {
    * without waiting for the next tick.
    */
   advance(uid: string, age: number): void {
-    if (this.#options.charter()?.joint !== undefined) this.#certifier.advance(uid, 0);
+    if (this.#options.charter()?.joint !== undefined && !this.#hasCommonAge(uid)) this.#certifier.advance(uid, 0);
     else if (age >= this.#firstHeight(uid)) this.#certifier.advance(uid, age);
   }
 
@@ -191,9 +192,10 @@ export class Versions {
    */
   certifyLast(uid: string, height: number): void {
     const model = this.#model(uid);
-    if (model === undefined || height <= startAgeOf(model)) return;
+    const isCommon = this.#hasCommonAge(uid);
+    if (model === undefined || (height <= startAgeOf(model) && !isCommon)) return;
     // Owners end at different ages, and VotingAges brings them to one height. With `code`, all end after the agreed rounds.
-    if (this.#options.charter()?.joint !== undefined && model.spec.code === undefined) return;
+    if (this.#options.charter()?.joint !== undefined && model.spec.code === undefined && !isCommon) return;
     const lost = this.stored.needsNewVersion(uid) ? (this.#unproven(uid) ?? this.latest(uid)) : undefined;
     const lowest = lost === undefined ? 0 : heightAfterLoss(lost.age, model.spec);
     const first = Math.max(height, lowest, firstHeightOf(model));
@@ -207,7 +209,7 @@ export class Versions {
 
   /** A quorum of the seats has reached this age. */
   advanceSeat(uid: string, age: number): void {
-    this.#certifier.advance(uid, age);
+    if (!this.#hasCommonAge(uid)) this.#certifier.advance(uid, age);
   }
 
   /** Asks neighbours for the certificates of the versions that the charter names, also while no learner runs. Gossip brings the later ones. */
@@ -331,6 +333,12 @@ export class Versions {
     // The weights of seats are not capped.
     const voters = charter()?.joint === undefined ? cappedWeights(members) : members;
     return absentProposers(uid, { self: overlay.peerId, voters, rules, reportOf: (peer) => topology().report(peer) });
+  }
+
+  /** In common rounds a quorum has signed each age, so it opens heights at once, also in a joint network. */
+  #hasCommonAge(uid: string): boolean {
+    const model = this.#model(uid);
+    return model !== undefined && hasCommonRounds(model.spec);
   }
 
   #firstHeight(uid: string): number {

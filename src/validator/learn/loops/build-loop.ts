@@ -15,13 +15,13 @@ import type { ValidatorMetrics } from '../../context/metrics.ts';
 import type { TrainingGate } from '../../training-gate.ts';
 import type { World } from '../../world.ts';
 import { codeLoop } from './code-rounds/code-loop.ts';
-import type { RoundFiles } from './code-rounds/round-files.ts';
 import { roundLearner } from './code-rounds/round-learner.ts';
 import type { RoundLoopOptions } from './code-rounds/round-loop.ts';
 import type { Message } from './code-rounds/round-mail.ts';
 import { DeadlineLoop } from './deadline-rounds/deadline-loop.ts';
 import type { Deliveries } from './deliveries.ts';
 import { ExchangeLoop, type ExchangeLoopOptions } from './gossip/exchange-loop.ts';
+import type { RoundFiles } from './round-files.ts';
 import { RowWeights } from './row-weights.ts';
 import type { TrainingLoop } from './training-loop.ts';
 

@@ -1,5 +1,5 @@
-import type { Updated } from '../../../ml/learning/index.ts';
 import type { NextPart, RoundPart } from '../../member-protocols.ts';
+import type { CommonRounds } from './common-rounds/types.ts';
 
 /**
  * Trains one learner, and exchanges its weights with other validators. docs/how-it-works.md compares the loops, and build-loop.ts chooses one.
@@ -25,9 +25,11 @@ export interface TrainingLoop {
   /** Present if partners limit the rows that count for a large site: whether they do so for this one. */
   readonly areRowsLimited?: boolean;
   /** Present if weights are saved only between rounds. It is another object whenever those weights have changed. */
-  readonly settled?: Updated | undefined;
+  readonly settled?: object | undefined;
+  /** Present once common rounds have begun. */
+  readonly common?: CommonRounds | undefined;
   /** Whether the weights have all that a version of this height must have. Absent: always. */
   hasReached?(height: number): boolean;
-  /** Deletes what the loop has put on the volume. To be called after the learner is closed. Never rejects. */
+  /** Deletes the files that the next loop does not need. To be called after the learner is closed. Never rejects. */
   close?(): Promise<void>;
 }

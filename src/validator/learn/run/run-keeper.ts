@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import { countsEpochsAnew, type EpochsStart, type TrainedRows } from '../../../api/index.ts';
+import { countsEpochsAnew, type EpochsStart, hasCommonRounds, type TrainedRows } from '../../../api/index.ts';
 import { deepEqual } from '../../../lib/base/index.ts';
 import { type Learner, specSha256Of } from '../../../ml/learning/index.ts';
 import type { Manifest } from '../../../network/chunks/index.ts';
@@ -162,12 +162,17 @@ export class RunKeeper {
   agree(): boolean {
     const { model, stored } = this.#options;
     const record = this.#record;
-    if (record === undefined || !countsAnew(model().spec)) return false;
+    if (record === undefined || !countsAnew(model().spec) || hasCommonRounds(model().spec)) return false;
     const own = withRows(record.epochsFrom, undefined);
     const epochsFrom = agreedEpochsStart(own, record, storedRunOf(stored.newest(model().uid), stored));
     if (deepEqual(epochsFrom, own)) return false;
     this.#record = { ...record, epochsFrom };
     return true;
+  }
+
+  /** Takes the start that common rounds have agreed on. */
+  countFrom(age: number): void {
+    if (this.#record !== undefined) this.#record = { ...this.#record, epochsFrom: { age, rows: 0 } };
   }
 
   /** To be called after a checkpoint is saved: the record must never claim older weights. @throws VolumeFullError, or the disk's error */

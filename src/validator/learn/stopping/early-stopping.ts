@@ -1,4 +1,4 @@
-import { isPlateau, type ModelSpec } from '../../../api/index.ts';
+import { hasCommonRounds, isPlateau, type ModelSpec } from '../../../api/index.ts';
 import { deepEqual } from '../../../lib/base/index.ts';
 import type { Manifest } from '../../../network/chunks/index.ts';
 import type { ValidatorContext } from '../../context/context.ts';
@@ -14,7 +14,8 @@ export function earlyStopping(
 ): TrainingGate & { readonly isAtPlateau: (uid: string) => boolean } {
   const isAtPlateau = (uid: string): boolean => {
     const task = tasks.get(uid);
-    if (task === undefined || stored.needsNewVersion(uid)) return false;
+    // Common rounds find their plateau themselves.
+    if (task === undefined || hasCommonRounds(task.model.spec) || stored.needsNewVersion(uid)) return false;
     const isJoint = charter()?.joint !== undefined;
     const ages = [task.ownData?.findings.age, ...neighbours.reportsOf(uid).map(({ ownDataAge }) => ownDataAge)];
     const newRowsAge = task.ownData && Math.max(...ages.map((age = 0) => age));

@@ -1,5 +1,5 @@
 /** Reads from the certified versions how far a run has come. Nothing else records that it has ended. See ADR 130. */
-import { hasOwnProbe, servingPolicyOf } from '../../../api/index.ts';
+import { isJudgedLocally, servingPolicyOf } from '../../../api/index.ts';
 import type { StoredVersions } from '../../replicas/stored-versions.ts';
 import { endsByVersions } from '../../training-gate.ts';
 import type { CertifiedVersions } from '../certified-versions.ts';
@@ -24,6 +24,6 @@ export function outcomeOf(task: ModelTask | undefined, { stored, reports }: Cert
   if (newest.manifest.v === 1) return { is: 'undescribed' };
   if (!isComparable(newest.manifest, task.run) || task.runs?.hasGivenUp(newest.manifest)) return { is: 'none' };
   if (servingPolicyOf(spec).kind === 'latest') return reports.outcomeOf(newest.cid, task.run);
-  const served = hasOwnProbe(spec.data) ? stored.best(uid) : stored.candidate(uid);
+  const served = isJudgedLocally(spec) ? stored.best(uid) : stored.candidate(uid);
   return served === undefined ? { is: 'unmeasured' } : reports.outcomeOf(served.cid, task.run);
 }

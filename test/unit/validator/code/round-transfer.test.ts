@@ -10,7 +10,7 @@ import {
   type Frame,
   RoundFiles,
   readFrame,
-} from '../../../../src/validator/learn/loops/code-rounds/round-files.ts';
+} from '../../../../src/validator/learn/loops/round-files.ts';
 import { type Message, RoundMail } from '../../../../src/validator/learn/loops/code-rounds/round-mail.ts';
 import { RoundArrivals, sendRound } from '../../../../src/validator/learn/loops/code-rounds/round-transfer.ts';
 import {

@@ -46,6 +46,7 @@ function fakeLearner(init: LearnerInit, size: number, done: string[]): Learner {
     audit: undefined,
     analyze: async () => ({ rows: 0, metrics: {}, baseline: { metrics: {} } }),
     validationRow: async () => undefined,
+    trainedWeights: async () => new Uint8Array(),
     maxStateBytes: 0,
     taskSetup: () => Promise.reject(new ModelError('it has no mathematics')),
     beginRound: async () => undefined,

@@ -1,5 +1,5 @@
 /** Assembles a Model with `spec.code` in the training thread. It loads neither TensorFlow.js nor a feature. */
-import { weighsByRows } from '../../../../api/index.ts';
+import { hasCommonRounds, weighsByRows } from '../../../../api/index.ts';
 import { ModelError } from '../../../data/index.ts';
 import type { Decoded } from '../../exchange/frame.ts';
 import { layoutOf, mergeInto } from '../../model/weight-layout.ts';
@@ -66,6 +66,8 @@ export function createCodeEngine(
       call('check');
       return core.evaluate(snapshot);
     },
+    // Harmful weights can make the code raise an error. They lose their contest then, and the rounds go on.
+    ...(hasCommonRounds(init.spec) && { validate: (snapshot) => lossOrNaN(model, core.weightsOf(snapshot)) }),
     snapshot: () => ({ ...core.snapshot(), age: model.settledAge }),
     // The last version must have the last round.
     best: (limit) => (model.hasEnded ? undefined : core.best(limit)),

@@ -1,4 +1,5 @@
-import { hasOwnProbe } from '../../../../api/index.ts';
+import { hasCommonRounds, hasOwnProbe } from '../../../../api/index.ts';
+import { littleEndian } from '../../../../lib/codec/index.ts';
 import { ModelError } from '../../../data/index.ts';
 import { Participant } from '../../exchange/participant.ts';
 import { createStrategy, packingOf } from '../../exchange/strategies.ts';
@@ -41,6 +42,8 @@ export class Core implements Handlers<typeof coreOperations> {
       packing: packingOf(spec.learning.compression),
       ...ofFeatures,
       ...model.exchange((weights, age) => this.#steps.train(weights, age)),
+      // The result of each round replaces the running average, so that needs no protection.
+      ...(hasCommonRounds(spec) && { isDrifting: () => false }),
     });
   }
 
@@ -51,6 +54,8 @@ export class Core implements Handlers<typeof coreOperations> {
   update(leased = 0): Updated {
     this.forgetEvaluation();
     const updated = this.#steps.update(() => this.participant.update(), leased);
+    // In common rounds, the members choose the best weights together.
+    if (hasCommonRounds(this.#model.init.spec)) return updated;
     // Without steps, the age at which the next validation is due may never come.
     const isForced = updated.end === 'now' || (updated.unused !== undefined && leased === 0);
     this.#model.validation?.observe(this.participant.average, updated.age, isForced);
@@ -94,6 +99,10 @@ export class Core implements Handlers<typeof coreOperations> {
 
   snapshot(): Snapshot {
     return { age: this.age, tensors: toTensors(this.participant.average, this.#model.layout) };
+  }
+
+  trainedWeights(): Uint8Array {
+    return littleEndian(this.participant.own.flat.slice());
   }
 
   best(limit: number): ValidatedSnapshot | undefined {

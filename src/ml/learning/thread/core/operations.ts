@@ -44,6 +44,8 @@ export const coreOperations = {
 
   /** A copy of the local weights, and their age. */
   snapshot: operation<() => Snapshot>({ keepsWeights: true }),
+  /** A copy of the weights as the last update has left them, as little-endian numbers. */
+  trainedWeights: operation<() => Uint8Array>({ keepsWeights: true }),
   /** The local weights with the lowest validation loss since the start, if it is below `limit`. */
   best: operation<(limit: number) => ValidatedSnapshot | undefined>({ keepsWeights: true }),
   /** Loads the weights and age of `snapshot`; rejects with ModelError if it belongs to another model. */

@@ -1,6 +1,6 @@
 import type { Updated } from '../../../../ml/learning/index.ts';
+import type { RoundFiles } from '../round-files.ts';
 import type { TrainingLoop } from '../training-loop.ts';
-import type { RoundFiles } from './round-files.ts';
 import { RoundLoop, type RoundLoopOptions } from './round-loop.ts';
 import { RoundArrivals } from './round-transfer.ts';
 

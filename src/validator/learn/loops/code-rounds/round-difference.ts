@@ -11,7 +11,7 @@ import { seeded } from '../../../../lib/base/index.ts';
 import { MalformedError } from '../../../../lib/codec/index.ts';
 import type { StoredFile } from '../../../../lib/disk/index.ts';
 import { numbersOfFrame } from '../../../../ml/learning/index.ts';
-import { type Frame, openFrame, type RoundFiles } from './round-files.ts';
+import { type Frame, openFrame, type RoundFiles } from '../round-files.ts';
 
 /** A shorter frame is always sent whole. Rounding it would save less time than a round trip takes. */
 export const MIN_ROUNDED_BYTES = 64 * 1024;

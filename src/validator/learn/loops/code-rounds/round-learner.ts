@@ -2,8 +2,8 @@ import type { Logger } from 'pino';
 import type { Learner, MergeOutcome, Sender } from '../../../../ml/learning/index.ts';
 import type { Exchanging } from '../../../training-gate.ts';
 import { withOneCopy } from '../../learner/one-copy.ts';
+import { type Frame, type RoundFiles, readFrame } from '../round-files.ts';
 import { differenceOf } from './round-difference.ts';
-import { type Frame, type RoundFiles, readFrame } from './round-files.ts';
 import type { Message } from './round-mail.ts';
 
 /** A learner as the loop of rounds uses it. Its messages may be files. The caller discards all frames, also those that it has passed in. */

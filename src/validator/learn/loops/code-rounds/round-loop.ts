@@ -2,10 +2,10 @@ import { DEFAULT_CODE_TIMEOUT_SECONDS, everyAgeOf } from '../../../../api/index.
 import { CodeFailedError, type MergeOutcome, type Updated } from '../../../../ml/learning/index.ts';
 import { Wakeup } from '../../../wakeup.ts';
 import type { ExchangeLoopOptions } from '../gossip/exchange-loop.ts';
+import { discardFrame } from '../round-files.ts';
 import { type Circle, Circles, type CirclesOptions, type Round } from './circles.ts';
 import { Deadline } from './deadline.ts';
 import { Patience, type PatienceOptions } from './patience.ts';
-import { discardFrame } from './round-files.ts';
 import type { RoundLearner } from './round-learner.ts';
 import type { Message, RoundMailOptions } from './round-mail.ts';
 import { type MergeTerms, type Received, RoundMerger, type RoundMergerOptions } from './round-merger.ts';

@@ -1,7 +1,7 @@
 import { REASONS } from '../../../../api/index.ts';
 import type { ExchangeLoopOptions } from '../gossip/exchange-loop.ts';
+import { discardFrame, type Frame, holdFrame } from '../round-files.ts';
 import type { PatienceOptions } from './patience.ts';
-import { discardFrame, type Frame, holdFrame } from './round-files.ts';
 
 const RESEND_MS = 500;
 

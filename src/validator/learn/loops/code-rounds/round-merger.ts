@@ -2,8 +2,8 @@ import { believableAge, type MergeOutcome, type Sender } from '../../../../ml/le
 import type { TrainingModel } from '../../../../network/membership/index.ts';
 import type { ExchangeLoopOptions } from '../gossip/exchange-loop.ts';
 import { RoundAverage } from '../round-average.ts';
+import type { Frame } from '../round-files.ts';
 import type { Circle, Circles } from './circles.ts';
-import type { Frame } from './round-files.ts';
 import type { RoundLearner } from './round-learner.ts';
 import type { Message } from './round-mail.ts';
 

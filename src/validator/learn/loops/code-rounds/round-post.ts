@@ -1,8 +1,8 @@
 import { deepEqual } from '../../../../lib/base/index.ts';
 import type { TrainingModel } from '../../../../network/membership/index.ts';
+import { discardFrame } from '../round-files.ts';
 import type { Circle, Circles, Round } from './circles.ts';
 import { MIN_ROUNDED_BYTES } from './round-difference.ts';
-import { discardFrame } from './round-files.ts';
 import type { RoundLearner } from './round-learner.ts';
 import { RoundMail, type RoundMailOptions } from './round-mail.ts';
 

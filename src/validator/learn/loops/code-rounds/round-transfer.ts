@@ -6,8 +6,8 @@ import { errorCode } from '../../../../lib/disk/index.ts';
 import { Refusal } from '../../../../network/overlay/index.ts';
 import { ask, type Requester } from '../../../../network/protocol/index.ts';
 import { type NextPart, ROUND_PART_BYTES, ROUND_PROTOCOL, type RoundPart } from '../../../member-protocols.ts';
+import { discardFrame, type Frame, type GrowingFrame, holdFrame, openFrame, type RoundFiles } from '../round-files.ts';
 import { restoreFrame } from './round-difference.ts';
-import { discardFrame, type Frame, type GrowingFrame, holdFrame, openFrame, type RoundFiles } from './round-files.ts';
 import type { Message } from './round-mail.ts';
 
 /** What each part says about its frame. */

@@ -1,4 +1,4 @@
-import { discardFrame, type Frame, holdFrame } from './round-files.ts';
+import { discardFrame, type Frame, holdFrame } from '../round-files.ts';
 
 /**
  * Keeps the last change of each late partner, which takes the place of its weights in the rounds that it misses. Counting it only once

@@ -15,7 +15,7 @@ import type { TrainingModel } from '../../../../../src/network/membership/index.
 import type { ModelReport } from '../../../../../src/network/overlay/index.ts';
 import { createValidatorMetrics } from '../../../../../src/validator/context/metrics.ts';
 import { buildLoop, type NeighbourOptions } from '../../../../../src/validator/learn/loops/build-loop.ts';
-import { RoundFiles, readFrame } from '../../../../../src/validator/learn/loops/code-rounds/round-files.ts';
+import { RoundFiles, readFrame } from '../../../../../src/validator/learn/loops/round-files.ts';
 import type { TrainingLoop } from '../../../../../src/validator/learn/loops/training-loop.ts';
 
 const IDS = ['0', '1', '2', '3'];

@@ -1,8 +1,8 @@
 /** The frames of rounds wait on the volume, so that a validator's memory does not grow with its partners. See ADR 103. */
 import { randomBytes } from 'node:crypto';
 import path from 'node:path';
-import { type Disk, type DiskFile, namesIn, openStoredFile, type StoredFile } from '../../../../lib/disk/index.ts';
-import { ROUND_PART_BYTES } from '../../../member-protocols.ts';
+import { type Disk, type DiskFile, namesIn, openStoredFile, type StoredFile } from '../../../lib/disk/index.ts';
+import { ROUND_PART_BYTES } from '../../member-protocols.ts';
 
 /** A message with weights. One that fits into a single part stays in memory. */
 export type Frame = Uint8Array | FrameFile;
@@ -86,11 +86,11 @@ export class RoundFiles {
   }
 
   /** Joins pieces that have at least this many bytes in all. @throws the disk's error, or that of `pieces` */
-  async collect(minBytes: number, pieces: Iterable<Uint8Array>): Promise<Frame> {
-    if (minBytes <= ROUND_PART_BYTES) return Buffer.concat([...pieces]);
+  async collect(minBytes: number, pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<Frame> {
+    if (minBytes <= ROUND_PART_BYTES) return Buffer.concat(await Array.fromAsync(pieces));
     const growing = await this.begin();
     try {
-      for (const piece of pieces) await growing.append(piece);
+      for await (const piece of pieces) await growing.append(piece);
       return await growing.finish();
     } catch (error) {
       await growing.abandon();

@@ -1,0 +1,38 @@
+/** Who takes part in the rounds of a run. Pure. */
+import { isQuorum, weightOf } from '../../../../../network/trust/index.ts';
+
+export interface Peer {
+  readonly peerId: string;
+  /** The member that it belongs to: its owner for a seat, and otherwise itself. */
+  readonly name: string;
+}
+
+export interface Voter extends Peer {
+  readonly weight: number;
+}
+
+export interface Group {
+  /** The digest of the run and its voters. Every signature covers it, so other voters begin again with round 0. */
+  readonly id: string;
+  /** Sorted by peer id. */
+  readonly voters: readonly Voter[];
+  readonly quorum: string;
+  /** In a joint network, the seats of the own owner, and its other validators. Those give their weights to a seat, and do not vote. */
+  readonly ownSeats: readonly string[];
+  readonly followers: readonly Peer[];
+}
+
+export const voterOf = ({ voters }: Group, peer: string): Voter | undefined =>
+  voters.find(({ peerId }) => peerId === peer);
+
+export const isFollower = ({ followers }: Group, peer: string): boolean =>
+  followers.some(({ peerId }) => peerId === peer);
+
+/** Whether the voters for which this holds have the quorum. */
+export function haveQuorum({ voters, quorum }: Group, holds: (peer: string) => boolean): boolean {
+  const some = voters.filter(({ peerId }) => holds(peerId));
+  return isQuorum({ weight: weightOf(some), voters: some.length }, weightOf(voters), { quorum, minimumVoters: 1 });
+}
+
+export const proposerOf = ({ voters }: Group, round: number, turn: number): string | undefined =>
+  voters[(round + turn) % voters.length]?.peerId;

@@ -1,0 +1,328 @@
+import { deepEqual } from '../../../../../lib/base/index.ts';
+import { Wakeup } from '../../../../wakeup.ts';
+import type { World } from '../../../../world.ts';
+import type { Contribution } from '../rules/parts.ts';
+import { digestsOf, latestRowsAge, type RunRules, type State } from '../rules/state.ts';
+import { type DownloadsOptions, download } from '../weights/downloads.ts';
+import { type Group, haveQuorum, isFollower } from './group.ts';
+import { isAfter, type Letter, Links, placeOf, type Transport } from './links.ts';
+import { Newcomer } from './newcomer.ts';
+import { type Keys, MAX_ATTACHED_BYTES, Notary, type Proof, type Signed, tagOf } from './notes.ts';
+import { type Patience, Presence } from './presence.ts';
+import { digestsInRecord, type MemberRecord } from './record.ts';
+import { Round } from './round.ts';
+
+/** How soon a deadline is noticed. Messages are acted on at once. */
+const TICK_MS = 250;
+/** A member gives this many signs of life in the time after which it counts as absent. */
+const SIGNS_OF_LIFE = 8;
+/** Members that form a new group can be this many rounds apart. */
+const ROUNDS_APART = 2;
+
+export interface MemberOptions
+  extends Transport,
+    Patience,
+    Pick<DownloadsOptions, 'store' | 'fetchPart'>,
+    Pick<World, 'sleep' | 'monotonic' | 'now'> {
+  readonly group: Group;
+  readonly keys: Keys;
+  readonly rules: RunRules;
+  /** Random, and new for each start. */
+  readonly nonce: string;
+  /** The pause between two ticks, which is longer while the validator is idle. */
+  readonly rest: World['sleep'];
+  readonly save: (record: MemberRecord) => Promise<void>;
+  readonly isConvicted: (peer: string) => boolean;
+  /** When this validator last got new rows. */
+  readonly rowsAge: () => number;
+  readonly isFailing: () => boolean;
+  readonly onSettled: (decision: Proof) => void;
+}
+
+/** What this member has to offer in the present round. */
+interface OwnPart {
+  readonly contribution: Contribution;
+  readonly since: number;
+  /** The seat that has got it, or this member itself. */
+  givenTo?: string | undefined;
+}
+
+/**
+ * Takes one validator through the rounds of one group. It knows nothing of training: it is given contributions, and tells of results.
+ *
+ * Guarantees
+ * - It takes a state only with the commits of a quorum, and only once it has all weights that the state names.
+ * - A vote, and the weights that it is for, are on the volume before the vote is sent.
+ */
+export class Member {
+  readonly notary: Notary;
+  readonly #options: MemberOptions;
+  readonly #downloads: DownloadsOptions;
+  readonly #presence: Presence;
+  readonly #links: Links;
+  readonly #wakeup: Wakeup;
+  readonly #stop = new AbortController();
+  /** Notes of the next round, from peers that have decided this one a moment earlier. */
+  readonly #early = new Map<string, { readonly note: Signed; readonly from: string }>();
+  /** Later decisions, by the peer that has them. */
+  readonly #ahead = new Map<string, Proof>();
+  #record: MemberRecord;
+  #round: Round;
+  #newcomer: Newcomer | undefined;
+  #own: OwnPart | undefined;
+  #isCatchingUp = false;
+  #caughtUp: Proof | undefined;
+  #announced: { readonly said: object; readonly at: number; readonly when: number } | undefined;
+  #failure: { readonly error: unknown } | undefined;
+
+  /** @param record its weights must be in the store */
+  constructor(options: MemberOptions, record: MemberRecord) {
+    const { group, keys, isConnected } = options;
+    const { self } = keys;
+    const peers = () => group.voters.map(({ peerId }) => peerId).filter(isConnected);
+    this.#options = options;
+    this.#downloads = { ...options, peers };
+    this.#record = record;
+    this.notary = new Notary(group, keys);
+    this.#presence = new Presence(options, options.monotonic());
+    this.#wakeup = new Wakeup(options.rest);
+    this.#newcomer = record.isSure || !this.#votes ? undefined : new Newcomer({ ...options, self });
+    this.#round = this.#newRound();
+    this.#links = new Links({
+      ...options,
+      self,
+      notes: () => this.#notes(),
+      decision: () => this.decision,
+      onLetter: (peer, letter) => this.#read(peer, letter),
+      signal: this.#stop.signal,
+    });
+  }
+
+  /** The last result, or the own start until round 0 is decided. */
+  get state(): State {
+    return this.#record.state;
+  }
+
+  get decision(): Proof | undefined {
+    const { state, decided } = this.#record;
+    return decided && { ...decided, state };
+  }
+
+  /** When any member last got new rows. */
+  get rowsAge(): number {
+    const { rules, rowsAge } = this.#options;
+    return latestRowsAge(this.state, rules, [rowsAge(), ...this.#presence.notes.map((note) => note.rowsAge)]);
+  }
+
+  get wantsContribution(): boolean {
+    return this.#own === undefined;
+  }
+
+  /** Undefined until this member has done its own part of the round. */
+  get waiting():
+    | { readonly since: number; readonly peers: readonly string[]; readonly lacksQuorum: boolean }
+    | undefined {
+    const { group, keys, monotonic } = this.#options;
+    if (this.#own === undefined) return undefined;
+    const isPresent = (peer: string): boolean => this.#presence.isPresent(peer, monotonic());
+    const absent = group.voters.map(({ peerId }) => peerId).filter((peer) => !isPresent(peer));
+    const reasons = this.#votes ? [this.#newcomer?.unheard ?? [], this.#awaitedFollowers(), this.#round.missing] : [];
+    const peers = (reasons.find((some) => some.length > 0) ?? absent).filter((peer) => peer !== keys.self);
+    return { since: this.#own.since, peers, lacksQuorum: !haveQuorum(group, isPresent) };
+  }
+
+  /** It is dropped if the round after that state is over. */
+  contribute(after: State, contribution: Contribution): void {
+    if (after === this.state) this.#own ??= { contribution, since: this.#options.monotonic() };
+    this.#wakeup.wake();
+  }
+
+  answer(peer: string, letter: Letter): Letter | undefined {
+    return this.#links.answer(peer, letter);
+  }
+
+  /** Runs until aborted, and only once. @throws the disk's error */
+  async run(signal: AbortSignal): Promise<void> {
+    if (this.decision === undefined) this.contribute(this.state, {});
+    try {
+      while (!signal.aborted) {
+        if (this.#failure !== undefined) throw this.#failure.error;
+        if (!(await this.#step())) await this.#wakeup.sleep(TICK_MS, signal);
+      }
+    } finally {
+      this.#stop.abort('stopped');
+      await this.#round.close();
+    }
+  }
+
+  /** @returns whether there may be more to do at once */
+  async #step(): Promise<boolean> {
+    const now = this.#options.monotonic();
+    const round = this.#round;
+    if (this.#newcomer?.isSure(round.number, now)) this.#newcomer = undefined;
+    this.#announce(now);
+    this.#links.sync();
+    this.#catchUp();
+    this.#offer(now);
+    const note = this.#votes ? round.next(now, this.#newcomer) : undefined;
+    if (note !== undefined) {
+      this.#record = await this.#save({ ...this.#record, promises: round.voting.promises });
+      this.#take(this.notary.sign(note));
+      return true;
+    }
+    const decision = this.#caughtUp ?? round.voting.decision;
+    if (decision !== undefined) await this.#settle(decision);
+    return decision !== undefined;
+  }
+
+  async #settle(decision: Proof): Promise<void> {
+    const { store, onSettled } = this.#options;
+    const { state, ...decided } = decision;
+    const before = this.state;
+    this.#record = await this.#save({ state, decided });
+    void this.#round.close();
+    // A member that is catching up may still be fetching the last result.
+    void store.keepOnly([...digestsOf(state), before.result.digest]);
+    this.#round = this.#newRound();
+    [this.#own, this.#caughtUp, this.#isCatchingUp] = [undefined, undefined, false];
+    const early = [...this.#early.values()];
+    this.#early.clear();
+    for (const { note, from } of early) this.#take(note, from);
+    this.#links.settled(decision);
+    onSettled(decision);
+  }
+
+  async #save(content: Omit<MemberRecord, 'isSure'>): Promise<MemberRecord> {
+    const record = { ...content, isSure: this.#newcomer === undefined };
+    await this.#options.store.persist(digestsInRecord(record));
+    await this.#options.save(record);
+    return record;
+  }
+
+  #newRound(): Round {
+    const { group, keys, rules, monotonic, isConvicted } = this.#options;
+    const options = {
+      ...{ ...this.#downloads, group, rules, self: keys.self, notary: this.notary, last: this.decision?.state },
+      awaits: (peer: string, since: number) => !isConvicted(peer) && this.#presence.awaits(peer, since, monotonic()),
+      onDelivered: (peer: string) => this.#presence.delivered(peer),
+      onChange: () => this.#wakeup.wake(),
+      onError: (error: unknown) => {
+        this.#failure ??= { error };
+      },
+    };
+    return new Round(options, this.#record.promises);
+  }
+
+  #read(peer: string, { notes, decision }: Letter): void {
+    const known = new Set(notes.length === 0 ? [] : this.#notes().map(({ envelope }) => tagOf(envelope)));
+    for (const envelope of notes) {
+      const note = known.has(tagOf(envelope)) ? undefined : this.notary.open(envelope);
+      if (note !== undefined) this.#take(note, peer);
+    }
+    if (decision === undefined || !this.#isLater(decision) || !this.notary.proves(decision, 'commit')) return;
+    this.#ahead.set(peer, decision);
+    this.#wakeup.wake();
+  }
+
+  /** @param from undefined for a note that this member has just signed */
+  #take(note: Signed, from?: string): void {
+    const { monotonic, isConvicted } = this.#options;
+    if (note.kind === 'offer' && from !== undefined && isConvicted(note.author)) return;
+    if (note.kind === 'presence') this.#newcomer?.hear(note, monotonic());
+    else if (from !== undefined && note.round === this.#round.number + 1)
+      this.#early.set(`${note.author} ${note.kind}`, { note, from });
+    const isNew = note.kind === 'presence' ? this.#presence.add(note, monotonic()) : this.#round.add(note);
+    if (!isNew) return;
+    this.#links.spread(note, from);
+    this.#wakeup.wake();
+  }
+
+  /** The same voters may have formed a group before. One that was away since then must not bring back its weights. */
+  #isLater(decision: Proof): boolean {
+    if (this.decision !== undefined) return isAfter(placeOf(decision), placeOf(this.decision));
+    const { round, result } = this.state;
+    return round === 0 || decision.state.result.age >= result.age - ROUNDS_APART * this.#options.rules.steps;
+  }
+
+  /** Fetches the weights of a later decision. Peers take turns, since one may withhold them. */
+  #catchUp(): void {
+    for (const [peer, decision] of this.#isCatchingUp ? [] : this.#ahead) {
+      this.#ahead.delete(peer);
+      if (!this.#isLater(decision)) continue;
+      this.#isCatchingUp = true;
+      this.#round.spawn(async (signal) => {
+        let isHere = true;
+        for (const digest of digestsOf(decision.state))
+          isHere &&= await download(digest, peer, this.#downloads, signal);
+        signal.throwIfAborted();
+        if (isHere) this.#caughtUp = decision;
+        else this.#isCatchingUp = false;
+      });
+      return;
+    }
+  }
+
+  /** Signs the own part once a newcomer has its answers, and a seat the parts of its followers. */
+  #offer(now: number): void {
+    const { group, keys, store } = this.#options;
+    const [own, round] = [this.#own, this.#round];
+    const to = this.#votes ? keys.self : group.ownSeats.find((seat) => this.#presence.isPresent(seat, now));
+    if (own === undefined || to === undefined || own.givenTo === to) return;
+    if ((this.#newcomer?.unheard.length ?? 0) + this.#awaitedFollowers().length > 0) return;
+    own.givenTo = to;
+    round.spawn(async (signal) => {
+      const { after } = round.offers;
+      const whole = await round.offers.withFollowers(own.contribution);
+      const isSmall = whole.weights !== undefined && store.bytes <= MAX_ATTACHED_BYTES;
+      const attached = isSmall ? await store.read(whole.weights ?? '') : undefined;
+      signal.throwIfAborted();
+      const content = after === undefined ? { start: this.state } : { ...whole, after, rowsAge: this.rowsAge };
+      const head = { kind: 'offer', round: round.number, at: this.#nextTime() } as const;
+      this.#take(this.notary.sign({ ...head, ...content, ...(!this.#votes && { via: to }) }, attached));
+    });
+  }
+
+  #awaitedFollowers(): readonly string[] {
+    const { group, monotonic, isConvicted } = this.#options;
+    const own = this.#own;
+    if (own === undefined || own.givenTo !== undefined || !this.#votes || this.decision === undefined) return [];
+    const isAwaited = (peer: string): boolean =>
+      !this.#round.offers.of(peer) && !isConvicted(peer) && this.#presence.awaits(peer, own.since, monotonic());
+    return group.followers.map(({ peerId }) => peerId).filter(isAwaited);
+  }
+
+  #announce(now: number): void {
+    const { group, keys, absentMs, isFailing } = this.#options;
+    const said = {
+      ...(this.#newcomer && { asks: this.#newcomer.nonce }),
+      answers: group.voters.flatMap(
+        ({ peerId }) => (peerId !== keys.self && this.#presence.noteOf(peerId)?.asks) || [],
+      ),
+      rowsAge: this.rowsAge,
+      isFailing: isFailing(),
+    };
+    const last = this.#announced;
+    const isFresh = last !== undefined && now - last.when < absentMs / SIGNS_OF_LIFE;
+    if (isFresh && last.at === this.#presence.noteOf(keys.self)?.at && deepEqual(said, last.said)) return;
+    const at = this.#nextTime();
+    const { prepared } = this.#round.voting.promises;
+    const place = { round: this.#round.number, ...(prepared && { votedIn: prepared.turn }) };
+    this.#announced = { said, at, when: now };
+    this.#take(this.notary.sign({ kind: 'presence', at, ...place, ...said }));
+  }
+
+  /** It is after that of each own note, also if the clock was set back during a restart. */
+  #nextTime(): number {
+    const { keys, now } = this.#options;
+    const times = this.#notes().flatMap((note) => (note.author === keys.self && 'at' in note ? note.at + 1 : []));
+    return Math.max(Math.floor(now()), ...times);
+  }
+
+  #notes(): readonly Signed[] {
+    return [...this.#presence.notes, ...this.#round.notes];
+  }
+
+  get #votes(): boolean {
+    return !isFollower(this.#options.group, this.#options.keys.self);
+  }
+}

@@ -1,0 +1,121 @@
+import { nextState, openingState } from '../rules/next-state.ts';
+import { type Contribution, type Part, pool } from '../rules/parts.ts';
+import { digestsOf, idOf, type RunRules, type State } from '../rules/state.ts';
+import { addChanges, distanceOf } from '../weights/arithmetic.ts';
+import { type DownloadsOptions, obtain } from '../weights/downloads.ts';
+import { type Group, voterOf } from './group.ts';
+import type { Signed } from './notes.ts';
+
+export type Offer = Signed<'offer'>;
+/** An offer whose weights are here. */
+export type Delivered = Offer & Part;
+
+export interface OffersOptions extends DownloadsOptions {
+  readonly group: Group;
+  readonly self: string;
+  readonly rules: RunRules;
+  /** The result of the last round; undefined in round 0. */
+  readonly last: State | undefined;
+  /** Runs work in the background, until the round ends or the returned function is called. */
+  readonly spawn: (work: (signal: AbortSignal) => Promise<void>) => () => void;
+  readonly onDelivered: (peer: string) => void;
+}
+
+/** The offers of one round. It gets their weights, and computes what they add up to. */
+export class Offers {
+  /** What offers of this round must name as `after`. */
+  readonly after: string | undefined;
+  readonly #options: OffersOptions;
+  readonly #pending = new Map<string, { readonly offer: Offer; readonly cancel: () => void }>();
+  readonly #delivered = new Map<string, Delivered>();
+
+  constructor(options: OffersOptions) {
+    this.#options = options;
+    this.after = options.last && idOf(options.last);
+  }
+
+  get notes(): readonly Offer[] {
+    return [...this.#delivered.values(), ...[...this.#pending.values()].map(({ offer }) => offer)];
+  }
+
+  of(peer: string): Delivered | undefined {
+    return this.#delivered.get(peer);
+  }
+
+  /** Those of the voters, in their order. */
+  get delivered(): readonly Delivered[] {
+    return this.#options.group.voters.flatMap(({ peerId }) => this.of(peerId) ?? []);
+  }
+
+  fits({ round, after, start }: Offer): boolean {
+    const { last } = this.#options;
+    return round === (last?.round ?? 0) && after === this.after && (start === undefined) !== (last === undefined);
+  }
+
+  /** The first offer of an author whose weights arrive stays. A follower may turn to another seat. @returns whether it is kept */
+  add(offer: Offer): boolean {
+    const { author, at, via } = offer;
+    const { self, group, spawn } = this.#options;
+    const [pending, known] = [this.#pending.get(author), this.of(author)];
+    const hasTurned = voterOf(group, author) === undefined && via !== known?.via && known?.via !== self;
+    if (!this.fits(offer) || at <= ((pending?.offer ?? known)?.at ?? -1) || (known && !hasTurned)) return false;
+    pending?.cancel();
+    this.#delivered.delete(author);
+    this.#pending.set(author, {
+      offer,
+      cancel: spawn(async (signal) => void (await this.fetch(offer, author, signal))),
+    });
+    return true;
+  }
+
+  /** @throws the disk's error, or the signal's reason */
+  async fetch(offer: Offer, source: string, signal: AbortSignal): Promise<Delivered> {
+    const { group, self, onDelivered } = this.#options;
+    const { author, envelope } = offer;
+    const known = this.of(author);
+    if (known !== undefined && Buffer.compare(known.envelope.body, envelope.body) === 0) return known;
+    const name = voterOf(group, author)?.name;
+    const length = await this.#lengthOf(name === undefined && offer.via !== self ? {} : offer, source, signal);
+    signal.throwIfAborted();
+    const delivered = { ...offer, name: name ?? author, length };
+    if (this.of(author) === undefined) this.#delivered.set(author, delivered);
+    this.#pending.delete(author);
+    onDelivered(author);
+    return delivered;
+  }
+
+  /** The state after a round with these offers; undefined if none has a usable start. @throws the disk's error */
+  async resultOf(offers: readonly Delivered[]): Promise<State | undefined> {
+    const { last, rules, store } = this.#options;
+    if (last !== undefined)
+      return nextState(last, offers, rules, (terms) => addChanges(store, last.result.digest, terms));
+    const starts = offers.flatMap(({ name, start, length }) => (start && length === 0 ? { name, state: start } : []));
+    return openingState(starts, rules);
+  }
+
+  /** What a seat offers for itself and its followers together. Other owners never see the weights of one of them. */
+  async withFollowers(own: Contribution): Promise<Contribution> {
+    const { group, self, last, store } = this.#options;
+    const parts = group.followers.flatMap(({ peerId }) => this.of(peerId) ?? []).filter(({ via }) => via === self);
+    if (parts.length === 0 || last === undefined) return own;
+    const { terms, rows, losses } = pool([{ ...own, name: self, length: 0 }, ...parts]);
+    return {
+      ...(terms.length > 0 && { weights: await addChanges(store, last.result.digest, terms) }),
+      ...(rows !== undefined && { rows }),
+      ...(losses && { losses }),
+    };
+  }
+
+  /** In round 0, weights are measured against themselves. That gives 0 if their numbers are finite. */
+  async #lengthOf({ weights, start, envelope }: Partial<Offer>, source: string, signal: AbortSignal): Promise<number> {
+    const { store, last } = this.#options;
+    if (weights !== undefined && envelope?.attached && !store.has(weights))
+      await store.put([envelope.attached], weights);
+    let length = 0;
+    for (const digest of last === undefined || weights === undefined ? digestsOf(start) : [weights]) {
+      await obtain(digest, source, this.#options, signal);
+      length += await distanceOf(store, digest, last?.result.digest ?? digest);
+    }
+    return length;
+  }
+}

@@ -1,0 +1,38 @@
+/** What a member keeps on its volume besides weights. Format version 1. */
+import { z } from 'zod';
+import { decodeChecked, encode, unlessMalformed } from '../../../../../lib/codec/index.ts';
+import { amount, digest, digestsOf, stateSchema } from '../rules/state.ts';
+import { MAX_NOTE_BYTES, proofSchema } from './notes.ts';
+
+const recordSchema = z.object({
+  v: z.literal(1),
+  /** The digest of spec, data and tensors. The state outlasts a change of the group, but not of the run. */
+  run: digest,
+  group: digest,
+  state: stateSchema,
+  /** The commits of the state. Absent before round 0 is decided. */
+  decided: proofSchema.omit({ state: true }).exactOptional(),
+  promises: z
+    .object({
+      turn: amount,
+      wish: amount,
+      prepared: proofSchema.omit({ votes: true }).exactOptional(),
+      lock: proofSchema.exactOptional(),
+    })
+    .exactOptional(),
+  /** See newcomer.ts. */
+  isSure: z.boolean(),
+});
+export type StoredRecord = Omit<z.output<typeof recordSchema>, 'v'>;
+export type MemberRecord = Omit<StoredRecord, 'run' | 'group'>;
+
+export const encodeRecord = (record: StoredRecord): Uint8Array => encode({ ...record, v: 1 });
+
+/** Undefined if it is damaged. */
+export const decodeRecord = (bytes: Uint8Array): StoredRecord | undefined =>
+  unlessMalformed(() => decodeChecked(bytes, recordSchema, { what: 'a record of rounds', maxBytes: MAX_NOTE_BYTES }));
+
+/** The weights that must be on the volume before the record is. */
+export const digestsInRecord = ({ state, promises }: MemberRecord): readonly string[] => [
+  ...new Set([state, promises?.prepared?.state, promises?.lock?.state].flatMap(digestsOf)),
+];

@@ -1,0 +1,145 @@
+import { digestsOf, idOf, type State } from '../rules/state.ts';
+import { obtain } from '../weights/downloads.ts';
+import { haveQuorum } from './group.ts';
+import type { Newcomer } from './newcomer.ts';
+import type { Notary, Note, Signed } from './notes.ts';
+import { type Delivered, type Offer, Offers, type OffersOptions } from './offers.ts';
+import { type Promises, Voting } from './voting.ts';
+
+const TURN_MS = 2000;
+/** A turn has further time for adding up the weights of all voters. */
+const ADDED_BYTES_PER_MS = 50_000;
+
+export interface RoundOptions extends Omit<OffersOptions, 'spawn'> {
+  readonly notary: Notary;
+  /** See Presence.awaits. */
+  readonly awaits: (peer: string, since: number) => boolean;
+  /** Work in the background has ended. */
+  readonly onChange: () => void;
+  readonly onError: (error: unknown) => void;
+}
+
+/** One round as a voter sees it: it waits for the offers, checks the state of each turn, and says what to sign next. */
+export class Round {
+  readonly number: number;
+  readonly offers: Offers;
+  readonly voting: Voting;
+  readonly #options: RoundOptions;
+  readonly #work = new Map<AbortController, Promise<void>>();
+  /** Since when the offers of a quorum are here. */
+  #quorumAt: number | undefined;
+  /** The offers that were here when the wait ended. No proposal may leave out their authors. */
+  #gathered: readonly Delivered[] | undefined;
+  #check: { readonly turn: number; cancel?: () => void; state?: State | undefined } | undefined;
+
+  constructor(options: RoundOptions, promises?: Promises) {
+    const { group, self, last, store } = options;
+    const turnMs = TURN_MS + (store.bytes * group.voters.length) / ADDED_BYTES_PER_MS;
+    this.#options = options;
+    this.number = last?.round ?? 0;
+    this.offers = new Offers({ ...options, spawn: (work) => this.spawn(work) });
+    this.voting = new Voting({ group, self, round: this.number, turnMs }, promises);
+  }
+
+  get notes(): readonly Signed[] {
+    return [...this.offers.notes, ...this.voting.notes];
+  }
+
+  /** The voters whose offers, or else whose votes, are missing. */
+  get missing(): readonly string[] {
+    const voters = this.#options.group.voters.map(({ peerId }) => peerId);
+    if (this.#gathered === undefined) return voters.filter((peer) => this.offers.of(peer) === undefined);
+    const without = (kind: 'prepare' | 'commit') => voters.filter((peer) => !this.voting.voteOf(peer, kind));
+    return without(this.voting.promises.lock === undefined ? 'prepare' : 'commit');
+  }
+
+  /** @returns whether the note is new, and is kept */
+  add(note: Exclude<Signed, { kind: 'presence' }>): boolean {
+    if (note.round !== this.number) return false;
+    if (note.kind === 'offer') return this.offers.add(note);
+    const lock = note.kind === 'proposal' ? note.lock : undefined;
+    const isEarlier = lock?.state.round === this.number + 1 && lock.turn < note.turn;
+    if (lock !== undefined && !(isEarlier && this.#options.notary.proves(lock, 'prepare'))) return false;
+    return this.voting.add(note);
+  }
+
+  /** The next own note, if there is one. */
+  next(now: number, newcomer: Newcomer | undefined): Note | undefined {
+    const { voting, number: round } = this;
+    const { turn, lock } = voting.promises;
+    this.#gather(now);
+    const hasOffers = this.#gathered !== undefined;
+    if (voting.owesProposal && lock !== undefined && lock.turn < turn)
+      return { kind: 'proposal', round, turn, offers: [], lock };
+    if (voting.owesProposal && hasOffers) {
+      const offers = this.offers.delivered.map(({ envelope: { attached: _, ...signed } }) => signed);
+      return { kind: 'proposal', round, turn, offers };
+    }
+    const state = this.#checked(turn);
+    const agrees = (peer: string): boolean => voting.voteOf(peer, 'prepare') === (state && idOf(state));
+    return voting.next({
+      now,
+      hasOffers,
+      checked: newcomer?.mayPrepare(round, turn, agrees) === false ? undefined : state,
+    });
+  }
+
+  /** See OffersOptions. */
+  spawn(work: (signal: AbortSignal) => Promise<void>): () => void {
+    const { onChange, onError } = this.#options;
+    const stop = new AbortController();
+    const running = work(stop.signal).then(onChange, (error: unknown) => void (stop.signal.aborted || onError(error)));
+    this.#work.set(
+      stop,
+      running.finally(() => this.#work.delete(stop)),
+    );
+    return () => stop.abort('cancelled');
+  }
+
+  /** Ends the work in the background. Never rejects. */
+  async close(): Promise<void> {
+    for (const stop of this.#work.keys()) stop.abort('closed');
+    await Promise.all(this.#work.values());
+  }
+
+  #gather(now: number): void {
+    const { group, awaits } = this.#options;
+    if (this.#gathered !== undefined || !haveQuorum(group, (peer) => this.offers.of(peer) !== undefined)) return;
+    this.#quorumAt ??= now;
+    const since = this.#quorumAt;
+    if (!this.missing.some((peer) => awaits(peer, since))) this.#gathered = this.offers.delivered;
+  }
+
+  /** Begins to check the state of a turn as soon as it can. */
+  #checked(turn: number): State | undefined {
+    if (this.#check?.turn === turn) return this.#check.state;
+    const { proposal } = this.voting;
+    const gathered = this.#gathered;
+    if ((turn > 0 && proposal === undefined) || (gathered ?? proposal?.lock) === undefined) return undefined;
+    this.#check?.cancel?.();
+    this.#check = { turn };
+    const check = this.#check;
+    check.cancel = this.spawn(async (signal) => {
+      check.state = await (proposal ? this.#stateOf(proposal, signal) : this.offers.resultOf(gathered ?? []));
+    });
+    return undefined;
+  }
+
+  /** Undefined for a proposal that is not valid. */
+  async #stateOf({ author, lock, offers }: Signed<'proposal'>, signal: AbortSignal): Promise<State | undefined> {
+    const { notary, group } = this.#options;
+    if (lock !== undefined) {
+      // Honest voters have computed it, since a quorum has prepared it.
+      for (const digest of digestsOf(lock.state)) await obtain(digest, author, this.#options, signal);
+      return lock.state;
+    }
+    const named = group.voters
+      .flatMap(({ peerId }) => offers.find((one) => one.author === peerId) ?? [])
+      .map((envelope) => notary.open(envelope))
+      .filter((note): note is Offer => note?.kind === 'offer' && this.offers.fits(note));
+    // They are fetched even if some are missing, so that the own proposal can have those of both.
+    const delivered = await Promise.all(named.map((offer) => this.offers.fetch(offer, author, signal)));
+    const isComplete = this.#gathered?.every((offer) => named.some((one) => one.author === offer.author));
+    return isComplete ? this.offers.resultOf(delivered) : undefined;
+  }
+}

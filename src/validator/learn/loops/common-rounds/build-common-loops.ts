@@ -1,0 +1,127 @@
+import path from 'node:path';
+import type { Logger } from 'pino';
+import type { Learner } from '../../../../ml/learning/index.ts';
+import { wireName } from '../../../../network/membership/index.ts';
+import { ask } from '../../../../network/protocol/index.ts';
+import type { ValidatorContext } from '../../../context/context.ts';
+import type { TrainingGate } from '../../../training-gate.ts';
+import type { CertifiedVersions } from '../../certified-versions.ts';
+import type { TrainingLoop } from '../training-loop.ts';
+import { certifiedOf } from './certified.ts';
+import { CommonLoop, type CommonLoopOptions } from './common-loop.ts';
+import { identityKeys } from './identity-keys.ts';
+import { ROUND_NOTES_PROTOCOL, ROUND_WEIGHTS_PROTOCOL } from './protocols.ts';
+import type { State } from './rules/state.ts';
+
+export interface CommonLoopComponents
+  extends Pick<
+    ValidatorContext,
+    'world' | 'state' | 'overlay' | 'charter' | 'roster' | 'topology' | 'metrics' | 'events' | 'idleness'
+  > {
+  readonly versions: CertifiedVersions;
+  readonly gate: Required<TrainingGate>;
+}
+
+type OfTask =
+  | 'model'
+  | 'run'
+  | 'firstAge'
+  | 'countFrom'
+  | 'pinsFirst'
+  | 'rowsAge'
+  | 'isFailing'
+  | 'onTaken'
+  | 'onTrained';
+
+/** What a task gives to its loop. */
+export interface CommonTask extends Pick<CommonLoopOptions, OfTask> {
+  readonly learner: Learner;
+  readonly log: Logger;
+}
+
+/** Connects common rounds with the overlay, the volume, the gates and the versions of a validator. */
+export function buildCommonLoops(components: CommonLoopComponents): (task: CommonTask) => TrainingLoop {
+  const { world, state, gate, metrics, events, idleness } = components;
+  return (task) => {
+    const { model, learner, log } = task;
+    const { uid, name } = model;
+    const metered = gate.meter(model, learner);
+    return new CommonLoop({
+      ...{ ...world, ...task, ...overOverlay(task, components), ...withVersions(task, components.versions) },
+      keys: identityKeys(state.identity),
+      folder: path.join(state.checkpoints(uid), 'common-rounds'),
+      rest: idleness.sleep,
+      update: (leased) => metered.update(leased),
+      isPaused: () => gate.state(uid) !== 'train',
+      isSpent: () => gate.isSpent(uid),
+      isConvicted: (peer) => state.reputation.isConvicted(peer),
+      onTrained(trained) {
+        metrics.updateSeconds.observe({ model: name }, trained.milliseconds / 1000);
+        task.onTrained(trained);
+      },
+      onSettled(next, before) {
+        idleness.interrupt();
+        logRound(next, before, log);
+        if (next.result.age > before.result.age)
+          for (const direction of ['in', 'out'])
+            metrics.exchanges.inc(
+              { model: name, direction, outcome: 'ok' },
+              Math.max(0, next.result.members.length - 1),
+            );
+      },
+      onFinal: () => events.emit('news'),
+    });
+  };
+}
+
+function overOverlay(
+  { model: { uid, name } }: CommonTask,
+  { overlay, charter, roster, topology, metrics }: CommonLoopComponents,
+): Pick<CommonLoopOptions, 'fleet' | 'isConnected' | 'send' | 'fetchPart'> {
+  return {
+    fleet() {
+      const active = charter();
+      const own = roster.trainersOf(uid).validators();
+      return { network: active ? wireName(active) : '', own, seats: active?.joint && topology().voters(uid) };
+    },
+    isConnected: (peer) => topology().peers().includes(peer),
+    send(peer, mail, signal) {
+      for (const { attached } of mail.letter?.notes ?? [])
+        metrics.exchangeBytes.inc({ model: name, direction: 'out' }, attached?.length ?? 0);
+      return ask(overlay, peer, ROUND_NOTES_PROTOCOL, { ...mail, model: uid }, { signal });
+    },
+    async fetchPart(peer, digest, offset, signal) {
+      const { part } = await ask(overlay, peer, ROUND_WEIGHTS_PROTOCOL, { model: uid, digest, offset }, { signal });
+      metrics.exchangeBytes.inc({ model: name, direction: 'in' }, part?.length ?? 0);
+      return part;
+    },
+  };
+}
+
+function withVersions(
+  { model: { uid }, run }: CommonTask,
+  versions: CertifiedVersions,
+): Pick<CommonLoopOptions, 'newest' | 'readVersion' | 'certifiedHeight' | 'certify'> {
+  const { stored } = versions;
+  return {
+    newest: () => (stored.needsNewVersion(uid) ? undefined : certifiedOf(stored.newest(uid)?.manifest, run)),
+    async readVersion(which, signal) {
+      const version = stored[which](uid);
+      if (version === undefined) throw new RangeError(`The model has no ${which} version.`);
+      return stored.read(version.cid, signal);
+    },
+    certifiedHeight: () => stored.newest(uid)?.manifest.age ?? 0,
+    certify: (height, isLast) => (isLast ? versions.certifyLast(uid, height) : versions.advance(uid, height)),
+  };
+}
+
+function logRound({ result, members }: State, before: State, log: Logger): void {
+  const { age } = result;
+  if (result.members.join() !== before.result.members.join())
+    log.info({ age, members: result.members }, 'the round has other members than the last');
+  for (const { name: member, shortened, refused } of members) {
+    const earlier = before.members.find(({ name }) => name === member);
+    if (shortened !== earlier?.shortened) log.warn({ age, member }, 'a change was shortened, since it did harm');
+    if (refused !== earlier?.refused) log.warn({ age, member }, 'weights were left out, since a number is not finite');
+  }
+}

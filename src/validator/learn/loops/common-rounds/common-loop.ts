@@ -1,0 +1,165 @@
+/**
+ * The loop of `learning.commonRounds`. See ADR 135.
+ * - rules/: the result of a round, the best weights and the end, as pure functions of what the members have signed.
+ * - agreement/: how members come to use the same signed offers.
+ * - weights/: the files, transfers and sums of the weights that offers name.
+ * The files beside this one connect those with the learner, the charter and the versions.
+ */
+import { randomBytes } from 'node:crypto';
+import path from 'node:path';
+import { hasAdaptivePace } from '../../../../api/index.ts';
+import { deepEqual } from '../../../../lib/base/index.ts';
+import { type Disk, readIfThere, replaceFile } from '../../../../lib/disk/index.ts';
+import { sha256OfJson } from '../../../../ml/learning/index.ts';
+import type { TrainingModel } from '../../../../network/membership/index.ts';
+import { withOneCopy } from '../../learner/one-copy.ts';
+import type { TrainingRun } from '../../run/training-run.ts';
+import type { TrainingLoop } from '../training-loop.ts';
+import type { Group } from './agreement/group.ts';
+import {
+  decodeRecord,
+  digestsInRecord,
+  encodeRecord,
+  type MemberRecord,
+  type StoredRecord,
+} from './agreement/record.ts';
+import { stateOfVersion } from './certified.ts';
+import type { State } from './rules/state.ts';
+import { Session, type SessionOptions } from './session.ts';
+import { type Fleet, groupOf, rulesOf, waitsOf } from './settings.ts';
+import { Site, type SiteOptions } from './site.ts';
+import { type StartOptions, startOf } from './start.ts';
+import type { CommonRounds } from './types.ts';
+import { WeightStore } from './weights/store.ts';
+import { bytesOfShapes, shapesOf } from './weights/tensors.ts';
+
+/** The options of a session that the loop works out itself. */
+type Derived =
+  | ('group' | 'rules' | 'heading' | 'nonce' | 'save' | 'isOutdated' | 'site' | 'store' | 'shapes')
+  | ('absentMs' | 'overdueMs' | 'waitMilliseconds' | 'isAdaptive');
+
+export interface CommonLoopOptions extends Omit<SessionOptions, Derived>, Pick<SiteOptions, 'learner' | 'update'> {
+  readonly model: TrainingModel;
+  readonly run: TrainingRun;
+  readonly fleet: () => Fleet;
+  readonly folder: string;
+  readonly disk: Disk;
+  readonly readVersion: (which: 'newest' | 'best', signal: AbortSignal) => ReturnType<StartOptions['readVersion']>;
+  /** The age from which the learner counts the rounds of `code`. */
+  readonly firstAge: () => number;
+  /** See {@link rulesOf}. */
+  readonly pinsFirst: boolean;
+}
+
+/** Keeps the record of a run on the volume, and starts a session for each group that the charters bring. */
+export class CommonLoop implements TrainingLoop {
+  readonly #options: CommonLoopOptions;
+  #session: Session | undefined;
+  #record: StoredRecord | undefined;
+  #running: Promise<unknown> | undefined;
+  #settled: object | undefined;
+
+  constructor(options: CommonLoopOptions) {
+    this.#options = options;
+  }
+
+  get common(): CommonRounds | undefined {
+    return this.#session;
+  }
+
+  get settled(): object | undefined {
+    return this.#settled;
+  }
+
+  hasReached(height: number): boolean {
+    return this.#session?.isDue(height) === true;
+  }
+
+  run(signal: AbortSignal): Promise<void> {
+    const running = this.#run(signal);
+    this.#running = Promise.allSettled([running]);
+    return running;
+  }
+
+  /** The files stay for the next learner, which must not begin while this loop still writes. */
+  async close(): Promise<void> {
+    await this.#running;
+  }
+
+  async #run(signal: AbortSignal): Promise<void> {
+    const options = this.#options;
+    const { learner, model, folder, disk, fleet } = options;
+    const { spec } = model;
+    const shapes = await withOneCopy(learner, async () => shapesOf((await learner.snapshot()).tensors));
+    const store = new WeightStore(path.join(folder, 'weights'), disk, bytesOfShapes(shapes));
+    const site = new Site({ ...options, store, shapes });
+    const trains = {
+      spec: sha256OfJson(options.run.sha256),
+      tensors: sha256OfJson([shapes, learner.code?.frozen ?? '']),
+    };
+    const run = sha256OfJson([model.uid, trains]);
+    const groupNow = (): Group => groupOf(fleet(), run, spec.versions.quorum);
+    await this.#restore(run, store);
+    while (!signal.aborted) {
+      const [group, rules] = [groupNow(), rulesOf(spec, fleet(), options.pinsFirst)];
+      const record = await this.#recordFor(group, { site, store }, signal);
+      const ofSession: SessionOptions = {
+        ...{ ...options, ...waitsOf(spec), group, rules, site, store, shapes },
+        heading: { ...trains, group: group.id },
+        nonce: randomBytes(8).toString('hex'),
+        waitMilliseconds: spec.learning.waitMilliseconds,
+        isAdaptive: hasAdaptivePace(spec.learning),
+        save: (next) => this.#save({ ...next, run, group: group.id }),
+        isOutdated: (state) => this.#hasMissedEnd(state) || !deepEqual(groupNow(), group),
+        onTaken: (taken) => {
+          this.#settled = taken;
+          options.onTaken(taken);
+        },
+      };
+      this.#session = new Session(ofSession, record);
+      await this.#session.run(signal);
+    }
+  }
+
+  /** A record that is damaged, or lacks weights, counts as lost. */
+  async #restore(run: string, store: WeightStore): Promise<void> {
+    const bytes = await readIfThere(this.#options.disk, this.#file);
+    const stored = bytes && decodeRecord(bytes);
+    const needed = stored?.run === run ? digestsInRecord(stored) : [];
+    await store.restore(needed);
+    if (stored?.run === run && needed.every((digest) => store.has(digest))) this.#record = stored;
+  }
+
+  async #recordFor(
+    group: Group,
+    parts: Pick<StartOptions, 'site' | 'store'>,
+    signal: AbortSignal,
+  ): Promise<MemberRecord> {
+    const { learner, model, newest, readVersion, firstAge } = this.#options;
+    const record = this.#record;
+    if (record !== undefined && !this.#hasMissedEnd(record.state))
+      return record.group === group.id ? record : { state: record.state, isSure: false };
+    const state = await startOf({
+      ...{ ...parts, learner, newest: newest() },
+      readVersion: (which) => readVersion(which, signal),
+      firstAge: learner.code && firstAge(),
+      isRestored: learner.code === undefined && model.spec.architecture.from !== undefined,
+    });
+    return { state, isSure: false };
+  }
+
+  /** Those who have finished a run of code have no loop any more, so only their last version can tell of it. */
+  #hasMissedEnd({ isOver }: State): boolean {
+    const newest = this.#options.newest();
+    return isOver === undefined && newest?.isSameRun === true && stateOfVersion(newest).isOver === true;
+  }
+
+  async #save(record: StoredRecord): Promise<void> {
+    await replaceFile(this.#options.disk, this.#file, encodeRecord(record));
+    this.#record = record;
+  }
+
+  get #file(): string {
+    return path.join(this.#options.folder, 'record');
+  }
+}

@@ -1,0 +1,42 @@
+import { z } from 'zod';
+import { bytesUpTo } from '../../../../lib/codec/index.ts';
+import { uidText } from '../../../../network/membership/index.ts';
+import { cborCodec, declareProtocol, only, versioned } from '../../../../network/protocol/index.ts';
+import { ROUND_PART_BYTES } from '../../../member-protocols.ts';
+import { letterSchema, MAX_LETTER_BYTES } from './agreement/links.ts';
+import { amount, digest } from './rules/state.ts';
+
+const callers = only(['validator', 'seat'], 'only validators take part in rounds');
+const v = z.literal(1);
+
+/** What the sender trains, and with whom. */
+const heading = z.object({ spec: digest, tensors: digest, group: digest });
+export type Heading = z.output<typeof heading>;
+
+const mail = z.object({ v, model: uidText, heading: heading.exactOptional(), letter: letterSchema.exactOptional() });
+export type Mail = Omit<z.output<typeof mail>, 'v' | 'model'>;
+const mailCodec = versioned(cborCodec(mail, { what: 'notes of a round', maxBytes: MAX_LETTER_BYTES }));
+
+/** Exchanges the notes of common rounds. The reply has no letter unless both are in the same group. */
+export const ROUND_NOTES_PROTOCOL = declareProtocol({
+  id: '/murmuration/round-notes/1.0.0',
+  callers,
+  request: mailCodec,
+  reply: mailCodec,
+  timeoutMs: 30_000,
+  maxConcurrentPerPeer: 32,
+  isFrequent: true,
+});
+
+const PART = { what: 'a part of the weights of a round', maxBytes: ROUND_PART_BYTES + 1024 };
+
+/** Asks for a part of the weights that a note names. */
+export const ROUND_WEIGHTS_PROTOCOL = declareProtocol({
+  id: '/murmuration/round-weights/1.0.0',
+  callers,
+  request: versioned(cborCodec(z.object({ v, model: uidText, digest, offset: amount }), PART)),
+  reply: versioned(cborCodec(z.object({ v, part: bytesUpTo(ROUND_PART_BYTES).exactOptional() }), PART)),
+  timeoutMs: 30_000,
+  maxConcurrentPerPeer: 4,
+  isFrequent: true,
+});

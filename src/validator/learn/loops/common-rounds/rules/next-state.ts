@@ -1,0 +1,140 @@
+/** The result of a round. It depends only on the last state and on the parts, so all members get the same. */
+import { MAX_ROUND_VOTERS } from '../../../../../api/index.ts';
+import { keepsPlain, shorteningOf } from './defence.ts';
+import { type Figures, isBetter } from './figures.ts';
+import { type Average, type Part, type Pooled, pool } from './parts.ts';
+import { limitShares, meanOf, sharesByRows } from './shares.ts';
+import {
+  idOf,
+  isCompared,
+  latestRowsAge,
+  MAX_LOSS,
+  type Participation,
+  type RunRules,
+  reachesHeight,
+  type State,
+  trainedRounds,
+} from './state.ts';
+
+interface Member extends Pooled {
+  readonly name: string;
+}
+
+interface Trainer extends Member {
+  readonly share: number;
+  readonly isLimited: boolean;
+}
+
+export interface Start {
+  readonly name: string;
+  readonly state: State;
+}
+
+/**
+ * The result of round 0: the most advanced start that more members have reached than are distrusted. Of several with that age, it is the one
+ * that most have. First weights that differ are not averaged, since that would shrink them.
+ */
+export function openingState(starts: readonly Start[], { distrusted }: RunRules): State | undefined {
+  const ageOf = ({ state }: Start): number => state.result.age;
+  const members = [...Map.groupBy(starts, ({ name }) => name).values()];
+  const ages = members.map((own) => Math.max(...own.map(ageOf))).sort((a, b) => b - a);
+  const reached = starts.filter((start) => ageOf(start) === ages[Math.min(distrusted, ages.length - 1)]);
+  const support = (alike: readonly Start[]): number => new Set(alike.map(({ name }) => name)).size;
+  const groups = [...Map.groupBy(reached, ({ state }) => idOf({ ...state, round: 0 })).values()];
+  const chosen = groups.sort((a, b) => support(b) - support(a))[0]?.[0];
+  return chosen && { ...chosen.state, round: 1 };
+}
+
+/** @param parts in an order that all share */
+export async function nextState(
+  last: State,
+  parts: readonly Part[],
+  rules: RunRules,
+  average: Average,
+): Promise<State> {
+  const members = [...Map.groupBy(parts, ({ name }) => name)].map(([name, own]) => ({ name, ...pool(own) }));
+  const state = { ...last, round: last.round + 1 };
+  if (state.contest !== undefined) return afterContest(state, figuresOf(state, members));
+  const trained = members.filter(({ terms }) => terms.length > 0);
+  const areTooFew = trained.length <= Math.min(rules.distrusted, members.length / 2);
+  if (areTooFew || trainedRounds(state, rules) >= rules.rounds) return closed(state, figuresOf(state, members), rules);
+
+  const trainers = trainersOf(trained, rules);
+  const rowsAge = latestRowsAge(
+    state,
+    rules,
+    [state, ...parts].map((one) => one.rowsAge ?? 0),
+  );
+  const counted = { ...state, rowsAge, members: participationAfter(state, members, trainers) };
+  const judged = isCompared(last, rules) ? compared(counted, figuresOf(counted, members), rules) : counted;
+  return averaged({ ...judged, ...(reachesHeight(last, rules) && { due: last.result }) }, trainers, rules, average);
+}
+
+function trainersOf(members: readonly Member[], { maxShare }: RunRules): readonly Trainer[] {
+  const wanted = sharesByRows(members.map(({ rows }) => rows));
+  const shares = limitShares(wanted, maxShare);
+  return members.flatMap((member, at) => {
+    const share = shares[at] ?? 0;
+    return share === 0 ? [] : { ...member, share, isLimited: (wanted[at] ?? 0) - share > 1e-9 };
+  });
+}
+
+async function averaged(state: State, trainers: readonly Trainer[], rules: RunRules, average: Average): Promise<State> {
+  const averageWith = (scales: readonly number[]): Promise<string> =>
+    average(
+      trainers.flatMap(({ terms, share }, at) =>
+        terms.map(({ digest, factor }) => ({ digest, factor: factor * share * (scales[at] ?? 1) })),
+      ),
+    );
+  const scales = rules.shortens ? shorteningOf(trainers) : [];
+  const members = trainers.map(({ name }) => name);
+  const far = members.filter((_, at) => (scales[at] ?? 1) < 1);
+  return {
+    ...state,
+    result: { digest: await averageWith(scales), age: state.result.age + rules.steps, members },
+    ...(far.length > 0 && { contest: { digest: await averageWith([]), far } }),
+  };
+}
+
+/** A member's figures count as much as its weights last did. */
+function figuresOf(state: State, members: readonly Member[]): readonly Figures[] {
+  const measured = members.flatMap(({ name, losses }) => (losses === undefined ? [] : { name, ...losses }));
+  const shares = sharesByRows(measured.map(({ name }) => state.members.find((one) => one.name === name)?.share ?? 0));
+  return measured.map((one, at) => ({ ...one, share: shares[at] ?? 0 })).filter(({ share }) => share > 0);
+}
+
+function afterContest({ contest, ...state }: State, figures: readonly Figures[]): State {
+  if (contest === undefined) return state;
+  if (keepsPlain(figures, contest.far)) return { ...state, result: { ...state.result, digest: contest.digest } };
+  const named = (one: Participation): Participation =>
+    contest.far.includes(one.name) ? { ...one, shortened: (one.shortened ?? 0) + 1 } : one;
+  return { ...state, members: state.members.map(named) };
+}
+
+function compared(state: State, figures: readonly Figures[], { minDelta, keepsBest }: RunRules): State {
+  const { result, best } = state;
+  const isBest = best === undefined || (!keepsBest && isBetter(figures, minDelta));
+  const mean = figures.length === 0 ? MAX_LOSS : meanOf(figures, (one) => one.result);
+  return { ...state, comparedAge: result.age, ...(isBest && { best: { ...result, loss: Math.min(MAX_LOSS, mean) } }) };
+}
+
+/** Weights that were never trained become no version. */
+function closed(state: State, figures: readonly Figures[], rules: RunRules): State {
+  if (state.best === undefined && trainedRounds(state, rules) === 0) return { ...state, isOver: true };
+  return { ...compared(state, figures, rules), due: state.result, isOver: true };
+}
+
+function participationAfter(state: State, members: readonly Member[], trainers: readonly Trainer[]): Participation[] {
+  const present = members.map(({ name, isRefused }): Participation => {
+    const before = state.members.find((one) => one.name === name) ?? { name, rounds: 0, share: 0 };
+    const trainer = trainers.find((one) => one.name === name);
+    return {
+      ...before,
+      ...(trainer && { rounds: before.rounds + 1, share: trainer.share }),
+      ...(trainer?.isLimited && { limited: true }),
+      ...(isRefused && { refused: (before.refused ?? 0) + 1 }),
+    };
+  });
+  const away = state.members.filter(({ name }) => !members.some((one) => one.name === name));
+  return [...present, ...away].slice(0, MAX_ROUND_VOTERS);
+}

@@ -1,0 +1,64 @@
+/** What validators bring to a round, and how those of one member add up. Pure. */
+import type { Losses } from './figures.ts';
+import { meanOf, sharesByRows, sum } from './shares.ts';
+import { MAX_LOSS } from './state.ts';
+
+export const MAX_ROWS = 1e12;
+
+export interface Contribution {
+  /** The digest of its trained weights. Absent if it has not trained. */
+  readonly weights?: string;
+  readonly rows?: number;
+  readonly losses?: Losses;
+  /** See State.rowsAge. */
+  readonly rowsAge?: number;
+}
+
+/** A contribution whose weights are here. */
+export interface Part extends Contribution {
+  /** The member that it belongs to. An owner has a part for each seat. */
+  readonly name: string;
+  /** How far its weights are from the last result. It is not finite if one of their numbers is not. */
+  readonly length: number;
+}
+
+/** Weights, and the factor with which their change enters an average. */
+export interface Term {
+  readonly digest: string;
+  readonly factor: number;
+}
+
+/** Adds changes to the last result. @returns the digest of the sum */
+export type Average = (terms: readonly Term[]) => Promise<string>;
+
+export interface Pooled {
+  readonly terms: readonly Term[];
+  readonly length: number;
+  readonly rows: number | undefined;
+  readonly losses: Losses | undefined;
+  readonly isRefused: boolean;
+}
+
+function byRows<T extends Part>(parts: readonly T[]): readonly (T & { readonly share: number })[] {
+  const shares = sharesByRows(parts.map(({ rows }) => rows));
+  return parts.map((part, at) => ({ ...part, share: shares[at] ?? 0 }));
+}
+
+/** Within one owner, rows count as they are. */
+export function pool(parts: readonly Part[]): Pooled {
+  const trained = byRows(parts.filter(({ weights, length }) => weights !== undefined && Number.isFinite(length)));
+  const measured = byRows(parts.filter(({ losses }) => losses !== undefined));
+  const lossOf = (which: keyof Losses): number =>
+    Math.min(
+      MAX_LOSS,
+      meanOf(measured, ({ losses }) => losses?.[which] ?? 0),
+    );
+  const rows = trained.flatMap((part) => part.rows ?? []);
+  return {
+    terms: trained.map(({ weights = '', share }) => ({ digest: weights, factor: share })),
+    length: sum(trained.map(({ share, length }) => share * length)),
+    rows: rows.length === 0 ? undefined : Math.min(MAX_ROWS, sum(rows)),
+    losses: measured.length === 0 ? undefined : { result: lossOf('result'), rival: lossOf('rival') },
+    isRefused: parts.some(({ length }) => !Number.isFinite(length)),
+  };
+}

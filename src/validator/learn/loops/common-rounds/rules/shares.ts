@@ -1,0 +1,38 @@
+/** How much each member counts. Pure, and exact to the bit for the same order of members. */
+
+export const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
+
+/** Shares by rows, as in FedAvg. An unknown number counts as the mean of the others. If nobody has rows, all count the same. */
+export function sharesByRows(rows: readonly (number | undefined)[]): readonly number[] {
+  const known = rows.filter((one): one is number => one !== undefined && one > 0);
+  const counted = rows.map((one) => one ?? (known.length === 0 ? 1 : sum(known) / known.length));
+  const total = sum(counted);
+  return counted.map((one) => (total === 0 ? 1 / rows.length : one / total));
+}
+
+/** Gives what a share has above the limit to the others, in proportion. For example, [.8, .15, .05] with .5 becomes [.5, .375, .125]. */
+export function limitShares(shares: readonly number[], maxShare: number): readonly number[] {
+  const limit = Math.max(maxShare, 1 / shares.filter((share) => share > 0).length);
+  const descending = shares.toSorted((a, b) => b - a);
+  const factors = descending.map((_, limited) => (1 - limited * limit) / sum(descending.slice(limited)));
+  const factor = factors.find((one, at) => one > 0 && one * (descending[at] ?? 0) <= limit);
+  return shares.map((share) => (share === 0 ? 0 : Math.min(limit, share * (factor ?? Number.POSITIVE_INFINITY))));
+}
+
+export interface Weighed {
+  readonly share: number;
+}
+
+export const meanOf = <T extends Weighed>(all: readonly T[], value: (one: T) => number): number =>
+  sum(all.map((one) => one.share * value(one))) / sum(all.map(({ share }) => share));
+
+/** The lower median by shares. Only members with more than half of all can raise it beyond the values of the others. */
+export function medianOf<T extends Weighed>(all: readonly T[], value: (one: T) => number): number {
+  // Rounding must not let exactly half count as more.
+  let left = sum(all.map(({ share }) => share)) * (0.5 - 1e-9);
+  for (const one of all.toSorted((a, b) => value(a) - value(b))) {
+    left -= one.share;
+    if (left <= 0) return value(one);
+  }
+  return 0;
+}

@@ -1,0 +1,116 @@
+/** What all members agree on after each round, and what follows from it. Pure. */
+import { createHash } from 'node:crypto';
+import { z } from 'zod';
+import { MAX_ROUND_VOTERS } from '../../../../../api/index.ts';
+import { encode } from '../../../../../lib/codec/index.ts';
+
+/** Sums of such numbers stay exact. */
+export const amount = z.int().min(0).max(1e15);
+export const digest = z.string().regex(/^[0-9a-f]{64}$/);
+/** It stands for a loss that cannot be measured, too. */
+export const MAX_LOSS = 1e12;
+export const loss = z.number().min(0).max(MAX_LOSS);
+const name = z.string().max(253);
+const names = z.array(name).max(MAX_ROUND_VOTERS);
+
+/** Weights by the SHA-256 of their little-endian numbers, their age, and the members whose changes their last round had. */
+const result = z.object({ digest, age: amount, members: names });
+export type Result = z.output<typeof result>;
+
+/** See CommonRoundsStatus. */
+const participation = z.object({
+  name,
+  rounds: amount,
+  share: z.number().min(0).max(1),
+  limited: z.literal(true).exactOptional(),
+  shortened: amount.exactOptional(),
+  refused: amount.exactOptional(),
+});
+export type Participation = z.output<typeof participation>;
+
+export const stateSchema = z.object({
+  /** The number of the next round. Round 0 chooses where to start. Some later ones only compare weights, and add no age. */
+  round: amount,
+  /** The age at which the run began. */
+  firstAge: amount,
+  result,
+  /** Present if `result` has shortened the changes of these members. The next round chooses between it and this plain average. */
+  contest: z.object({ digest, far: names }).exactOptional(),
+  best: result.extend({ loss }).exactOptional(),
+  /** The last result that is due as a version. It has been compared with the best. */
+  due: result.exactOptional(),
+  /** The age of the last result that was compared. */
+  comparedAge: amount,
+  /** The age at which a member last got new rows. */
+  rowsAge: amount,
+  /** No member had anything left to train. */
+  isOver: z.literal(true).exactOptional(),
+  members: z.array(participation).max(MAX_ROUND_VOTERS),
+});
+export type State = z.output<typeof stateSchema>;
+
+/** What the spec says about a run. It is the same for all members. */
+export interface RunRules {
+  /** What a round adds to the age. */
+  readonly steps: number;
+  readonly everyAge: number;
+  /** Infinite unless the spec names them. */
+  readonly rounds: number;
+  /** Whether results between two versions can become the best. */
+  readonly comparesOften: boolean;
+  /** Whether the best weights stay, however good later ones are. */
+  readonly keepsBest: boolean;
+  readonly patience: number;
+  readonly minDelta: string | undefined;
+  readonly stopsEarly: boolean;
+  readonly shortens: boolean;
+  readonly maxShare: number;
+  /** So many members cannot choose the start, or keep a run going, by themselves. */
+  readonly distrusted: number;
+}
+
+/** A young model changes fast, and is compared whenever its age has grown by this factor. */
+const GROWTH = 1.1;
+/** A new validator starts at the height of the newest version, which can be this far above its weights. */
+const HEIGHTS_AHEAD = 16;
+
+export const sha256 = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
+
+/** Names a state in votes. */
+export const idOf = (state: State): string => sha256(encode(state));
+
+export const firstState = (first: Omit<Result, 'members'>, firstAge = first.age): State => ({
+  ...{ round: 0, firstAge, result: { ...first, members: [] } },
+  ...{ comparedAge: first.age, rowsAge: first.age, members: [] },
+});
+
+/** All weights that a member must have before it takes a state. */
+export const digestsOf = (state: State | undefined): readonly string[] => [
+  ...new Set([state?.result, state?.contest, state?.best, state?.due].flatMap((one) => one?.digest ?? [])),
+];
+
+export const trainedRounds = ({ result, firstAge }: State, { steps }: RunRules): number =>
+  Math.max(0, Math.floor((result.age - firstAge) / steps));
+
+export const reachesHeight = ({ result, comparedAge }: State, { everyAge }: RunRules): boolean =>
+  Math.floor(result.age / everyAge) > Math.floor(comparedAge / everyAge);
+
+/** Whether the next round compares the result with the best, even if training goes on. */
+export function isCompared(state: State, rules: RunRules): boolean {
+  const { result, comparedAge, rowsAge } = state;
+  const hasGrown = result.age > comparedAge && result.age - rowsAge >= GROWTH * (comparedAge - rowsAge);
+  return reachesHeight(state, rules) || (rules.comparesOften && hasGrown);
+}
+
+/** The latest of these ages at which members say that they got new rows. One that is far ahead would keep the run from ever ending. */
+export const latestRowsAge = ({ result }: State, { everyAge }: RunRules, claimed: readonly number[]): number =>
+  Math.max(0, ...claimed.filter((age) => age <= result.age + HEIGHTS_AHEAD * everyAge));
+
+/** @param rowsAge when a member last got new rows, which the state may not have yet */
+export function isAtPlateau(state: State, { patience }: RunRules, rowsAge = 0): boolean {
+  const { due, best } = state;
+  return due !== undefined && best !== undefined && due.age - Math.max(best.age, state.rowsAge, rowsAge) >= patience;
+}
+
+export const hasEnded = (state: State, rules: RunRules, rowsAge = 0): boolean =>
+  state.isOver === true || (rules.stopsEarly && isAtPlateau(state, rules, rowsAge));

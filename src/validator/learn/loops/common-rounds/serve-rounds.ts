@@ -1,0 +1,22 @@
+import { serve } from '../../../../network/overlay/index.ts';
+import type { ValidatorContext } from '../../../context/context.ts';
+import type { Tasks } from '../../model-tasks.ts';
+import { ROUND_NOTES_PROTOCOL, ROUND_WEIGHTS_PROTOCOL } from './protocols.ts';
+
+/** Answers the protocols of common rounds. A model that is not loaded gives empty replies, since peers ask again anyway. */
+export function serveRounds({ overlay, metrics }: Pick<ValidatorContext, 'overlay' | 'metrics'>, tasks: Tasks): void {
+  const count = (uid: string, direction: 'in' | 'out', weights: Uint8Array | undefined): void => {
+    const model = tasks.get(uid)?.model.name;
+    if (model !== undefined && weights !== undefined) metrics.exchangeBytes.inc({ model, direction }, weights.length);
+  };
+  serve(overlay, ROUND_NOTES_PROTOCOL, ({ model, ...mail }, from) => {
+    for (const { attached } of mail.letter?.notes ?? []) count(model, 'in', attached);
+    return { model, ...tasks.get(model)?.loop?.common?.answer(from, mail) };
+  });
+  // Only those who may have weights learn their digest.
+  serve(overlay, ROUND_WEIGHTS_PROTOCOL, ({ model, digest, offset }) => {
+    const part = tasks.get(model)?.loop?.common?.part(digest, offset);
+    count(model, 'out', part);
+    return part === undefined ? {} : { part };
+  });
+}

@@ -1,0 +1,186 @@
+import type { CommonRoundsStatus } from '../../../../api/index.ts';
+import { CodeFailedError, type Snapshot } from '../../../../ml/learning/index.ts';
+import { Wakeup } from '../../../wakeup.ts';
+import { voterOf } from './agreement/group.ts';
+import type { Letter } from './agreement/links.ts';
+import { Member, type MemberOptions } from './agreement/member.ts';
+import type { MemberRecord } from './agreement/record.ts';
+import { type Certified, type Claim, isComplete } from './certified.ts';
+import type { Heading, Mail } from './protocols.ts';
+import { hasEnded, isAtPlateau, type Result, type State } from './rules/state.ts';
+import type { Site } from './site.ts';
+import { progressOf, waitOf } from './status.ts';
+import { Trainer, type TrainerOptions } from './trainer.ts';
+import type { CommonRounds } from './types.ts';
+import { partOf } from './weights/store.ts';
+import type { Shapes } from './weights/tensors.ts';
+
+/** How soon another charter or version is noticed. */
+const WATCH_MS = 500;
+
+export interface SessionOptions
+  extends Omit<MemberOptions, 'exchange' | 'onSettled'>,
+    Omit<TrainerOptions, 'member' | 'site' | 'store'> {
+  readonly site: Site;
+  readonly shapes: Shapes;
+  readonly heading: Heading;
+  readonly send: (peer: string, mail: Mail, signal: AbortSignal) => Promise<Mail>;
+  /** See StartOptions. */
+  readonly newest: () => Certified | undefined;
+  /** Opens the heights up to this one. @param isLast whether no later round will open another */
+  readonly certify: (height: number, isLast: boolean) => void;
+  /** Whether the rounds are to go on in another session. */
+  readonly isOutdated: (state: State) => boolean;
+  readonly onSettled: (state: State, before: State) => void;
+  readonly onFinal: () => void;
+}
+
+/** The rounds of one group on one validator. It runs the member and the trainer, and has their results certified. */
+export class Session implements CommonRounds {
+  readonly shapes: Shapes;
+  readonly #options: SessionOptions;
+  readonly #member: Member;
+  readonly #trainer: Trainer;
+  readonly #wakeup: Wakeup;
+  /** Voters that have the same spec, and other tensors. */
+  readonly #misfits = new Set<string>();
+
+  constructor(options: SessionOptions, record: MemberRecord) {
+    const { heading, send } = options;
+    let before = record.state;
+    this.#options = options;
+    this.shapes = options.shapes;
+    this.#wakeup = new Wakeup(options.rest);
+    this.#member = new Member(
+      {
+        ...options,
+        rowsAge: () => this.#ownRowsAge(),
+        exchange: async (peer, letter, signal) => this.#letterIn(peer, await send(peer, { heading, letter }, signal)),
+        onSettled: ({ state }) => {
+          options.onSettled(state, before);
+          this.#trainer.wakeup.wake();
+          if (state.due?.age !== before.due?.age || state.isOver) this.#wakeup.wake();
+          before = state;
+        },
+      },
+      record,
+    );
+    this.#trainer = new Trainer({ ...options, member: this.#member });
+  }
+
+  get status(): CommonRoundsStatus {
+    const { rules, group, monotonic } = this.#options;
+    return {
+      ...progressOf(this.#member.state, rules, group),
+      ...(this.isAtPlateau && { plateau: true }),
+      ...(this.isFinal ? { final: true } : waitOf(this.#member.waiting, group, monotonic())),
+    };
+  }
+
+  get isAtPlateau(): boolean {
+    return isAtPlateau(this.#member.state, this.#options.rules, this.#member.rowsAge);
+  }
+
+  get isFinal(): boolean {
+    return this.#hasEnded() && this.#trainer.isInStep && this.#isCertified();
+  }
+
+  get claim(): Claim | undefined {
+    const { decision } = this.#member;
+    return decision && { ...decision, group: this.#options.group.id };
+  }
+
+  isDue(height: number): boolean {
+    const due = this.#member.decision?.state.due;
+    return due !== undefined && (this.#hasEnded() ? !this.#isCertified() : due.age >= height);
+  }
+
+  proves(claim: Claim): boolean {
+    return claim.group === this.#options.group.id && this.#member.notary.proves(claim, 'commit');
+  }
+
+  read(result: Result): Promise<Snapshot> {
+    return this.#options.site.read(result);
+  }
+
+  answer(peer: string, mail: Mail): Mail {
+    const received = this.#letterIn(peer, mail);
+    const letter = received && this.#member.answer(peer, received);
+    return { heading: this.#options.heading, ...(letter && { letter }) };
+  }
+
+  part(digest: string, offset: number): Uint8Array | undefined {
+    const { store } = this.#options;
+    if (!store.has(digest)) return undefined;
+    using file = store.open(digest);
+    return partOf(file, offset);
+  }
+
+  /** Runs until it is aborted or outdated. Rejects when the learner or the disk fails. */
+  async run(signal: AbortSignal): Promise<void> {
+    const ended = new AbortController();
+    const end = AbortSignal.any([signal, ended.signal]);
+    const [voting, training] = [this.#member.run(end), this.#trainer.run(end)];
+    try {
+      await Promise.race([voting, training, this.#watch(end)]);
+    } finally {
+      ended.abort();
+      await voting;
+    }
+    // The next session needs the learner. After a stop or an error it is closed instead, which ends a long round at once.
+    if (!signal.aborted) await training;
+  }
+
+  async #watch(signal: AbortSignal): Promise<void> {
+    const { group, isOutdated, onFinal } = this.#options;
+    for (let wasFinal = false; !signal.aborted && !isOutdated(this.#member.state); ) {
+      if (2 * this.#misfits.size > group.voters.length - 1)
+        throw new CodeFailedError(
+          'The weights of the other validators cannot be used here. Let the code build the same model on all, with the same frozen tensors.',
+        );
+      this.#certify();
+      if (this.isFinal && !wasFinal) onFinal();
+      wasFinal = this.isFinal;
+      await this.#wakeup.sleep(WATCH_MS, signal);
+    }
+  }
+
+  #certify(): void {
+    const { rules, certify, certifiedHeight } = this.#options;
+    const { everyAge } = rules;
+    const { state } = this.#member;
+    if (state.due === undefined || !this.isDue(0)) return;
+    const height = everyAge * (state.isOver ? Math.ceil : Math.floor)(state.due.age / everyAge);
+    const next = everyAge * (Math.floor(certifiedHeight() / everyAge) + 1);
+    if (this.#hasEnded()) certify(Math.max(height, next), true);
+    else certify(height, false);
+  }
+
+  #hasEnded(): boolean {
+    return hasEnded(this.#member.state, this.#options.rules, this.#member.rowsAge);
+  }
+
+  /** A new owner cannot check the certificates of earlier seats, so other seats certify the result again. */
+  #isCertified(): boolean {
+    const { group } = this.#options;
+    const newest = this.#options.newest();
+    return isComplete(this.#member.state, newest) && (group.ownSeats.length === 0 || newest?.group === group.id);
+  }
+
+  /** The rows of a member that has never taken part are new, however long it has had them. */
+  #ownRowsAge(): number {
+    const { group, keys, rowsAge } = this.#options;
+    const { members, result } = this.#member.state;
+    const name = voterOf(group, keys.self)?.name;
+    return name === undefined || members.some((one) => one.name === name) ? rowsAge() : result.age;
+  }
+
+  #letterIn(peer: string, { heading: theirs, letter }: Mail): Letter | undefined {
+    const { heading: ours, group } = this.#options;
+    // Among owners, each checks its tensors against the agreement.
+    const isMisfit = theirs?.spec === ours.spec && theirs.tensors !== ours.tensors && group.ownSeats.length === 0;
+    if (isMisfit && voterOf(group, peer) !== undefined) this.#misfits.add(peer);
+    else if (theirs !== undefined) this.#misfits.delete(peer);
+    return theirs?.group === ours.group ? letter : undefined;
+  }
+}

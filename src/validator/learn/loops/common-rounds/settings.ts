@@ -1,0 +1,74 @@
+/** What the spec and the charter mean for common rounds. Pure. */
+import {
+  DEFAULT_CODE_TIMEOUT_SECONDS,
+  everyAgeOf,
+  loraSettingsOf,
+  MAX_ROUND_VOTERS,
+  maxShareOf,
+  patienceOf,
+  type TrainingSpec,
+} from '../../../../api/index.ts';
+import { ModelError } from '../../../../ml/data/index.ts';
+import { sha256OfJson } from '../../../../ml/learning/index.ts';
+import type { Member } from '../../../../network/membership/index.ts';
+import type { Group } from './agreement/group.ts';
+import type { Patience } from './agreement/presence.ts';
+import { MIN_FOR_MAJORITY } from './rules/figures.ts';
+import type { RunRules } from './rules/state.ts';
+
+/** Long enough for a pod to start again. */
+const ABSENT_MS = 120_000;
+
+type Validator = Pick<Member, 'peerId' | 'name' | 'weight' | 'owner'>;
+
+export interface Fleet {
+  /** The name in votes. */
+  readonly network: string;
+  /** The trainers of the own owner. */
+  readonly own: readonly Validator[];
+  /** Those of all owners; undefined unless the network is joint. */
+  readonly seats: readonly Validator[] | undefined;
+}
+
+/** In one fleet each validator has one vote, so that a change of stake does not end the group. @throws ModelError */
+export function groupOf({ network, own, seats }: Fleet, run: string, quorum: string): Group {
+  const voters = (seats ?? own)
+    .map(({ peerId, name, owner, weight }) => ({ peerId, name: owner ?? name, weight: seats ? weight : 1 }))
+    .sort((a, b) => (a.peerId < b.peerId ? -1 : 1));
+  if (voters.length > MAX_ROUND_VOTERS)
+    throw new ModelError(
+      `learning.commonRounds is for up to ${MAX_ROUND_VOTERS} validators, but there are ${voters.length}. Choose fewer with learning.validatorSelector.`,
+    );
+  const votes = ({ peerId }: Validator): boolean => voters.some((voter) => voter.peerId === peerId);
+  return {
+    ...{ id: sha256OfJson([network, run, quorum, voters]), voters, quorum },
+    ownSeats: seats === undefined ? [] : own.filter(votes).map(({ peerId }) => peerId),
+    followers: own.filter((one) => !votes(one)).map(({ peerId, name }) => ({ peerId, name })),
+  };
+}
+
+/** @param pinsFirst whether `serving.version` names the restored weights. Each owner has its own, so it counts only in one fleet */
+export function rulesOf(spec: TrainingSpec, { seats }: Fleet, pinsFirst = false): RunRules {
+  const { code, learning, architecture } = spec;
+  const isAdapter = architecture.pretrained?.lora !== undefined;
+  const owners = new Set(seats?.map(({ owner }) => owner)).size;
+  return {
+    steps: code === undefined ? (isAdapter ? loraSettingsOf(spec) : learning).localSteps : 1,
+    everyAge: everyAgeOf(spec),
+    rounds: code?.rounds ?? Number.POSITIVE_INFINITY,
+    comparesOften: code === undefined && !isAdapter,
+    keepsBest: pinsFirst && seats === undefined,
+    patience: patienceOf(spec),
+    minDelta: learning.earlyStopping?.minDelta,
+    stopsEarly: learning.earlyStopping !== undefined,
+    shortens: learning.clip !== 'none',
+    maxShare: seats === undefined ? 1 : maxShareOf(learning.commonRounds, owners),
+    distrusted: owners < MIN_FOR_MAJORITY ? 0 : Math.max(1, Math.floor((owners - 1) / 3)),
+  };
+}
+
+/** A round and its evaluation may each take `code.timeoutSeconds`. */
+export function waitsOf({ code }: TrainingSpec): Patience {
+  const timeoutMs = 1000 * (code?.timeoutSeconds ?? DEFAULT_CODE_TIMEOUT_SECONDS);
+  return { absentMs: Math.min(ABSENT_MS, timeoutMs), overdueMs: 2 * timeoutMs };
+}

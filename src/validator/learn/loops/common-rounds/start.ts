@@ -1,0 +1,46 @@
+/** Where a member without a record begins. */
+import type { Snapshot } from '../../../../ml/learning/index.ts';
+import { withOneCopy } from '../../learner/one-copy.ts';
+import { type Certified, stateOfVersion } from './certified.ts';
+import { digestsOf, firstState, type State } from './rules/state.ts';
+import type { Site, SiteLearner } from './site.ts';
+import type { WeightStore } from './weights/store.ts';
+import { piecesOfTensors } from './weights/tensors.ts';
+
+export interface StartOptions {
+  readonly learner: SiteLearner;
+  readonly site: Pick<Site, 'measure'>;
+  readonly store: WeightStore;
+  /** Undefined if it is of another model, or if it or the best version is lost. */
+  readonly newest: Certified | undefined;
+  /** Fetches the weights of that version, or of the best. @throws FetchStalledError */
+  readonly readVersion: (which: 'newest' | 'best') => Promise<Pick<Snapshot, 'tensors'>>;
+  /** With `code`: the age from which its rounds count. */
+  readonly firstAge: number | undefined;
+  /** Whether the first weights are those of a saved version, which training has to beat. */
+  readonly isRestored: boolean;
+}
+
+/** The newest version if it is of this run, and otherwise the weights of the learner. All weights of the state are stored then. */
+export async function startOf(options: StartOptions): Promise<State> {
+  const { newest, store, readVersion } = options;
+  const state = newest?.isSameRun ? stateOfVersion(newest) : await startOfRun(options);
+  for (const digest of digestsOf(state).filter((one) => !store.has(one))) {
+    const { tensors } = await readVersion(digest === newest?.weights.digest ? 'newest' : 'best');
+    if ((await store.put(piecesOfTensors(tensors))) !== digest)
+      throw new Error('A newer version was certified while the last one was read.');
+  }
+  return state;
+}
+
+async function startOfRun({ learner, site, store, newest, firstAge, isRestored }: StartOptions): Promise<State> {
+  const first = await withOneCopy(learner, async () => {
+    const { age, tensors } = await learner.snapshot();
+    return { age, digest: await store.put(piecesOfTensors(tensors)) };
+  });
+  const state = firstState(first, firstAge ?? newest?.state.firstAge);
+  const { best, members = [] } = newest?.state ?? {};
+  if (best !== undefined) return { ...state, best, members };
+  if (!isRestored || first.age > 0) return state;
+  return { ...state, best: { ...state.result, loss: (await site.measure(state)).result } };
+}

@@ -1,0 +1,29 @@
+/** What a validator reports of its rounds. Pure. */
+import { type CommonRoundsStatus, MAX_LISTED_MEMBERS } from '../../../../api/index.ts';
+import type { Group } from './agreement/group.ts';
+import type { Member } from './agreement/member.ts';
+import { type Participation, type RunRules, type State, trainedRounds } from './rules/state.ts';
+
+const NOTABLE_WAIT_MS = 10_000;
+
+export function progressOf(state: State, rules: RunRules, group: Group): Pick<CommonRoundsStatus, 'round' | 'members'> {
+  const names = new Set([...group.voters, ...state.members].map(({ name }) => name));
+  const fullRounds = ({ rounds, shortened = 0 }: Participation): number => rounds - shortened;
+  const members = [...names]
+    .sort()
+    .map((name) => state.members.find((one) => one.name === name) ?? { name, rounds: 0, share: 0 })
+    .sort((a, b) => (names.size > MAX_LISTED_MEMBERS ? fullRounds(a) - fullRounds(b) : 0))
+    .map((one) => ({ ...one, share: Number(one.share.toPrecision(4)) }));
+  return { round: trainedRounds(state, rules), members: members.slice(0, MAX_LISTED_MEMBERS) };
+}
+
+export function waitOf(
+  waiting: Member['waiting'],
+  { voters, followers }: Group,
+  now: number,
+): Pick<CommonRoundsStatus, 'waitingFor' | 'lacksQuorum'> {
+  if (waiting === undefined || waiting.peers.length === 0 || now - waiting.since < NOTABLE_WAIT_MS) return {};
+  const names = [...voters, ...followers].flatMap(({ peerId, name }) => (waiting.peers.includes(peerId) ? name : []));
+  const waitingFor = [...new Set(names)].sort().slice(0, MAX_LISTED_MEMBERS);
+  return { waitingFor, ...(waiting.lacksQuorum && { lacksQuorum: true }) };
+}

@@ -1,0 +1,26 @@
+import type { CommonRoundsStatus } from '../../../../api/index.ts';
+import type { Snapshot } from '../../../../ml/learning/index.ts';
+import type { Claim } from './certified.ts';
+import type { Mail } from './protocols.ts';
+import type { Result } from './rules/state.ts';
+import type { Shapes } from './weights/tensors.ts';
+
+/** What the rest of a validator sees of the rounds of one group. */
+export interface CommonRounds {
+  readonly status: CommonRoundsStatus;
+  readonly isAtPlateau: boolean;
+  /** See CommonRoundsStatus.final. */
+  readonly isFinal: boolean;
+  /** The last decision, for a manifest. Undefined before the first. */
+  readonly claim: Claim | undefined;
+  readonly shapes: Shapes;
+  /** Whether there are weights for a version of this height. */
+  isDue(height: number): boolean;
+  /** Whether a quorum of the present voters has made a decision. */
+  proves(claim: Claim): boolean;
+  /** Weights that the last decision names. */
+  read(result: Result): Promise<Snapshot>;
+  answer(peer: string, mail: Mail): Mail;
+  /** Undefined if the weights are not here. */
+  part(digest: string, offset: number): Uint8Array | undefined;
+}
