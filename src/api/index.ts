@@ -19,7 +19,7 @@ export * from './model/classes.ts';
 export { DEFAULT_CODE_TIMEOUT_SECONDS, MAX_LEFT_OUT, type ModelCode } from './model/code.ts';
 export { CODE_DEFAULTS } from './model/code-defaults.ts';
 export { MAX_EARLIER_RUNS, roundOfVersion } from './model/code-rounds.ts';
-export { codeMemoryBytes, codeVolumeBytes, MAX_CODE_WEIGHTS } from './model/code-size.ts';
+export { codeMemoryBytes, codeVolumeBytes, MAX_CODE_WEIGHTS, type StoringSpec } from './model/code-size.ts';
 export { type CodeTensors, codeTensorsOf, tensorsDifference, weightsIn } from './model/code-tensors.ts';
 export {
   CommonRoundsStatus,

@@ -24,7 +24,7 @@ const USUAL_VALIDATORS = 4;
 const MIN_RESERVE_BYTES = 64 * MIB;
 
 /** The fields of a spec that decide how many copies of the weights are stored. */
-interface StoringSpec {
+export interface StoringSpec {
   readonly versions: { readonly keep?: number | undefined; readonly history?: number | undefined };
   readonly learning?: { readonly fanout?: number | undefined; readonly commonRounds?: object | undefined } | undefined;
 }

@@ -1,6 +1,6 @@
 /** `murmur train` for a Python script or a Flower app. */
 import { totalmem } from 'node:os';
-import { DEFAULT_NETWORK, type Model, type ModelCode, type ValidatorFleet } from '../../api/index.ts';
+import { DEFAULT_NETWORK, type Model, type ModelCode, type StoringSpec, type ValidatorFleet } from '../../api/index.ts';
 import { type Connection, withConnection } from '../../client/cluster/connection.ts';
 import { type Listed, listedKinds, listFleets, listNetworks } from '../../client/cluster/list.ts';
 import { failed, usageError } from '../../client/errors.ts';
@@ -10,6 +10,8 @@ import { quoted } from '../../client/repeated-flags.ts';
 import { changeSpec, createModel, type WrittenModel } from '../../client/train/write-model.ts';
 import type { PackedUpload } from '../../client/upload/pack.ts';
 import { keyOf } from '../../lib/kube/index.ts';
+import { checkRoundsFlag, notesOnDroppedRounds, type RoundsFlags, roundsInFleet } from '../common-rounds/choice.ts';
+import { readOwners } from '../common-rounds/owners.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { yamlText } from '../render/yaml.ts';
@@ -19,6 +21,7 @@ import { commandOf, earlierArguments, earlierProcesses, earlierPython } from '..
 import { followCode } from '../train/code/follow.ts';
 import {
   type CodeFlags,
+  type CodeModelOptions,
   codeChanges,
   codeNameOf,
   codeToContinue,
@@ -64,11 +67,14 @@ interface Run extends PreparedCode {
   readonly kept: readonly string[];
 }
 
+const storingSpecOf = (earlier: Model | undefined, { commonRounds }: RoundsFlags): StoringSpec =>
+  earlier?.spec ?? { versions: {}, learning: commonRounds === false ? {} : { commonRounds: {} } };
+
 /** The size of a script's model is not known before it runs. A new fleet is that for a pretrained model, which holds the largest one. */
-const sizesOf = ({ packed, weights, earlier }: Run) => ({
+const sizesOf = ({ packed, weights, earlier, settings }: Run) => ({
   bytes: packed.bytes,
   isPretrained: true,
-  needs: weights === undefined ? undefined : needsOfCode(weights, earlier?.spec),
+  needs: weights === undefined ? undefined : needsOfCode(weights, storingSpecOf(earlier, settings)),
   machineBytes: totalmem(),
 });
 
@@ -90,6 +96,7 @@ async function prepareRun(source: CodeSource, flags: TrainCodeFlags, io: Io): Pr
   const earlier = cluster.isNew || flags.dryRun ? undefined : await findModel(cluster, settings.name, io);
   const before = earlier && codeToContinue(earlier, settings.network);
   if (earlier !== undefined && isAgreedCode(earlier)) checkAgreedFlags(earlier, flags);
+  if (earlier !== undefined) checkRoundsFlag(earlier, flags);
   const needsPython = isLocal || flags.python !== undefined;
   const chosen = needsPython ? await choosePython(flags.python, earlierPython(before), io) : undefined;
   const prepared = await prepareCode(source, chosen?.python, withEarlierFlags(before, flags), io);
@@ -116,7 +123,16 @@ async function printModel(run: Run, io: Io): Promise<void> {
   const choice = isLocal ? await fleetOfDryRun(settings, async () => sizesOf(run), io) : undefined;
   const network = choice?.network ?? settings.network ?? DEFAULT_NETWORK;
   const validators = choice?.validators;
-  const model = newCodeModel({ ...settings, network, validators, runtime, command, upload: packed.source });
+  const { commonRounds } = roundsInFleet(settings, { network, validators, nodes: [] });
+  const model = newCodeModel({
+    ...settings,
+    commonRounds,
+    network,
+    validators,
+    runtime,
+    command,
+    upload: packed.source,
+  });
   const comment = [
     '# Once this is applied, send its code: run the same command without --dry-run.\n',
     `# The validators of network ${network} train it. For others, print it with --network.\n`,
@@ -135,7 +151,7 @@ async function trainModel(run: Run, io: Io): Promise<void> {
     await sendData(connection, written, packed, io);
     const following = { timeout: settings.givenTimeout, isNew: written.isNew };
     const model = await whileTraining(connection, written, followCode(connection, written.model, following, io), io);
-    printCodeResult(run, model, io);
+    printCodeResult({ ...run, owners: await readOwners(connection, model, io.signal) }, model, io);
   });
 }
 
@@ -163,12 +179,19 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   const lacking = addsRuntime ? fleetsWithoutLocal(listed, network) : [];
   const others = listed.fleets.filter((one) => !lacking.includes(one));
   const runtime = chooseRuntime({ ...listed, fleets: others }, network, wanted);
+  const { commonRounds, notes } = roundsInFleet(settings, { network, validators, nodes: listed.nodes });
   if (weights !== undefined)
-    checkRoom(listed, { network, weights, needs: needsOfCode(weights, earlier?.spec, validators), where });
+    checkRoom(listed, {
+      network,
+      weights,
+      needs: needsOfCode(weights, storingSpecOf(earlier, { commonRounds }), validators),
+      where,
+    });
   if (earlier !== undefined) await readyToTrain(connection, earlier, io);
   const options = { ...settings, namespace, network, validators, runtime, command, upload: packed.source };
   detail('model', `${settings.name} ${before === undefined ? 'is new' : continuationText(before, packed)}`, io);
   if (isAgreedCode(earlier)) detail('note', AGREED_NOTE, io);
+  if (earlier === undefined) for (const note of notes) detail('note', note, io);
   if (kept.length > 0) detail('note', printable(`The Model keeps ${kept.join(' ')}`), io);
   if (settings.gate === false && earlier?.spec.serving?.gate !== undefined) detail('note', KEEPS_GATE, io);
   const size = plural(validators, fleet ? 'new validator' : 'validator');
@@ -179,8 +202,15 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   if (fleet !== undefined) await applyManifest(client, [fleet], namespace);
   for (const one of lacking) await addLocalRuntime(connection, one);
   return earlier === undefined
-    ? createModel(client, newCodeModel(options))
+    ? createCodeModel(connection, { ...options, commonRounds }, io)
     : changeSpec(client, earlier, { ...codeChanges(options), ...firstLocalFields(earlier, validators, settings.gate) });
+}
+
+async function createCodeModel({ client }: Connection, options: CodeModelOptions, io: Io): Promise<WrittenModel> {
+  const model = newCodeModel(options);
+  const written = await createModel(client, model);
+  for (const note of notesOnDroppedRounds(model.spec, written.model.spec)) detail('note', note, io);
+  return written;
 }
 
 function continuationText({ upload }: ModelCode, packed: PackedUpload): string {

@@ -26,6 +26,7 @@ import {
   problemsOf,
   REASONS,
   readyText,
+  type ShownRounds,
   type TaskName,
   trainingMetricsOf,
   type ValidatorFleet,
@@ -83,6 +84,7 @@ export interface ModelLine extends VersionsOfModel {
   /** Set while `learning.earlyStopping` pauses the training. */
   readonly earlyStopped?: true;
   readonly workers?: WorkersStatus;
+  readonly commonRounds?: ShownRounds;
   /** The budget of `learning.privacy`, and how much of it is spent. */
   readonly privacy?: Readonly<Record<'epsilon' | 'delta' | 'steps' | 'spentEpsilon' | 'spentSteps', number>>;
   /** Set once validators have taken all of these steps. */
@@ -276,6 +278,7 @@ function modelLine(model: Model, { nodes, shards }: Listed, now: number): ModelL
     alone: status?.alone && parseMetrics(status.alone),
     improving: improving === 'Unknown' ? undefined : improving === 'True',
     earlyStopped: isStopped || undefined,
+    commonRounds: status?.commonRounds,
     workers: model.status?.workers,
     privacy: privacyOf(model),
     epochsCompleted: findCondition(model, MODEL_CONDITIONS.Learning)?.reason === REASONS.EpochsCompleted || undefined,

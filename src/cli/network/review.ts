@@ -26,6 +26,7 @@ import { isMajority, quorumWeight } from '../../network/trust/index.ts';
 import { LEAVING_RISK } from '../chain/exposures.ts';
 import { policyRows } from '../chain/policy.ts';
 import { rowLines } from '../chain/transact.ts';
+import { reviewRows } from '../common-rounds/lines.ts';
 import { table } from '../render/table.ts';
 import { heldOutText } from '../train/held-out.ts';
 import { type ModelCost, PROCESS_BYTES } from './model-cost.ts';
@@ -71,7 +72,7 @@ export function reviewLines({ agreement, earlier, authority, costs }: Review): s
     ...table(columns, owners),
     '',
     ...quorumLines(agreement),
-    ...models.flatMap((model) => ['', ...modelLines(model, costs.get(model.uid))]),
+    ...models.flatMap((model) => ['', ...modelLines(model, costs.get(model.uid), owners.length)]),
     ...totalLines(agreement, ours, costs),
     ...(agreement.chain === undefined ? [] : ['', ...chainLines(agreement.chain)]),
     ...(changes === undefined ? [] : ['', `Changes since agreement ${predecessor?.number}:`, ...changes]),
@@ -113,7 +114,7 @@ const chainLines = ({ chainId, contracts, accepts }: AgreedChain): string[] => [
 ];
 
 /** They quote the spec: print them with `printable`. */
-export function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost | undefined): string[] {
+export function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost | undefined, owners: number): string[] {
   const spec = ModelSpec.safeParse(fromAgreed(given)).data;
   if (spec === undefined || cost === undefined) return [`Model ${name}`];
   const { architecture, data, learning, task = 'classification' } = spec;
@@ -145,6 +146,7 @@ export function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost |
       privacy === undefined
         ? `none. Rows stay here, but the weights reveal information about them${weighsByRows(spec) ? '. The others learn their number' : ''}`
         : `epsilon ${privacy.epsilon}, delta ${privacy.delta}; spent again whenever the model starts again`,
+    ...reviewRows(spec, owners),
     ...(learning.workers && { workers: 'each owner can invite outsiders, who see the weights and the shared rows' }),
     downloads: downloads.join(', ') || 'nothing',
   };

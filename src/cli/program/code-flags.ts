@@ -22,6 +22,7 @@ export const withCode = (command: Command): Command =>
     .option('--round-timeout <duration>', 'how long one round or evaluation may take (default: 30 min)', readDuration)
     .option('--loss <metric>', 'which metric of the code is its loss, if that is not clear from the names')
     .option('--ignore-strategy', 'average the weights of a Flower app whose strategy aggregates in its own way')
+    .option('--no-common-rounds', 'in a new Model, each validator decides alone which weights it merges')
     .option('--runtime <name>', 'runtime of the fleet (default: the only one with allowCode)')
     .option(
       '--python <program>',

@@ -1,6 +1,13 @@
 /** Formats the state of fleets as text. Pure. */
 
-import { headlineOf, isHigherBetter, type Problem, rollbackText } from '../../api/index.ts';
+import {
+  commonRoundsText,
+  headlineOf,
+  isHigherBetter,
+  memberRows,
+  type Problem,
+  rollbackText,
+} from '../../api/index.ts';
 import { count, duration, measure, part, plural, share } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import { cut } from '../../lib/base/index.ts';
@@ -85,6 +92,11 @@ function detailsText(model: ModelLine, width: number): readonly string[] {
     headlineOf(model).version === undefined && (name === 'accuracy' || name === 'loss');
   if (!Object.keys(metrics).every(isInHeadline)) lines.push(`  training  ${metricsText(metrics, model.classes)}`);
   if (model.alone !== undefined) lines.push(`  alone     ${metricsText(model.alone, model.classes)}`);
+  if (model.commonRounds !== undefined) {
+    lines.push(printable(`  common    ${commonRoundsText(model.commonRounds)}`));
+    for (const { name, remarks } of memberRows(model.commonRounds))
+      if (remarks !== '') lines.push(printable(`            ${name}: ${remarks}`));
+  }
   if (model.workers !== undefined) lines.push(`  workers   ${workersText(model.workers)}`);
   const rollback = model.workers?.rollbacks?.at(-1);
   if (rollback !== undefined) lines.push(`            ${rollbackText(rollback)}`);

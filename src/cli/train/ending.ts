@@ -1,5 +1,5 @@
 /** Decides from the status of a Model whether its training has ended, and what has become of the last version. Pure. */
-import { findCondition, MODEL_CONDITIONS, type Model, REASONS } from '../../api/index.ts';
+import { findCondition, hasCommonRounds, MODEL_CONDITIONS, type Model, REASONS } from '../../api/index.ts';
 import { hasLostVersion } from '../../client/cluster/lost-version.ts';
 import { isServedByAll, servingText } from '../versions/serving-watch.ts';
 import { candidateOf, hasHistory, pinOf } from '../versions/stored.ts';
@@ -24,6 +24,10 @@ export function hasStopped(model: Model): boolean {
   const hasReadFile = findCondition(model, MODEL_CONDITIONS.Ready)?.status === 'True' && Boolean(model.status?.updates);
   if (model.spec.data?.ownFiles !== undefined && !hasReadFile) return false;
   if (learning?.reason === REASONS.TargetReached || learning?.reason === REASONS.PrivacyBudgetSpent) return true;
+  const { earlyStopping, privacy } = model.spec.learning;
+  // Rounds that nothing ends are never final, so they are followed up to their plateau.
+  if (hasCommonRounds(model.spec) && (earlyStopping ?? privacy) !== undefined)
+    return model.status.commonRounds?.final === true;
   if (model.spec.learning.epochs !== undefined)
     return learning?.reason === REASONS.EpochsCompleted || learning?.reason === REASONS.EarlyStopped;
   return improving === undefined || improving.reason === REASONS.Plateau;

@@ -109,10 +109,10 @@ async function untilDone(
     watch.note(state.problems);
     const preparing = awaited ?? preparingText(state);
     watch.reach(`${preparing} ${progressOf(model)}`);
-    report.say(preparing ?? trainingText(model));
+    report.say(watch.awaitedMembers ?? preparing ?? trainingText(model));
   }
   throw timedOut(
-    `The Model ${written.metadata.name} has made no progress for ${duration(timeout)}${awaited === undefined ? '' : `: ${awaited}`}. It keeps running.`,
+    `The Model ${written.metadata.name} has made no progress for ${duration(timeout)}${awaited === undefined ? '' : `: ${awaited}`}. It keeps running. ${watch.awaitedMembers ?? ''}`.trim(),
     `See why: murmur status ${connection.where}. To wait longer, run this again with a larger --timeout.`,
   );
 }

@@ -1,10 +1,19 @@
 /** Looks at a Model that `train` has written, again and again, for as long as it makes progress. */
 
-import { isServer, type Model, modelReasons, modelStateOf, type Problem, REASONS } from '../../api/index.ts';
+import {
+  awaitedMembersText,
+  isServer,
+  type Model,
+  modelReasons,
+  modelStateOf,
+  type Problem,
+  REASONS,
+} from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { type Listed, listFleets } from '../../client/cluster/list.ts';
 import { WaitNotes } from '../../client/cluster/wait-notes.ts';
 import { failed, reasonOf } from '../../client/errors.ts';
+import { printable } from '../../client/pod/exchange.ts';
 import { deepEqual } from '../../lib/base/index.ts';
 import { type FleetState, fleetState } from '../fleet/state.ts';
 import type { Io } from '../io.ts';
@@ -40,6 +49,7 @@ export class ModelWatch {
   #advancedAt: number;
   #undecidedAt: number;
   #deadlockedAt: number | undefined;
+  #awaited: string | undefined;
 
   constructor(written: Model, report: Report, io: Io) {
     this.#written = written;
@@ -74,6 +84,7 @@ export class ModelWatch {
       }
       last = model;
       if (this.#isHopeless(model)) throw rejectionError(model, where);
+      this.#seeWait(model);
       const nodes = listed.nodes.filter(({ spec }) => spec.network === model.spec.network && !isServer({ spec }));
       yield { model, listed, state: fleetState({ models: [model], nodes, fleets: [], shards: [] }, io.now()) };
     }
@@ -86,6 +97,18 @@ export class ModelWatch {
     const now = this.#io.now();
     this.#deadlockedAt = isDeadlocked(model) ? (this.#deadlockedAt ?? now) : undefined;
     return now - (this.#deadlockedAt ?? now) >= DEADLOCK_MS;
+  }
+
+  /** Whom the common round waited for at the last look, in whole sentences. */
+  get awaitedMembers(): string | undefined {
+    return this.#awaited;
+  }
+
+  /** With a quorum, the validators end a wait themselves, so its time does not count. */
+  #seeWait({ status }: Model): void {
+    const text = awaitedMembersText(status?.commonRounds);
+    this.#awaited = text && printable(text);
+    if (text !== undefined && !status?.commonRounds?.lacksQuorum) this.#advancedAt = this.#io.now();
   }
 
   /** Records how far the training is. @returns whether that is progress, since it has not been at this stage before */

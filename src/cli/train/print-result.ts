@@ -2,6 +2,7 @@
 import { heldOutWarnings, type Model, type ModelEvaluation } from '../../api/index.ts';
 import { isCheckout } from '../../client/folders.ts';
 import { given } from '../../client/repeated-flags.ts';
+import { commonRoundsWarnings } from '../common-rounds/result.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { printJson } from '../render/json.ts';
@@ -50,6 +51,7 @@ export function printResult(run: Run, result: Result, io: Io): void {
     ...doubtsOf(evaluation, { model, found, command }),
     ...heldOutWarnings(model),
     ...refusalWarnings(model),
+    ...commonRoundsWarnings(model, undefined),
   ];
   const hasMoreEpochs = settings.epochs !== undefined && settings.epochs !== earlier?.spec.learning.epochs;
   if (hasMoreEpochs && earlier?.status?.updates === model.status?.updates)

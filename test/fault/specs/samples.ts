@@ -490,6 +490,7 @@ const LISTED: Readonly<Record<string, Sample>> = {
     alongside: { 'serving.apiKeySecretRef.name': BROUGHT.shapeless },
   },
   'Model.data.missingValues': { valid: [['-999'], []], nonsense: [['x'.repeat(65)], [-999]] },
+  'Model.learning.commonRounds.maxShare': { valid: ['0.4', '1'], nonsense: ['2', ''] },
   'Model.learning.earlyStopping.minDelta': { valid: ['0', '0.001'], nonsense: ['-1', ''] },
   'Model.learning.optimizer.weightDecay': { valid: ['0', '0.001'], nonsense: ['-1', '1e', ''] },
   'Model.learning.classWeights.byClass': {

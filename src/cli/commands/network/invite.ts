@@ -5,6 +5,7 @@ import type { Connection } from '../../../client/cluster/connection.ts';
 import { usageError } from '../../../client/errors.ts';
 import { given, quoted } from '../../../client/repeated-flags.ts';
 import { type AgreedModel, decodeInvitation, fromAgreed, printable } from '../../../network/joint/index.ts';
+import { roundsBetweenOwners } from '../../common-rounds/choice.ts';
 import type { Io } from '../../io.ts';
 import { checkedCosts, progressText } from '../../network/approval.ts';
 import { readInvitation, readModels, writeOwnFile } from '../../network/files.ts';
@@ -30,17 +31,17 @@ interface InviteFlags extends SingleSeatFlags, InspectFlags, OwnCodeFlags {
 
 /** Writes our card and a Model for our file to an invitation, and shows what that reveals. */
 export async function networkInvite(flags: InviteFlags, io: Io): Promise<void> {
-  const manifest = await manifestOf(flags, io);
+  const { manifest, notes: ofRounds } = roundsBetweenOwners(await manifestOf(flags, io), flags);
   const { name = manifest.metadata.name, out = `${name}-invitation.json` } = flags;
   const { model, notes } = modelOf({ ...manifest, metadata: { name } }, undefined, randomUUID);
-  for (const note of notes) io.note(note);
+  for (const note of [...notes, ...ofRounds]) io.note(note);
   const costs = await checkedCosts({ models: [model] }, async () => 'not asked');
   // A Model that was made from the code fits it.
   if (model.spec.code === undefined || flags.model !== undefined) await checkOwn(model, flags, io);
   await withSeat(model, flags, io, async (connection, card) => {
     const invitation = await recordInvitation(connection, { card, model });
     const file = await writeOwnFile(out, `${JSON.stringify(invitation, null, 2)}\n`, decodeInvitation, io);
-    io.note(['', ...modelLines(model, costs.get(model.uid)), ''].map(printable).join('\n'));
+    io.note(['', ...modelLines(model, costs.get(model.uid), 2), ''].map(printable).join('\n'));
     const { namespace } = connection;
     if (flags.output === 'json')
       return printJson(io.out, 'NetworkInvitation', { namespace, network: name, ...invitation, file });

@@ -1,4 +1,5 @@
 import { usageError } from '../../../client/errors.ts';
+import { roundsBetweenOwners } from '../../common-rounds/choice.ts';
 import type { Io } from '../../io.ts';
 import { modelOfCode, type OwnCodeFlags } from '../../network/own-code.ts';
 import { yamlText } from '../../render/yaml.ts';
@@ -18,5 +19,7 @@ export async function networkModel(
       `${path} is neither a Python script nor a Flower app.`,
       'For a table, murmur data FILE --schema suggests the fields of a Model.',
     );
-  io.out.write(yamlText(await modelOfCode(source, flags, io), { hasShortLists: true }));
+  const { manifest, notes } = roundsBetweenOwners(await modelOfCode(source, flags, io), flags);
+  for (const note of notes) io.note(note);
+  io.out.write(yamlText(manifest, { hasShortLists: true }));
 }

@@ -1,7 +1,9 @@
-import { type MetricName, type NetworkStatus, parseMetrics, shownResultOf } from '../../../api/index.ts';
-import { withConnection } from '../../../client/cluster/connection.ts';
+import { type MetricName, type Model, type NetworkStatus, parseMetrics, shownResultOf } from '../../../api/index.ts';
+import { type Connection, withConnection } from '../../../client/cluster/connection.ts';
+import { listedKinds } from '../../../client/cluster/list.ts';
 import { usageError } from '../../../client/errors.ts';
 import { duration, part, unknown } from '../../../client/numbers.ts';
+import { Forbidden } from '../../../lib/kube/index.ts';
 import {
   decodeAgreements,
   encodeAgreements,
@@ -9,6 +11,7 @@ import {
   quorumOf,
   resolveAgreements,
 } from '../../../network/joint/index.ts';
+import { memberLines } from '../../common-rounds/lines.ts';
 import type { Io } from '../../io.ts';
 import { writeOwnFile } from '../../network/files.ts';
 import { changeSpec, type NetworkFlags, problemsOf, readNetwork } from '../../network/joint-network.ts';
@@ -29,7 +32,10 @@ export async function networkStatus(
   flags: NetworkFlags & { readonly out?: string },
   io: Io,
 ): Promise<void> {
-  const { object, record } = await withConnection(flags, io, (connection) => readNetwork(connection, name));
+  const { object, record, models } = await withConnection(flags, io, async (connection) => {
+    const network = await readNetwork(connection, name);
+    return { ...network, models: await modelsWithRounds(connection, network.name, io) };
+  });
   const { metadata, spec, status } = object;
   const { id, current, digest, pending } = resolveAgreements(record);
   const file = flags.out && (await writeOwnFile(flags.out, encodeAgreements(record), decodeAgreements, io));
@@ -39,6 +45,7 @@ export async function networkStatus(
     owner: spec.owner,
     agreement: current && { id, number: current.number, digest, quorum: quorumOf(current) },
     owners: status?.owners ?? [],
+    commonRounds: models.map((model) => ({ model: model.metadata.name, ...model.status?.commonRounds })),
     pending: pending.map(({ agreement, ...one }) => ({
       ...one,
       number: agreement.number,
@@ -53,6 +60,12 @@ export async function networkStatus(
   const lines = [
     `Network ${state.network}, owner ${state.owner}: ${inForce ?? 'no agreement is in force'}`,
     ...(state.owners.length === 0 ? [] : ['', ...ownerLines(state.owners, state.owner, io.now())]),
+    ...models.flatMap((model) =>
+      memberLines(
+        model,
+        state.owners.map((owner) => owner.name),
+      ),
+    ),
     ...state.pending.flatMap((one) => [
       '',
       `Pending: agreement ${one.number} (${shortDigest(one.digest)}), signed by ${one.signedBy.join(', ') || 'nobody'}; waits for ${one.missing.join(', ')}`,
@@ -67,6 +80,17 @@ export async function networkStatus(
     ...(file === undefined ? [] : ['', `Wrote the agreements to ${flags.out}.`]),
   ];
   io.out.write(`${lines.map(printable).join('\n')}\n`);
+}
+
+async function modelsWithRounds({ client, namespace }: Connection, network: string, io: Io): Promise<readonly Model[]> {
+  try {
+    const { items } = await client.list(listedKinds.models, { namespace });
+    return items.filter(({ spec, status }) => spec.network === network && status?.commonRounds !== undefined);
+  } catch (error) {
+    if (!(error instanceof Forbidden)) throw error;
+    io.note('The members of common rounds are not shown, since you may not list Models.');
+    return [];
+  }
 }
 
 function ownerLines(owners: readonly OwnerStatus[], own: string, now: number): string[] {

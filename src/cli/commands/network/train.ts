@@ -6,6 +6,8 @@ import { failed, usageError } from '../../../client/errors.ts';
 import { quoted } from '../../../client/repeated-flags.ts';
 import { giveOwnData } from '../../../client/upload/own-data.ts';
 import { type AgreedModel, printable } from '../../../network/joint/index.ts';
+import { type Owners, readOwners } from '../../common-rounds/owners.ts';
+import { commonResultLines, commonRoundsWarnings } from '../../common-rounds/result.ts';
 import type { Io } from '../../io.ts';
 import { type ApprovalFlags, checkedCosts, progressText } from '../../network/approval.ts';
 import { readAgreements } from '../../network/files.ts';
@@ -70,7 +72,7 @@ export async function networkTrain(agreement: string, flags: Flags, io: Io): Pro
       );
       const trained = await followTraining(connection, model, { timeout: flags.timeout }, io);
       const command = (words: string): string => `murmur ${words} ${connection.where}`;
-      printResult(trained, connection, flags, io);
+      printResult({ ...trained, owners: await readOwners(connection, model, io.signal) }, connection, flags, io);
       if (trained.ending === 'heldBack')
         throw heldBackError(trained.model, command(`network train ${quoted(agreement)} NEW_FILE`), command);
     });
@@ -174,7 +176,7 @@ async function setLocalFields(
 
 /** The figures are those of our own test rows, and go to no other owner. */
 export function printResult(
-  { model, ending, evaluation }: Trained,
+  { model, ending, evaluation, owners }: Trained & { readonly owners?: Owners | undefined },
   { where }: Pick<Connection, 'where'>,
   flags: Pick<Flags, 'file' | 'output'>,
   io: Io,
@@ -183,12 +185,14 @@ export function printResult(
     metadata: { name, namespace },
     status,
   } = model;
-  const { cid, age, metrics: measured } = (ending === 'served' ? status?.servedVersion : status?.bestVersion) ?? {};
+  const isOfServed = ending === 'served' && status?.commonRounds === undefined;
+  const { cid, age, metrics: measured } = (isOfServed ? status?.servedVersion : status?.bestVersion) ?? {};
   const metrics = parseMetrics(measured);
   const warnings = [
     ...(evaluation?.warnings ?? []).map(({ message }) => message),
     ...heldOutWarnings({ status }),
     ...refusalWarnings(model),
+    ...commonRoundsWarnings(model, owners),
     ...(ending === 'pinned' ? [pinnedWarning(model, (words) => `murmur ${words} ${where}`)] : []),
   ];
   if (flags.output === 'json') {
@@ -196,6 +200,7 @@ export function printResult(
       model: name,
       namespace,
       version: cid && { cid, age },
+      commonRounds: status?.commonRounds,
       heldBack: heldBackJson(model),
       metrics,
       intervals: evaluation?.intervals,
@@ -207,6 +212,7 @@ export function printResult(
   }
   const lines = [
     `The owners have certified model ${name}.${measured === undefined ? '' : ` On your test rows: ${metricsText(metrics, model.status?.classes)}`}`,
+    ...commonResultLines(model),
     ...(evaluation === undefined ? [] : resultText(name, evaluation)),
     ...warnings.map((one) => `! ${one}`),
     ...(ending === 'heldBack'

@@ -75,10 +75,10 @@ async function untilCompleted(
     const isUsualWait = waitingSince !== undefined && io.now() - waitingSince < GRACE_PERIOD_MS;
     watch.note(state.problems.filter((one) => one.reason !== fault?.reason && !(isUsualWait && isWaitingForCode(one))));
     if (fault !== undefined) report.say(`${fault.reason}. Waiting for another attempt.`);
-    else report.say(ending?.is === 'waiting' ? ending.text : progressText(model));
+    else report.say(ending?.is === 'waiting' ? ending.text : (watch.awaitedMembers ?? progressText(model)));
   }
   throw timedOut(
-    `The Model ${name} has finished no round for ${duration(timeout)}. It keeps running.`,
+    `The Model ${name} has finished no round for ${duration(timeout)}. It keeps running. ${watch.awaitedMembers ?? ''}`.trim(),
     `See why: murmur status ${connection.where}, and murmur logs ${name} ${connection.where}. To wait longer, run this again with a larger --timeout.`,
   );
 }

@@ -4,13 +4,14 @@ import { API_VERSION, DEFAULT_NETWORK, Model, type ModelCode } from '../../../ap
 import { usageError } from '../../../client/errors.ts';
 import type { PackedUpload } from '../../../client/upload/pack.ts';
 import { defined } from '../../../lib/base/index.ts';
+import type { RoundsFlags } from '../../common-rounds/choice.ts';
 import { checkNotDeleted, nameTaken } from '../earlier-model.ts';
 import { modelNameOf, SHARD_REPLICAS } from '../new-model.ts';
 import { isAgreedCode } from './agreed.ts';
 import type { CodeSource } from './source.ts';
 
 /** The flags of `train` that are only for code. */
-export interface CodeFlags {
+export interface CodeFlags extends RoundsFlags {
   readonly rounds?: number;
   readonly config?: Readonly<Record<string, string>>;
   readonly runtime?: string;
@@ -52,6 +53,7 @@ export function newCodeModel(options: CodeModelOptions) {
     spec: defined({
       network: network === DEFAULT_NETWORK ? undefined : network,
       ...codeChanges(options),
+      ...(options.commonRounds && { learning: defined({ localSteps: options.localSteps, commonRounds: {} }) }),
       shards: validators < SHARD_REPLICAS ? { replicas: validators } : undefined,
       serving: gate ? { gate: {} } : undefined,
     }),

@@ -3,6 +3,8 @@ import { join, relative } from 'node:path';
 import { type Model, parseMetrics, roundOfVersion } from '../../../api/index.ts';
 import { isCheckout } from '../../../client/folders.ts';
 import { quoted } from '../../../client/repeated-flags.ts';
+import type { Owners } from '../../common-rounds/owners.ts';
+import { commonResultLines, commonRoundsWarnings } from '../../common-rounds/result.ts';
 import type { ClusterFlags, OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import { printJson } from '../../render/json.ts';
@@ -24,27 +26,31 @@ interface CodeRun {
   readonly cluster: Pick<Cluster, 'flags' | 'isNew'>;
   /** The Model before this command has changed it. */
   readonly earlier: Model | undefined;
+  readonly owners?: Owners | undefined;
 }
 
 /** @throws CommandError after printing, if the version is held back */
-export function printCodeResult({ settings, source, cluster, earlier }: CodeRun, model: Model, io: Io): void {
+export function printCodeResult({ settings, source, cluster, earlier, owners }: CodeRun, model: Model, io: Io): void {
   const { name, namespace } = model.metadata;
   const command = commandIn(cluster, settings, io);
   const best = candidateOf(model);
   const round = best && roundOfVersion(model.status?.code, best.age);
   const metrics = parseMetrics(best?.metrics ?? model.status?.bestVersion?.metrics);
-  const warnings = warningsOf(earlier, model, command);
+  const warnings = [...warningsOf(earlier, model, command), ...commonRoundsWarnings(model, owners)];
   if (settings.output === 'json')
     printJson(io.out, 'CodeTrainingResult', {
       model: name,
       namespace,
       rounds: model.status?.code?.rounds,
       version: best && { cid: best.cid, age: best.age, updates: best.updates, round },
+      commonRounds: model.status?.commonRounds,
       heldBack: heldBackJson(model),
       metrics,
       warnings,
     });
   if (codeEndingOf(model)?.is === 'heldBack') {
+    const remarks = commonRoundsWarnings(model, owners).map((warning) => `! ${warning}`);
+    for (const line of [...commonResultLines(model), ...remarks]) io.note(line);
     const path = relative(io.folder, join(source.folder, source.entry)) || '.';
     throw heldBackError(model, command(`train ${quoted(path)} --name ${name}`), command);
   }
@@ -58,6 +64,7 @@ export function printCodeResult({ settings, source, cluster, earlier }: CodeRun,
   const from = round === undefined ? '' : `, certified after round ${round}`;
   const lines = [
     ...(best === undefined ? [] : [`The best version is ${best.age}${from}${figures === '' ? '.' : `: ${figures}`}`]),
+    ...commonResultLines(model),
     ...warnings.map((warning) => `! ${warning}`),
     ...commandsText(next),
   ];

@@ -1,5 +1,5 @@
 /** Whether validators are large enough for the weights of the code. Pure. */
-import { codeMemoryBytes, codeVolumeBytes, type ModelSpec, withValue } from '../../../api/index.ts';
+import { codeMemoryBytes, codeVolumeBytes, type StoringSpec, withValue } from '../../../api/index.ts';
 import type { Listed } from '../../../client/cluster/list.ts';
 import { failed } from '../../../client/errors.ts';
 import { count } from '../../../client/numbers.ts';
@@ -8,8 +8,8 @@ import { parseQuantity } from '../../../lib/base/index.ts';
 import { inGibibytes, type Needs } from '../fleet.ts';
 import { trainersOf } from './runtime.ts';
 
-/** @param spec that of the Model, if it exists already @param validators how many train it, if that is known */
-export const needsOfCode = (weights: number, spec: ModelSpec | undefined, validators?: number): Needs => ({
+/** @param spec that of the Model, as far as it is known @param validators how many train it, if that is known */
+export const needsOfCode = (weights: number, spec: StoringSpec | undefined, validators?: number): Needs => ({
   memoryBytes: codeMemoryBytes(weights),
   storageBytes: codeVolumeBytes(weights, spec, validators),
 });

@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
-import { withValue } from '../../../../src/api/index.ts';
+import { requiredAfter, withValue } from '../../../../src/api/index.ts';
 import { a, b } from '../../network/joint/owners.ts';
 import { OwnerCluster } from './owner-cluster.ts';
 
@@ -113,4 +113,17 @@ it.each<[string, () => unknown, string?]>([
   await prepare();
   expect((await theirs.murmur(ACCEPT + flags, 'yes')).err).toContain(words);
   expect([theirs.fleet, theirs.network]).toEqual([undefined, undefined]);
+});
+
+it('offers common rounds, and shows the largest share and what the others see', async () => {
+  expect(invitation).toHaveProperty('model.spec.learning.commonRounds', {});
+  await invite('model.spec.learning.commonRounds.maxShare', '0.7');
+  expect((await theirs.murmur(ACCEPT, 'yes')).err).toMatch(
+    /at most 70 % for one.*others see .*number of rows.*losses/s,
+  );
+});
+
+it('offers nothing that release 0.5.0 refuses with --no-common-rounds', async () => {
+  await theirs.murmur('invite a.csv --name ward --owner b --yes --no-common-rounds --out older.json');
+  expect(requiredAfter('0.5.0', JSON.parse(await read('older.json')).model.spec)).toEqual([]);
 });

@@ -118,10 +118,8 @@ async function clusterWith(
     io,
     writes: () => api.asked.filter(({ method }) => method !== 'GET').map(({ body }) => JSON.parse(body)),
     run: (...words: string[]) => train(io, 'spirals/train.py', '--kubeconfig', kubeconfig, ...words),
-    follow: (isNew: boolean, written = modelWith()) =>
-      withConnection({ kubeconfig }, io, (connection) =>
-        followCode(connection, written, { timeout: undefined, isNew }, io),
-      ),
+    follow: (isNew: boolean, written = modelWith(), timeout?: number) =>
+      withConnection({ kubeconfig }, io, (connection) => followCode(connection, written, { timeout, isNew }, io)),
   };
 }
 
@@ -417,5 +415,42 @@ describe('a Model with code', () => {
     expect(JSON.stringify(checkModels({ serverNow: 0, where: '', listed: { value: listed(failing) } }))).toContain(
       'murmur logs spirals',
     );
+  });
+});
+
+describe('murmur train with common rounds', () => {
+  const runtimes = [{ name: 'torch', image: 'torch', allowCode: true }];
+  const waiting = (more: object) =>
+    modelWith({ ...trained, commonRounds: { round: 15, members: [], waitingFor: ['south'], ...more } });
+
+  it('writes the field only for a new Model, and not with --no-common-rounds', async () => {
+    const learningOf = async (models: Model[], ...words: string[]) => {
+      const cluster = await clusterWith(models, runtimes);
+      await cluster.run('--yes', ...words);
+      return cluster.writes()[0].spec.learning;
+    };
+    expect(await learningOf([])).toEqual({ commonRounds: {} });
+    expect(await learningOf([], '--no-common-rounds')).toBeUndefined();
+    expect(await learningOf([completed])).toBeUndefined();
+  });
+
+  it('says so if the CRDs drop the field', async () => {
+    expect((await (await clusterWith([], runtimes)).run('--yes')).err).toContain('have no common rounds');
+  });
+
+  it('refuses --no-common-rounds for a Model that has them', async () => {
+    const cluster = await clusterWith(
+      [Model.parse({ ...completed, spec: { code, learning: { commonRounds: {} } } })],
+      runtimes,
+    );
+    expect((await cluster.run('--yes', '--no-common-rounds')).err).toContain('cannot be removed');
+  });
+
+  it('waits beyond its timeout for a member, unless the quorum is lacking', async () => {
+    const patient = await clusterWith([...Array(20).fill(waiting({})), completed]);
+    await patient.follow(false, modelWith(), 2000);
+    expect(patient.io.written.err()).toContain('Round 16 waits for south.');
+    const alone = await clusterWith([...Array(20).fill(waiting({ lacksQuorum: true })), completed]);
+    await expect(alone.follow(false, modelWith(), 2000)).rejects.toThrow('Round 16 waits for south.');
   });
 });

@@ -1,0 +1,38 @@
+/** Common rounds in the review of an agreement, and in `network status`. Pure. */
+import { commonRoundsText, type Model, type ModelSpec, maxShareOf, memberRows, weighsByRows } from '../../api/index.ts';
+import { table } from '../render/table.ts';
+import { commonResultLines, misfitWarnings, withAbsent } from './result.ts';
+
+/** What an owner should know before it signs, by heading. */
+export function reviewRows(spec: ModelSpec, owners: number): Readonly<Record<string, string>> {
+  const { commonRounds, privacy } = spec.learning;
+  if (commonRounds === undefined) return {};
+  const percent = (share: number): string => `${Number((100 * share).toFixed(1))} %`;
+  const byRows = weighsByRows(spec);
+  const losses = `your losses on ${privacy === undefined ? 'your' : 'the public'} validation rows`;
+  return {
+    rounds: 'common: all owners get the same model. Each needs release 0.6.0 or later',
+    share: byRows
+      ? `by the rows that each owner claims; at most ${percent(maxShareOf(commonRounds, owners))} for one (learning.commonRounds.maxShare)`
+      : `${percent(1 / owners)} for each owner`,
+    'others see': `your weights after each round, ${byRows ? 'your number of rows, ' : ''}and ${losses}`,
+  };
+}
+
+/** Empty for a Model without common rounds. They quote other owners: print them with `printable`. */
+export function memberLines(model: Model, owners: readonly string[]): readonly string[] {
+  const rounds = model.status?.commonRounds;
+  if (rounds === undefined) return [];
+  const rows = memberRows({ ...rounds, members: withAbsent(rounds, owners) });
+  const columns = (['name', 'rounds', 'share', 'remarks'] as const).map((field) => ({
+    head: field === 'name' ? 'MEMBER' : field.toUpperCase(),
+    cell: (row: (typeof rows)[number]) => row[field],
+  }));
+  return [
+    '',
+    `Model ${model.metadata.name}: ${commonRoundsText(rounds)}`,
+    ...commonResultLines(model),
+    ...table(columns, rows),
+    ...misfitWarnings(model).map((one) => `! ${one}`),
+  ];
+}

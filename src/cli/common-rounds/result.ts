@@ -1,0 +1,89 @@
+/** What `train` and `network train` say at the end of common rounds. For other Models, all lists are empty. Pure. */
+import { isHigherBetter, MAX_LISTED_MEMBERS, type Model, parseMetrics, type ShownRounds } from '../../api/index.ts';
+import { plural } from '../../client/numbers.ts';
+import { printable } from '../../client/pod/exchange.ts';
+import { metricText, metricValue } from '../render/metrics.ts';
+import { candidateOf } from '../versions/stored.ts';
+import type { Owners } from './owners.ts';
+
+type Member = ShownRounds['members'][number];
+
+/** A member is named if it has counted in less than this share of the rounds. */
+const FEW_ROUNDS = 0.5;
+
+/** The line that owners can compare. It has nothing that depends on the rows of one of them. */
+export function commonResultLines(model: Model): readonly string[] {
+  const [rounds, best] = [model.status?.commonRounds, candidateOf(model)];
+  if (rounds === undefined || best === undefined) return [];
+  return [`The common result ${rounds.final ? 'is' : 'so far is'} version ${best.age}, CID ${best.cid}`];
+}
+
+/** The listed members, and those of `expected` that have never taken part. A full list may have left out others too. */
+export function withAbsent({ members }: ShownRounds, expected: readonly string[]): Member[] {
+  if (members.length >= MAX_LISTED_MEMBERS) return members;
+  const absent = expected.filter((name) => !members.some((one) => one.name === name));
+  return [...members, ...absent.map((name) => ({ name, rounds: 0, share: '0' }))];
+}
+
+/** Names whoever has not counted fully, and says if the result does not suit our rows. */
+export function commonRoundsWarnings(model: Model, owners: Owners | undefined): readonly string[] {
+  const { commonRounds: rounds, code } = model.status ?? {};
+  if (rounds === undefined) return [];
+  const members = withAbsent(rounds, owners?.all ?? code?.leftOut ?? []);
+  const own = members.find(({ name }) => name === owners?.own);
+  return [
+    ...members.flatMap((one) =>
+      memberWarnings(one === own ? { ...one, name: `${one.name} (you)` } : one, rounds.round),
+    ),
+    ...(own !== undefined && hasMissedMost(own, rounds.round)
+      ? [`More rounds are needed for your rows to count. ${moreRoundsAdvice(model)}`]
+      : []),
+    ...(owners === undefined ? [] : misfitWarnings(model)),
+  ].map(printable);
+}
+
+const hasMissedMost = ({ rounds, refused = 0 }: Member, all: number): boolean => rounds + refused < FEW_ROUNDS * all;
+
+function memberWarnings(member: Member, all: number): readonly string[] {
+  const { name, rounds, share, limited, shortened, refused } = member;
+  const ofAll = `of ${plural(all, 'round')}`;
+  return [
+    hasMissedMost(member, all) && `${name} has counted in ${rounds === 0 ? 'none' : `only ${rounds}`} ${ofAll}.`,
+    shortened &&
+      `The change of ${name} was shortened in ${shortened} ${ofAll}, since it was far longer than the others.`,
+    refused &&
+      `The weights of ${name} were refused in ${refused} ${ofAll}, since they had numbers that are not finite.`,
+    limited &&
+      `${name} has a share of ${share}. Its rows would give it more, but learning.commonRounds.maxShare limits it.`,
+  ].filter((one) => typeof one === 'string');
+}
+
+function moreRoundsAdvice({ spec, status }: Model): string {
+  if (!status?.commonRounds?.final) return 'The result is not final yet.';
+  if (spec.learning.privacy !== undefined) return 'Once the privacy budget is spent, that takes a new Model.';
+  const field = spec.code === undefined ? 'learning.earlyStopping.patience' : 'code.rounds';
+  return `Raise ${field} for all owners: murmur network propose --model FILE`;
+}
+
+/** Says so if the best version does worse on this owner's rows than no model. */
+export function misfitWarnings(model: Model): readonly string[] {
+  const best = candidateOf(model);
+  const metrics = parseMetrics(best?.metrics ?? model.status?.bestVersion?.metrics);
+  const comparisons = [
+    // Where all rows have one class, the baseline is perfect and says nothing.
+    ...(best?.lead === undefined || (isHigherBetter(best.lead.metric) && Number(best.lead.baseline) === 1)
+      ? []
+      : [best.lead]),
+    { metric: 'auc', value: metrics.auc, baseline: 0.5 } as const,
+    { metric: 'r2', value: metrics.r2, baseline: 0 } as const,
+  ].map(({ metric, value, baseline }) => ({ metric, value: Number(value ?? baseline), baseline: Number(baseline) }));
+  const worse = comparisons.find(({ metric, value, baseline }) =>
+    isHigherBetter(metric) ? value < baseline : value > baseline,
+  );
+  if (worse === undefined) return [];
+  const { metric, value, baseline } = worse;
+  return [
+    `The common model is bad on your rows: ${metricText(metric, { [metric]: value })}, against ${metricValue(metric, baseline)} without training. ` +
+      'Check that your labels and units mean the same as those of the others.',
+  ];
+}

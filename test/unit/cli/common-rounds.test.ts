@@ -1,0 +1,107 @@
+import { describe, expect, it } from 'vitest';
+import { API_VERSION, Model, type ValidatorNode } from '../../../src/api/index.ts';
+import { roundsBetweenOwners, roundsInFleet } from '../../../src/cli/common-rounds/choice.ts';
+import { memberLines } from '../../../src/cli/common-rounds/lines.ts';
+import { commonResultLines, commonRoundsWarnings, misfitWarnings } from '../../../src/cli/common-rounds/result.ts';
+import { firstAgreement, successorOf } from '../../../src/cli/network/proposal.ts';
+import { hasStopped } from '../../../src/cli/train/ending.ts';
+import { a, b, SPEC } from '../network/joint/owners.ts';
+import { condition, convergedModel } from './fleet/objects.ts';
+
+const manifestWith = (learning: object, name = 'sepsis') => ({
+  apiVersion: API_VERSION,
+  kind: 'Model',
+  metadata: { name },
+  spec: { ...SPEC, learning },
+});
+
+describe('the choice of common rounds', () => {
+  it('leaves them out for more than 16 validators, and for those of release 0.5.0', () => {
+    const old = {
+      metadata: { name: 'flock-0' },
+      spec: { network: 'ward' },
+      status: { version: '0.5.0' },
+    } as ValidatorNode;
+    const chosen = (validators: number, ...nodes: ValidatorNode[]) =>
+      roundsInFleet({}, { network: 'ward', validators, nodes }).commonRounds;
+    expect([chosen(16), chosen(17), chosen(2, old)]).toEqual([true, false, false]);
+  });
+
+  it.each([{ merge: 'mean' }, { clip: 'curvature' }])('keeps a manifest with %j as it is, and says why', (learning) => {
+    const manifest = manifestWith(learning);
+    expect(roundsBetweenOwners(manifest, {})).toEqual({
+      manifest,
+      notes: [expect.stringContaining(`learning.${Object.keys(learning)}`)],
+    });
+  });
+
+  it('refuses a flag that contradicts the manifest', () => {
+    expect(() => roundsBetweenOwners(manifestWith({ commonRounds: {} }), { commonRounds: false })).toThrow(
+      'sets learning.commonRounds',
+    );
+  });
+
+  it.each([
+    [{}, { commonRounds: {} }],
+    [{ commonRounds: {} }, {}],
+  ])('cannot go from %j to %j in a proposal, but under another name', (before, now) => {
+    const newUid = () => crypto.randomUUID();
+    const { agreement } = firstAgreement('ward', { cards: [a.card, b.card], models: [manifestWith(before)] }, newUid);
+    const propose = (name: string) => successorOf(agreement, 2, { models: [manifestWith(now, name)] }, newUid);
+    expect(() => propose('sepsis')).toThrow('cannot be added or removed');
+    expect(propose('again').agreement.models).toHaveLength(2);
+  });
+});
+
+describe('the end of common rounds', () => {
+  const best = { cid: 'bafybest', short: 'best', age: 500, updates: 480 };
+  const north = { name: 'north', rounds: 20, share: '0.5' };
+  const modelWith = (rounds: object, figures: object = {}) =>
+    Model.parse({
+      ...manifestWith({ commonRounds: {}, earlyStopping: {} }),
+      status: {
+        version: convergedModel().status?.version,
+        bestVersion: best,
+        versions: [{ ...best, ...figures }],
+        conditions: [condition('Improving', 'False', 'Plateau')],
+        commonRounds: { round: 20, members: [north], final: true, ...rounds },
+      },
+    });
+
+  it('is not reached at a plateau that is not final', () => {
+    expect([hasStopped(modelWith({ final: false })), hasStopped(modelWith({}))]).toEqual([false, true]);
+  });
+
+  it('names the version and its CID, without a warning if all have counted', () => {
+    expect(commonResultLines(modelWith({}))).toEqual(['The common result is version 500, CID bafybest']);
+    expect(commonRoundsWarnings(modelWith({}), { own: 'north', all: ['north'] })).toEqual([]);
+  });
+
+  it.each([
+    [{ shortened: 3 }, 'north was shortened in 3 of 20'],
+    [{ refused: 20, rounds: 0 }, 'north were refused in 20 of 20'],
+    [{ limited: true }, 'maxShare limits it'],
+    [{ rounds: 2 }, 'only 2 of 20'],
+  ])('names a member with %j', (more, words) => {
+    expect(commonRoundsWarnings(modelWith({ members: [{ ...north, ...more }] }), undefined)).toEqual([
+      expect.stringContaining(words),
+    ]);
+  });
+
+  it('tells a late owner that more rounds are needed, and lists it', () => {
+    const all = ['north', 'late'];
+    expect(commonRoundsWarnings(modelWith({}), { own: 'late', all }).join()).toMatch(
+      /late \(you\) .* none of 20.*More rounds are needed/,
+    );
+    expect(memberLines(modelWith({}), all).join('\n')).toMatch(/north +20 of 20 +50.0 %\s+late +0 of 20/);
+  });
+
+  it.each([
+    [{ metrics: { auc: '0.2' } }, 1],
+    [{ lead: { metric: 'loss', value: '2', baseline: '1' } }, 1],
+    [{ lead: { metric: 'loss', value: '0.3', baseline: '1' }, metrics: { auc: '0.9' } }, 0],
+    [{ lead: { metric: 'balancedAccuracy', value: '0.9', baseline: '1' } }, 0],
+  ])('judges whether %j is bad on the own rows', (figures, warnings) => {
+    expect(misfitWarnings(modelWith({}, figures))).toHaveLength(warnings);
+  });
+});
