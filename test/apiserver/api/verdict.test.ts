@@ -6,6 +6,7 @@ import { withAllDefaults } from './stored-spec.ts';
 import { CASES, type Case } from './verdict.table.ts';
 import { AUDIT_CASES } from './verdict-audit.table.ts';
 import { CODE_CASES } from './verdict-code.table.ts';
+import { COMMON_ROUNDS_CASES } from './verdict-common-rounds.table.ts';
 import { CURVATURE_CASES } from './verdict-curvature.table.ts';
 import { GRANT_CASES } from './verdict-grants.table.ts';
 import { PIPELINE_CASES } from './verdict-pipeline.table.ts';
@@ -76,6 +77,7 @@ describe('zod and the API server agree on', () => {
       ...PIPELINE_CASES,
       ...WORKER_CASES,
       ...CURVATURE_CASES,
+      ...COMMON_ROUNDS_CASES,
       ...CODE_CASES,
     ].map((of, index) => [`a ${of.kind} ${of.title}`, of, index] as const),
   )('%s', async (_, of, index) => {

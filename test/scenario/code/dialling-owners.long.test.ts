@@ -96,6 +96,7 @@ test('when it gives its code, it is told that its rows need more rounds', async 
   const { out, err } = await train('late');
   expect((await modelOf('late'))?.status?.bestVersion?.cid).toBe(before);
   expect(out + err).toContain('More rounds need a new agreement');
+  expect(out).toContain('More rounds are needed for your rows to count. Raise code.rounds');
 });
 
 test('more rounds are agreed through the hub, and the rows of all count in them', async () => {

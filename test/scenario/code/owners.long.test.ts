@@ -68,6 +68,7 @@ test('two owners train with their own copies of a script, and pull the same weig
       .then(() => south.next()),
   ]);
   for (const { stderr } of trained) expect(stderr).toMatch(/round 15\/15 .*certified by 2 of 2/);
+  expect(trained[1].stdout).toContain(String(/The common result is version \d+, CID \w+/.exec(trained[0].stdout)));
 
   await Promise.all([north.next('--out', 'pulled'), south.next('--out', 'pulled')]);
   for (const { path } of [north, south]) expect(spiralsAccuracy(python, path('pulled'))).toBeGreaterThan(0.9);
