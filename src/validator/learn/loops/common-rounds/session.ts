@@ -160,11 +160,8 @@ export class Session implements CommonRounds {
     return hasEnded(this.#member.state, this.#options.rules, this.#member.rowsAge);
   }
 
-  /** A new owner cannot check the certificates of earlier seats, so other seats certify the result again. */
   #isCertified(): boolean {
-    const { group } = this.#options;
-    const newest = this.#options.newest();
-    return isComplete(this.#member.state, newest) && (group.ownSeats.length === 0 || newest?.group === group.id);
+    return isComplete(this.#member.state, this.#options.newest());
   }
 
   /** The rows of a member that has never taken part are new, however long it has had them. */
