@@ -35,7 +35,7 @@ test('both owners are told who rejects whose versions, and not to wait longer', 
   ];
   const address = `127.0.0.1:${await freePort(32_200)}`;
   await north.network(
-    `invite ${north.file} --label ill --name risk --owner north --address ${address} --out ${invitation}`,
+    `invite ${north.file} --label ill --name risk --owner north --address ${address} --out ${invitation} --no-common-rounds`,
   );
   await south.network(`accept ${invitation} ${south.file} --owner south --yes --out ${agreement}`);
   await north.network(`sign ${agreement} --yes`);

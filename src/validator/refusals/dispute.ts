@@ -18,6 +18,8 @@ export interface DisputeOptions extends Pick<CharterModel, 'uid' | 'spec'> {
   readonly certified: number;
   /** The age of the weights, once all rounds of code are trained. */
   readonly lastAge: number | undefined;
+  /** For how long they have been, with all voters at work and no further rejection. */
+  readonly quietMs: number;
 }
 
 /** Undefined if there is nothing to tell. */
@@ -50,12 +52,15 @@ function verdictOf(options: DisputeOptions): Omit<DisputeReport, 'refusals'> {
     return { isDeadlocked: false, hasGivenUp: false };
   // The weights of seats are not capped.
   const weighted = self.owner === undefined ? cappedWeights(members) : members;
-  const voters = weighted.map((voter) => ({ ...voter, refuses: refusedBy(options, voter.peerId) }));
   const everyAge = everyAgeOf(spec);
-  const first = everyAge * Math.ceil(Math.max(lastAge ?? 0, certified + 1) / everyAge);
+  const voters = weighted.map(({ peerId, weight }) => {
+    const age = peerId === self.peerId ? lastAge : reportOf(options, peerId)?.age;
+    const lastHeight = everyAge * Math.ceil(Math.max(age ?? 0, certified + 1) / everyAge);
+    return { peerId, weight, lastHeight, refuses: refusedBy(options, peerId) };
+  });
   return {
     isDeadlocked: isDeadlocked(voters, spec.versions, certified),
-    hasGivenUp: lastAge !== undefined && isHopeless(voters, { ...spec.versions, everyAge }, first),
+    hasGivenUp: lastAge !== undefined && isHopeless(voters, { ...spec.versions, everyAge }, options),
   };
 }
 

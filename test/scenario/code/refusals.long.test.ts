@@ -56,7 +56,7 @@ async function train(name: string, source: string, ...flags: readonly string[]) 
 }
 
 test('train and status say that the large site has refused the small one', async () => {
-  const { code, out, err } = await train('unequal', UNEQUAL);
+  const { code, out, err } = await train('unequal', UNEQUAL, '--no-common-rounds');
   const refused = /trainers-\d has refused the weights of trainers-\d \d+ of 15 times/;
   expect(code, err).toBe(0);
   expect(out).toMatch(refused);
@@ -64,7 +64,7 @@ test('train and status say that the large site has refused the small one', async
 });
 
 test('a run whose last version is rejected ends, says why, and frees its pods', async () => {
-  const { code, err } = await train('restarted', RESTARTED);
+  const { code, err } = await train('restarted', RESTARTED, '--no-common-rounds');
   expect(err).toMatch(
     /run of restarted has ended.* trainers-\d has rejected \d+ versions? of trainers-\d.*commonRounds/s,
   );
@@ -75,4 +75,10 @@ test('a run whose last version is rejected ends, says why, and frees its pods', 
     const { items } = await home.client.list(Pod, { namespace: 'default' });
     return items.length === 2;
   });
+});
+
+test('a new Model with common rounds, as advised, certifies the result of the same code', async () => {
+  const { code, out, err } = await train('common', RESTARTED);
+  expect(code, err).toBe(0);
+  expect(out).not.toContain('has refused');
 });

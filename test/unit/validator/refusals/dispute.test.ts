@@ -1,7 +1,9 @@
+import { EventEmitter } from 'node:events';
 import { describe, expect, it } from 'vitest';
-import type { JointCharter, Member } from '../../../../src/network/membership/index.ts';
+import type { Charter, CharterModel, JointCharter, Member } from '../../../../src/network/membership/index.ts';
 import type { RefusedPeer, Report } from '../../../../src/network/overlay/index.ts';
 import { jointReportOf } from '../../../../src/validator/joint/joint-report.ts';
+import { buildRefusals, type RefusalsComponents } from '../../../../src/validator/refusals/build-refusals.ts';
 import { type DisputeOptions, disputeOf } from '../../../../src/validator/refusals/dispute.ts';
 
 const spec = { code: {}, versions: { everyAge: 5, quorum: '2/3', minimumVoters: 2 } } as DisputeOptions['spec'];
@@ -25,10 +27,11 @@ function seen(refuses: Record<string, RefusedPeer[]>): DisputeOptions {
       voters: () => members,
       partners: () => partners,
       ownerOf,
-      report: (peer) => reportWith({ refuses: refuses[peer] }),
+      report: (peer) => reportWith({ age: 20, refuses: refuses[peer] }),
     },
     certified: 15,
     lastAge: 20,
+    quietMs: 0,
   };
 }
 
@@ -56,6 +59,31 @@ describe('rejected versions', () => {
   ])('%s', (_, refuses, deadlocked, givenUp) => {
     const { isDeadlocked = false, hasGivenUp = false } = disputeOf(seen(refuses)) ?? {};
     expect([isDeadlocked, hasGivenUp]).toEqual([deadlocked, givenUp]);
+  });
+
+  it('end the longer run too when a voter with fewer rounds has no height left', () => {
+    const at = (height: number) =>
+      disputeOf({ ...seen({ a: [], b: rejects('a', 5, height) }), lastAge: 37 })?.hasGivenUp;
+    expect([55, 60].map(at)).toEqual([undefined, true]);
+  });
+
+  it('end a run whose votes stand still for a quarter of an hour, while all voters are there', () => {
+    const { topology } = seen({ a: [], b: [] });
+    const [model, events] = [{ uid: 'uid', spec: { ...spec, learning: {} } } as CharterModel, new EventEmitter()];
+    let now = 0;
+    const service = buildRefusals({
+      world: { monotonic: () => now * 60_000 },
+      overlay: { peerId: 'a' },
+      charter: () => undefined,
+      topology: () => (now === 20 ? { ...topology, report: () => undefined } : topology),
+      tasks: { get: () => ({ loop: { isOver: true }, progress: { age: 20 } }) },
+      versions: { latest: () => undefined },
+      events,
+    } as unknown as RefusalsComponents);
+    void service.onCharter?.({ models: [model] } as unknown as Charter);
+    for (; now < 99 && !service.modelReport?.(model).dispute?.hasGivenUp; now += 1)
+      if (now === 0 || now === 10) events.emit('versionRejected', 'uid', 'b', 20 + now);
+    expect(now).toBe(36);
   });
 
   it('do not end a run that has rounds left', () => {
