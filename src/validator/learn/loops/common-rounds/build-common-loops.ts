@@ -1,5 +1,6 @@
 import path from 'node:path';
 import type { Logger } from 'pino';
+import { oneAtATime } from '../../../../lib/base/index.ts';
 import type { Learner } from '../../../../ml/learning/index.ts';
 import { wireName } from '../../../../network/membership/index.ts';
 import { ask } from '../../../../network/protocol/index.ts';
@@ -78,6 +79,8 @@ function overOverlay(
   { model: { uid, name } }: CommonTask,
   { overlay, charter, roster, topology, metrics }: CommonLoopComponents,
 ): Pick<CommonLoopOptions, 'fleet' | 'isConnected' | 'send' | 'fetchPart'> {
+  /** A peer that passes on the weights of many would refuse all those requests at once. */
+  const turns = new Map<string, ReturnType<typeof oneAtATime>>();
   return {
     fleet() {
       const active = charter();
@@ -91,7 +94,10 @@ function overOverlay(
       return ask(overlay, peer, ROUND_NOTES_PROTOCOL, { ...mail, model: uid }, { signal });
     },
     async fetchPart(peer, digest, offset, signal) {
-      const { part } = await ask(overlay, peer, ROUND_WEIGHTS_PROTOCOL, { model: uid, digest, offset }, { signal });
+      const inTurn = turns.get(peer) ?? oneAtATime();
+      turns.set(peer, inTurn);
+      const request = { model: uid, digest, offset };
+      const { part } = await inTurn(() => ask(overlay, peer, ROUND_WEIGHTS_PROTOCOL, request, { signal }));
       metrics.exchangeBytes.inc({ model: name, direction: 'in' }, part?.length ?? 0);
       return part;
     },

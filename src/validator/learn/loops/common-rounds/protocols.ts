@@ -37,6 +37,6 @@ export const ROUND_WEIGHTS_PROTOCOL = declareProtocol({
   request: versioned(cborCodec(z.object({ v, model: uidText, digest, offset: amount }), PART)),
   reply: versioned(cborCodec(z.object({ v, part: bytesUpTo(ROUND_PART_BYTES).exactOptional() }), PART)),
   timeoutMs: 30_000,
-  maxConcurrentPerPeer: 4,
+  maxConcurrentPerPeer: 8,
   isFrequent: true,
 });

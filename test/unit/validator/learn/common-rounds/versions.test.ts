@@ -1,0 +1,70 @@
+import { beforeAll, describe, expect, it } from 'vitest';
+import {
+  bestVersionOf,
+  buildVersionInSteps,
+  type Manifest,
+  type Provenance,
+} from '../../../../../src/network/chunks/index.ts';
+import { certifiedOf, isComplete } from '../../../../../src/validator/learn/loops/common-rounds/certified.ts';
+import {
+  checkRound,
+  contentOfRound,
+  type RoundsContext,
+} from '../../../../../src/validator/versions/round-versions.ts';
+import { Simulation } from './simulation.ts';
+
+const DIGEST = '0'.repeat(64);
+const run = { description: {}, sha256: { spec: DIGEST, data: DIGEST, validation: DIGEST } };
+
+type Content = NonNullable<Awaited<ReturnType<typeof contentOfRound>>>;
+const build = (age: number, content: Content) =>
+  buildVersionInSteps({ model: 'model', network: 'test', age, chunkBytes: 1024, ...content });
+
+describe('the versions of a run whose weights were best after round 5 of 7', () => {
+  let context: RoundsContext;
+  let early: Content;
+
+  beforeAll(async () => {
+    const simulation = new Simulation(1, { rounds: 7 });
+    const node = simulation.nodes[0]!;
+    simulation.start(node);
+    await simulation.until(() => node.state?.result.age === 5);
+    node.step = -1;
+    await simulation.until(() => node.state?.due !== undefined);
+    context = { run, rounds: node.loop!.common, incumbent: undefined, needsFormat1: false };
+    early = (await contentOfRound(5, context))!;
+    await simulation.until(simulation.isOver);
+  });
+
+  async function check(age: number, content: Content, known = context): Promise<string | undefined> {
+    return checkRound((await build(age, content)).manifest, async () => content.tensors, known);
+  }
+  const isAll = (manifest: Manifest): boolean => isComplete(context.rounds!.claim!.state, certifiedOf(manifest, run));
+
+  it('have the best weights first, and then the last ones with a link to them', async () => {
+    const best = (await contentOfRound(10, context))!;
+    const first = await build(10, best);
+    const next = { ...context, newest: first.manifest, incumbent: bestVersionOf(first.cid, first.manifest) };
+    const last = (await contentOfRound(15, next))!;
+    expect([best, last].map(({ tensors, provenance }) => [tensors[0]!.data[0], provenance.updates])).toEqual([
+      [5, 5],
+      [3, 7],
+    ]);
+    expect(last.provenance.best?.cid).toEqual(first.cid);
+    expect([await check(10, best), await check(15, last, next)]).toEqual([undefined, undefined]);
+    expect([isAll(first.manifest), isAll((await build(15, last)).manifest)]).toEqual([false, true]);
+    expect(await check(15, last)).toMatch(/chosen as the best/);
+  });
+
+  it('are rejected with other weights, figures or votes, or for a later height', async () => {
+    const { tensors, provenance } = early;
+    const saying = (changes: Partial<Provenance>) => check(5, { tensors, provenance: { ...provenance, ...changes } });
+    expect(await check(5, early)).toBeUndefined();
+    expect(await check(10, early)).toMatch(/outdated/);
+    expect(await saying({ validationLoss: 0 })).toMatch(/chosen as the best/);
+    expect(await saying({ updates: 1 })).toMatch(/other ages/);
+    expect(await saying({ commonRound: { ...provenance.commonRound, votes: [] } })).toMatch(/no quorum/);
+    for (const changes of [{ data: tensors[0]!.data.with(7, 1e-9) }, { name: 'other' }])
+      expect(await check(5, { provenance, tensors: [{ ...tensors[0]!, ...changes }] })).toMatch(/not the result/);
+  });
+});
