@@ -1,11 +1,5 @@
 /** Chooses the best version where validators have different validation rows (`data.probe: own`). Pure. */
-
-/** A version replaces the best one only if it lowers a validator's loss by this share. Less is noise, and would reload all servers. */
-export const MIN_GAIN = 0.001;
-
-/** The loss that a better version stays below. @param minDelta that of `learning.earlyStopping` */
-export const betterThan = (loss: number, minDelta = '0'): number =>
-  Math.min(loss * (1 - MIN_GAIN), loss - Number(minDelta));
+import { betterThan } from '../learn/measuring/better-loss.ts';
 
 export interface Candidate {
   readonly cid: string;

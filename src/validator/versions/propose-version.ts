@@ -2,8 +2,8 @@ import type { EpochsStart } from '../../api/index.ts';
 import { encode, type NamedTensor } from '../../lib/codec/index.ts';
 import type { Learner, Snapshot } from '../../ml/learning/index.ts';
 import type { BestVersion, Provenance } from '../../network/chunks/index.ts';
+import { betterThan } from '../learn/measuring/better-loss.ts';
 import type { TrainingRun } from '../learn/run/training-run.ts';
-import { betterThan } from './choose-best.ts';
 
 /** A description must leave space in the manifest for the largest list of chunks. */
 const MAX_DESCRIPTION_BYTES = 1024 * 1024;

@@ -2,13 +2,14 @@ import type { NextPart, RoundPart } from '../../member-protocols.ts';
 import type { CommonRounds } from './common-rounds/types.ts';
 
 /**
- * Trains one learner, and exchanges its weights with other validators. docs/how-it-works.md compares the loops, and build-loop.ts chooses one.
+ * Trains one learner, and exchanges its weights with other validators. docs/how-it-works.md compares the loops, and the spec chooses one.
  * A loop omits the optional properties that do not apply to it. For example, gossip has no last round, and so no `isOver`.
  *
  * Guarantees, which test/unit/validator/learn/loops/all-loops.test.ts checks for each loop
  * - The updates of all validators add up, however small they are.
- * - A distrusted peer counts less, and a convicted one not at all.
- * - With `learning.weighByRows`, a smaller site counts less. A false number of rows gives no model more weight than an honest one has.
+ * - A convicted peer does not count.
+ * - With `learning.weighByRows`, a smaller site counts less.
+ * - Except in common rounds, a distrusted peer counts less, and a false number of rows gives no model more weight than an honest one has.
  * - Nothing is trained while a gate is closed, or after the end of `run`.
  */
 export interface TrainingLoop {

@@ -65,6 +65,8 @@ export class Simulation {
   readonly nodes: Node[];
   /** The ids of the states that honest members have settled, by group and round. */
   readonly settled = new Map<string, Set<string>>();
+  /** The times at which sites have begun to train. */
+  readonly begunAt: number[] = [];
   readonly errors: unknown[] = [];
   readonly #spec: TrainingSpec;
   fleet: (node: Node) => Fleet;
@@ -150,6 +152,7 @@ export class Simulation {
           ),
       },
       update: async () => {
+        this.begunAt.push(this.clock.now);
         await this.clock.sleep(node.trainMs, signal);
         return { age: 0, loss: 1, rows: node.rows };
       },

@@ -1,5 +1,5 @@
 /** Combines the validation losses of the members. Pure. */
-import { betterThan } from '../../../../versions/choose-best.ts';
+import { betterThan } from '../../../measuring/better-loss.ts';
 import { meanOf, medianOf, type Weighed } from './shares.ts';
 
 /** Two members are no majority against each other. */
