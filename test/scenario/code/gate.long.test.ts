@@ -48,9 +48,17 @@ test('a rollback returns to the version of the earlier code', async () => {
   expect(await pulled('back')).toContain('version 5 ');
 });
 
-test('train names the site whose number of rows was limited', async () => {
+test('without common rounds, train names the site whose number of rows was limited', async () => {
   const unequal = 'murmuration.Trained($&, rows=9000 if murmuration.settings().index == 0 else 1000)';
   await writeFile(script, SCRIPT.replace('{"distance": weights["distance"] / 2}', unequal));
-  const { out } = await home.done('train', script, '--name', 'unequal', '--python', await numpyPython());
-  expect(out.match(/has more rows than its partners count/g), out).toHaveLength(1);
+  const { out } = await home.done(
+    'train',
+    script,
+    '--name',
+    'unequal',
+    '--no-common-rounds',
+    '--python',
+    await numpyPython(),
+  );
+  expect(out.match(/has counted less than its rows would/g), out).toHaveLength(1);
 });
