@@ -58,6 +58,16 @@ export const sourcesOf = (topology: Topology, roster: Roster): readonly string[]
   ...new Set([...topology.peers(), ...roster.withServers.peers()]),
 ];
 
+/**
+ * The partners whose answers are worth waiting for. One without an address may never connect to this seat, and those that have one know its
+ * versions. If none has an address, all must dial this seat.
+ */
+export function expectedPartners(topology: Pick<Topology, 'partners' | 'peers'>): readonly Member[] {
+  const [all, connected] = [topology.partners(), topology.peers()];
+  const isExposed = ({ addresses }: Member): boolean => addresses.length > 0;
+  return all.some(isExposed) ? all.filter((one) => isExposed(one) || connected.includes(one.peerId)) : all;
+}
+
 /** The validators that a model selects train it and vote on it. Members of the charter may read everything, and others nothing. */
 export const oneOwner = (roster: Roster, neighbours: Neighbours): Topology => ({
   trainers: trainersIn(roster),

@@ -4,7 +4,7 @@ import type { Tasks } from '../learn/model-tasks.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { StoredVersions } from '../replicas/stored-versions.ts';
 import type { Service } from '../service.ts';
-import { sourcesOf } from '../topology.ts';
+import { expectedPartners, sourcesOf } from '../topology.ts';
 import { isOfEarlierSeats } from './earlier-seats.ts';
 import { Versions } from './versions.ts';
 import type { VotingKey } from './versions-options.ts';
@@ -72,7 +72,7 @@ export function buildVersions(components: VersionsComponents): Versions {
     hasStopped: components.hasStopped,
     checks: () => services().flatMap((service) => service.checkWeights ?? []),
     topology,
-    keepers: () => [...roster.withServers.validators(), ...topology().partners()],
+    keepers: () => [...roster.withServers.validators(), ...expectedPartners(topology())],
     peers,
     onCertified: () => events.emit('certified'),
     onMeasured: () => events.emit('measured'),

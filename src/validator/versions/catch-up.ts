@@ -163,7 +163,7 @@ interface Search {
 /**
  * The newest certificate that can be trusted. Asks neighbours until one knows a newer certificate, or enough of them know none, or
  * the timeout expires: the first neighbours of a new validator may be new too. Enough are more than half, because two thirds know a
- * certified version; or all, where the charter names a version and half of the fleet may be new. A neighbour whose certificate needs a
+ * certified version; or all, where the charter names a version that has no certificate here, since half of the fleet may be new. A neighbour whose certificate needs a
  * voting set that is not known yet is asked again: the arrival of this validator changes the sets, and closes heights meanwhile.
  */
 async function newest(
@@ -195,7 +195,8 @@ async function newest(
       onNewer(best);
       return best;
     }
-    const isEnough = isVouched ? answered.size >= others : answered.size * 2 > others;
+    const lacksNamed = isVouched && (best?.age ?? 0) < (model.certified?.age ?? 0);
+    const isEnough = lacksNamed ? answered.size >= others : answered.size * 2 > others;
     if (others === 0 || isEnough || idle.isOver) return best;
     await sleep(POLL_MS, signal);
   }

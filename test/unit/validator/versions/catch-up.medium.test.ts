@@ -12,6 +12,7 @@ import {
   votingSetOf,
 } from '../../../../src/network/trust/index.ts';
 import { VERSIONS_PROTOCOL } from '../../../../src/validator/member-protocols.ts';
+import { expectedPartners } from '../../../../src/validator/topology.ts';
 import { type CatchUpOptions, catchUp } from '../../../../src/validator/versions/catch-up.ts';
 import { certify, keptLog, peer, staker, version } from '../fixtures.ts';
 import { digits } from '../flock.ts';
@@ -115,6 +116,30 @@ describe('catching up', () => {
     const alone = starting({}, [[]]);
     await catchUp(model, 0, { ...alone.parts, validators: () => validators.slice(0, 1) }, never);
     expect(alone.waited()).toBe(0);
+  });
+
+  it('does not wait for an absent one if it has the certificate that the charter names', async () => {
+    const certified = { version: at200.version, age: 200 };
+    const { parts, waited } = starting({ [anna]: at200, [bert]: at200 }, [[anna, bert]]);
+    expect((await catchUp({ ...model, certified }, 199, { ...parts, latest: () => at200 }, never))?.age).toBe(200);
+    expect(waited()).toBe(0);
+  });
+
+  it.each([
+    ['does not wait for seats that only dial another', ['/dns/hub.example/tcp/4003'], 0],
+    ['waits for seats that must dial it', [], 8000],
+  ])('%s', async (_, addresses, milliseconds) => {
+    const { parts, waited } = starting({}, [[anna]]);
+    const seats = [anna, bert, carl].map((one) => ({
+      ...staker(one).member,
+      name: one,
+      role: 'validator' as const,
+      notAfter: 0,
+      addresses: one === anna ? addresses : [],
+    }));
+    const keepers = () => expectedPartners({ partners: () => seats, peers: parts.peers });
+    await catchUp(model, 0, { ...parts, keepers }, never);
+    expect(waited()).toBe(milliseconds);
   });
 
   it('waits a minute where the charter names a newer version', async () => {
