@@ -60,5 +60,5 @@ test('without common rounds, train names the site whose number of rows was limit
     '--python',
     await numpyPython(),
   );
-  expect(out.match(/has counted less than its rows would/g), out).toHaveLength(1);
+  expect(out.match(/has more rows than its partners count/g), out).toHaveLength(1);
 });
