@@ -54,8 +54,8 @@ describe('common rounds in a fleet', () => {
 
   it.each([
     ['is away', undefined, 1],
-    ['keeps failing', { isFailing: () => true, isPaused: () => true }, 1],
-    ['never ends its round', { isPaused: () => true }, 2],
+    ['keeps failing', { isFailing: (): boolean => true, isPaused: (): boolean => true }, 1],
+    ['never ends its round', { isPaused: (): boolean => true }, 2],
   ])('wait only once for a member that %s', async (_, options, waits) => {
     const [simulation, a, b, c, d] = fourSites();
     simulation.start(a, b, c, ...(options ? [Object.assign(d, { options })] : []));
