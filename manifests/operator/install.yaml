@@ -5822,6 +5822,30 @@ spec:
                           - rounds
                           - share
                       description: Who has taken part. In a larger fleet, those that have not counted fully come first.
+                    best:
+                      description: The best weights so far.
+                      type: object
+                      properties:
+                        round:
+                          type: integer
+                          minimum: 0
+                          description: The round whose result they are.
+                          format: int64
+                        loss:
+                          type: string
+                          maxLength: 32
+                          description: The mean of the validation losses that the members have told, by their shares.
+                        without:
+                          maxItems: 16
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 253
+                          description: The members that did not count in that round.
+                      required:
+                        - round
+                        - loss
+                        - without
                     waitingFor:
                       description: The members for which the present round has waited for more than ten seconds.
                       maxItems: 16

@@ -41,6 +41,17 @@ export const CommonRoundsStatus = z.object({
     .array(member)
     .max(MAX_LISTED_MEMBERS)
     .describe('Who has taken part. In a larger fleet, those that have not counted fully come first.'),
+  best: z
+    .object({
+      round: count.describe('The round whose result they are.'),
+      loss: z
+        .string()
+        .max(32)
+        .describe('The mean of the validation losses that the members have told, by their shares.'),
+      without: z.array(name).max(MAX_LISTED_MEMBERS).describe('The members that did not count in that round.'),
+    })
+    .optional()
+    .describe('The best weights so far.'),
   waitingFor: z
     .array(name)
     .max(MAX_LISTED_MEMBERS)

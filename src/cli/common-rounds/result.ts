@@ -11,11 +11,20 @@ type Member = ShownRounds['members'][number];
 /** A member is named if it has counted in less than this share of the rounds. */
 const FEW_ROUNDS = 0.5;
 
-/** The line that owners can compare. It has nothing that depends on the rows of one of them. */
+/** The lines that owners can compare. They have nothing that depends on the rows of one of them. */
 export function commonResultLines(model: Model): readonly string[] {
   const [rounds, best] = [model.status?.commonRounds, candidateOf(model)];
   if (rounds === undefined || best === undefined) return [];
-  return [`The common result ${rounds.final ? 'is' : 'so far is'} version ${best.age}, CID ${best.cid}`];
+  return [
+    `The common result ${rounds.final ? 'is' : 'so far is'} version ${best.age}, CID ${best.cid}`,
+    ...(rounds.final && rounds.best
+      ? [
+          printable(
+            `It has the weights of round ${rounds.best.round}, whose loss on the validation rows of all is ${rounds.best.loss}.`,
+          ),
+        ]
+      : []),
+  ];
 }
 
 /** The listed members, and those of `expected` that have never taken part. A full list may have left out others too. */
@@ -30,11 +39,15 @@ export function commonRoundsWarnings(model: Model, owners: Owners | undefined): 
   const { commonRounds: rounds, code } = model.status ?? {};
   if (rounds === undefined) return [];
   const members = withAbsent(rounds, owners?.all ?? code?.leftOut ?? []);
+  const lacking = members.flatMap((one) => (one.rounds > 0 && rounds.best?.without.includes(one.name) ? one.name : []));
   const own = members.find(({ name }) => name === owners?.own);
   return [
     ...members.flatMap((one) =>
       memberWarnings(one === own ? { ...one, name: `${one.name} (you)` } : one, rounds.round),
     ),
+    ...(lacking.length > 0
+      ? [`The best weights are those of round ${rounds.best?.round}, in which ${lacking.join(' and ')} did not count.`]
+      : []),
     ...(own !== undefined && hasMissedMost(own, rounds.round)
       ? [`More rounds are needed for your rows to count. ${moreRoundsAdvice(model)}`]
       : []),

@@ -88,6 +88,14 @@ describe('the end of common rounds', () => {
     ]);
   });
 
+  it('gives the loss by which the result was chosen, and names a member that its round lacked', () => {
+    const model = modelWith({ best: { round: 3, loss: '0.25', without: ['north'] } });
+    expect(commonResultLines(model)[1]).toMatch(/round 3, .* rows of all is 0.25/);
+    expect(commonRoundsWarnings(model, undefined)).toEqual([
+      expect.stringContaining('round 3, in which north did not count'),
+    ]);
+  });
+
   it('tells a late owner that more rounds are needed, and lists it', () => {
     const all = ['north', 'late'];
     expect(commonRoundsWarnings(modelWith({}), { own: 'late', all }).join()).toMatch(

@@ -6,7 +6,11 @@ import { type Participation, type RunRules, type State, trainedRounds } from './
 
 const NOTABLE_WAIT_MS = 10_000;
 
-export function progressOf(state: State, rules: RunRules, group: Group): Pick<CommonRoundsStatus, 'round' | 'members'> {
+export function progressOf(
+  state: State,
+  rules: RunRules,
+  group: Group,
+): Pick<CommonRoundsStatus, 'round' | 'members' | 'best'> {
   const names = new Set([...group.voters, ...state.members].map(({ name }) => name));
   const fullRounds = ({ rounds, shortened = 0 }: Participation): number => rounds - shortened;
   const members = [...names]
@@ -14,7 +18,14 @@ export function progressOf(state: State, rules: RunRules, group: Group): Pick<Co
     .map((name) => state.members.find((one) => one.name === name) ?? { name, rounds: 0, share: 0 })
     .sort((a, b) => (names.size > MAX_LISTED_MEMBERS ? fullRounds(a) - fullRounds(b) : 0))
     .map((one) => ({ ...one, share: Number(one.share.toPrecision(4)) }));
-  return { round: trainedRounds(state, rules), members: members.slice(0, MAX_LISTED_MEMBERS) };
+  const best = state.best && {
+    round: trainedRounds({ ...state, result: state.best }, rules),
+    loss: String(Number(state.best.loss.toPrecision(4))),
+    without: members
+      .flatMap(({ name }) => (state.best?.members.includes(name) ? [] : name))
+      .slice(0, MAX_LISTED_MEMBERS),
+  };
+  return { round: trainedRounds(state, rules), members: members.slice(0, MAX_LISTED_MEMBERS), ...(best && { best }) };
 }
 
 export function waitOf(

@@ -72,6 +72,21 @@ describe('common rounds in a fleet', () => {
     await expectSteps(simulation, [7 / 6, 7 / 6, 7 / 6, 0.5]);
   });
 
+  it('go on from the best weights when a member arrives after early stopping', async () => {
+    const simulation = new Simulation(4, { rounds: 100, learning: { earlyStopping: { patience: 10 } } });
+    const [a, b, c, late] = simulation.nodes as [Node, Node, Node, Node];
+    simulation.start(a, b, c);
+    await simulation.until(() => simulation.begunAt.length === 3 * 6);
+    for (const node of [a, b, c]) node.step = -0.25;
+    await simulation.until(() => false, 10_000);
+    expect(statusOf(a)).toMatchObject({ round: 16, plateau: true, best: { round: 5, loss: '0.375', without: ['v3'] } });
+    for (const node of [a, b, c]) node.step = 0.1;
+    simulation.start(Object.assign(late, { step: 0.1 }));
+    await simulation.until(hasAge(a, 21));
+    expect(a.weights[0]).toBeCloseTo(5 / 3 + 0.1, 5);
+    expect(statusOf(a).best).toMatchObject({ round: 20, without: [] });
+  });
+
   it('say whom they wait for without a quorum, and go on when those return', async () => {
     const [simulation, a, , c, d] = fourSites();
     simulation.start(...simulation.nodes);

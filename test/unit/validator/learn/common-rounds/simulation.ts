@@ -75,9 +75,9 @@ export class Simulation {
   delayMs = (): number | undefined => 5;
   highestTurn = 0;
 
-  constructor(size: number, { seed = 1, rounds = 4, quorum = '2/3' } = {}) {
+  constructor(size: number, { seed = 1, rounds = 4, learning = {} } = {}) {
     const code = { runtime: 'local', rounds, timeoutSeconds: ABSENT_MS / 1000 };
-    const written = { code, versions: { quorum }, learning: { commonRounds: {}, pace: 'adaptive' } };
+    const written = { code, learning: { commonRounds: {}, pace: 'adaptive', ...learning } };
     this.#spec = TrainingSpec.parse(completeSpec(ModelSpec.parse(written), { written }));
     this.random = seeded(seed);
     this.fleet = () => fleetOf(size);

@@ -6,6 +6,7 @@ import { type Average, type Part, type Pooled, pool } from './parts.ts';
 import { limitShares, meanOf, sharesByRows } from './shares.ts';
 import {
   idOf,
+  isAtPlateau,
   isCompared,
   latestRowsAge,
   MAX_LOSS,
@@ -66,6 +67,11 @@ export async function nextState(
     [state, ...parts].map((one) => one.rowsAge ?? 0),
   );
   const counted = { ...state, rowsAge, members: participationAfter(state, members, trainers) };
+  // New rows after early stopping go on from the best weights. From the overfitted last ones, they might never beat those.
+  if (rules.stopsEarly && isAtPlateau(last, rules) && last.best !== undefined) {
+    const { digest, members: earlier } = last.best;
+    return { ...counted, result: { digest, age: last.result.age + rules.steps, members: earlier } };
+  }
   const judged = isCompared(last, rules) ? compared(counted, figuresOf(counted, members), rules) : counted;
   return averaged({ ...judged, ...(reachesHeight(last, rules) && { due: last.result }) }, trainers, rules, average);
 }
