@@ -43,6 +43,10 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     summary: 'Time of a Flower app to its target, compared with Flower and with one validator',
     command: script('code-speed/main.ts'),
   },
+  'common-rounds': {
+    summary: 'Accuracy that the defence of common rounds costs honest sites, and that a poisoning owner costs',
+    command: script('common-rounds/main.ts'),
+  },
   flower: {
     summary: "Accuracy of Flower's quickstarts, compared with Flower",
     command: ['/usr/bin/env', 'python3', join(import.meta.dirname, 'flower/main.py')],

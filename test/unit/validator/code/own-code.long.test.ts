@@ -6,11 +6,11 @@ import { pino } from 'pino';
 import { expect, test } from 'vitest';
 import type { CharterModel } from '../../../../src/network/membership/index.ts';
 import { votingSetOf } from '../../../../src/network/trust/index.ts';
-import { codeAddress } from '../../../../src/validator/code/server.ts';
 import { startValidator } from '../../../../src/validator/index.ts';
 import { patient } from '../../../time-limits.ts';
-import { digits, eventually, Flock } from '../flock.ts';
-import { runPod, type Script, TOKEN, vector } from './scripted-pod.ts';
+import { digits, eventually } from '../flock.ts';
+import { fleetOf } from './scripted-fleet.ts';
+import { type Script, TOKEN, vector } from './scripted-pod.ts';
 
 const tokenDigest = createHash('sha256').update(TOKEN).digest('hex');
 
@@ -39,38 +39,6 @@ const learns =
     rounds.push(task.round!);
     return { tensors: vector(...values.with(task.index!, 1)), result: { rows: 10 } };
   };
-
-async function fleetOf(size: number) {
-  const flock = await Flock.make();
-  const birds = await Promise.all(Array.from({ length: size }, (_, at) => flock.hatch(`flock-${at}`)));
-  const members = birds.map(({ member }) => member);
-  const pods: ReturnType<typeof runPod>[] = [];
-  const states = () => Promise.all(birds.map(async ({ name }) => (await flock.status(name)).models[0]));
-  return {
-    flock,
-    birds,
-    apply: (model: CharterModel) =>
-      flock.charter(
-        members,
-        [model],
-        [{ model: model.uid, index: 0, of: 1, holders: members.map((one) => one.peerId) }],
-      ),
-    startPod(at: number, script: Script) {
-      pods.push(runPod(`http://127.0.0.1:${codeAddress(members[at]!.addresses[0]!).port}`, script));
-      return pods.at(-1)!;
-    },
-    states,
-    until: (what: string, holds: (state: Awaited<ReturnType<typeof states>>[number]) => boolean) =>
-      eventually(what, 45, async () => {
-        const all = await states();
-        return all.every((state) => state !== undefined && holds(state)) ? all : undefined;
-      }),
-    async [Symbol.asyncDispose]() {
-      await Promise.all(pods.map((pod) => pod.kill()));
-      await flock[Symbol.asyncDispose]();
-    },
-  };
-}
 
 test('pods train in step, survive a replacement, and leave a best version that outlives them', async () => {
   await using fleet = await fleetOf(3);

@@ -2,31 +2,44 @@
  * Shortens changes that are far longer than the others, and do harm. Pure.
  *
  * Length alone cannot tell an attack from a higher learning rate. So a round with such a change has two results, and the next one chooses
- * between them by the validation losses of all.
+ * between them by the validation losses of the others. bench/common-rounds measures what the two limits cost and prevent.
  */
 import { type Figures, MIN_FOR_MAJORITY } from './figures.ts';
-import { meanOf, medianOf, type Weighed } from './shares.ts';
+import { medianOf, type Weighed } from './shares.ts';
 
-/** A change is far if it is this many times as long as the usual one. */
-const FAR = 3;
-/** The plain average may raise the loss of the other members by this share. */
-const TOLERANCE = 0.05;
+/** A change is far if it is this many times as long as the usual one. At 3, one member of four could undo the work of the others. */
+const FAR = 1.5;
+/** The plain average may raise the loss of the others by this share. An honest site with classes of its own often raises it by half of that. */
+const TOLERANCE = 0.1;
 
 export interface Change extends Weighed {
   /** Its Euclidean length. */
   readonly length: number;
 }
 
-/** The factor of each change in the shortened result: 1 for those that are not far. */
-export function shorteningOf(changes: readonly Change[]): readonly number[] {
+/**
+ * The factor of each change in the shortened result: 1 for those that are not far. A member with most of the shares is never far.
+ * @param doubtsRows whether a share above an equal one counts as length, since false rows do what a longer change does
+ */
+export function shorteningOf(changes: readonly Change[], doubtsRows: boolean): readonly number[] {
   const lengthOf = ({ length }: Change): number => length;
   const equals = changes.map(({ length }) => ({ length, share: 1 }));
   const usual = Math.max(medianOf(changes, lengthOf), medianOf(equals, lengthOf));
-  return changes.map(({ length }) => (changes.length >= MIN_FOR_MAJORITY && length > FAR * usual ? usual / length : 1));
+  return changes.map(({ length, share }) => {
+    const reach = doubtsRows && share <= 0.5 ? length * Math.max(1, share * changes.length) : length;
+    if (changes.length < MIN_FOR_MAJORITY || reach <= FAR * usual) return 1;
+    // It then counts like an average one of the others, at most.
+    const usualShare = (1 - share) / (changes.length - 1);
+    return Math.min(1, usual / length) * Math.min(1, usualShare / share);
+  });
 }
 
-/** Whether the plain average replaces the shortened one. @param far the members whose changes were shortened */
+/**
+ * Whether the plain average replaces the shortened one. It does unless it harms most of the others, by their shares, or none of them has
+ * measured it. How large a false figure is makes no difference.
+ * @param far the members whose changes were shortened
+ */
 export function keepsPlain(figures: readonly Figures[], far: readonly string[]): boolean {
   const others = figures.filter(({ name }) => !far.includes(name));
-  return meanOf(others, ({ rival }) => rival) <= (1 + TOLERANCE) * meanOf(others, ({ result }) => result);
+  return others.length > 0 && medianOf(others, ({ result, rival }) => rival - (1 + TOLERANCE) * result) <= 0;
 }

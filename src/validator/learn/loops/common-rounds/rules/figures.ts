@@ -1,11 +1,14 @@
 /** Combines the validation losses of the members. Pure. */
 import { betterThan } from '../../../measuring/better-loss.ts';
 import { meanOf, medianOf, type Weighed } from './shares.ts';
+import { MAX_LOSS, type RunRules } from './state.ts';
 
 /** Two members are no majority against each other. */
 export const MIN_FOR_MAJORITY = 3;
 /** The largest difference of losses counts at most this many times the next one. */
 const MAX_LEAD = 2;
+/** The same for the largest loss. Honest sites differ more in their losses than in their progress. */
+const MAX_LOSS_LEAD = 10;
 
 /** The losses on the validation rows of one member. */
 export interface Losses {
@@ -18,11 +21,39 @@ export interface Figures extends Losses, Weighed {
   readonly name: string;
 }
 
+/** A member that can measure neither of the two weights says nothing about them. */
+export const isMeasured = ({ result, rival }: Losses): boolean => result < MAX_LOSS || rival < MAX_LOSS;
+
+const gainOf = ({ result, rival }: Losses): number => rival - result;
+
+/** The mean by shares, in which the largest value counts at most `lead` times the next one. */
+function boundedMean(figures: readonly Figures[], value: (one: Figures) => number, lead: number): number {
+  const sizes = figures.map((one) => Math.abs(value(one))).sort((a, b) => b - a);
+  const bound = figures.length < MIN_FOR_MAJORITY ? Number.POSITIVE_INFINITY : lead * (sizes[1] ?? 0);
+  return meanOf(figures, (one) => Math.max(-bound, Math.min(bound, value(one))));
+}
+
+/** The loss of the result on the rows of all. */
+export const commonLoss = (figures: readonly Figures[]): number =>
+  figures.length === 0
+    ? MAX_LOSS
+    : Math.min(
+        MAX_LOSS,
+        boundedMean(figures, ({ result }) => result, MAX_LOSS_LEAD),
+      );
+
+/** Leaves out a member that contradicts all others. It could otherwise keep the first weights the best, or a run from ending. */
+function withoutLoner(figures: readonly Figures[]): readonly Figures[] {
+  const sides = [figures.filter((one) => gainOf(one) > 0), figures.filter((one) => gainOf(one) <= 0)];
+  return sides.find(({ length }) => length > 1 && length === figures.length - 1) ?? figures;
+}
+
 /** Whether the result beats the best weights on the rows of all. A false figure counts no more than twice the clearest true one. */
-export function isBetter(figures: readonly Figures[], minDelta: string | undefined): boolean {
-  const sizes = figures.map(({ result, rival }) => Math.abs(rival - result)).sort((a, b) => b - a);
-  const bound = figures.length < MIN_FOR_MAJORITY ? Number.POSITIVE_INFINITY : MAX_LEAD * (sizes[1] ?? 0);
-  const gain = meanOf(figures, ({ result, rival }) => Math.max(-bound, Math.min(bound, rival - result)));
+export function isBetter(
+  all: readonly Figures[],
+  { minDelta, distrusted }: Pick<RunRules, 'minDelta' | 'distrusted'>,
+): boolean {
+  const figures = distrusted > 0 ? withoutLoner(all) : all;
   const usual = medianOf(figures, ({ rival }) => rival);
-  return gain > usual - betterThan(usual, minDelta);
+  return boundedMean(figures, gainOf, MAX_LEAD) > usual - betterThan(usual, minDelta);
 }

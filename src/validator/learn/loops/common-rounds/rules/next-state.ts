@@ -1,15 +1,14 @@
 /** The result of a round. It depends only on the last state and on the parts, so all members get the same. */
 import { MAX_ROUND_VOTERS } from '../../../../../api/index.ts';
 import { keepsPlain, shorteningOf } from './defence.ts';
-import { type Figures, isBetter } from './figures.ts';
+import { commonLoss, type Figures, isBetter, isMeasured } from './figures.ts';
 import { type Average, type Part, type Pooled, pool } from './parts.ts';
-import { limitShares, meanOf, sharesByRows } from './shares.ts';
+import { limitShares, sharesByRows } from './shares.ts';
 import {
   idOf,
   isAtPlateau,
   isCompared,
   latestRowsAge,
-  MAX_LOSS,
   type Participation,
   type RunRules,
   reachesHeight,
@@ -40,10 +39,16 @@ export function openingState(starts: readonly Start[], { distrusted }: RunRules)
   const members = [...Map.groupBy(starts, ({ name }) => name).values()];
   const ages = members.map((own) => Math.max(...own.map(ageOf))).sort((a, b) => b - a);
   const reached = starts.filter((start) => ageOf(start) === ages[Math.min(distrusted, ages.length - 1)]);
-  const support = (alike: readonly Start[]): number => new Set(alike.map(({ name }) => name)).size;
-  const groups = [...Map.groupBy(reached, ({ state }) => idOf({ ...state, round: 0 })).values()];
-  const chosen = groups.sort((a, b) => support(b) - support(a))[0]?.[0];
+  // Where all have other first weights, one member must still not be able to say that the run is over.
+  const alike = mostCommon(reached, (state) => ({ ...state, result: { ...state.result, digest: '' } }));
+  const [chosen] = mostCommon(alike, (state) => state);
   return chosen && { ...chosen.state, round: 1 };
+}
+
+function mostCommon(starts: readonly Start[], viewOf: (state: State) => State): readonly Start[] {
+  const support = (alike: readonly Start[]): number => new Set(alike.map(({ name }) => name)).size;
+  const groups = [...Map.groupBy(starts, ({ state }) => idOf({ ...viewOf(state), round: 0 })).values()];
+  return groups.sort((a, b) => support(b) - support(a))[0] ?? [];
 }
 
 /** @param parts in an order that all share */
@@ -92,7 +97,7 @@ async function averaged(state: State, trainers: readonly Trainer[], rules: RunRu
         terms.map(({ digest, factor }) => ({ digest, factor: factor * share * (scales[at] ?? 1) })),
       ),
     );
-  const scales = rules.shortens ? shorteningOf(trainers) : [];
+  const scales = rules.shortens ? shorteningOf(trainers, rules.maxShare < 1) : [];
   const members = trainers.map(({ name }) => name);
   const far = members.filter((_, at) => (scales[at] ?? 1) < 1);
   return {
@@ -104,7 +109,7 @@ async function averaged(state: State, trainers: readonly Trainer[], rules: RunRu
 
 /** A member's figures count as much as its weights last did. */
 function figuresOf(state: State, members: readonly Member[]): readonly Figures[] {
-  const measured = members.flatMap(({ name, losses }) => (losses === undefined ? [] : { name, ...losses }));
+  const measured = members.flatMap(({ name, losses }) => (losses && isMeasured(losses) ? { name, ...losses } : []));
   const shares = sharesByRows(measured.map(({ name }) => state.members.find((one) => one.name === name)?.share ?? 0));
   return measured.map((one, at) => ({ ...one, share: shares[at] ?? 0 })).filter(({ share }) => share > 0);
 }
@@ -117,11 +122,10 @@ function afterContest({ contest, ...state }: State, figures: readonly Figures[])
   return { ...state, members: state.members.map(named) };
 }
 
-function compared(state: State, figures: readonly Figures[], { minDelta, keepsBest }: RunRules): State {
+function compared(state: State, figures: readonly Figures[], rules: RunRules): State {
   const { result, best } = state;
-  const isBest = best === undefined || (!keepsBest && isBetter(figures, minDelta));
-  const mean = figures.length === 0 ? MAX_LOSS : meanOf(figures, (one) => one.result);
-  return { ...state, comparedAge: result.age, ...(isBest && { best: { ...result, loss: Math.min(MAX_LOSS, mean) } }) };
+  const isBest = best === undefined || (!rules.keepsBest && isBetter(figures, rules));
+  return { ...state, comparedAge: result.age, ...(isBest && { best: { ...result, loss: commonLoss(figures) } }) };
 }
 
 /** Weights that were never trained become no version. */

@@ -1,0 +1,199 @@
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { nextState, openingState } from '../../../../../../src/validator/learn/loops/common-rounds/rules/next-state.ts';
+import { MAX_ROWS, type Part } from '../../../../../../src/validator/learn/loops/common-rounds/rules/parts.ts';
+import { sum } from '../../../../../../src/validator/learn/loops/common-rounds/rules/shares.ts';
+import {
+  firstState,
+  hasEnded,
+  idOf,
+  MAX_LOSS,
+  type RunRules,
+  type State,
+  stateSchema,
+} from '../../../../../../src/validator/learn/loops/common-rounds/rules/state.ts';
+
+const FLEET: RunRules = {
+  ...{ steps: 1, everyAge: 1, rounds: 100, comparesOften: false, keepsBest: false, patience: 2, minDelta: undefined },
+  ...{ stopsEarly: true, shortens: true, maxShare: 1, distrusted: 0 },
+};
+const JOINT: RunRules = { ...FLEET, maxShare: 0.5, distrusted: 1 };
+
+// The model has one weight, which stands in its digest. The weights of a part are its change.
+const digestOf = (value: number): string => Buffer.from(Float64Array.of(value, 0, 0, 0).buffer).toString('hex');
+const weightOf = ({ digest }: { digest: string }): number => Buffer.from(digest, 'hex').readDoubleLE();
+const startAt = (age: number, weight = 0): State => firstState({ digest: digestOf(weight), age });
+const FIRST = startAt(0);
+
+const next = (last: State, parts: readonly Part[], rules = FLEET): Promise<State> =>
+  nextState(last, parts, rules, async (terms) =>
+    digestOf(weightOf(last.result) + sum(terms.map((term) => term.factor * weightOf(term)))),
+  );
+const trained = (changes: readonly number[], rows: readonly number[] = [], names = 'abcd'): Part[] =>
+  changes.map((change, at) => ({
+    name: names[at]!,
+    weights: digestOf(change),
+    length: Math.abs(change),
+    rows: rows[at] ?? 10,
+  }));
+const measured = (result: number, rival: number, names = 'abcd'): Part[] =>
+  [...names].map((name) => ({ name, length: 0, losses: { result, rival } }));
+
+/** Two members train a first round, and then one for each of these losses. The best weights have a loss of 1. */
+async function after(results: readonly number[], rules = FLEET, more: Partial<Part> = {}): Promise<State> {
+  let state = FIRST;
+  for (const result of [1, ...results])
+    state = await next(
+      state,
+      trained([1, 1]).map((part) => ({ ...part, losses: { result, rival: 1 }, ...more })),
+      rules,
+    );
+  return state;
+}
+
+describe('the average', () => {
+  test('counts rows as they are in a fleet, and leaves out a member with none', async () => {
+    const state = await next(FIRST, trained([1, 11, 1000], [9000, 1000, 0]));
+    expect(weightOf(state.result)).toBeCloseTo(2, 12);
+    expect(state.result).toMatchObject({ age: 1, members: ['a', 'b'] });
+    expect(state.members[2]).toEqual({ name: 'c', rounds: 0, share: 0 });
+  });
+
+  test('limits the seats of an owner together, and names the owner', async () => {
+    const state = await next(FIRST, trained([4, 8, 1], [30, 10, 10], 'aab'), JOINT);
+    expect(weightOf(state.result)).toBeCloseTo(3, 12);
+    expect(state.members.map(({ limited }) => limited)).toEqual([true, undefined]);
+  });
+
+  test('leaves out numbers that are not finite, and names their sender', async () => {
+    const state = await next(FIRST, trained([2, Number.NaN, Number.POSITIVE_INFINITY]));
+    expect(weightOf(state.result)).toBe(2);
+    expect(state.members.map(({ refused }) => refused)).toEqual([undefined, 1, 1]);
+  });
+
+  test('remembers an absent member', async () => {
+    const { members } = await next(await after([]), trained([1]));
+    expect(members.map(({ rounds }) => rounds)).toEqual([2, 1]);
+  });
+});
+
+describe('a far change', () => {
+  test.each([
+    ['counts fully if it does little harm', measured(1, 1.09), -24, undefined],
+    ['stays shortened if it does harm', measured(1, 1.11), 0.5, 1],
+    ['stays shortened if nobody can measure the results', measured(MAX_LOSS, MAX_LOSS), 0.5, 1],
+  ])('%s', async (_, figures, weight, shortened) => {
+    const state = await next(await next(FIRST, trained([1, 1, 1, -99])), figures);
+    expect(weightOf(state.result)).toBeCloseTo(weight, 12);
+    expect([state.result.age, state.contest, state.members[3]!.shortened]).toEqual([1, undefined, shortened]);
+  });
+
+  test.each([-1, -99])('of %i with false rows is shortened to what another owner counts', async (change) => {
+    const { result } = await next(FIRST, trained([change, 1, 1, 1], [MAX_ROWS]), JOINT);
+    expect(weightOf(result)).toBeCloseTo(2 / 6, 12);
+  });
+
+  test.each([
+    ['among two members', trained([1, 99]), FLEET],
+    ['at a member with most rows', trained([99, 1, 1], [990]), { ...JOINT, maxShare: 2 / 3 }],
+    ['for rows alone in a fleet', trained([1, 1, 1, 1], [30]), FLEET],
+    ['with clip: none', trained([1, 1, 99]), { ...FLEET, shortens: false }],
+  ])('does not exist %s', async (_, parts, rules) => {
+    expect((await next(FIRST, parts, rules)).contest).toBeUndefined();
+  });
+});
+
+describe('the opening', () => {
+  const open = (states: readonly State[], rules = JOINT, names = 'abcd') =>
+    openingState(
+      states.map((state, at) => ({ name: names[at]!, state })),
+      rules,
+    );
+
+  test('takes the most advanced start in a fleet', () => {
+    expect(open([FIRST, startAt(9), FIRST], FLEET)).toEqual({ ...startAt(9), round: 1 });
+  });
+
+  test('does not follow one owner, however many seats it has', () => {
+    expect(open([startAt(9), startAt(9), FIRST, FIRST], JOINT, 'aabc')?.result.age).toBe(0);
+  });
+
+  test('takes the first weights that most have', () => {
+    expect(weightOf(open([1, 2, 2, 3].map((weight) => startAt(0, weight)))!.result)).toBe(2);
+  });
+
+  test('does not let one owner end a run whose first weights differ', () => {
+    expect(open([{ ...FIRST, isOver: true }, startAt(0, 1), startAt(0, 2)])).toEqual({ ...startAt(0, 1), round: 1 });
+  });
+});
+
+describe('the end', () => {
+  test.each([
+    [0.5, 2],
+    [2, 1],
+  ])('keeps the last result, and with a loss of %f the best is that of round %i', async (loss, age) => {
+    const state = await next(await after([1]), measured(loss, 1));
+    expect(state).toMatchObject({ isOver: true, due: { age: 2 }, best: { age } });
+  });
+
+  test('comes after the planned rounds, even if members train on', async () => {
+    expect(await after([1, 1], { ...FLEET, rounds: 2 })).toMatchObject({ isOver: true, result: { age: 2 } });
+  });
+
+  test('comes when only one of four owners trains on', async () => {
+    expect((await next(await after([]), [...trained([1]), ...measured(1, 1, 'bcd')], JOINT)).isOver).toBe(true);
+  });
+
+  test('makes no version of weights that were never trained', async () => {
+    expect(await next(FIRST, measured(1, 1))).toEqual({ ...FIRST, round: 1, isOver: true });
+  });
+
+  test('is chosen without a large member that cannot measure', async () => {
+    const last = await next(await after([1]), trained([1, 1], [90]));
+    const { best } = await next(last, [...measured(MAX_LOSS, MAX_LOSS, 'a'), ...measured(0.5, 1, 'b')]);
+    expect(best).toMatchObject({ age: 3, loss: 0.5 });
+  });
+
+  test.each([
+    ['comes when the patience is over', [1, 1, 1], 0, true],
+    ['does not come before', [1, 1], 0, false],
+    ['is put off by a better loss', [1, 0.5, 1], 0, false],
+    ['is put off by new rows', [1, 1, 1], 2, false],
+    ['is not put off by rows of the far future', [1, 1, 1], 1e9, true],
+  ])('at a plateau %s', async (_, losses, rowsAge, isEnd) => {
+    expect(hasEnded(await after(losses, FLEET, { rowsAge }), FLEET)).toBe(isEnd);
+  });
+});
+
+test('whatever members send, each state is valid, keeps its name when it is read, and has finite weights', async () => {
+  const loss = fc.constantFrom(0, Number.MIN_VALUE, 0.3, 1, MAX_LOSS - 1, MAX_LOSS);
+  const part = fc
+    .record(
+      {
+        name: fc.constantFrom(...'abcdef'),
+        change: fc.oneof(fc.float(), fc.constantFrom(0, 1, -3e38, Number.NaN, Number.POSITIVE_INFINITY)),
+        rows: fc.constantFrom(0, 1, 7, MAX_ROWS),
+        losses: fc.record({ result: loss, rival: loss }),
+        rowsAge: fc.constantFrom(0, 3, 1e15),
+      },
+      { requiredKeys: ['name'] },
+    )
+    .map(
+      ({ change, ...rest }): Part => ({
+        ...rest,
+        length: Math.abs(change ?? 0),
+        ...(change !== undefined && { weights: digestOf(change) }),
+      }),
+    );
+  await fc.assert(
+    fc.asyncProperty(fc.array(fc.array(part)), fc.constantFrom(FLEET, JOINT), async (rounds, rules) => {
+      let state = FIRST;
+      for (const parts of rounds) {
+        state = await next(state, parts, rules);
+        expect(idOf(stateSchema.parse(state))).toBe(idOf(state));
+        expect(Math.abs(weightOf(state.result))).toBeLessThan(1e40);
+      }
+    }),
+    { numRuns: 300 },
+  );
+});
