@@ -40,7 +40,7 @@ const measured = (result: number, rival: number, names = 'abcd'): Part[] =>
   [...names].map((name) => ({ name, length: 0, losses: { result, rival } }));
 
 /** Two members train a first round, and then one for each of these losses. The best weights have a loss of 1. */
-async function after(results: readonly number[], rules = FLEET, more: Partial<Part> = {}): Promise<State> {
+async function stateAfter(results: readonly number[], rules = FLEET, more: Partial<Part> = {}): Promise<State> {
   let state = FIRST;
   for (const result of [1, ...results])
     state = await next(
@@ -72,7 +72,7 @@ describe('the average', () => {
   });
 
   test('remembers an absent member', async () => {
-    const { members } = await next(await after([]), trained([1]));
+    const { members } = await next(await stateAfter([]), trained([1]));
     expect(members.map(({ rounds }) => rounds)).toEqual([2, 1]);
   });
 });
@@ -132,16 +132,16 @@ describe('the end', () => {
     [0.5, 2],
     [2, 1],
   ])('keeps the last result, and with a loss of %f the best is that of round %i', async (loss, age) => {
-    const state = await next(await after([1]), measured(loss, 1));
+    const state = await next(await stateAfter([1]), measured(loss, 1));
     expect(state).toMatchObject({ isOver: true, due: { age: 2 }, best: { age } });
   });
 
   test('comes after the planned rounds, even if members train on', async () => {
-    expect(await after([1, 1], { ...FLEET, rounds: 2 })).toMatchObject({ isOver: true, result: { age: 2 } });
+    expect(await stateAfter([1, 1], { ...FLEET, rounds: 2 })).toMatchObject({ isOver: true, result: { age: 2 } });
   });
 
   test('comes when only one of four owners trains on', async () => {
-    expect((await next(await after([]), [...trained([1]), ...measured(1, 1, 'bcd')], JOINT)).isOver).toBe(true);
+    expect((await next(await stateAfter([]), [...trained([1]), ...measured(1, 1, 'bcd')], JOINT)).isOver).toBe(true);
   });
 
   test('makes no version of weights that were never trained', async () => {
@@ -149,7 +149,7 @@ describe('the end', () => {
   });
 
   test('is chosen without a large member that cannot measure', async () => {
-    const last = await next(await after([1]), trained([1, 1], [90]));
+    const last = await next(await stateAfter([1]), trained([1, 1], [90]));
     const { best } = await next(last, [...measured(MAX_LOSS, MAX_LOSS, 'a'), ...measured(0.5, 1, 'b')]);
     expect(best).toMatchObject({ age: 3, loss: 0.5 });
   });
@@ -161,7 +161,7 @@ describe('the end', () => {
     ['is put off by new rows', [1, 1, 1], 2, false],
     ['is not put off by rows of the far future', [1, 1, 1], 1e9, true],
   ])('at a plateau %s', async (_, losses, rowsAge, isEnd) => {
-    expect(hasEnded(await after(losses, FLEET, { rowsAge }), FLEET)).toBe(isEnd);
+    expect(hasEnded(await stateAfter(losses, FLEET, { rowsAge }), FLEET)).toBe(isEnd);
   });
 });
 
