@@ -8,6 +8,7 @@ import { type CharterModel, hasData, MAX_CHARTER_MODELS, rollbacksOf } from '../
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
 import { keptModels } from '../duties.ts';
+import { claimOf } from '../learn/loops/common-rounds/certified.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { HistoryReplicas } from '../replicas/history-replicas.ts';
@@ -50,7 +51,8 @@ export function buildHistory(components: HistoryComponents): Service {
   const candidateOf = (uid: string, cid: CID): Candidate | undefined => {
     const [version, manifest] = [describeVersion(uid, cid, sources), holdings.get(cid)?.manifest];
     if (version === undefined || manifest === undefined) return undefined;
-    const validationLoss = manifest.v === 2 ? manifest.validationLoss : undefined;
+    // In common rounds the loss can rise within a run, since it is a mean of the members that were there.
+    const validationLoss = manifest.v === 2 && claimOf(manifest) === undefined ? manifest.validationLoss : undefined;
     return { version, runDigest: runDigestOf(manifest), validationLoss, score: measured.scoreOf(version.cid) };
   };
 
@@ -172,7 +174,10 @@ const runDigests = new WeakMap<Manifest, string>();
 /** Manifests of format 1 say nothing about their data, so all of them count as one run. */
 function runDigestOf(manifest: Manifest): string {
   if (manifest.v === 1) return '';
-  const digest = runDigests.get(manifest) ?? sha256OfJson([manifest.sha256, manifest.base?.toString()]);
+  // Common rounds say when any member last got new rows, so that those of another owner must pass the gate too.
+  const claim = claimOf(manifest);
+  const rows = claim === undefined ? [] : [claim.state.rowsAge];
+  const digest = runDigests.get(manifest) ?? sha256OfJson([manifest.sha256, manifest.base?.toString(), ...rows]);
   runDigests.set(manifest, digest);
   return digest;
 }

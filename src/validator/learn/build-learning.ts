@@ -1,4 +1,5 @@
 import path from 'node:path';
+import type { CommonRoundsStatus } from '../../api/index.ts';
 import type { OnDataProgress, OpenUpload } from '../../ml/data/index.ts';
 import { CheckpointStore, type TrainingSlot } from '../../ml/learning/index.ts';
 import type { Charter, CharterModel } from '../../network/membership/index.ts';
@@ -136,7 +137,7 @@ export function buildLearning(components: LearningComponents): Learning {
     return {
       ...((isSuspended(uid) || hasStopped || gate.isOver(uid)) && { isAtRest: true }),
       ...pause.report(uid),
-      ...(task.loop?.common && { commonRounds: task.loop.common.status }),
+      ...(task.loop?.common && { commonRounds: roundsReport(task.loop.common.status, needsNoTraining(uid)) }),
       ...(task.isResuming && versions.stored.hasHadVersion(task.model) && { isResuming: true }),
       ...((task.sameData.mayChange || hasOwnVolume) && { watchesData: true }),
     };
@@ -182,6 +183,12 @@ export function buildLearning(components: LearningComponents): Learning {
     ],
     stop: () => tasks.stop(),
   };
+}
+
+/** Members pause at slightly different moments. One that has begun another round then needs no answer to it. */
+function roundsReport(status: CommonRoundsStatus, isPaused: boolean): CommonRoundsStatus {
+  const { waitingFor: _waitingFor, lacksQuorum: _lacksQuorum, ...progress } = status;
+  return isPaused ? progress : status;
 }
 
 export function curvesService({ problems }: Pick<LearningComponents, 'problems'>, curves: LearningCurves): Service {

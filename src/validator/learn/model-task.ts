@@ -416,6 +416,7 @@ export class ModelTask {
         this.runs?.countFrom(age);
         await learner.repartition(this.#slot());
       },
+      hasGivenUp: (manifest) => this.runs?.hasGivenUp(manifest) === true,
       rowsAge: () => this.ownData?.findings.age ?? 0,
       isFailing: () => this.progress.problem !== undefined,
       onTaken: (taken) => this.#progress.set({ ...taken, divergence: 0 }),

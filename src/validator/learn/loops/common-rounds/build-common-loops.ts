@@ -1,8 +1,10 @@
 import path from 'node:path';
 import type { Logger } from 'pino';
+import { everyAgeOf } from '../../../../api/index.ts';
 import { oneAtATime } from '../../../../lib/base/index.ts';
 import type { Learner } from '../../../../ml/learning/index.ts';
-import { wireName } from '../../../../network/membership/index.ts';
+import type { Manifest } from '../../../../network/chunks/index.ts';
+import { firstHeightOf, wireName } from '../../../../network/membership/index.ts';
 import { ask } from '../../../../network/protocol/index.ts';
 import type { ValidatorContext } from '../../../context/context.ts';
 import type { TrainingGate } from '../../../training-gate.ts';
@@ -38,6 +40,8 @@ type OfTask =
 export interface CommonTask extends Pick<CommonLoopOptions, OfTask> {
   readonly learner: Learner;
   readonly log: Logger;
+  /** See RunKeeper. */
+  readonly hasGivenUp: (manifest: Manifest | undefined) => boolean;
 }
 
 /** Connects common rounds with the overlay, the volume, the gates and the versions of a validator. */
@@ -48,7 +52,7 @@ export function buildCommonLoops(components: CommonLoopComponents): (task: Commo
     const { uid, name } = model;
     const metered = gate.meter(model, learner);
     return new CommonLoop({
-      ...{ ...world, ...task, ...overOverlay(task, components), ...withVersions(task, components.versions) },
+      ...{ ...world, ...task, ...overOverlay(task, components), ...withVersions(task, components) },
       keys: identityKeys(state.identity),
       folder: path.join(state.checkpoints(uid), 'common-rounds'),
       rest: idleness.sleep,
@@ -105,18 +109,26 @@ function overOverlay(
 }
 
 function withVersions(
-  { model: { uid }, run }: CommonTask,
-  versions: CertifiedVersions,
+  { model: { uid }, run, hasGivenUp }: CommonTask,
+  { versions, charter }: CommonLoopComponents,
 ): Pick<CommonLoopOptions, 'newest' | 'readVersion' | 'certifiedHeight' | 'certify'> {
   const { stored } = versions;
   return {
-    newest: () => (stored.needsNewVersion(uid) ? undefined : certifiedOf(stored.newest(uid)?.manifest, run)),
+    newest() {
+      const manifest = stored.newest(uid)?.manifest;
+      return stored.needsNewVersion(uid) || hasGivenUp(manifest) ? undefined : certifiedOf(manifest, run);
+    },
     async readVersion(which, signal) {
       const version = stored[which](uid);
       if (version === undefined) throw new RangeError(`The model has no ${which} version.`);
       return stored.read(version.cid, signal);
     },
-    certifiedHeight: () => stored.newest(uid)?.manifest.age ?? 0,
+    certifiedHeight() {
+      // After a loss of all versions, nobody votes on the heights up to theirs, so no round must wait for one.
+      const model = charter()?.models.find((one) => one.uid === uid);
+      const closed = model === undefined ? 0 : firstHeightOf(model) - everyAgeOf(model.spec);
+      return Math.max(stored.newest(uid)?.manifest.age ?? 0, closed);
+    },
     certify: (height, isLast) => (isLast ? versions.certifyLast(uid, height) : versions.advance(uid, height)),
   };
 }

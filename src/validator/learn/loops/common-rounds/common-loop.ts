@@ -36,7 +36,7 @@ import { bytesOfShapes, shapesOf } from './weights/tensors.ts';
 /** The options of a session that the loop works out itself. */
 type Derived =
   | ('group' | 'rules' | 'heading' | 'nonce' | 'save' | 'isOutdated' | 'site' | 'store' | 'shapes')
-  | ('absentMs' | 'overdueMs' | 'waitMilliseconds' | 'isAdaptive');
+  | ('absentMs' | 'overdueMs' | 'waitMilliseconds' | 'isAdaptive' | 'hasOwnRows');
 
 export interface CommonLoopOptions extends Omit<SessionOptions, Derived>, Pick<SiteOptions, 'learner' | 'update'> {
   readonly model: TrainingModel;
@@ -109,6 +109,7 @@ export class CommonLoop implements TrainingLoop {
         nonce: randomBytes(8).toString('hex'),
         waitMilliseconds: spec.learning.waitMilliseconds,
         isAdaptive: hasAdaptivePace(spec.learning),
+        hasOwnRows: spec.data.partition === 'own',
         save: (next) => this.#save({ ...next, run, group: group.id }),
         isOutdated: (state) => this.#hasMissedEnd(state) || !deepEqual(groupNow(), group),
         onTaken: (taken) => {

@@ -24,6 +24,8 @@ export interface SessionOptions
   readonly site: Site;
   readonly shapes: Shapes;
   readonly heading: Heading;
+  /** False if the members divide one file. */
+  readonly hasOwnRows: boolean;
   readonly send: (peer: string, mail: Mail, signal: AbortSignal) => Promise<Mail>;
   /** See StartOptions. */
   readonly newest: () => Certified | undefined;
@@ -164,12 +166,12 @@ export class Session implements CommonRounds {
     return isComplete(this.#member.state, this.#options.newest());
   }
 
-  /** The rows of a member that has never taken part are new, however long it has had them. */
+  /** The own rows of a member that has never taken part are new, however long it has had them. */
   #ownRowsAge(): number {
-    const { group, keys, rowsAge } = this.#options;
+    const { group, keys, rowsAge, hasOwnRows } = this.#options;
     const { members, result } = this.#member.state;
     const name = voterOf(group, keys.self)?.name;
-    return name === undefined || members.some((one) => one.name === name) ? rowsAge() : result.age;
+    return !hasOwnRows || name === undefined || members.some((one) => one.name === name) ? rowsAge() : result.age;
   }
 
   #letterIn(peer: string, { heading: theirs, letter }: Mail): Letter | undefined {

@@ -11,7 +11,7 @@ export interface StartOptions {
   readonly learner: SiteLearner;
   readonly site: Pick<Site, 'measure'>;
   readonly store: WeightStore;
-  /** Undefined if it is of another model, or if it or the best version is lost. */
+  /** Undefined if it is of another model or of a run that was given up, or if it or the best version is lost. */
   readonly newest: Certified | undefined;
   /** Fetches the weights of that version, or of the best. @throws FetchStalledError */
   readonly readVersion: (which: 'newest' | 'best') => Promise<Pick<Snapshot, 'tensors'>>;
@@ -38,7 +38,10 @@ async function startOfRun({ learner, site, store, newest, firstAge, isRestored }
     const { age, tensors } = await learner.snapshot();
     return { age, digest: await store.put(piecesOfTensors(tensors)) };
   });
-  const state = firstState(first, firstAge ?? newest?.state.firstAge);
+  // A learner takes the number of a version as its age. That of a finished run is above its rounds, and would use up further ones.
+  const isOfVersion = firstAge !== undefined && first.digest === newest?.weights.digest;
+  const age = isOfVersion ? Math.min(first.age, Math.max(firstAge, newest.weights.age)) : first.age;
+  const state = firstState({ ...first, age }, firstAge ?? newest?.state.firstAge);
   const { best, members = [] } = newest?.state ?? {};
   if (best !== undefined) return { ...state, best, members };
   if (!isRestored || first.age > 0) return state;
