@@ -46,6 +46,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'unit/python/package.long',
       'unit/validator/audit/audits.long',
       'unit/validator/backup/restore.long',
+      'unit/validator/common-rounds/{joint-life,privacy}.long',
       'unit/validator/*/openai.long',
       'unit/validator/receipts/forger.long',
       'unit/validator/settlement/owners.long',
@@ -71,6 +72,11 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'src/validator/learn/loops/code-rounds',
       'src/operator/code',
     ],
+  },
+  rounds: {
+    about: 'common rounds: each kind of model, privacy, and the life of a Model in fleets and joint networks',
+    tests: ['unit/validator/**/common-rounds/**/*', 'scenario/common-rounds/*'],
+    sources: ['src/validator/learn', 'src/validator/history', 'src/validator/privacy', 'src/validator/versions'],
   },
   data: {
     about: 'file formats and their limits, buckets, uploads, and new exports',

@@ -60,7 +60,9 @@ async function pulledWeight(): Promise<number> {
   return file.readFloatLE(file.length - 4);
 }
 
-describe.runIf(CAN_RUN_SEAWEEDFS)('a Model with code', { timeout: patient(400_000) }, () => {
+const LOOPS = [{}, { commonRounds: {} }];
+
+describe.runIf(CAN_RUN_SEAWEEDFS).each(LOOPS)('code with learning: %j', { timeout: patient(400_000) }, (learning) => {
   beforeAll(async () => {
     const python = await numpyPython();
     [s3, home] = await Promise.all([startSeaweedFs(), Home.make()]);
@@ -77,6 +79,7 @@ describe.runIf(CAN_RUN_SEAWEEDFS)('a Model with code', { timeout: patient(400_00
     spec = {
       // The time limit also shortens the wait for a validator without a pod.
       code: { runtime: LOCAL_RUNTIME.name, command, timeoutSeconds: 30 },
+      learning,
       shards: { count: 1, replicas: 2 },
       serving: { gate: {} },
       backup: { url: 's3://lake/models/approach' },

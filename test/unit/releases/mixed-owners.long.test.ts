@@ -3,6 +3,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { startValidator } from '../../../src/validator/index.ts';
 import { coinRows, coinsCsv } from '../ml/learning/coins.ts';
+import { patients } from '../ml/learning/wards.ts';
+import { agreedModel, until, WARDS } from '../validator/common-rounds/members.ts';
 import { folder } from '../validator/fixtures.ts';
 import { digits, eventually } from '../validator/flock.ts';
 import { Consortium } from '../validator/joint/consortium.ts';
@@ -43,4 +45,35 @@ test.runIf(hasHistory())('owners keep the split of 0.3.0 until all are upgraded 
   const changed = await train(ROWS.slice(50));
   expect(changed.split).not.toHaveProperty('position');
   expect(changed.heldOut?.leak).toBe('SplitChanged');
+});
+
+test.runIf(hasHistory())('a joint network of 0.5.0 keeps training while its owners upgrade one by one', async () => {
+  const old = await validatorOf('0.5.0', await folder());
+  await using consortium = new Consortium(
+    agreedModel({ ...WARDS, learning: { waitMilliseconds: 200, localSteps: 40 } }),
+  );
+  const owners = [
+    await consortium.owner('a', 'dials', [patients(1, 400)]),
+    await consortium.owner('b', 'exposed', [patients(2, 400)]),
+    await consortium.owner('c', 'dials', [patients(3, 400)]),
+  ];
+  /** Each certificate needs the votes of all three. */
+  const goOn = async () => {
+    const loaded = await until('the models', owners, ({ loss }) => loss);
+    const above = Math.max(...loaded.map(({ age }) => age));
+    await until(
+      `a good model, and a version above ${above}`,
+      owners,
+      ({ certified, best, serves }) =>
+        certified?.age > above && best?.metrics?.accuracy > 0.8 && serves?.startsWith('bafy'),
+    );
+  };
+  await consortium.agree(owners);
+  for (const { flock, birds } of owners) await flock.start(birds[0], {}, old);
+  await goOn();
+  for (const { flock, birds } of owners) {
+    await flock.stop(birds[0].name);
+    await flock.start(birds[0]);
+    await goOn();
+  }
 });

@@ -21,7 +21,7 @@ export const JOINT_ID = 'a'.repeat(64);
 const SPEED = 4;
 
 /** A monotonic clock in milliseconds, which slows down with the machine. */
-function quickClock(): () => number {
+export function quickClock(): () => number {
   let [read, time] = [performance.now(), 0];
   return () => {
     const now = performance.now();

@@ -1,10 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { TrainingSpec } from '../../../../src/api/index.ts';
+import { hasCommonRounds, TrainingSpec } from '../../../../src/api/index.ts';
 import { agreedSpecOf, modelProblems, withLocalFields } from '../../../../src/network/joint/index.ts';
 import { verifyCertificate } from '../../../../src/network/trust/index.ts';
 import { tickets, ticketsCsv } from '../../ml/learning/head/tickets.ts';
 import { jsonLines, modelFolder, TEXTS } from '../../ml/learning/lora/engines.ts';
 import { MockHub } from '../../ml/pretrained/mock-hub.ts';
+import { untilFinal } from '../common-rounds/members.ts';
 import { digits, eventually } from '../flock.ts';
 import { baseOf, pinOf } from '../pretrained/stage.ts';
 import { Consortium, type Owner } from './consortium.ts';
@@ -16,6 +17,7 @@ interface Case {
   readonly task?: 'generation';
   readonly lora?: object;
   readonly data?: object;
+  readonly learning: object;
   /** The rows of each owner. */
   readonly files: readonly [Buffer, Buffer];
 }
@@ -24,13 +26,16 @@ const seatOf = ({ birds }: Owner): string => birds[0].name;
 const urlOf = (owner: Owner, route: string): string => `${owner.flock.birds.get(seatOf(owner))!.running.url}${route}`;
 
 /** Two owners, of which one only dials, train until each has merged a model of the other and serves a version that both have signed. */
-async function train(opened: AsyncDisposableStack, { family, task, lora, data, files }: Case): Promise<Owner[]> {
+async function train(
+  opened: AsyncDisposableStack,
+  { family, task, lora, data, learning, files }: Case,
+): Promise<Owner[]> {
   const hub = opened.use(await MockHub.start({ [REPOSITORY]: modelFolder(family) }));
   const { spec: agreed } = agreedSpecOf({
     task,
     architecture: { pretrained: { hub: REPOSITORY, endpoint: hub.url, revision: hub.commit(REPOSITORY), lora } },
     data: { partition: 'own', ...data },
-    learning: { waitMilliseconds: 300 },
+    learning,
     versions: { everyAge: 40 },
   });
   expect(modelProblems(agreed)).toEqual([]);
@@ -53,6 +58,7 @@ async function train(opened: AsyncDisposableStack, { family, task, lora, data, f
     for (const owner of owners) await consortium.charter(owner);
   }
 
+  if (hasCommonRounds(model.spec)) await untilFinal(owners);
   for (const owner of owners) {
     await eventually(`${owner.name} to merge, and to serve a certified version`, 120, async () => {
       const [{ serves }] = (await owner.flock.status(seatOf(owner))).models;
@@ -75,12 +81,23 @@ const ask = (owner: Owner, route: string, body: object) =>
     return JSON.parse(text);
   });
 
-describe('two owners with a pretrained base and no shared file', () => {
+describe.each([
+  { loop: 'gossip', learning: { waitMilliseconds: 300 } },
+  {
+    loop: 'common rounds',
+    learning: { commonRounds: {}, waitMilliseconds: 10, earlyStopping: { patience: 40, minDelta: '0.5' } },
+  },
+])('two owners with a pretrained base, no shared file and $loop', ({ learning }) => {
   it('train a head, which both serve', async () => {
     await using opened = new AsyncDisposableStack();
     const data = { text: ['text'], label: 'topic', schema: { classes: ['colour', 'animal', 'bank'] } };
     const unseen = tickets(6, 200);
-    for (const owner of await train(opened, { family: 'bert', data, files: [ticketsCsv(60), ticketsCsv(90, 60)] })) {
+    for (const owner of await train(opened, {
+      family: 'bert',
+      data,
+      learning,
+      files: [ticketsCsv(60), ticketsCsv(90, 60)],
+    })) {
       const instances = unseen.map(([text]) => text);
       const { predictions, classes } = await ask(owner, '/v1/models/digits:predict', { instances });
       const topics = predictions.map((row: number[]) => classes[row.indexOf(Math.max(...row))]);
@@ -91,7 +108,13 @@ describe('two owners with a pretrained base and no shared file', () => {
   it('train a LoRA adapter, with which both generate', async () => {
     await using opened = new AsyncDisposableStack();
     const files = [jsonLines(TEXTS.slice(0, 25)), jsonLines(TEXTS.slice(25))] as const;
-    for (const owner of await train(opened, { family: 'llama', task: 'generation', lora: { rank: 4 }, files })) {
+    for (const owner of await train(opened, {
+      family: 'llama',
+      task: 'generation',
+      lora: { rank: 4 },
+      learning,
+      files,
+    })) {
       const request = { model: 'digits', prompt: 'the crow and', max_tokens: 4, temperature: 0 };
       const { choices } = await ask(owner, '/v1/completions', request);
       expect(choices[0].text).not.toBe('');

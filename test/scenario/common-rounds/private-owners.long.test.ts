@@ -1,0 +1,55 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import { expect, onTestFinished, test } from 'vitest';
+import { Pod } from '../../../src/lib/kube/index.ts';
+import { DIGITS } from '../../unit/ml/learning/fleet.ts';
+import { freePort, Home } from '../cluster.ts';
+import { lossSteps, object } from '../losses.ts';
+
+const STEPS = 400;
+const SPEC = {
+  data: { source: { builtin: 'digits' }, classes: 10, scale: '16', partition: 'own' },
+  learning: {
+    ...{ commonRounds: {}, waitMilliseconds: 300, localSteps: 10 },
+    privacy: { epsilon: '8', steps: STEPS, samplingRate: '0.1' },
+  },
+};
+
+test('network train ends with one private version, although an owner loses steps in a restart', async () => {
+  const homes = await Promise.all([Home.make(), Home.make()]);
+  onTestFinished(async () => void (await Promise.all(homes.map((home) => home.remove()))));
+  const [north, south] = homes;
+  const path = (file: string): string => join(north.folder, file);
+  /** `@name` stands for a file that the owners would send each other. */
+  const run = (home: Home, line: string) =>
+    home.done(...line.split(' ').map((word) => word.replace(/^@(.*)/, path('$1'))));
+  await writeFile(
+    path('flock.yaml'),
+    object('ValidatorFleet', 'flock', { replicas: 1, template: { spec: { network: 'study' } } }),
+  );
+  await writeFile(path('model.yaml'), object('Model', 'digits', SPEC));
+  await writeFile(path('rows.csv'), gunzipSync(DIGITS));
+  await Promise.all(homes.map((home) => run(home, 'up --cluster embedded --manifest @flock.yaml')));
+  const exposed = `--expose NodePort --address flock-0=127.0.0.1:${await freePort(32_300)}`;
+  await run(north, `network init study --owner north --out @north.json ${exposed}`);
+  await run(south, 'network init study --owner south --out @south.json');
+  await run(north, 'network propose @north.json @south.json --model @model.yaml --out @study.json');
+  for (const home of homes) await run(home, 'network sign @study.json --yes');
+
+  const restart = async (): Promise<void> => {
+    await lossSteps(() => south).modelWhere('digits', 'to train', ({ status }) => status?.commonRounds?.round);
+    await south.client.delete(Pod, { namespace: 'default', name: 'flock-0' });
+  };
+  const train = async (home: Home) =>
+    JSON.parse((await run(home, 'network train @study.json @rows.csv --yes --timeout 90s -o json')).out);
+  const [ofNorth, ofSouth] = await Promise.all([train(north), train(south), restart()]);
+  expect(ofNorth.version.cid).toMatch(/^bafy/);
+  expect(ofSouth.version).toEqual(ofNorth.version);
+  for (const home of homes) {
+    const { status } = await lossSteps(() => home).hasReason('digits', 'Learning', 'PrivacyBudgetSpent');
+    expect(status).toMatchObject({ privacy: { spentSteps: STEPS }, commonRounds: { final: true } });
+    const [full, shorter] = status!.commonRounds!.members;
+    expect(shorter!.rounds).toBeLessThan(full!.rounds);
+  }
+});

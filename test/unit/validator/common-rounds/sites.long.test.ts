@@ -1,0 +1,53 @@
+/** Hospitals whose files differ. All have patients of the same population. */
+import { expect, test } from 'vitest';
+import { seeded } from '../../../../src/lib/base/index.ts';
+import { Consortium } from '../joint/consortium.ts';
+import { agreedModel, startOwners, until, untilFinal } from './members.ts';
+
+function patients(seed: number, quirk?: 'reversed' | 'other units'): string {
+  const random = seeded(seed);
+  const normal = () => Math.sqrt(-2 * Math.log(1 - random())) * Math.cos(2 * Math.PI * random());
+  const rows = Array.from({ length: 600 }, () => {
+    const [age, weight, isMale] = [58 + 12 * normal(), 78 + 19 * normal(), random() < 0.5];
+    const risk = (age - 58) / 8 + (weight - 78) / 12 + (isMale ? 1.2 : -1.2);
+    const isIll = random() < 1 / (1 + Math.exp(-risk));
+    const [factor, male, female] = quirk === 'other units' ? [2.2046, 'M', 'F'] : [1, 'male', 'female'];
+    const label = isIll === (quirk === 'reversed') ? 'no' : 'yes';
+    return [age.toFixed(0), isMale ? male : female, (weight * factor).toFixed(1), label].join();
+  });
+  return ['age,sex,weight,ill', ...rows].join('\n');
+}
+
+const RISK = {
+  architecture: { preset: 'tabular' },
+  learning: { commonRounds: {}, pace: 'adaptive', earlyStopping: { patience: 500, minDelta: '0.005' } },
+  data: {
+    ...{ partition: 'own', label: 'ill', missing: 'fill', columnEncoding: 'extended' },
+    schema: {
+      classes: ['no', 'yes'],
+      columns: [
+        { name: 'age', offset: '58', factor: '0.08', bins: ['35', '50', '58', '66', '81'] },
+        { name: 'sex', categories: ['female', 'male', 'F', 'M'] },
+        { name: 'weight', offset: '78', factor: '0.05', bins: ['44', '65', '78', '91', '115'] },
+      ],
+    },
+  },
+};
+
+test('four owners serve one version, and all see that it fails at the one with reversed labels', async () => {
+  await using consortium = new Consortium(agreedModel(RISK));
+  const owners = await startOwners(consortium, [patients(1), patients(2), patients(3), patients(4, 'reversed')]);
+  const bests = (await untilFinal(owners)).map(({ best }) => best);
+  for (const { metrics } of bests.slice(0, 3)) expect(metrics.accuracy).toBeGreaterThan(0.68);
+  expect(bests[3].metrics.accuracy).toBeLessThan(0.35);
+  await until('the best version to answer', owners, ({ serves }) => serves === bests[0].cid);
+  await expect
+    .poll(() => owners[0].operator.reports.get('flock-a0')?.owners?.map(({ models }) => models[0]?.result))
+    .toMatchObject(bests.slice(1).map(({ cid, metrics }) => ({ cid, metrics: { accuracy: metrics.accuracy } })));
+});
+
+test('two owners with other units and categories get a model that is good for both', async () => {
+  await using consortium = new Consortium(agreedModel(RISK));
+  const owners = await startOwners(consortium, [patients(1), patients(2, 'other units')]);
+  for (const { best } of await untilFinal(owners)) expect(best.metrics.accuracy).toBeGreaterThan(0.68);
+});
