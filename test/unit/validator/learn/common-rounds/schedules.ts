@@ -9,7 +9,7 @@ import {
 } from '../../../../../src/validator/learn/loops/common-rounds/agreement/notes.ts';
 import type { Mail } from '../../../../../src/validator/learn/loops/common-rounds/protocols.ts';
 import { VolatileDisk } from '../../../network/chunks/volatile-disk.ts';
-import { keysOf, Node, Simulation } from './simulation.ts';
+import { ABSENT_MS, keysOf, Node, Simulation } from './simulation.ts';
 
 const FAULTS_MS = 12_000;
 const FALSE_DIGEST = 'f'.repeat(64);
@@ -73,6 +73,28 @@ const LIES: readonly Lie[] = [
   (node) => Object.assign(node, { forge: () => ({}) }),
 ];
 
+/**
+ * The hardest case, which chance rarely brings: one member alone sees the commits of round 1, and is then cut off. All others restart, train
+ * other weights, and go on without it.
+ */
+function hideDecision(simulation: Simulation, lucky: Node, crash: (node: Node) => void): void {
+  const { clock, nodes, isLinked } = simulation;
+  let decidedAt: number | undefined;
+  let turn = 0;
+  const isHidden = (): boolean => {
+    if (decidedAt === undefined && lucky.state?.round === 2) {
+      [decidedAt, turn] = [clock.now, lucky.loop!.common!.claim!.turn];
+      for (const node of nodes) if (node !== lucky) clock.at(clock.now, () => crash(node));
+    }
+    return decidedAt !== undefined && clock.now < decidedAt + 2 * ABSENT_MS;
+  };
+  simulation.isLinked = (a, b) => !(isHidden() && [a, b].includes(lucky)) && isLinked(a, b);
+  simulation.drops = (envelope, to) => {
+    const note = noteIn(envelope);
+    return note.kind === 'commit' && note.round === 1 && note.turn <= turn && to !== lucky.peerId;
+  };
+}
+
 export async function runSchedule(
   seed: number,
 ): Promise<{ readonly simulation: Simulation; readonly hasEnded: boolean }> {
@@ -107,7 +129,8 @@ export async function runSchedule(
   };
 
   // Crashes come in the middle of writing, which is just before and after votes. One member may lose its volume in them.
-  const unlucky = random() < 0.5 ? honest[below(honest.length)] : undefined;
+  const hides = seed % 3 === 0;
+  const unlucky = !hides && random() < 0.75 ? honest[below(honest.length)] : undefined;
   const crashRate = 0.02 * random();
   const arm = (node: Node): void => {
     node.disk.before = () => {
@@ -124,6 +147,7 @@ export async function runSchedule(
     clock.at(clock.now + 10 + below(2000), () => simulation.start(node));
   };
   for (const node of honest) arm(Object.assign(node, { trainMs: below(300) }));
+  if (hides) hideDecision(simulation, honest.at(-1)!, crash);
   simulation.start(...nodes);
   const hasEnded = await simulation.until(() => honest.every(({ state }) => state?.isOver));
   return { simulation, hasEnded };

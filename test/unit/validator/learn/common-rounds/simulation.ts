@@ -4,7 +4,7 @@ import { VirtualClock } from '../../../../../bench/learning/clock.ts';
 import { completeSpec, ModelSpec, TrainingSpec } from '../../../../../src/api/index.ts';
 import { seeded } from '../../../../../src/lib/base/index.ts';
 import type { Disk } from '../../../../../src/lib/disk/index.ts';
-import type { Keys } from '../../../../../src/validator/learn/loops/common-rounds/agreement/notes.ts';
+import type { Envelope, Keys } from '../../../../../src/validator/learn/loops/common-rounds/agreement/notes.ts';
 import {
   CommonLoop,
   type CommonLoopOptions,
@@ -73,6 +73,8 @@ export class Simulation {
   isLinked = (_a: Node, _b: Node): boolean => true;
   /** Undefined if a message is lost. */
   delayMs = (): number | undefined => 5;
+  /** Whether a single note is lost. */
+  drops = (_note: Envelope, _to: string): boolean => false;
   highestTurn = 0;
 
   constructor(size: number, { seed = 1, rounds = 4, learning = {} } = {}) {
@@ -178,7 +180,13 @@ export class Simulation {
       await travel();
       return reply;
     };
-    const sent = (from: Node, mail: Mail, to: string): Mail => from.forge?.(mail, to) ?? mail;
+    const sent = (from: Node, mail: Mail, to: string): Mail => {
+      const { letter, ...rest } = from.forge?.(mail, to) ?? mail;
+      return {
+        ...rest,
+        ...(letter && { letter: { ...letter, notes: letter.notes.filter((note) => !this.drops(note, to)) } }),
+      };
+    };
     return {
       isConnected: (peer) => find(peer) !== undefined,
       send: (peer, mail) =>
