@@ -70,6 +70,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'src/ml/learning/thread/code',
       'src/validator/code',
       'src/validator/learn/loops/code-rounds',
+      'src/validator/learn/loops/common-rounds',
       'src/operator/code',
     ],
   },

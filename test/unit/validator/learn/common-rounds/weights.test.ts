@@ -34,6 +34,14 @@ describe('large weights', () => {
     expect([sum[0], sum.at(-1), sum.length]).toEqual([2.5, 3, SIZE]);
   });
 
+  it('keep the change of a small number beside a large one', async () => {
+    const { store } = await newStore();
+    const put = (...first: number[]) =>
+      store.put([new Uint8Array(Object.assign(new Float32Array(SIZE), first).buffer)]);
+    const digest = await addChanges(store, await put(5e9, 1e-9), [{ digest: await put(7e9, 3e-9), factor: 0.5 }]);
+    expect(numbersOf(await store.read(digest))[1]).toBeCloseTo(2e-9, 15);
+  });
+
   it('stay while they are in use, and after a restart only if the record names them', async () => {
     const { store, folder } = await newStore();
     const [a, b, c] = [await store.put(ends(1, 0)), await store.put(ends(2, 0)), await store.put(ends(3, 0))];
