@@ -418,7 +418,7 @@ export class ModelTask {
       },
       hasGivenUp: (manifest) => this.runs?.hasGivenUp(manifest) === true,
       rowsAge: () => this.ownData?.findings.age ?? 0,
-      isFailing: () => this.progress.problem !== undefined,
+      isFailing: () => this.#progress.isFailing,
       onTaken: (taken) => this.#progress.set({ ...taken, divergence: 0 }),
       onTrained: ({ age }) => {
         widenHeap();

@@ -20,6 +20,7 @@ import { ResumeError } from './run/first-weights.ts';
 /** Initial and maximum backoff before data that could not be used are read again. */
 const BACKOFF_MS = 2000;
 const MAX_BACKOFF_MS = 15_000;
+const MAX_FRUITLESS_STARTS = 3;
 
 /** The progress of a model on this validator; numbers are undefined until they are known. */
 export interface ModelProgress {
@@ -52,6 +53,8 @@ export class TaskProgress {
   #divergedAt: number | undefined;
   /** Whether the problem arose after the data were read. Reading them again does not end it. */
   #cannotResume = false;
+  /** Learners that have started since the last update. */
+  #fruitlessStarts = 0;
 
   constructor(monotonic: () => number, ownData: OwnData | undefined, log: Logger) {
     this.#crashes = new Crashes(monotonic);
@@ -61,6 +64,11 @@ export class TaskProgress {
 
   get current(): ModelProgress {
     return { ...this.#progress, problem: this.#progress.problem ?? this.#crashes.problem };
+  }
+
+  /** A training pod that is killed in each round, as for lack of memory, leaves no problem here. It only starts again and again. */
+  get isFailing(): boolean {
+    return this.current.problem !== undefined || this.#fruitlessStarts > MAX_FRUITLESS_STARTS;
   }
 
   set(changes: Partial<ModelProgress>): void {
@@ -76,6 +84,7 @@ export class TaskProgress {
   /** A learner begins to train. */
   started(): void {
     this.#crashes.started();
+    this.#fruitlessStarts++;
     if (this.#cannotResume) this.#clearProblem();
     if (this.#divergedAt === undefined && this.#crashes.problem === undefined) this.#failures = 0;
   }
@@ -87,6 +96,7 @@ export class TaskProgress {
 
   /** The own training has reached an age. In common rounds, the model has that age only once the round is decided. */
   trained(age: number): void {
+    this.#fruitlessStarts = 0;
     if (this.#divergedAt !== undefined && age > this.#divergedAt) this.#clearProblem();
   }
 

@@ -46,6 +46,8 @@ export class Session implements CommonRounds {
   readonly #wakeup: Wakeup;
   /** Voters that have the same spec, and other tensors. */
   readonly #misfits = new Set<string>();
+  /** It stays fixed, or a member that never gets to train would keep the others from stopping. */
+  #arrivalAge: number | undefined;
 
   constructor(options: SessionOptions, record: MemberRecord) {
     const { heading, send } = options;
@@ -171,7 +173,9 @@ export class Session implements CommonRounds {
     const { group, keys, rowsAge, hasOwnRows } = this.#options;
     const { members, result } = this.#member.state;
     const name = voterOf(group, keys.self)?.name;
-    return !hasOwnRows || name === undefined || members.some((one) => one.name === name) ? rowsAge() : result.age;
+    if (!hasOwnRows || name === undefined || members.some((one) => one.name === name)) return rowsAge();
+    if (this.#member.decision !== undefined) this.#arrivalAge ??= result.age;
+    return this.#arrivalAge ?? result.age;
   }
 
   #letterIn(peer: string, { heading: theirs, letter }: Mail): Letter | undefined {

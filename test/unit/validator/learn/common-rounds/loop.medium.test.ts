@@ -87,6 +87,14 @@ describe('common rounds in a fleet', () => {
     expect(statusOf(a).best).toMatchObject({ round: 20, without: [] });
   });
 
+  it('stop early beside a member that never gets to train', async () => {
+    const simulation = new Simulation(4, { rounds: 100, learning: { earlyStopping: { patience: 10 } } });
+    simulation.nodes[3]!.options = { isPaused: () => true };
+    simulation.start(...simulation.nodes.map((node) => Object.assign(node, { step: 0 })));
+    await simulation.until(() => false, 3 * ABSENT_MS);
+    expect(statusOf(simulation.nodes[0]!)).toMatchObject({ round: 16, plateau: true });
+  });
+
   it('say whom they wait for without a quorum, and go on when those return', async () => {
     const [simulation, a, , c, d] = fourSites();
     simulation.start(...simulation.nodes);
