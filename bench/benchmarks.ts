@@ -59,6 +59,10 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     summary: 'Speed of completions, compared with llama.cpp',
     command: script('generation/main.ts'),
   },
+  heart: {
+    summary: 'Four real hospitals that train one model, compared with their pooled rows',
+    command: script('heart/main.ts'),
+  },
   idle: {
     summary: 'CPU time, writes and memory of a fleet at rest, compared with release 0.4.0',
     command: script('idle/main.ts'),

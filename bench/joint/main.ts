@@ -22,15 +22,17 @@ const MAX_TIME_RATIO = 3;
 const HELP = `Trains handwritten digits in a joint network of three owners, each with an embedded cluster in a network namespace. One is behind
 NAT, and there are ${DELAY_MS} ms between them. Compares with one machine, each owner alone, and Flower. Needs root, iproute2, iptables and python3.
 
-    npm run bench -- joint [--only DIVISION] [--seed N] [--runs N] [--updates N] [--minutes N] [--no-flower]
+    npm run bench -- joint [--only DIVISION] [--seed N] [--runs N] [--updates N] [--minutes N] [--no-flower] [--no-common-rounds] [--no-hold-out]
 
-  --only DIVISION  random, or skewed: 80 % of the rows are divided by label (default: both)
-  --seed N         seed of the first run, for the test rows and the parts (default 101)
-  --runs N         runs of each division, each with the next seed (default 1)
-  --updates N      training steps of each owner (default 3000)
-  --minutes N      time limit of a run (default 10)
-  --no-flower      leave out Flower
-  --help           show this help`;
+  --only DIVISION     random, or skewed: 80 % of the rows are divided by label (default: both)
+  --seed N            seed of the first run, for the test rows and the parts (default 101)
+  --runs N            runs of each division, each with the next seed (default 1)
+  --updates N         training steps of each owner (default 3000)
+  --minutes N         time limit of a run (default 10)
+  --no-flower         leave out Flower
+  --no-common-rounds  the owners gossip, and each chooses its version
+  --no-hold-out       together, each owner has one validation row, and trains on the others as Flower does
+  --help              show this help`;
 
 const { values } = commandLine(HELP, {
   allowNegative: true,
@@ -41,6 +43,8 @@ const { values } = commandLine(HELP, {
     updates: { type: 'string', default: '3000' },
     minutes: { type: 'string', default: '10' },
     flower: { type: 'boolean', default: true },
+    'hold-out': { type: 'boolean', default: true },
+    'common-rounds': { type: 'boolean', default: true },
   },
 });
 const divisions = (Object.keys(BY_LABEL) as Division[]).filter((one) => one === (values.only ?? one));
@@ -48,6 +52,7 @@ if (divisions.length === 0) refuse(`--only ${values.only}: give random or skewed
 const firstSeed = wholeNumber('seed', values.seed);
 const seeds = Array.from({ length: wholeNumber('runs', values.runs) }, (_, run) => firstSeed + run);
 const updates = wholeNumber('updates', values.updates);
+const variant = { commonRounds: values['common-rounds'], holdOut: values['hold-out'] };
 const limitMs = wholeNumber('minutes', values.minutes) * 60_000;
 const installer = join(import.meta.dirname, '../../tools/python.sh');
 const python = values.flower ? execFileSync(installer, ['flower'], { encoding: 'utf8' }).trim() : undefined;
@@ -65,6 +70,8 @@ interface Result {
   readonly cells: readonly string[];
   /** How far the worst owner is below one machine. */
   readonly gap: number;
+  /** How far it is below Flower. */
+  readonly behind: number;
   /** The time to `TIMED_ACCURACY`, divided by that of Flower. */
   readonly ratio: number;
   /** The seconds of each of `PHASES`. */
@@ -88,7 +95,9 @@ async function run(options: RunOptions): Promise<Result> {
     timesOf(flower),
   ];
   const ratio = secondsToReach(TIMED_ACCURACY, curve) / secondsToReach(TIMED_ACCURACY, flower);
-  return { cells, ratio, phases: phasesOf(curve, TIMED_ACCURACY), gap: central - Math.min(...served) };
+  const worst = Math.min(...served);
+  const behind = (flower.at(-1)?.accuracy ?? Number.NaN) - worst;
+  return { cells, ratio, behind, phases: phasesOf(curve, TIMED_ACCURACY), gap: central - worst };
 }
 
 const interrupt = new AbortController();
@@ -102,7 +111,8 @@ try {
       const log = (line: string): void => console.error(`${division}, seed ${seed}: ${line}`);
       const signal = AbortSignal.any([interrupt.signal, AbortSignal.timeout(limitMs)]);
       const folder = mkdtempSync(join(root, 'run-'));
-      const { cells, ...figures } = await run({ ...sites, rows: divide(division, seed), updates, folder, signal, log });
+      const rows = divide(division, seed);
+      const { cells, ...figures } = await run({ ...sites, rows, updates, variant, folder, signal, log });
       log(cells.join(' | '));
       results.push({ division, ...figures, cells: [division, String(seed), ...cells] });
     }
@@ -133,6 +143,8 @@ for (const [division, runs] of byDivision) {
     `${division}: one machine minus the worst owner is ${gap.toFixed(4)} on average (${verdict(gap, MAX_GAP)})`,
   );
   if (python === undefined) continue;
+  const behind = mean(runs.map((one) => one.behind));
+  console.log(`${division}: Flower minus the worst owner is ${behind.toFixed(4)} on average`);
   const ratio = mean(runs.map((one) => one.ratio));
   console.log(
     `${division}: the time to ${TIMED_ACCURACY} is ${ratio.toFixed(2)} times Flower's (${verdict(ratio, MAX_TIME_RATIO)})`,

@@ -1,5 +1,5 @@
 import { stringify } from 'yaml';
-import { LABELS } from '../../src/api/index.ts';
+import { LABELS, withValue } from '../../src/api/index.ts';
 import { NODE_PORTS } from './owner.ts';
 import { COLUMNS, csvOf, type Digit, INK } from './rows.ts';
 
@@ -22,8 +22,17 @@ export const SPEC = {
   },
 } as const;
 
-export const modelManifest = (): string =>
-  stringify({ apiVersion, kind: 'Model', metadata: { name: MODEL }, spec: SPEC });
+export interface Variant {
+  readonly commonRounds: boolean;
+  /** Without it, each owner validates on a single row, and so trains on nearly the same rows as Flower. */
+  readonly holdOut: boolean;
+}
+
+export function modelManifest({ commonRounds, holdOut }: Variant): string {
+  const split = holdOut ? SPEC : withValue(SPEC, 'data.split.validationRows', 1);
+  const spec = commonRounds ? withValue(split, 'learning.commonRounds', {}) : split;
+  return stringify({ apiVersion, kind: 'Model', metadata: { name: MODEL }, spec });
+}
 
 /** One validator with these rows, and a node port for its predictions. */
 export function ownerManifest(rows: readonly Digit[]): string {

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { decodeAgreements } from '../../src/network/joint/index.ts';
 import { BenchProcess } from '../process.ts';
 import type { Links } from '../swarm/links.ts';
-import { MODEL, modelManifest, NETWORK, ownerManifest } from './manifests.ts';
+import { MODEL, modelManifest, NETWORK, ownerManifest, type Variant } from './manifests.ts';
 import { type Command, type Event, NODE_PORTS } from './owner.ts';
 import type { Look, Moment } from './phases.ts';
 import { accuracyOf, type Digit, OWNERS, type Rows } from './rows.ts';
@@ -21,6 +21,7 @@ export interface RunOptions {
   readonly rows: Rows;
   /** Training steps, which is the age of the last version. */
   readonly updates: number;
+  readonly variant: Variant;
   /** Empty at first. */
   readonly folder: string;
   readonly signal: AbortSignal;
@@ -122,10 +123,10 @@ export async function trainTogether(options: RunOptions): Promise<Together> {
 }
 
 /** @returns the uid of the model */
-async function agree(owners: readonly Owner[], { rows, folder, log }: RunOptions): Promise<string> {
+async function agree(owners: readonly Owner[], { rows, variant, folder, log }: RunOptions): Promise<string> {
   const each = (words: (owner: Owner) => readonly string[]) =>
     Promise.all(owners.map((owner) => owner.murmur(...words(owner))));
-  writeFileSync(join(folder, 'model.yaml'), modelManifest());
+  writeFileSync(join(folder, 'model.yaml'), modelManifest(variant));
   for (const [at, part] of rows.parts.entries()) writeFileSync(join(folder, `${OWNERS[at]}.yaml`), ownerManifest(part));
   log('starting three clusters');
   await each(({ name }) => ['up', '--cluster', 'embedded', '--manifest', `${name}.yaml`]);
