@@ -89,10 +89,13 @@ test.each([
   {
     how: 'from the start of its schedule, without waiting at the lost heights',
     optimizer: { decaySteps: 3000 },
-    patience: 3000,
+    patience: 8000,
   },
 ])('a fleet that has lost all volumes trains again $how', async ({ optimizer, patience }) => {
-  await using fleet = await Fleet.of(2, modelWith({ optimizer, earlyStopping: { patience, minDelta: '0.9' } }));
+  await using fleet = await Fleet.of(
+    2,
+    modelWith({ optimizer, localSteps: 200, earlyStopping: { patience, minDelta: '0.9' } }),
+  );
   const [{ certified }] = await untilVersionAfter(fleet);
   await fleet.stop();
   await Promise.all(fleet.birds.map((bird) => loseVolume(bird)));

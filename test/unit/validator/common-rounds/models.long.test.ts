@@ -58,3 +58,16 @@ test.each([
   const owners = await startOwners(consortium, [rows.slice(0, 500).join('\n'), rows.slice(500).join('\n')]);
   for (const { best } of await untilFinal(owners)) expect(best.metrics.accuracy).toBeGreaterThan(0.8);
 });
+
+test('owners stop with one version that meets the target on the rows of each', async () => {
+  const { earlyStopping: _, ...endless } = BRIEFLY;
+  const learning = { ...endless, target: { metric: 'loss', value: '0.3' }, stopAtTarget: true };
+  await using consortium = new Consortium(agreedModel({ ...WARDS, learning }));
+  const owners = await startOwners(consortium, [patients(1, 600), patients(2, 600)]);
+  const stopped = await until(
+    'the target',
+    owners,
+    ({ isAtTarget, serves, best }, first) => isAtTarget && best?.metrics && serves === first.best?.cid,
+  );
+  for (const { best } of stopped) expect(best.metrics.loss).toBeLessThanOrEqual(0.3);
+});
