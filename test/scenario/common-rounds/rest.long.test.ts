@@ -11,7 +11,7 @@ const SPEC = {
   learning: { commonRounds: {}, pace: 'adaptive', earlyStopping: { patience: 200, minDelta: '0.1' } },
   versions: { everyAge: 100 },
   shards: { replicas: 2 },
-  serving: { scaleToZero: true },
+  serving: { scaleToZero: {} },
 };
 
 test('a final result outlasts sleep, and is trained again when all volumes are lost', async () => {
