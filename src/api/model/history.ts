@@ -79,6 +79,9 @@ export const storedVersion = measuredVersion.extend({
     })
     .optional()
     .describe('The data that it was trained on.'),
+  commonLoss: measured
+    .optional()
+    .describe('With learning.commonRounds: its loss on the validation rows of all members.'),
   lead: lead.optional().describe('How far it is ahead of the trivial baseline.'),
   servedUntil: time.optional().describe('For an earlier version: when it stopped answering.'),
 });

@@ -1,5 +1,6 @@
 /** What `murmur versions` prints. Pure. */
 import {
+  hasCommonRounds,
   isTrained,
   type MetricName,
   type Model,
@@ -61,10 +62,17 @@ export function versionsTable(model: Model, { now, isWide = false }: TableOption
     ...compared.filter((metric) => metric !== 'loss'),
     'loss',
   ]);
+  // The median of the sites' own losses can favour another version than the one that they have chosen together.
+  const isCommon = hasCommonRounds(model.spec);
+  if (isCommon) metrics.delete('loss');
+  const common: Column<StoredVersionStatus> = {
+    head: 'COMMON LOSS',
+    cell: ({ commonLoss }) => printable(commonLoss ?? unknown),
+  };
   const isCode = model.spec.code !== undefined;
   const round: Column<StoredVersionStatus> = {
     head: 'ROUND',
-    cell: ({ age }) => count(roundOfVersion(model.status?.code, age)),
+    cell: ({ age, updates }) => count(roundOfVersion(model.status?.code, age, updates)),
   };
   const columns: readonly Column<StoredVersionStatus>[] = [
     { head: 'VERSION', cell: ({ age }) => String(age) },
@@ -82,6 +90,7 @@ export function versionsTable(model: Model, { now, isWide = false }: TableOption
         cell: (version) => metricValue(metric, parseMetrics(version.metrics)[metric]),
       }),
     ),
+    ...(isCommon ? [common] : []),
     { head: 'VOTERS', cell: ({ voters }) => count(voters) },
     { head: 'CID', cell: ({ cid, short }) => (isWide ? cid : short) },
   ];
@@ -186,13 +195,14 @@ export function versionsJson(model: Model): object {
       cid,
       age,
       updates,
-      round: roundOfVersion(model.status?.code, age),
+      round: roundOfVersion(model.status?.code, age, updates),
       roles,
       certifiedAt: known.certifiedAt,
       servedUntil: known.servedUntil,
       voters: known.voters,
       data: known.data,
       metrics: parseMetrics(metrics),
+      commonLoss: known.commonLoss && Number(known.commonLoss),
       lead: lead && { metric: lead.metric, value: Number(lead.value), baseline: Number(lead.baseline) },
     })),
   });

@@ -1,5 +1,5 @@
 /** How many rounds the code of a Model has trained, in the present run and in earlier ones. Pure. */
-import { MAX_EARLIER_RUNS, type ModelStatus } from '../../api/index.ts';
+import { hasCommonRounds, MAX_EARLIER_RUNS, type ModelStatus } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { Model } from '../kinds.ts';
@@ -21,10 +21,14 @@ export function roundsStatus(model: Model, reports: readonly ModelReport[]): Rou
   const joined = reports.filter((report) => report.firstAge !== undefined);
   const firstAge = highest(joined.map((report) => report.firstAge)) ?? kept?.firstAge;
   const isSameRun = firstAge === kept?.firstAge;
-  const trained = joined.map(({ age }) => Math.max(0, age - (firstAge ?? 0)));
+  const trained = joined.map(({ age, commonRounds }) =>
+    hasCommonRounds(model.spec) ? (commonRounds?.round ?? 0) : Math.max(0, age - (firstAge ?? 0)),
+  );
   const round = highest([...trained, isSameRun ? kept?.round : undefined]);
   const earlierRuns = isChanged || !isSameRun ? withRecordedRun(model.status) : recorded?.earlierRuns;
-  return defined({ rounds, round: round && Math.min(round, rounds ?? round), firstAge, earlierRuns });
+  // Only the ages of common rounds are exact, so that they show a run that had more rounds than its spec now asks for.
+  const most = hasCommonRounds(model.spec) ? undefined : rounds;
+  return defined({ rounds, round: round && Math.min(round, most ?? round), firstAge, earlierRuns });
 }
 
 /** Adds the run that the status shows to the earlier ones, if it has a version of its own. */

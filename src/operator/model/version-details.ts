@@ -76,6 +76,7 @@ export function describeVersion(
       voters: recorded.voters ?? (voters === undefined ? undefined : Math.floor(voters)),
       data: digest === undefined ? undefined : { digest, ...defined({ name }) },
       metrics,
+      commonLoss: recorded.commonLoss ?? agreed(({ commonLoss }) => formatMeasurement(commonLoss ?? Number.NaN)),
       lead,
       servedUntil: isWithdrawn ? undefined : servedUntilOf(recorded.servedUntil, timeOf('until')),
     }),

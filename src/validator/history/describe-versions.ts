@@ -4,6 +4,7 @@ import { dataSourceOf } from '../../ml/data/index.ts';
 import { type Holdings, updatesOf } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import { MAX_DATA_NAME, type StoredVersionReport } from '../../network/overlay/index.ts';
+import { weightsOf } from '../learn/loops/common-rounds/certified.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { StoredVersions } from '../replicas/stored-versions.ts';
 import type { VersionReports } from '../versions/version-reports.ts';
@@ -32,6 +33,7 @@ export function describeVersion(uid: string, cid: CID, sources: VersionSources):
   const certificate = sources.certificates.list(uid).find(({ version }) => version === text);
   const [metrics, score] = [sources.measured.metricsOf(text), sources.measured.scoreOf(text)];
   const lead = score && leadOf(score);
+  const ofRound = weightsOf(manifest);
   return {
     cid: text,
     age: manifest.age,
@@ -40,6 +42,7 @@ export function describeVersion(uid: string, cid: CID, sources: VersionSources):
     ...(certificate && { voters: certificate.signatures.length }),
     ...(manifest.v === 2 && { data: describeData(uid, manifest.sha256.data, sources) }),
     ...(metrics && { metrics }),
+    ...(ofRound && { commonLoss: ofRound.loss }),
     ...(lead && { lead }),
     ...(sources.stored.isWithdrawn(uid, { cid, age: manifest.age }) && { isWithdrawn: true }),
   };

@@ -5,6 +5,7 @@ import { memberLines } from '../../../src/cli/common-rounds/lines.ts';
 import { commonResultLines, commonRoundsWarnings, misfitWarnings } from '../../../src/cli/common-rounds/result.ts';
 import { firstAgreement, successorOf } from '../../../src/cli/network/proposal.ts';
 import { hasStopped } from '../../../src/cli/train/ending.ts';
+import { versionsTable } from '../../../src/cli/versions/listing.ts';
 import { a, b, SPEC } from '../network/joint/owners.ts';
 import { condition, convergedModel } from './fleet/objects.ts';
 
@@ -94,6 +95,21 @@ describe('the end of common rounds', () => {
     expect(commonRoundsWarnings(model, undefined)).toEqual([
       expect.stringContaining('round 3, in which north did not count'),
     ]);
+  });
+
+  it('lists a version with its common loss, and with the round of its weights', () => {
+    const { spec, status, ...rest } = modelWith({});
+    const versions = [
+      { cid: 'bafy', short: 'bafy', age: 40, updates: 25, metrics: { loss: '1.42' }, commonLoss: '1.21' },
+    ];
+    const model = {
+      ...rest,
+      spec: { ...spec, code: {} },
+      status: { ...status, versions, code: { firstAge: 0, round: 29 } },
+    };
+    const text = versionsTable(model, { now: 0 }).join('\n');
+    expect(text).toMatch(/COMMON LOSS.*\n40 +25 .* 1\.21 /);
+    expect(text).not.toContain('1.42');
   });
 
   it('tells a late owner that more rounds are needed, and lists it', () => {

@@ -3118,6 +3118,10 @@ spec:
                             description: The start of the digest of the data. It differs between exports.
                         required:
                           - digest
+                      commonLoss:
+                        description: "With learning.commonRounds: its loss on the validation rows of all members."
+                        type: string
+                        maxLength: 32
                       lead:
                         description: How far it is ahead of the trivial baseline.
                         type: object

@@ -34,7 +34,7 @@ export function printCodeResult({ settings, source, cluster, earlier, owners }: 
   const { name, namespace } = model.metadata;
   const command = commandIn(cluster, settings, io);
   const best = candidateOf(model);
-  const round = best && roundOfVersion(model.status?.code, best.age);
+  const round = best && roundOfVersion(model.status?.code, best.age, best.updates);
   const metrics = parseMetrics(best?.metrics ?? model.status?.bestVersion?.metrics);
   const warnings = [...warningsOf(earlier, model, command), ...commonRoundsWarnings(model, owners)];
   if (settings.output === 'json')
@@ -60,7 +60,9 @@ export function printCodeResult({ settings, source, cluster, earlier, owners }: 
     [command(`versions ${name}`), 'compare its versions'],
   ];
   if (cluster.isNew) next.push([`${murmurCommand(isCheckout(), io.env)} down`, 'remove the cluster with its models']);
-  const figures = metricsText(metrics);
+  // The lines about the common result have the loss that counts.
+  const { loss: _, ...others } = metrics;
+  const figures = metricsText(model.status?.commonRounds?.final && model.status.commonRounds.best ? others : metrics);
   const from = round === undefined ? '' : `, certified after round ${round}`;
   const lines = [
     ...(best === undefined ? [] : [`The best version is ${best.age}${from}${figures === '' ? '.' : `: ${figures}`}`]),
@@ -71,11 +73,20 @@ export function printCodeResult({ settings, source, cluster, earlier, owners }: 
   io.out.write(`${lines.join('\n')}\n`);
 }
 
+/** Fewer rounds than were trained are another spec, whose last version has the same weights. */
+function hasSameRounds(earlier: Model | undefined, model: Model): boolean {
+  const [before, after] = [earlier?.status?.code, model.status?.code];
+  return (
+    before?.finished !== undefined && before.firstAge === after?.firstAge && (after?.round ?? 0) <= (before.round ?? 0)
+  );
+}
+
 function warningsOf(earlier: Model | undefined, model: Model, command: (words: string) => string): readonly string[] {
   const { name } = model.metadata;
   const { version } = model.status ?? {};
   const warnings: string[] = [];
-  if (version !== undefined && version.cid === earlier?.status?.version?.cid)
+  const isRepeated = version?.cid === earlier?.status?.version?.cid || hasSameRounds(earlier, model);
+  if (version !== undefined && isRepeated)
     warnings.push(
       `Nothing was trained: the Model had finished these rounds already. ${isAgreedCode(model) ? 'More rounds need a new agreement.' : 'Raise --rounds, or choose another --name.'}`,
     );
@@ -83,7 +94,9 @@ function warningsOf(earlier: Model | undefined, model: Model, command: (words: s
   const [lossBefore, loss] = [before, best].map((one) => parseMetrics(one?.metrics).loss);
   // A run begins with the present weights, which stay the best ones if it only does harm.
   if (warnings.length === 0 && loss !== undefined && loss === lossBefore)
-    warnings.push(`These rounds have not lowered the loss: version ${before?.age} had the same.`);
+    warnings.push(
+      `These rounds have not lowered the loss: version ${before?.age} ${before?.cid === best?.cid ? 'stays the best' : 'had the same'}.`,
+    );
   warnings.push(...refusalWarnings(model));
   for (const site of model.status?.code?.limited ?? [])
     warnings.push(

@@ -23,6 +23,8 @@ export const StoredVersionReport = z.object({
     .exactOptional(),
   /** On the test rows of the data that it was trained on. */
   metrics: reportedMetrics.exactOptional(),
+  /** With common rounds: on the validation rows of all members. */
+  commonLoss: z.number().exactOptional(),
   lead: Lead.exactOptional(),
   /** Only for an earlier version: when it stopped answering, in unix milliseconds on the sender's clock. */
   until: count.exactOptional(),

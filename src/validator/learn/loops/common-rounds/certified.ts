@@ -3,7 +3,7 @@ import { deepEqual } from '../../../../lib/base/index.ts';
 import type { Manifest } from '../../../../network/chunks/index.ts';
 import { isComparable, type TrainingRun } from '../../run/training-run.ts';
 import { proofSchema } from './agreement/notes.ts';
-import { digest, type Result, type State } from './rules/state.ts';
+import { digest, type Measured, type State } from './rules/state.ts';
 
 /** The field `commonRound` of a manifest: a decision, and the group that has made it. */
 const claimSchema = proofSchema.extend({ group: digest });
@@ -16,9 +16,15 @@ export function claimOf(manifest: Manifest): Claim | undefined {
   return claims.get(manifest);
 }
 
-/** What a version says of the rounds. It has the best weights of its state, or else the due ones and a link to the best. */
+/** A version has the best weights of its state, or else the due ones and a link to the best. */
+export function weightsOf(manifest: Manifest): Measured | undefined {
+  const { best, due } = claimOf(manifest)?.state ?? {};
+  return manifest.v === 2 && manifest.validationLoss !== undefined ? best : due;
+}
+
+/** What a version says of the rounds. */
 export interface Certified extends Claim {
-  readonly weights: Result;
+  readonly weights: Measured;
   /** False if only the losses can be compared, as after a change of the learning rate. */
   readonly isSameRun: boolean;
 }
@@ -27,7 +33,7 @@ export interface Certified extends Claim {
 export function certifiedOf(manifest: Manifest | undefined, run: TrainingRun): Certified | undefined {
   if (manifest?.v !== 2 || !isComparable(manifest, run)) return undefined;
   const claim = claimOf(manifest);
-  const weights = manifest.validationLoss === undefined ? claim?.state.due : claim?.state.best;
+  const weights = weightsOf(manifest);
   return claim && weights && { ...claim, weights, isSameRun: deepEqual(manifest.sha256, run.sha256) };
 }
 
@@ -39,15 +45,9 @@ export const isComplete = ({ best, due }: State, newest: Certified | undefined):
   newest.state.best?.digest === best?.digest;
 
 /** The state from which a member without a record goes on. It has only the weights of the newest version, and the best. */
-export function stateOfVersion({ state, weights: { digest, age, members } }: Certified): State {
-  const { contest: _, isOver, ...rest } = state;
-  const result = state.due?.digest === digest ? state.due : { digest, age, members };
-  return {
-    ...rest,
-    round: 0,
-    result,
-    due: result,
-    comparedAge: result.age,
-    ...(isOver && result === state.due && { isOver }),
-  };
+export function stateOfVersion({ state, weights }: Certified): State {
+  const { contest: _contest, isOver, ...rest } = state;
+  const due = state.due?.digest === weights.digest ? state.due : weights;
+  const { loss: _loss, ...result } = due;
+  return { ...rest, round: 0, result, due, comparedAge: result.age, ...(isOver && due === state.due && { isOver }) };
 }

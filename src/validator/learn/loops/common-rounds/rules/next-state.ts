@@ -77,8 +77,10 @@ export async function nextState(
     const { digest, members: earlier } = last.best;
     return { ...counted, result: { digest, age: last.result.age + rules.steps, members: earlier } };
   }
-  const judged = isCompared(last, rules) ? compared(counted, figuresOf(counted, members), rules) : counted;
-  return averaged({ ...judged, ...(reachesHeight(last, rules) && { due: last.result }) }, trainers, rules, average);
+  const judged = isCompared(last, rules)
+    ? compared(counted, figuresOf(counted, members), rules, reachesHeight(last, rules))
+    : counted;
+  return averaged(judged, trainers, rules, average);
 }
 
 function trainersOf(members: readonly Member[], { maxShare }: RunRules): readonly Trainer[] {
@@ -122,16 +124,17 @@ function afterContest({ contest, ...state }: State, figures: readonly Figures[])
   return { ...state, members: state.members.map(named) };
 }
 
-function compared(state: State, figures: readonly Figures[], rules: RunRules): State {
+function compared(state: State, figures: readonly Figures[], rules: RunRules, isDue: boolean): State {
   const { result, best } = state;
   const isBest = best === undefined || (!rules.keepsBest && isBetter(figures, rules));
-  return { ...state, comparedAge: result.age, ...(isBest && { best: { ...result, loss: commonLoss(figures) } }) };
+  const measured = { ...result, loss: commonLoss(figures) };
+  return { ...state, comparedAge: result.age, ...(isBest && { best: measured }), ...(isDue && { due: measured }) };
 }
 
 /** Weights that were never trained become no version. */
 function closed(state: State, figures: readonly Figures[], rules: RunRules): State {
   if (state.best === undefined && trainedRounds(state, rules) === 0) return { ...state, isOver: true };
-  return { ...compared(state, figures, rules), due: state.result, isOver: true };
+  return { ...compared(state, figures, rules, true), isOver: true };
 }
 
 function participationAfter(state: State, members: readonly Member[], trainers: readonly Trainer[]): Participation[] {

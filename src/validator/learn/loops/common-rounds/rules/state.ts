@@ -16,6 +16,9 @@ const names = z.array(name).max(MAX_ROUND_VOTERS);
 /** Weights by the SHA-256 of their little-endian numbers, their age, and the members whose changes their last round had. */
 const result = z.object({ digest, age: amount, members: names });
 export type Result = z.output<typeof result>;
+/** With their loss on the validation rows of all. */
+const measured = result.extend({ loss });
+export type Measured = z.output<typeof measured>;
 
 /** See CommonRoundsStatus. */
 const participation = z.object({
@@ -36,9 +39,9 @@ export const stateSchema = z.object({
   result,
   /** Present if `result` has shortened the changes of these members. The next round chooses between it and this plain average. */
   contest: z.object({ digest, far: names }).exactOptional(),
-  best: result.extend({ loss }).exactOptional(),
+  best: measured.exactOptional(),
   /** The last result that is due as a version. It has been compared with the best. */
-  due: result.exactOptional(),
+  due: measured.exactOptional(),
   /** The age of the last result that was compared. */
   comparedAge: amount,
   /** The age at which a member last got new rows. */
