@@ -168,6 +168,6 @@ function quorumCondition(agreement: Agreement, owners: readonly OwnerState[]): D
   return falseCondition(
     'QuorumReachable',
     REASONS.QuorumLost,
-    `No version can be certified. ${message} Seats of ${absent.map(({ status }) => status.name).join(', ')} are missing. Training and serving continue.`,
+    `No version can be certified. ${message} Seats of ${absent.map(({ status }) => status.name).join(', ')} are missing. Serving and gossip continue, but rounds wait.`,
   );
 }
