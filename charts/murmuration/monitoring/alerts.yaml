@@ -402,7 +402,7 @@ groups:
           severity: warning
         annotations:
           summary: "Joint network {{ $labels.namespace }}/{{ $labels.network }} cannot certify versions."
-          description: "The seats that ours hear from have too little weight. Training and serving continue."
+          description: "The seats that ours hear from have too little weight. Serving and gossip continue, but rounds wait."
           runbook: docs/runbooks.md#murmurationjointquorumlost
       - alert: MurmurationNetworkStalled
         expr: >-

@@ -1,6 +1,6 @@
 /** Keeps the history of each model up to date, and tells the other members about it. */
 import type { CID } from 'multiformats/cid';
-import { hasOwnProbe, historyLengthOf, servingPolicyOf } from '../../api/index.ts';
+import { hasCommonRounds, hasOwnProbe, historyLengthOf, servingPolicyOf } from '../../api/index.ts';
 import { dropOldest } from '../../lib/base/index.ts';
 import { sha256OfJson } from '../../ml/learning/index.ts';
 import { type Manifest, parseBlockCid } from '../../network/chunks/index.ts';
@@ -9,6 +9,7 @@ import type { ModelReport } from '../../network/overlay/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
 import { keptModels } from '../duties.ts';
 import { claimOf } from '../learn/loops/common-rounds/certified.ts';
+import type { ModelTask } from '../learn/model-task.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Chunks } from '../replicas/build-chunks.ts';
 import type { HistoryReplicas } from '../replicas/history-replicas.ts';
@@ -99,7 +100,10 @@ export function buildHistory(components: HistoryComponents): Service {
       gate: spec.serving?.gate,
       length: historyLengthOf(spec),
       candidate: candidate && candidateOf(uid, candidate.cid),
-      isOfPresentData: task?.model.generation === model.generation && awaitedBy(model, candidate?.cid) === undefined,
+      isOfPresentData:
+        task?.model.generation === model.generation &&
+        awaitedBy(model, candidate?.cid) === undefined &&
+        !awaitsRounds(task, candidate?.age ?? 0),
       pinned: pinned && describeVersion(uid, pinned.cid, sources),
       newestAge: stored.newest(uid)?.manifest.age ?? 0,
       ownDataAge: task?.ownData?.findings.age,
@@ -167,6 +171,13 @@ export function buildHistory(components: HistoryComponents): Service {
     // A version of code that was measured a moment ago cannot be measured again once its training pod is gone.
     stop: advanceAndSave,
   };
+}
+
+/** A version that a bad file has spoiled may look good enough on the repaired one. It must wait until the rounds have found no better one. */
+function awaitsRounds({ model: { spec }, ownData, loop }: ModelTask, version: number): boolean {
+  // At a target that the version meets, no round follows.
+  if (!hasCommonRounds(spec) || spec.learning.stopAtTarget || version > (ownData?.findings.age ?? -1)) return false;
+  return !(loop?.common?.isAtPlateau || loop?.common?.isFinal);
 }
 
 const runDigests = new WeakMap<Manifest, string>();

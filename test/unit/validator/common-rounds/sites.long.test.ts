@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { seeded } from '../../../../src/lib/base/index.ts';
 import { Consortium } from '../joint/consortium.ts';
-import { agreedModel, startOwners, until, untilFinal } from './members.ts';
+import { agreedModel, BRIEFLY, giveRows, startOwners, until, untilFinal } from './members.ts';
 
 function patients(seed: number, quirk?: 'reversed' | 'other units'): string {
   const random = seeded(seed);
@@ -50,4 +50,27 @@ test('two owners with other units and categories get a model that is good for bo
   await using consortium = new Consortium(agreedModel(RISK));
   const owners = await startOwners(consortium, [patients(1), patients(2, 'other units')]);
   for (const { best } of await untilFinal(owners)) expect(best.metrics.accuracy).toBeGreaterThan(0.68);
+});
+
+test('a version that was held back does not answer while the rounds go on with a repaired file', async () => {
+  const learning = { ...BRIEFLY, localSteps: 10, batchSize: 256, earlyStopping: { patience: 200, minDelta: '0.02' } };
+  const columns = RISK.data.schema.columns.map(({ bins: _, ...column }) => column);
+  const data = { partition: 'own', label: 'ill', schema: { ...RISK.data.schema, columns } };
+  const spec = { data, architecture: { preset: 'logistic' }, learning, versions: { everyAge: 200 } };
+  await using consortium = new Consortium(agreedModel(spec, { serving: { version: 'best', gate: {} } }));
+  const owners = await startOwners(consortium, [patients(1), patients(2)]);
+  const [owner] = owners;
+  const [good] = await untilFinal(owners);
+  await until('the first version to answer', owners, ({ serves }) => serves === good.best.cid);
+  // Fewer reversed rows only make the model less sure, and it would pass the gate on the right ones.
+  await giveRows(owner.birds[0], patients(3, 'reversed').split('\n').slice(0, 300).join('\n'));
+  const [bad] = await untilFinal(owners, good.certified.age);
+  expect(bad.best.cid).not.toBe(good.best.cid);
+  await giveRows(owner.birds[0], patients(1));
+  const served = new Set<string>();
+  await until('the repaired version to answer', [owner], ({ serves, best }) => {
+    served.add(serves);
+    return best.age > bad.certified.age && serves === best.cid;
+  });
+  expect(served).not.toContain(bad.best.cid);
 });
