@@ -7,8 +7,8 @@ import * as backend from '../../../src/ml/learning/runtime/tensorflow/backend.ts
 import * as engine from '../../../src/ml/learning/thread/engine.ts';
 import type { Requester } from '../../../src/network/protocol/index.ts';
 import * as difference from '../../../src/validator/learn/loops/code-rounds/round-difference.ts';
-import * as files from '../../../src/validator/learn/loops/round-files.ts';
 import * as transfer from '../../../src/validator/learn/loops/code-rounds/round-transfer.ts';
+import * as files from '../../../src/validator/learn/loops/round-files.ts';
 import { ROUND_PROTOCOL } from '../../../src/validator/member-protocols.ts';
 import { auditedSpec, tableOf } from '../../fault/audits/machine.ts';
 import { SPECS } from '../../fault/audits/specs.ts';

@@ -5,14 +5,9 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { type Disk, realDisk } from '../../../../src/lib/disk/index.ts';
 import type { Requester } from '../../../../src/network/protocol/index.ts';
 import { differenceOf, restoreFrame } from '../../../../src/validator/learn/loops/code-rounds/round-difference.ts';
-import {
-  discardFrame,
-  type Frame,
-  RoundFiles,
-  readFrame,
-} from '../../../../src/validator/learn/loops/round-files.ts';
 import { type Message, RoundMail } from '../../../../src/validator/learn/loops/code-rounds/round-mail.ts';
 import { RoundArrivals, sendRound } from '../../../../src/validator/learn/loops/code-rounds/round-transfer.ts';
+import { discardFrame, type Frame, RoundFiles, readFrame } from '../../../../src/validator/learn/loops/round-files.ts';
 import {
   ROUND_PART_BYTES as PART,
   ROUND_PROTOCOL,
