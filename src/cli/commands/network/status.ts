@@ -153,6 +153,7 @@ export function networkBlock(owner: string, flags: NetworkFlags & { readonly und
     io.out.write(
       blocked
         ? `Your seats no longer connect to ${owner}. It keeps its weight, and can still get versions from other owners.\n` +
+            'In common rounds, it gets your weights and its own count until all owners have blocked it.\n' +
             `To undo this: murmur network block ${owner} --undo --network ${name} ${connection.where}\n`
         : `Your seats connect to ${owner} again.\n`,
     );
