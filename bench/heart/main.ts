@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempDisposableSync } from 'node:fs';
+import { existsSync, mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { processIo } from '../../src/cli/io.ts';
@@ -16,8 +16,9 @@ const MAX_GAP = 0.01;
 const HELP = `Four hospitals, each with an embedded cluster, learn heart disease in common rounds. Compares with logistic regression on their
 pooled rows. Needs python3.
 
-    npm run bench -- heart [--rows ROWS] [--preset PRESET] [--seed N] [--runs N] [--port N] [--minutes N]
+    npm run bench -- heart --data FOLDER [--rows ROWS] [--preset PRESET] [--seed N] [--runs N] [--port N] [--minutes N]
 
+  --data FOLDER    has the four files processed.*.data of Heart Disease, https://doi.org/10.24432/C52P4X
   --rows ROWS      paper: the rows and columns of FLamby; all: also those with missing cells (default paper)
   --preset PRESET  tabular or logistic (default tabular)
   --seed N         seed of the first split (default 43, which is FLamby's)
@@ -28,6 +29,7 @@ pooled rows. Needs python3.
 
 const { values } = commandLine(HELP, {
   options: {
+    data: { type: 'string' },
     rows: { type: 'string', default: 'paper' },
     preset: { type: 'string', default: 'tabular' },
     seed: { type: 'string', default: '43' },
@@ -36,6 +38,9 @@ const { values } = commandLine(HELP, {
     minutes: { type: 'string', default: '20' },
   },
 });
+const data = values.data ?? refuse('Give the folder with the four files of the hospitals: --data FOLDER. See --help.');
+for (const file of HOSPITALS.map((name) => join(data, `processed.${name}.data`)))
+  if (!existsSync(file)) refuse(`${file} is missing. See --help.`);
 if (!['paper', 'all'].includes(values.rows)) refuse(`--rows ${values.rows}: give paper or all.`);
 const preset =
   PRESETS.find((one) => one === values.preset) ?? refuse(`--preset ${values.preset}: give tabular or logistic.`);
@@ -52,7 +57,7 @@ interface Result extends Outcome {
 async function run(): Promise<readonly Result[]> {
   await using stack = new AsyncDisposableStack();
   const { path: folder } = stack.use(mkdtempDisposableSync(join(tmpdir(), 'murmuration-heart-')));
-  const words = [join(import.meta.dirname, 'splits.py'), folder, values.rows, ...seeds.map(String)];
+  const words = [join(import.meta.dirname, 'splits.py'), data, folder, values.rows, ...seeds.map(String)];
   const pooled: readonly Scores[] = JSON.parse(execFileSync(installScikitLearn(), words, { encoding: 'utf8' }));
   const own = processIo();
   const io = { ...own, folder, signal: AbortSignal.any([own.signal, AbortSignal.timeout(limitMs)]) };

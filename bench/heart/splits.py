@@ -1,4 +1,4 @@
-"""splits.py FOLDER paper|all SEED...: writes SEED/HOSPITAL.csv and SEED/test.csv, and prints scikit-learn's results as JSON.
+"""splits.py DATA FOLDER paper|all SEED...: writes SEED/HOSPITAL.csv and SEED/test.csv, and prints scikit-learn's results as JSON.
 
 With seed 43, the 254 test rows are those of FLamby's Fed-Heart-Disease. `paper` trains on its 486 rows and ten columns, and `all` on all
 666 other rows and 13 columns, with their "?" marks. The files get a header, and a label of 0 or 1.
@@ -41,9 +41,9 @@ def pooled(train, test):
     return {"accuracy": ((risks > 0.5) == test.disease).mean(), "auc": roc_auc_score(test.disease, risks)}
 
 
-def write(folder, rows, seed):
+def write(data, folder, rows, seed):
     folder.mkdir(parents=True)
-    files = sorted(Path(__file__).with_name("data").glob("processed.*.data"))
+    files = sorted(Path(data).glob("processed.*.data"))
     trains, tests = zip(*(split(file, rows, seed) for file in files))
     for file, train in zip(files, trains):
         train.to_csv(folder / f"{file.name.split('.')[1]}.csv", index=False)
@@ -52,5 +52,5 @@ def write(folder, rows, seed):
 
 
 if __name__ == "__main__":
-    root, variant, *seeds = sys.argv[1:]
-    print(json.dumps([write(Path(root, seed), variant, int(seed)) for seed in seeds]))
+    data, root, variant, *seeds = sys.argv[1:]
+    print(json.dumps([write(data, Path(root, seed), variant, int(seed)) for seed in seeds]))
