@@ -8,7 +8,7 @@ import { assemble, decodeManifest } from '../../src/network/chunks/index.ts';
 import type { CharterModel, Member } from '../../src/network/membership/index.ts';
 import { codeAddress } from '../../src/validator/code/server.ts';
 
-/** The fields that differ from those of a Model that `murmur train` writes. */
+/** The fields that differ from those of a Model that `murmur train --no-common-rounds` writes. */
 export interface CodeSpec {
   readonly code: object;
   readonly learning?: object;

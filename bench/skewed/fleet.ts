@@ -1,5 +1,6 @@
 /** Trains the app on real validators in this process, with the defaults of a Model that `murmur train` writes. */
 import { dirname } from 'node:path';
+import type { CommonRoundsStatus } from '../../src/api/index.ts';
 import { eventually, Flock } from '../../test/unit/validator/flock.ts';
 import { codeModel, podUrlOf, tensorsOfVersion } from './code-model.ts';
 import type { Nodes } from './nodes.ts';
@@ -24,7 +25,7 @@ export interface FleetResult {
   /** Of the version that `murmur pull` gives. */
   readonly accuracy: number;
   readonly version: number;
-  /** The share of received weights that the last validator has refused. */
+  /** The share of received weights that the last validator has refused, or in common rounds that of all changes that were shortened. */
   readonly refused: number;
 }
 
@@ -55,11 +56,16 @@ export async function trainOnFleet(
     const { age, tensors } = await tensorsOfVersion(running?.blocksUrl, pulled);
     const weights = tensors.map((tensor) => [tensor.name, [...tensor.data]]);
     const accuracy = await nodes.call('accuracy', Object.fromEntries(weights), seed);
-    return { accuracy, version: age, refused: refusedShare(await (await get('/metrics')).text()) };
+    const [{ commonRounds }] = (await flock.status(name)).models;
+    const refused = commonRounds ? shortenedShare(commonRounds) : refusedShare(await (await get('/metrics')).text());
+    return { accuracy, version: age, refused };
   } finally {
     await nodes.call('stop_pods');
   }
 }
+
+const shortenedShare = ({ members, round }: CommonRoundsStatus): number =>
+  members.reduce((sum, { shortened = 0, refused = 0 }) => sum + shortened + refused, 0) / (round * members.length);
 
 function refusedShare(metrics: string): number {
   const countOf = (outcome: string): number =>
