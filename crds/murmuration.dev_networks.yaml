@@ -741,6 +741,73 @@ spec:
                                       type: string
                                       maxLength: 32
                                   description: Metrics on the test rows of one of its validators.
+                                rows:
+                                  description: Number of these rows. It and the intervals come with the final result of common rounds.
+                                  type: integer
+                                  minimum: 0
+                                  format: int64
+                                low:
+                                  description: Lower ends of the 95 % confidence intervals of the main metrics.
+                                  type: object
+                                  properties:
+                                    accuracy:
+                                      type: string
+                                      maxLength: 32
+                                    loss:
+                                      type: string
+                                      maxLength: 32
+                                    balancedAccuracy:
+                                      type: string
+                                      maxLength: 32
+                                    f1:
+                                      type: string
+                                      maxLength: 32
+                                    auc:
+                                      type: string
+                                      maxLength: 32
+                                    rmse:
+                                      type: string
+                                      maxLength: 32
+                                    mae:
+                                      type: string
+                                      maxLength: 32
+                                    r2:
+                                      type: string
+                                      maxLength: 32
+                                    perplexity:
+                                      type: string
+                                      maxLength: 32
+                                high:
+                                  description: Their upper ends.
+                                  type: object
+                                  properties:
+                                    accuracy:
+                                      type: string
+                                      maxLength: 32
+                                    loss:
+                                      type: string
+                                      maxLength: 32
+                                    balancedAccuracy:
+                                      type: string
+                                      maxLength: 32
+                                    f1:
+                                      type: string
+                                      maxLength: 32
+                                    auc:
+                                      type: string
+                                      maxLength: 32
+                                    rmse:
+                                      type: string
+                                      maxLength: 32
+                                    mae:
+                                      type: string
+                                      maxLength: 32
+                                    r2:
+                                      type: string
+                                      maxLength: 32
+                                    perplexity:
+                                      type: string
+                                      maxLength: 32
                               required:
                                 - cid
                                 - age

@@ -157,6 +157,11 @@ const owner = z.object({
             cid: z.string().max(256).describe('Content hash of the version.'),
             age: z.int().min(0).describe('Number of the version.'),
             metrics: statusMetrics.describe('Metrics on the test rows of one of its validators.'),
+            rows: count
+              .optional()
+              .describe('Number of these rows. It and the intervals come with the final result of common rounds.'),
+            low: statusMetrics.optional().describe('Lower ends of the 95 % confidence intervals of the main metrics.'),
+            high: statusMetrics.optional().describe('Their upper ends.'),
           })
           .optional()
           .describe(

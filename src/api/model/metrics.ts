@@ -28,6 +28,9 @@ export const TASK_METRICS: Readonly<Record<TaskName, readonly MetricName[]>> = {
   generation: ['loss', 'perplexity'],
 };
 
+/** Those by which the owners of a joint network compare their results, in the order of preference. */
+export const OWNER_METRICS: readonly MetricName[] = ['accuracy', 'r2', 'perplexity', 'loss', 'auc'];
+
 /** Whether higher values of a metric are better. The best value of such a metric is 1. */
 export const isHigherBetter = (metric: MetricName): boolean => METRICS[metric] === 'higher';
 

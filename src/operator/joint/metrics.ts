@@ -35,8 +35,13 @@ export function jointMetrics(gauges: Gauges) {
   });
   const measured = gauges.add({
     name: 'murmuration_owner_test_metric',
-    help: 'Metrics that an owner reports on its own test rows, by metric and training: joint or alone.',
+    help: 'Metrics of weights in training that an owner reports on its own test rows, by metric and training: joint or alone.',
     labels: [...OWNER, 'model', 'metric', 'training'],
+  });
+  const ofBest = gauges.add({
+    name: 'murmuration_owner_best_version_metric',
+    help: 'Metrics of its best certified version that an owner reports on its own test rows.',
+    labels: [...OWNER, 'model', 'metric'],
   });
   const showChain = chainMetrics(gauges);
   const series = new SeriesSets();
@@ -56,7 +61,9 @@ export function jointMetrics(gauges: Gauges) {
         show(seats, { ...labels, state: 'connected' }, owner.connected);
         show(reachable, labels, isOurs || owner.blocked ? undefined : Number(isHeard));
         show(contact, labels, lastContact && Math.floor(lastContact / 1000));
-        for (const { name: model, metrics, alone } of owner.models) {
+        for (const { name: model, metrics, alone, bestVersion } of owner.models) {
+          for (const [metric, value] of Object.entries(parseMetrics(bestVersion?.metrics)))
+            show(ofBest, { ...labels, model, metric }, value);
           for (const [training, texts] of [
             ['joint', metrics],
             ['alone', alone],

@@ -116,7 +116,12 @@ function result(
     formatMetrics(Object.fromEntries(Object.entries(of).filter(([, value]) => Math.abs(value) < 1e15)));
   const [metrics, alone] = [shown(measured), shown(measuredAlone)];
   const ofBest = shown(best?.metrics ?? {});
-  const bestVersion = best && ofBest && { cid: best.cid, age: best.age, metrics: ofBest };
+  const certainty = defined({
+    rows: best?.certainty?.rows,
+    low: shown(best?.certainty?.low ?? {}),
+    high: shown(best?.certainty?.high ?? {}),
+  });
+  const bestVersion = best && ofBest && { cid: best.cid, age: best.age, metrics: ofBest, ...certainty };
   return { name, ...defined({ metrics, alone, bestVersion }) };
 }
 

@@ -1,6 +1,14 @@
 import type { CID } from 'multiformats/cid';
 import type { Logger } from 'pino';
-import { type Metrics, type Score, servingPolicyOf } from '../../api/index.ts';
+import {
+  hasCommonRounds,
+  type Metrics,
+  type ModelEvaluation,
+  OWNER_METRICS,
+  type Score,
+  servingPolicyOf,
+  weighsByRows,
+} from '../../api/index.ts';
 import { dropOldest } from '../../lib/base/index.ts';
 import { updatesOf } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
@@ -35,6 +43,13 @@ export interface VersionReportsOptions {
   readonly log: Logger;
 }
 
+type Certainty = NonNullable<VersionReport['certainty']>;
+
+interface Measured extends Pick<VersionReport, 'certainty'> {
+  readonly run: TrainingRun;
+  readonly metrics: Metrics | undefined;
+}
+
 /**
  * Measures versions on the test rows, each once in a run, and reports on the best and the pinned one. While an adapter trains, validators
  * take turns with that: see evaluation-turns.ts. What a colleague has measured goes only into the report, and never to the gate.
@@ -42,7 +57,7 @@ export interface VersionReportsOptions {
 export class VersionReports {
   readonly #options: VersionReportsOptions;
   /** By CID. A new run may have other test rows. A version that was trained on other data has no metrics. */
-  readonly #metrics = new Map<string, { readonly run: TrainingRun; readonly metrics: Metrics | undefined }>();
+  readonly #metrics = new Map<string, Measured>();
   /** The metrics of the trivial baseline on the test rows of each run. */
   readonly #baselines = new WeakMap<TrainingRun, Metrics>();
   /** The versions that could not be measured, by CID. */
@@ -101,8 +116,9 @@ export class VersionReports {
       if (stored.best(model.uid)?.cid.toString() !== before) onMeasured?.();
       for (const { cid } of this.#wanted(model)) {
         const run = task(model.uid)?.run;
-        if (run === undefined || this.#isScored(cid, run)) continue;
-        const measurement = this.#measurementOf(model, cid);
+        const lacksCertainty = this.#lacksCertainty(model, cid);
+        if (run === undefined || (this.#isScored(cid, run) && !lacksCertainty)) continue;
+        const measurement = lacksCertainty ? 'certainty' : this.#measurementOf(model, cid);
         const hasMetrics = this.#metrics.get(cid.toString())?.run === run;
         if (measurement === 'wait' || (measurement === 'metrics' && hasMetrics)) continue;
         await this.#measure(model.uid, cid, measurement, signal).catch((error: unknown) => {
@@ -117,6 +133,14 @@ export class VersionReports {
   #isScored(cid: CID, run: TrainingRun): boolean {
     const measured = this.#metrics.get(cid.toString());
     return measured?.run === run && (measured.metrics === undefined || this.#baselines.has(run));
+  }
+
+  /** Intervals take longer than metrics, so only a final result gets them. They tell of the number of rows, which must be shared anyway. */
+  #lacksCertainty({ uid, spec }: CharterModel, cid: CID): boolean {
+    const { stored, hasStopped } = this.#options;
+    const { metrics, certainty } = this.#metrics.get(cid.toString()) ?? {};
+    const isShown = hasCommonRounds(spec) && weighsByRows(spec) && spec.code === undefined;
+    return isShown && !!metrics && !certainty && hasStopped?.(uid) === true && cid.equals(stored.best(uid)?.cid);
   }
 
   #measurementOf(model: CharterModel, cid: CID): VersionMeasurement {
@@ -144,24 +168,33 @@ export class VersionReports {
     return [stored.best(uid), stored.pinned(model), candidate, ...others].filter((version) => version !== undefined);
   }
 
-  async #measure(uid: string, cid: CID, measurement: 'metrics' | 'score', signal: AbortSignal): Promise<void> {
+  async #measure(
+    uid: string,
+    cid: CID,
+    measurement: 'metrics' | 'score' | 'certainty',
+    signal: AbortSignal,
+  ): Promise<void> {
     const { stored, task, onMeasured } = this.#options;
     const { learner, run, sharedEvaluation } = task(uid) ?? {};
     if (learner === undefined || run === undefined) return;
     const manifest = await stored.manifest(cid, signal);
-    let metrics: Metrics | undefined;
+    let measured: Measured = { run, metrics: undefined };
     if (manifest.v === 2 && isComparable(manifest, run)) {
       const weights = { age: manifest.age, tensors: (await stored.read(cid, signal)).tensors };
-      if (measurement === 'score' && !this.#baselines.has(run)) {
+      if (measurement === 'certainty' || (measurement === 'score' && !this.#baselines.has(run))) {
         const analysis = await learner.analyze(weights);
         this.#baselines.set(run, analysis.baseline.metrics);
-        metrics = analysis.metrics;
+        measured = {
+          run,
+          metrics: analysis.metrics,
+          ...(measurement === 'certainty' && { certainty: certaintyOf(analysis) }),
+        };
       } else {
-        metrics = (await learner.evaluate(weights)).metrics;
+        measured = { run, metrics: (await learner.evaluate(weights)).metrics };
       }
       if (this.#baselines.has(run)) sharedEvaluation?.scored();
     }
-    this.#metrics.set(cid.toString(), { run, metrics });
+    this.#metrics.set(cid.toString(), measured);
     dropOldest(this.#metrics, MAX_MEASURED);
     onMeasured?.();
   }
@@ -169,6 +202,13 @@ export class VersionReports {
   #report(cid: CID, age: number, updates: number, shared?: SharedEvaluation): VersionReport {
     const text = cid.toString();
     const metrics = this.metricsOf(text) ?? shared?.borrowedMetricsOf(text);
-    return { cid: text, age, updates, ...(metrics && { metrics }) };
+    const { certainty } = this.#metrics.get(text) ?? {};
+    return { cid: text, age, updates, ...(metrics && { metrics }), ...(certainty && { certainty }) };
   }
+}
+
+function certaintyOf({ rows, intervals = {} }: Pick<ModelEvaluation, 'rows' | 'intervals'>): Certainty {
+  const ends = (end: 'low' | 'high'): Metrics =>
+    Object.fromEntries(OWNER_METRICS.flatMap((name) => (intervals[name] ? [[name, intervals[name][end]]] : [])));
+  return { rows, low: ends('low'), high: ends('high') };
 }

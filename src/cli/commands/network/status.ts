@@ -1,8 +1,15 @@
-import { type MetricName, type Model, type NetworkStatus, parseMetrics, shownResultOf } from '../../../api/index.ts';
+import {
+  type MetricName,
+  type Model,
+  type NetworkStatus,
+  OWNER_METRICS,
+  parseMetrics,
+  shownResultOf,
+} from '../../../api/index.ts';
 import { type Connection, withConnection } from '../../../client/cluster/connection.ts';
 import { listedKinds } from '../../../client/cluster/list.ts';
 import { usageError } from '../../../client/errors.ts';
-import { duration, part, unknown } from '../../../client/numbers.ts';
+import { duration, part, plural, unknown } from '../../../client/numbers.ts';
 import { Forbidden } from '../../../lib/kube/index.ts';
 import {
   decodeAgreements,
@@ -22,8 +29,6 @@ import { table } from '../../render/table.ts';
 
 type OwnerStatus = NonNullable<NetworkStatus['owners']>[number];
 
-/** The first of these that a model has is shown. */
-const SHOWN_METRICS: readonly MetricName[] = ['accuracy', 'r2', 'perplexity', 'loss'];
 /** Number of changes that are listed for a pending agreement. `approve` shows all. */
 const MAX_CHANGES = 5;
 
@@ -116,18 +121,26 @@ function ownerLines(owners: readonly OwnerStatus[], own: string, now: number): s
   return [...table(columns, owners), ...owners.flatMap(({ name, problem }) => (problem ? `${name}: ${problem}` : []))];
 }
 
-/** `accuracy 0.950 (alone 0.810), AUC 0.970, version 1500`. */
+/** `accuracy 0.950 (0.910 to 0.980; alone 0.810), AUC 0.970 (0.940 to 0.990), version 1500 on 120 rows`. */
 function resultText(result: OwnerStatus['models'][number] | undefined): string {
   if (result === undefined) return unknown;
   const { metrics, weights } = shownResultOf(result);
   const [together, alone] = [parseMetrics(metrics), parseMetrics(result.alone)];
-  const metric = SHOWN_METRICS.find((name) => together[name] !== undefined);
+  const metric = OWNER_METRICS.find((name) => together[name] !== undefined);
   if (metric === undefined) return unknown;
-  const first = `${metricText(metric, together)}${alone[metric] === undefined ? '' : ` (alone ${metricValue(metric, alone[metric])})`}`;
+  const { bestVersion } = result;
+  const [rows, low, high] = [bestVersion?.rows, parseMetrics(bestVersion?.low), parseMetrics(bestVersion?.high)];
+  const figure = (name: MetricName): string => {
+    const remarks = [
+      ...(low[name] === undefined ? [] : [`${metricValue(name, low[name])} to ${metricValue(name, high[name])}`]),
+      ...(name !== metric || alone[name] === undefined ? [] : [`alone ${metricValue(name, alone[name])}`]),
+    ];
+    return `${metricText(name, together)}${remarks.length === 0 ? '' : ` (${remarks.join('; ')})`}`;
+  };
   const { auc, r2 = 0 } = together;
-  const isUseless = result.bestVersion !== undefined && ((auc ?? 0.5) < 0.5 || r2 < 0);
-  const figures = auc === undefined ? first : `${first}, ${metricText('auc', together)}`;
-  return `${figures}, ${weights}${isUseless ? ': worse than guessing' : ''}`;
+  const isUseless = bestVersion !== undefined && ((auc ?? 0.5) < 0.5 || r2 < 0);
+  const figures = [...new Set([metric, ...(auc === undefined ? [] : ['auc' as const])])].map(figure).join(', ');
+  return `${figures}, ${weights}${rows === undefined ? '' : ` on ${plural(rows, 'row')}`}${isUseless ? ': worse than guessing' : ''}`;
 }
 
 /** Cuts the connections to another owner, or allows them again. */

@@ -63,7 +63,13 @@ const problem = z.object({
   message: z.string().max(reportLimits.message),
 });
 
-const version = z.object({ cid: cidText, age: count, updates: count, metrics: metrics.exactOptional() });
+const version = z.object({
+  cid: cidText,
+  age: count,
+  updates: count,
+  metrics: metrics.exactOptional(),
+  certainty: z.object({ rows: count, low: metrics, high: metrics }).exactOptional(),
+});
 
 const pretrained = z.object({
   pin: PretrainedPin.exactOptional(),

@@ -38,6 +38,8 @@ export interface VersionReport {
   readonly updates: number;
   /** On the test rows. Absent until they are measured, and if the version was trained on other data. */
   readonly metrics?: Metrics;
+  /** For the final result of common rounds: the number of test rows, and the ends of the 95 % intervals of OWNER_METRICS. */
+  readonly certainty?: { readonly rows: number; readonly low: Metrics; readonly high: Metrics };
 }
 
 /** A problem to show to users. `reason` is in CamelCase and stable, `message` says how to fix it. */

@@ -170,6 +170,14 @@ describe('a network in force', () => {
     expect((await succeeds(ours, 'status')).out).toContain(
       'accuracy 0.200, AUC 0.100, version 1500: worse than guessing',
     );
+    Object.assign(bestVersion, {
+      rows: 30,
+      low: { accuracy: '0.08', auc: '0' },
+      high: { accuracy: '0.4', auc: '0.25' },
+    });
+    expect((await succeeds(ours, 'status')).out).toContain(
+      'accuracy 0.200 (0.080 to 0.400), AUC 0.100 (0.000 to 0.250), version 1500 on 30 rows: worse than guessing',
+    );
   });
 
   it('shows the owners with their results, and writes the record', async () => {

@@ -1,6 +1,7 @@
 /** Hospitals whose files differ. All have patients of the same population. */
 import { expect, test } from 'vitest';
 import { seeded } from '../../../../src/lib/base/index.ts';
+import { patient } from '../../../time-limits.ts';
 import { Consortium } from '../joint/consortium.ts';
 import { agreedModel, BRIEFLY, giveRows, startOwners, until, untilFinal } from './members.ts';
 
@@ -44,6 +45,12 @@ test('four owners serve one version, and all see that it fails at the one with r
   await expect
     .poll(() => owners[0].operator.reports.get('flock-a0')?.owners?.map(({ models }) => models[0]?.result))
     .toMatchObject(bests.slice(1).map(({ cid, metrics }) => ({ cid, metrics: { accuracy: metrics.accuracy } })));
+  const ofReversed = () => owners[0].operator.reports.get('flock-a0')?.owners?.[2]?.models[0]?.result?.certainty;
+  await expect.poll(ofReversed, { timeout: patient(20_000) }).toBeDefined();
+  const { rows, low, high } = ofReversed()!;
+  expect(rows).toBeGreaterThan(20);
+  expect(low.accuracy).toBeLessThan(bests[3].metrics.accuracy);
+  expect(high.auc).toBeLessThan(0.5);
 });
 
 test('two owners with other units and categories get a model that is good for both', async () => {
