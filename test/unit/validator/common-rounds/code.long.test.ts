@@ -24,12 +24,14 @@ const pods: ReturnType<typeof runPod>[] = [];
 /** The numbers of the rounds that any pod has trained in the present test. */
 const rounds: number[] = [];
 
+let change = 1;
+
 /** Each round adds 1 to the only weight, so the loss tells how many rounds are in a version. */
 const counts: Script = (task, [weights]) => {
   if (task.do === 'start') return { tensors: vector(0) };
   if (task.do === 'evaluate') return { result: { loss: 100 - weights!.data[0]! } };
   rounds.push(task.round!);
-  return { tensors: vector(weights!.data[0]! + 1), result: { rows: 10 } };
+  return { tensors: vector(weights!.data[0]! + change), result: { rows: 10 } };
 };
 
 const startPod = ({ member }: Bird) =>
@@ -78,6 +80,13 @@ test('more rounds are trained in full if only the versions tell where the run wa
 test('other code goes on from the weights, and counts its rounds anew', async () => {
   await fleet.edit(modelWith({ rounds: 2, config: { rate: '2' } }));
   expect(await ended()).toEqual({ trained: [1, 1, 2, 2], weight: 8 });
+});
+
+test('the weights with which a run begins stay the best if its rounds only do harm', async () => {
+  change = -1;
+  await fleet.edit(modelWith({ rounds: 2, config: { rate: '-1' } }));
+  expect(await ended()).toEqual({ trained: [1, 1, 2, 2], weight: 8 });
+  change = 1;
 });
 
 test('the run begins again when all volumes are lost', async () => {

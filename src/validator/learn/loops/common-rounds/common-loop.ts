@@ -58,6 +58,8 @@ export class CommonLoop implements TrainingLoop {
   #record: StoredRecord | undefined;
   #running: Promise<unknown> | undefined;
   #settled: object | undefined;
+  /** See StartOptions. */
+  #earlier: State | undefined;
 
   constructor(options: CommonLoopOptions) {
     this.#options = options;
@@ -102,7 +104,7 @@ export class CommonLoop implements TrainingLoop {
     await this.#restore(run, store);
     while (!signal.aborted) {
       const [group, rules] = [groupNow(), rulesOf(spec, fleet(), options.pinsFirst)];
-      const record = await this.#recordFor(group, { site, store }, signal);
+      const record = await this.#recordFor(group, { site, store, steps: rules.steps }, signal);
       const ofSession: SessionOptions = {
         ...{ ...options, ...waitsOf(spec), group, rules, site, store, shapes },
         heading: { ...trains, group: group.id },
@@ -128,12 +130,13 @@ export class CommonLoop implements TrainingLoop {
     const stored = bytes && decodeRecord(bytes);
     const needed = stored?.run === run ? digestsInRecord(stored) : [];
     await store.restore(needed);
+    this.#earlier = stored?.run === run ? undefined : stored?.state;
     if (stored?.run === run && needed.every((digest) => store.has(digest))) this.#record = stored;
   }
 
   async #recordFor(
     group: Group,
-    parts: Pick<StartOptions, 'site' | 'store'>,
+    parts: Pick<StartOptions, 'site' | 'store' | 'steps'>,
     signal: AbortSignal,
   ): Promise<MemberRecord> {
     const { learner, model, newest, readVersion, firstAge } = this.#options;
@@ -141,7 +144,7 @@ export class CommonLoop implements TrainingLoop {
     if (record !== undefined && !this.#hasMissedEnd(record.state))
       return record.group === group.id ? record : { state: record.state, isSure: false };
     const state = await startOf({
-      ...{ ...parts, learner, newest: newest() },
+      ...{ ...parts, learner, newest: newest(), earlier: this.#earlier },
       readVersion: (which) => readVersion(which, signal),
       firstAge: learner.code && firstAge(),
       isRestored: learner.code === undefined && model.spec.architecture.from !== undefined,

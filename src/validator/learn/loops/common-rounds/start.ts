@@ -15,6 +15,10 @@ export interface StartOptions {
   readonly newest: Certified | undefined;
   /** Fetches the weights of that version, or of the best. @throws FetchStalledError */
   readonly readVersion: (which: 'newest' | 'best') => Promise<Pick<Snapshot, 'tensors'>>;
+  /** The last state under an earlier spec. It can have counted rounds that no version has. */
+  readonly earlier?: State | undefined;
+  /** See RunRules. */
+  readonly steps: number;
   /** With `code`: the age from which its rounds count. */
   readonly firstAge: number | undefined;
   /** Whether the first weights are those of a saved version, which training has to beat. */
@@ -33,7 +37,8 @@ export async function startOf(options: StartOptions): Promise<State> {
   return state;
 }
 
-async function startOfRun({ learner, site, store, newest, firstAge, isRestored }: StartOptions): Promise<State> {
+async function startOfRun(options: StartOptions): Promise<State> {
+  const { learner, site, store, newest, earlier, steps, firstAge, isRestored } = options;
   const first = await withOneCopy(learner, async () => {
     const { age, tensors } = await learner.snapshot();
     return { age, digest: await store.put(piecesOfTensors(tensors)) };
@@ -41,9 +46,14 @@ async function startOfRun({ learner, site, store, newest, firstAge, isRestored }
   // A learner takes the number of a version as its age. That of a finished run is above its rounds, and would use up further ones.
   const isOfVersion = firstAge !== undefined && first.digest === newest?.weights.digest;
   const age = isOfVersion ? Math.min(first.age, Math.max(firstAge, newest.weights.age)) : first.age;
-  const state = firstState({ ...first, age }, firstAge ?? newest?.state.firstAge);
-  const { best, members = [] } = newest?.state ?? {};
-  if (best !== undefined) return { ...state, best, members };
+  const counted = (newest?.state.steps ?? steps) === steps ? newest?.state : undefined;
+  const state = { ...firstState({ ...first, age }, firstAge ?? counted?.firstAge), steps };
+  const best = newest?.state.best;
+  // The shares still weigh the figures.
+  const members =
+    counted?.members ?? (newest?.state.members ?? []).map(({ name, share }) => ({ name, rounds: 0, share }));
+  const goesOn = earlier?.result.digest === first.digest && earlier.firstAge === state.firstAge;
+  if (best !== undefined) return { ...state, best, members: goesOn ? earlier.members : members };
   if (!isRestored || first.age > 0) return state;
   return { ...state, best: { ...state.result, loss: (await site.measure(state)).result } };
 }

@@ -128,7 +128,15 @@ function compared(state: State, figures: readonly Figures[], rules: RunRules, is
   const { result, best } = state;
   const isBest = best === undefined || (!rules.keepsBest && isBetter(figures, rules));
   const measured = { ...result, loss: commonLoss(figures) };
-  return { ...state, comparedAge: result.age, ...(isBest && { best: measured }), ...(isDue && { due: measured }) };
+  // Members and rows change, and with them the loss of the best weights.
+  const ofRival = figures.map((one) => ({ ...one, result: one.rival }));
+  const kept = best && (figures.length === 0 ? best : { ...best, loss: commonLoss(ofRival) });
+  return {
+    ...state,
+    comparedAge: result.age,
+    best: isBest ? measured : (kept ?? measured),
+    ...(isDue && { due: measured }),
+  };
 }
 
 /** Weights that were never trained become no version. */

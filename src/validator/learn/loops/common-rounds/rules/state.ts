@@ -36,6 +36,8 @@ export const stateSchema = z.object({
   round: amount,
   /** The age at which the run began. */
   firstAge: amount,
+  /** What a round adds to the age. Rounds of another length are counted anew. */
+  steps: amount.exactOptional(),
   result,
   /** Present if `result` has shortened the changes of these members. The next round chooses between it and this plain average. */
   contest: z.object({ digest, far: names }).exactOptional(),
@@ -102,7 +104,9 @@ export const reachesHeight = ({ result, comparedAge }: State, { everyAge }: RunR
 export function isCompared(state: State, rules: RunRules): boolean {
   const { result, comparedAge, rowsAge } = state;
   const hasGrown = result.age > comparedAge && result.age - rowsAge >= GROWTH * (comparedAge - rowsAge);
-  return reachesHeight(state, rules) || (rules.comparesOften && hasGrown);
+  // A run that begins with trained weights has to beat them.
+  const beginsTrained = state.best === undefined && state.firstAge > 0 && result.age === state.firstAge;
+  return beginsTrained || reachesHeight(state, rules) || (rules.comparesOften && hasGrown);
 }
 
 /** The latest of these ages at which members say that they got new rows. One that is far ahead would keep the run from ever ending. */

@@ -197,3 +197,9 @@ test('whatever members send, each state is valid, keeps its name when it is read
     { numRuns: 300 },
   );
 });
+
+test('the best weights have the loss that they had when they were last compared', async () => {
+  const state = await stateAfter([0.5]);
+  const parts = trained([1, 1]).map((part) => ({ ...part, losses: { result: 9, rival: 3 } }));
+  expect((await next(state, parts)).best).toEqual({ ...state.best, loss: 3 });
+});
