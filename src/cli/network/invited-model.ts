@@ -28,17 +28,20 @@ export async function recordInvitation(connection: Connection, { card, model }: 
   return invitation;
 }
 
-/** @throws CommandError if a first agreement adds more to our invitation than one equal owner and its categories */
+/** @throws CommandError if a first agreement adds more to our invitation than one equal owner, its categories and its classes */
 export function checkAnswer(network: JointNetwork, agreement: Agreement): void {
   const invited = invitedModel(network);
   if (invited === undefined || agreement.number > 1) return;
-  const columnsOf = (model?: AgreedModel) => TrainingSpec.safeParse(model?.spec).data?.data.schema?.columns;
+  const schemaOf = (model?: AgreedModel) => TrainingSpec.safeParse(model?.spec).data?.data.schema;
+  const columnsOf = (model?: AgreedModel) => schemaOf(model)?.columns;
   const answered = columnsOf(agreement.models[0]);
   const columns = columnsOf(invited)?.map(({ categories, ...column }, at) => ({
     ...column,
     ...(categories && { categories: [...categories, ...(answered?.[at]?.categories ?? []).slice(categories.length)] }),
   }));
-  const spec = columns === undefined ? invited.spec : withValue(invited.spec, 'data.schema.columns', columns);
+  const wider = columns === undefined ? invited.spec : withValue(invited.spec, 'data.schema.columns', columns);
+  const [classes, more = []] = [invited, agreement.models[0]].map((model) => schemaOf(model)?.classes);
+  const spec = classes ? withValue(wider, 'data.schema.classes', [...classes, ...more.slice(classes.length)]) : wider;
   const owners = agreement.owners.slice(0, 2).map(({ factor, ...owner }) => ({ ...owner, weight: 1 }));
   const changes = changesOf({ ...agreement, owners, models: [{ ...invited, spec }] }, agreement);
   if (changes.length === 0) return;

@@ -1,5 +1,12 @@
 /** Derives a joint Model from an owner's table, and checks a table against one. Nothing leaves this machine. */
-import { hasOwnProbe, isJudgedLocally, type OwnReading, TrainingSpec, withValue } from '../../api/index.ts';
+import {
+  hasCommonRounds,
+  hasOwnProbe,
+  isJudgedLocally,
+  type OwnReading,
+  TrainingSpec,
+  withValue,
+} from '../../api/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { plural } from '../../client/numbers.ts';
 import { defined } from '../../lib/base/index.ts';
@@ -75,6 +82,28 @@ export async function withOwnCategories(model: AgreedModel, own: OwnFileFlags, i
   return { ...model, spec: withValue(model.spec, 'data.schema.columns', wider) };
 }
 
+/** Adds the classes that only our table has. They must be named, since a label in another spelling is no further class. @throws CommandError */
+export function withOwnClasses(model: AgreedModel, added: readonly string[] | undefined, io: Io): AgreedModel {
+  if (added === undefined) return model;
+  if (!canAddClasses(model))
+    throw usageError(
+      `Model ${model.name} cannot get further classes: that needs a list of classes, a preset and common rounds.`,
+      'Leave out --add-classes, or ask for an invitation with another Model.',
+    );
+  const { classes = [] } = TrainingSpec.parse(model.spec).data.schema ?? {};
+  const more = [...new Set(added)].filter((name) => !classes.some((one) => one.toLowerCase() === name.toLowerCase()));
+  if (more.length > 0)
+    io.note(printable(`! You add these classes, and the other owner will see them: ${more.join(', ')}.`));
+  return { ...model, spec: withValue(model.spec, 'data.schema.classes', [...classes, ...more]) };
+}
+
+function canAddClasses(model: AgreedModel): boolean {
+  const spec = TrainingSpec.parse(model.spec);
+  const { layers, keras, from } = spec.architecture;
+  const isFixed = (layers ?? keras ?? from ?? spec.data?.classes) !== undefined;
+  return spec.data?.schema?.classes !== undefined && hasCommonRounds(spec) && !isFixed;
+}
+
 /** Reads a table as our validator will. Of other files, it only checks that they can be opened. @throws CommandError */
 export async function checkOwnFile(model: AgreedModel, own: OwnFileFlags, io: Io): Promise<void> {
   const spec = TrainingSpec.parse(model.spec);
@@ -135,7 +164,9 @@ function readAs<T>(model: AgreedModel, own: OwnFileFlags, read: Parameters<typeo
       if (!(error instanceof DataError)) throw error;
       throw failed(
         `${own.file} does not fit model ${model.name}. ${printable(error.message)}`,
-        'Correct the file, describe it with --label and --dialect, or agree on another Model.',
+        error.reason === 'LabelOutOfRange' && canAddClasses(model)
+          ? 'Correct the label. Or, if only you have this class, name it when you accept an invitation: --add-classes NAME'
+          : 'Correct the file, describe it with --label and --dialect, or agree on another Model.',
       );
     }
   });

@@ -130,6 +130,7 @@ export function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost |
   const settings = isTabular(spec) ? tabularLearningOf(learning) : learning;
   const { localSteps, batchSize } = pretrained?.lora === undefined ? settings : loraSettingsOf(spec);
   const fullSpeed = hasAdaptivePace(learning) ? 'at full speed until the model is trained, then ' : '';
+  const batch = privacy === undefined ? plural(batchSize, 'row') : `a share of ${privacy.samplingRate} of your rows`;
   const rows = {
     size:
       typeof size === 'string'
@@ -139,7 +140,7 @@ export function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost |
       typeof size === 'string'
         ? 'unknown'
         : `about ${bytes(PROCESS_BYTES + size.memory)} of memory in each validator${forTraining}; ${bytes(size.bytes)} of disk ${stored}`,
-    training: `${plural(localSteps, 'step')} of ${plural(batchSize, 'row')} ${fullSpeed}every ${count(learning.waitMilliseconds)} ms`,
+    training: `${plural(localSteps, 'step')} of ${batch} ${fullSpeed}every ${count(learning.waitMilliseconds)} ms`,
     reads: `your own rows${columns === undefined ? '' : `: ${columns.join(', ')}`}${data?.label === undefined ? '' : `; label ${data.label}`}`,
     ...(splitWay && { 'holds out': heldOutText(splitWay) }),
     privacy:

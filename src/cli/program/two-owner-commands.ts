@@ -90,6 +90,7 @@ export function addTwoOwners(network: Command, io: Io): void {
       'Make an agreement from an invitation, show it, and sign it. Creates a validator, and a cluster if there is none.',
     )
     .argument('<invitation>', 'file of `invite`')
+    .option('--add-classes <names>', 'classes that only your file has, separated by commas', readNames)
     .option('--out <file>', 'file for the agreement (default: <name>-agreement.json)');
   withExamples(withOwnCode(inCluster(withOwnFile(withSeat(accept)))), [
     ['murmur network accept sepsis-invitation.json b.csv --owner b', 'check your file, review and sign'],

@@ -12,7 +12,13 @@ import { readInvitation, readModels, writeOwnFile } from '../../network/files.ts
 import { signGiven } from '../../network/given-agreements.ts';
 import { recordInvitation } from '../../network/invited-model.ts';
 import { checkOwnCode, codeFor, modelOfCode, type OwnCodeFlags } from '../../network/own-code.ts';
-import { checkOwnFile, type OwnFileFlags, suggestSpec, withOwnCategories } from '../../network/own-table.ts';
+import {
+  checkOwnFile,
+  type OwnFileFlags,
+  suggestSpec,
+  withOwnCategories,
+  withOwnClasses,
+} from '../../network/own-table.ts';
 import { firstAgreement, modelOf } from '../../network/proposal.ts';
 import { modelLines } from '../../network/review.ts';
 import { type SingleSeatFlags, withSeat } from '../../network/single-seat.ts';
@@ -56,7 +62,11 @@ export async function networkInvite(flags: InviteFlags, io: Io): Promise<void> {
 }
 
 /** Makes the first agreement from an invitation and our card, and signs it after the review. */
-export async function networkAccept(invitation: string, flags: SingleSeatFlags & OwnFlags, io: Io): Promise<void> {
+export async function networkAccept(
+  invitation: string,
+  flags: SingleSeatFlags & OwnFlags & { readonly addClasses?: readonly string[] },
+  io: Io,
+): Promise<void> {
   const { card: theirs, model: offered } = await readInvitation(invitation, io);
   if (theirs.owner === flags.owner)
     throw usageError(`The invitation is from ${theirs.owner}.`, 'Set --owner to your own name.');
@@ -68,7 +78,7 @@ export async function networkAccept(invitation: string, flags: SingleSeatFlags &
   }
   await checkedCosts({ models: [offered] }, async () => 'not asked');
   const isCode = (await codeFor(offered, flags.file, io)) !== undefined;
-  const model = isCode ? offered : await withOwnCategories(offered, flags, io);
+  const model = isCode ? offered : await withOwnCategories(withOwnClasses(offered, flags.addClasses, io), flags, io);
   await checkOwn(model, flags, io);
   const { name, spec, uid } = model;
   const { out = agreementFile(name) } = flags;

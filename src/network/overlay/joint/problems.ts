@@ -6,7 +6,7 @@ import { RequestError } from '../requests/request-error.ts';
 
 /** Why a seat without an address is not connected. */
 export const ONLY_DIALS =
-  'it has no address and has not dialed this seat; if both sides only dial, one of them has to expose a seat';
+  'it has no address and does not dial this seat; it may not be running, or cannot reach our address; if both sides only dial, one has to expose a seat';
 
 export const BLOCKED = 'its owner is blocked here; remove it from spec.blocked of the Network to connect again';
 

@@ -51,6 +51,17 @@ it("shows the second owner's frequent categories to both before they sign, and k
   expect(ours.network?.spec.approved).toBeUndefined();
 });
 
+it('adds a class that only the second owner has, once that owner names it', async () => {
+  await write('b.csv', `${rows}${'40,70,never,moved\n'.repeat(10)}`);
+  const refused = await theirs.murmur(ACCEPT, 'yes');
+  expect(refused.code).toBe(1);
+  expect(refused.err).toContain('--add-classes NAME');
+  const accepted = await theirs.murmur(`${ACCEPT} --add-classes moved`, 'yes');
+  expect(accepted.code, accepted.err).toBe(0);
+  const declined = await ours.murmur('train ward-agreement.json a.csv', ['yes', 'no']);
+  expect(declined.err).toMatch(/has no row of these classes: moved.*moved.*Type yes to sign/s);
+});
+
 it('adds nothing to the schema of a private Model', async () => {
   const data = {
     partition: 'own',
