@@ -39,9 +39,12 @@ export function commonRoundsWarnings(model: Model, owners: Owners | undefined): 
   const { commonRounds: rounds, code } = model.status ?? {};
   if (rounds === undefined) return [];
   const members = withAbsent(rounds, owners?.all ?? code?.leftOut ?? []);
-  const lacking = members.flatMap((one) => (one.rounds > 0 && rounds.best?.without.includes(one.name) ? one.name : []));
+  const isOfStart = rounds.best?.round === 0 && rounds.round > 0;
+  const without = isOfStart ? [] : (rounds.best?.without ?? []);
+  const lacking = members.flatMap((one) => (one.rounds > 0 && without.includes(one.name) ? one.name : []));
   const own = members.find(({ name }) => name === owners?.own);
   return [
+    ...(isOfStart ? ['No round has improved on the weights with which this run began, so they stay the best.'] : []),
     ...members.flatMap((one) =>
       memberWarnings(one === own ? { ...one, name: `${one.name} (you)` } : one, rounds.round),
     ),
@@ -63,11 +66,11 @@ function memberWarnings(member: Member, all: number): readonly string[] {
   return [
     hasMissedMost(member, all) && `${name} has counted in ${rounds === 0 ? 'none' : `only ${rounds}`} ${ofAll}.`,
     shortened &&
-      `The change of ${name} was shortened in ${shortened} ${ofAll}, since it was far longer than the others.`,
+      `The change of ${name} was shortened in ${shortened} ${ofAll}, since it was far longer than the others, and raised their losses. If you trust all members, set learning.clip: none.`,
     refused &&
       `The weights of ${name} were refused in ${refused} ${ofAll}, since they had numbers that are not finite.`,
     limited &&
-      `${name} has a share of ${share}. Its rows would give it more, but learning.commonRounds.maxShare limits it.`,
+      `${name} has a share of ${share}. Its rows would give it more, but learning.commonRounds.maxShare limits it, and the rest goes to the others, however small.`,
   ].filter((one) => typeof one === 'string');
 }
 

@@ -30,6 +30,7 @@ const RETRY_MS = 30_000;
 const BEYOND_ROUND_MS = 300_000;
 /** How the lines begin that the Python package logs. */
 const OF_PACKAGE = 'murmuration: ';
+const LOG_ADVICE = /\sSee kubectl logs [^\n]*$/;
 
 export interface CodeFollowOptions {
   /** How long to wait without a round, in milliseconds. Default: a little longer than a round may take. */
@@ -68,7 +69,7 @@ async function untilCompleted(
       if (read.length > 0) traceback = read;
       const neverRan = isNew && updates === 0 && fault.reason === REASONS.CodeFailed && traceback.length > 0;
       if (neverRan || io.now() - failingSince >= RETRY_MS)
-        throw failureOf(name, isNew ? withoutNextPod(fault) : fault, traceback);
+        throw failureOf(model, isNew && version === undefined ? withoutPods(fault) : fault, traceback);
     }
     // Each run begins with this wait. The time of its condition does not tell, since that has been False since the last run.
     waitingSince = state.problems.some(isWaitingForCode) ? (waitingSince ?? io.now()) : undefined;
@@ -89,21 +90,24 @@ const isWaitingForCode = ({ reason }: { readonly reason: string }): boolean => r
 const faultOf = ({ status }: Model): Condition | undefined =>
   status?.conditions?.find(({ reason }) => reason === REASONS.VolumeFull || UNTRAINABLE.some((one) => one === reason));
 
-/** A new Model that cannot be trained is removed, so the pod that the operator announces never starts. */
-const withoutNextPod = (fault: Condition): Condition => ({
+/** A new Model that cannot be trained is removed, so its pod has no log to read, and the next one never starts. */
+const withoutPods = (fault: Condition): Condition => ({
   ...fault,
-  message: fault.message.replace(/ The next pod starts at [\d:]+ UTC\./, ''),
+  message: fault.message.replace(/ The next pod starts at [\d:]+ UTC\./, '').replace(LOG_ADVICE, ''),
 });
 
-function failureOf(name: string, { reason, message }: Condition, traceback: readonly string[]): Untrainable {
+function failureOf(model: Model, { reason, message }: Condition, traceback: readonly string[]): Untrainable {
+  const { name } = model.metadata;
   // The pod will soon be gone, so its log is shown in place of the advice to read it. The package logs the message too.
-  const said = printable(traceback.length === 0 ? message : message.replace(/\sSee kubectl logs [^\n]*$/, ''));
+  const said = printable(traceback.length === 0 ? message : message.replace(LOG_ADVICE, ''));
   const lines = traceback.filter(
     (line) => !(line.startsWith(OF_PACKAGE) && said.includes(line.slice(OF_PACKAGE.length))),
   );
   const log = lines.length === 0 ? [] : ['The log of the code ends with:', ...lines.map((line) => `  ${line}`)];
   const fix = reason === REASONS.CodeFailed ? fixOf(name, message, traceback) : 'Then run this again.';
-  return new Untrainable('failed', [`Model ${name}: ${reason}: ${said}`, ...log].join('\n'), fix);
+  const goesOn = reason === REASONS.CodeFailed && model.status?.version !== undefined && model.status.commonRounds;
+  const others = goesOn ? ['If the code works on a quorum of the validators, they go on without the others.'] : [];
+  return new Untrainable('failed', [`Model ${name}: ${reason}: ${said}`, ...log, ...others].join('\n'), fix);
 }
 
 /** `murmur network train` gets here too, and has neither of these flags. */

@@ -93,7 +93,12 @@ function warningsOf(earlier: Model | undefined, model: Model, command: (words: s
   const [before, best] = [earlier && candidateOf(earlier), candidateOf(model)];
   const [lossBefore, loss] = [before, best].map((one) => parseMetrics(one?.metrics).loss);
   // A run begins with the present weights, which stay the best ones if it only does harm.
-  if (warnings.length === 0 && loss !== undefined && loss === lossBefore)
+  if (
+    warnings.length === 0 &&
+    model.status?.commonRounds?.best?.round !== 0 &&
+    loss !== undefined &&
+    loss === lossBefore
+  )
     warnings.push(
       `These rounds have not lowered the loss: version ${before?.age} ${before?.cid === best?.cid ? 'stays the best' : 'had the same'}.`,
     );
