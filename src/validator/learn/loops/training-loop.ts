@@ -5,7 +5,7 @@ import type { CommonRounds } from './common-rounds/types.ts';
  * Trains one learner, and exchanges its weights with other validators. docs/how-it-works.md compares the loops, and the spec chooses one.
  * A loop omits the optional properties that do not apply to it. For example, gossip has no last round, and so no `isOver`.
  *
- * Guarantees, which test/unit/validator/learn/loops/all-loops.test.ts checks for each loop
+ * Guarantees, which test/unit/validator/learn/loops/all-loops.medium.test.ts checks for each loop
  * - The updates of all validators add up, however small they are.
  * - A convicted peer does not count.
  * - With `learning.weighByRows`, a smaller site counts less.
