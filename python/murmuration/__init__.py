@@ -6,6 +6,7 @@
 
 from .errors import CodeError
 from .functions import serve
+from .output_folder import outputs
 from .protocol import Trained
 from .pytorch import Run, join, load
 from .script import settings
@@ -23,6 +24,7 @@ __all__ = [
     "join",
     "load",
     "load_weights",
+    "outputs",
     "serve",
     "settings",
 ]

@@ -13,9 +13,10 @@ from typing import Any
 
 from .connection import is_in_pod
 from .errors import CodeError, describe, log_error
+from .log_relay import needs_relay, run_with_relay
 from .loop import Loop
 from .noise import protect_opacus
-from .script import known_settings, script_session
+from .script import end_after_training, known_settings, script_session
 from .seeding import seed_generators
 from .session import Session
 from .torchrun import run_ranks
@@ -36,11 +37,16 @@ def main(arguments: Sequence[str]) -> int:
     check.add_argument("path", type=Path, help="a script, or the folder of a Flower app")
     check.add_argument("--config", action="append", default=[], metavar="NAME=VALUE", help="a setting of the code")
     check.add_argument("--loss", metavar="NAME", help="the metric that is the loss")
+    check.add_argument("--node-config", action="append", default=[], metavar="NAME=VALUE", help="one of its site")
+    check.add_argument("--best-metric", metavar="NAME", help="the metric by which the best version is chosen")
+    check.add_argument("--no-common-rounds", action="store_true", help="check for a Model without common rounds")
     check.add_argument("--ignore-strategy", action="store_true", help="accept a strategy with its own aggregation")
     options = parser.parse_args(arguments)
+    if options.command == "run" and needs_relay():
+        return run_with_relay()
     if options.command == "run":
         return _run(options.path, options.arguments, options.processes)
-    return _check(options.path, options.config, options.loss, options.ignore_strategy)
+    return _check(options)
 
 
 def _run(path: Path, arguments: Sequence[str], processes: int) -> int:
@@ -58,14 +64,18 @@ def _run(path: Path, arguments: Sequence[str], processes: int) -> int:
             raise CodeError("A Flower app takes no arguments. Put its settings in code.config.")
         else:
             _flower().run(path)
+        end_after_training()
     except KeyboardInterrupt:
         if Session.latest is not None:
             Session.latest.is_closed = True
         return 130
     except Exception as error:
-        if not is_first_rank:
+        is_over = Loop.joined is not None and Loop.joined.is_over
+        if not is_first_rank and not is_over:
             time.sleep(_OTHER_RANK_SECONDS)
         log_error(error)
+        if end_after_training(error) or is_over:
+            return 0
         if is_in_pod():
             (Session.latest or Session()).fail(error)
         return 1
@@ -80,7 +90,7 @@ def _run_script(path: Path, arguments: Sequence[str], has_validator: bool) -> No
         seed_generators(start.seed)
         protect_opacus()
     sys.argv = [str(path), *arguments]
-    sys.path.insert(0, str(path.resolve().parent))
+    sys.path[:0] = _import_folders(path.resolve())
     try:
         runpy.run_path(str(path.absolute()), run_name="__main__")
     except SystemExit as end:
@@ -90,19 +100,30 @@ def _run_script(path: Path, arguments: Sequence[str], has_validator: bool) -> No
             raise CodeError(_describe_exit(end)) from None
     if Loop.joined is not None:
         Loop.joined.finish()
-    elif session is not None and not session.is_closed:
+    elif session is not None and not session.is_closed and session.task.do != "finish":
         raise CodeError(
             "The script ended without joining the training. Call murmuration.join(model, optimizer, evaluate=...) "
             "before a PyTorch loop, or murmuration.serve(weights, train, evaluate)."
         )
 
 
-def _check(path: Path, config: Sequence[str], loss: str | None, ignore_strategy: bool) -> int:
+def _import_folders(script: Path) -> list[str]:
+    """A script below the root of its project finds the packages there, as if the project were installed."""
+    root = Path.cwd().resolve()
+    is_below = root in script.parent.parents
+    return [str(folder) for folder in (script.parent, *([root, root / "src"] if is_below else [])) if folder.is_dir()]
+
+
+def _check(options: argparse.Namespace) -> int:
+    path = options.path
     report: dict[str, Any] = {"kind": "flower" if path.is_dir() else "script", "ignored": []}
     try:
-        settings = dict(_setting(text) for text in config)
+        config, node_config = (dict(map(_setting, texts)) for texts in (options.config, options.node_config))
+        more = dict(
+            node_config=node_config, best_metric=options.best_metric, common_rounds=not options.no_common_rounds
+        )
         if path.is_dir():
-            report.update(_flower().check(path, settings, loss, ignore_strategy))
+            report.update(_flower().check(path, config, options.loss, options.ignore_strategy, **more))
         else:
             _compile(path)
     except SystemExit as end:

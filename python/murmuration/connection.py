@@ -1,4 +1,4 @@
-"""The HTTP client of `POST /v1/next`. It uses http.client, which never sends the token to a proxy."""
+"""The HTTP client of a training pod. It uses http.client, which never sends the token to a proxy."""
 
 import contextlib
 import faulthandler
@@ -6,18 +6,23 @@ import http.client
 import json
 import os
 import secrets
+import signal
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import Any, TypeVar
 from urllib.parse import urlsplit
 
 from .errors import CodeError, log
 from .presence import Presence
 
+T = TypeVar("T")
+
 URL_VARIABLE = "MURMURATION_URL"
 TOKEN_VARIABLE = "MURMURATION_TOKEN_FILE"
+ENDING_VARIABLE = "MURMURATION_ENDING_FILE"
+"""Names a file that exists once the pod has been told to end."""
 
 # The name of a replaced validator resolves to its old address for a while, at which nothing answers or refuses.
 _CONNECT_SECONDS = 5.0
@@ -69,9 +74,9 @@ class Connection:
     def exchange(self, result: Mapping[str, Any], body: Sequence[memoryview] = ()) -> Answer:
         """Delivers a result and waits for the next task, however long the validator is away."""
         faulthandler.cancel_dump_traceback_later()
-        answer = self._post_until_accepted(result, body, is_last=False)
+        answer = self._until_accepted(lambda: self._post(result, body, is_last=False))
         while answer is None:
-            answer = self._post_until_accepted({}, (), is_last=False)
+            answer = self._until_accepted(lambda: self._post({}, (), is_last=False))
         if "timeoutSeconds" in answer.fields:
             # Code that hangs would keep its pod and its GPU. This shows where it is and ends it, even within C code.
             faulthandler.dump_traceback_later(answer.fields["timeoutSeconds"], exit=True, file=_STANDARD_ERROR)
@@ -80,33 +85,53 @@ class Connection:
     def send_last(self, result: Mapping[str, Any]) -> None:
         """Delivers a result after which the process takes no further task."""
         faulthandler.cancel_dump_traceback_later()
-        self._post_until_accepted(result, (), is_last=True)
+        self._until_accepted(lambda: self._post(result, (), is_last=True))
 
-    def _post_until_accepted(
-        self, result: Mapping[str, Any], body: Sequence[memoryview], is_last: bool
-    ) -> Answer | None:
+    def request(
+        self, method: str, route: str, body: Sequence[memoryview] = (), is_quiet: bool = False
+    ) -> bytearray | None:
+        """Asks another route below `/v1`. Returns the body of the answer, or None if there is no such thing."""
+
+        def send() -> bytearray | None:
+            with self._sent(method, route, self._headers(), body) as client, client.getresponse() as response:
+                # Waiting would not make room on a full volume.
+                if response.status != 507:
+                    _check_available(response)
+                if response.status >= 400 and (response.status, method) != (404, "GET"):
+                    raise RefusedError(_refusal_of(response))
+                return _body_of(response) if response.status == 200 else None
+
+        return self._until_accepted(send, is_quiet)
+
+    def _until_accepted(self, send: Callable[[], T], is_quiet: bool = False) -> T:
         delay = _FIRST_RETRY_SECONDS
         logged = ""
         while True:
+            # Lightning and others catch SIGTERM and leave their loop. That is neither its end nor a failure.
+            if os.path.exists(os.environ.get(ENDING_VARIABLE, "")):
+                raise SystemExit(128 + signal.SIGTERM)
             try:
-                return self._post(result, body, is_last)
+                return send()
             except (OSError, http.client.HTTPException, _UnavailableError) as error:
                 reason = str(error) or type(error).__name__
-                if reason != logged:
+                if reason != logged and not is_quiet:
                     log(f"Waiting for the validator at {self._url.netloc}: {reason}")
                     logged = reason
             time.sleep(delay)
             delay = min(2 * delay, _MAX_RETRY_SECONDS)
 
-    def _post(self, result: Mapping[str, Any], body: Sequence[memoryview], is_last: bool) -> Answer | None:
-        headers = {
+    def _headers(self) -> dict[str, str]:
+        return {
             # Kubernetes replaces the file when its Secret changes.
             "Authorization": f"Bearer {self._token_file.read_text().strip()}",
             "Murmuration-Session": self._session,
         }
-        self._presence.renew(self._url, headers, _CONNECT_SECONDS)
-        headers["Murmuration-Result"] = json.dumps(result, separators=(",", ":"), allow_nan=False)
-        headers["Content-Length"] = str(sum(len(piece) for piece in body))
+
+    @contextlib.contextmanager
+    def _sent(
+        self, method: str, route: str, headers: Mapping[str, str], body: Sequence[memoryview]
+    ) -> Iterator[http.client.HTTPConnection]:
+        headers = {**headers, "Content-Length": str(sum(len(piece) for piece in body))}
         if body:
             headers["Content-Type"] = "application/octet-stream"
         with contextlib.closing(http.client.HTTPConnection(self._url.netloc, timeout=_CONNECT_SECONDS)) as client:
@@ -114,7 +139,14 @@ class Connection:
             client.sock.settimeout(_SILENCE_SECONDS)
             # A validator that refuses a request may close before it has read the body. Its answer says why.
             with contextlib.suppress(BrokenPipeError, ConnectionResetError):
-                client.request("POST", f"{self._url.path.rstrip('/')}/v1/next", body or None, headers)
+                client.request(method, f"{self._url.path.rstrip('/')}/v1/{route}", body or None, headers)
+            yield client
+
+    def _post(self, result: Mapping[str, Any], body: Sequence[memoryview], is_last: bool) -> Answer | None:
+        headers = self._headers()
+        self._presence.renew(self._url, headers, _CONNECT_SECONDS)
+        headers["Murmuration-Result"] = json.dumps(result, separators=(",", ":"), allow_nan=False)
+        with self._sent("POST", "next", headers, body) as client:
             if is_last:
                 client.sock.settimeout(_LAST_ANSWER_SECONDS)
             try:
@@ -130,14 +162,29 @@ class Connection:
 def _read(response: http.client.HTTPResponse) -> Answer | None:
     if response.status == 204:
         return None
-    if response.status == 401:
-        raise _UnavailableError("it does not know the token yet")
-    if response.status >= 500:
-        raise _UnavailableError(f"it answers with the status {response.status}")
+    _check_available(response)
     task = response.getheader("Murmuration-Task")
     if response.status != 200 or task is None:
         text = response.read(300).decode(errors="replace")
         raise RefusedError(f"The validator answered with the status {response.status} instead of a task: {text}")
+    return Answer(json.loads(task), _body_of(response))
+
+
+def _check_available(response: http.client.HTTPResponse) -> None:
+    if response.status == 401:
+        raise _UnavailableError("it does not know the token yet")
+    if response.status >= 500:
+        raise _UnavailableError(f"it answers with the status {response.status}")
+
+
+def _refusal_of(response: http.client.HTTPResponse) -> str:
+    try:
+        return str(json.loads(response.read(1000))["error"])
+    except (KeyError, TypeError, ValueError):
+        return f"The validator answered with the status {response.status}."
+
+
+def _body_of(response: http.client.HTTPResponse) -> bytearray:
     body = bytearray(response.length or 0)
     rest = memoryview(body)
     while rest:
@@ -145,4 +192,4 @@ def _read(response: http.client.HTTPResponse) -> Answer | None:
         if not filled:
             raise _UnavailableError("the connection ended within the weights")
         rest = rest[filled:]
-    return Answer(json.loads(task), body)
+    return body

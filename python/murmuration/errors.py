@@ -7,6 +7,9 @@ from pathlib import Path
 
 MAX_ERROR_LENGTH = 400
 
+# By their kind, until the validator has them.
+_warnings: dict[str, str | None] = {}
+
 
 class CodeError(Exception):
     """A mistake whose message is complete: it says what is wrong and how to fix it."""
@@ -15,6 +18,24 @@ class CodeError(Exception):
 def log(message: str) -> None:
     """Writes a line to the log of the training pod."""
     print(f"murmuration: {message}", file=sys.stderr, flush=True)
+
+
+def warn(message: str, kind: str | None = None) -> None:
+    """Tells the user of something that may make the result differ from what is expected. `murmur train` prints it.
+
+    Of several warnings of one `kind`, only the first is printed there, and the log has the others.
+    """
+    if kind is not None or message not in _warnings:
+        log(f"Warning: {message}")
+    _warnings.setdefault(kind or message, _one_line(message))
+
+
+def take_warnings(most: int) -> list[str]:
+    """Returns warnings that were not returned before."""
+    kinds = [kind for kind, message in _warnings.items() if message is not None][:most]
+    taken = [str(_warnings[kind]) for kind in kinds]
+    _warnings.update(dict.fromkeys(kinds))
+    return taken
 
 
 def log_error(error: BaseException) -> None:
@@ -26,7 +47,11 @@ def log_error(error: BaseException) -> None:
 
 def describe(error: BaseException) -> str:
     """Describes an error in one line, such as `KeyError at train.py:12: 'label'`."""
-    line = " ".join(_explain(error).split())
+    return _one_line(_explain(error))
+
+
+def _one_line(text: str) -> str:
+    line = " ".join(text.split())
     # The protocol counts UTF-16 code units, of which some characters need two.
     units = line.encode("utf-16-le", "replace")
     if len(units) <= 2 * MAX_ERROR_LENGTH:
@@ -37,10 +62,13 @@ def describe(error: BaseException) -> str:
 def _explain(error: BaseException) -> str:
     if isinstance(error, CodeError):
         return str(error)
+    if isinstance(error, ModuleNotFoundError) and "." in (error.name or ""):
+        return f"The Python module {error.name} is missing{_place(error)}. Check the release of its package."
     if isinstance(error, ModuleNotFoundError) and error.name:
         return (
             f"The Python module {error.name} is not installed{_place(error)}. Install its package in the Python "
-            "or the image that runs the code, or add the module to the folder that you train."
+            "or the image that runs the code, or add the module to the folder that you train. "
+            "If it is in a folder above the script, name that with --root. The PYTHONPATH of an image does not count."
         )
     if isinstance(error, SyntaxError) and error.filename:
         line = f":{error.lineno}" if error.lineno else ""

@@ -1,29 +1,36 @@
 """Trains with two plain functions, for NumPy, JAX, scikit-learn and whatever else has arrays."""
 
+import copy
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
 from typing import Any
 
 from .connection import is_in_pod
 from .errors import log
 from .metrics import evaluation_text
-from .protocol import Start, Trained, Trainer, serve_trainer
+from .protocol import Start, Trained, Trainer, serve_until_finish
 from .script import ALONE, needs_restart, restart, script_session
 from .tensors import Weights, as_float32
 
 Train = Callable[[Weights, int], Weights | Trained]
-Evaluate = Callable[[Weights], Mapping[str, float] | float]
+Evaluate = Callable[[Weights], Mapping[str, float] | float | None]
 
 
-def serve(weights: Mapping[str, Any], train: Train, evaluate: Evaluate, rounds: int | None = None) -> Weights:
-    """Trains from `weights` until the validator ends the process.
+def serve(
+    weights: Mapping[str, Any],
+    train: Train,
+    evaluate: Evaluate,
+    rounds: int | None = None,
+    state: dict[str, Any] | None = None,
+) -> Weights:
+    """Trains from `weights`, and returns the best ones after the last round.
 
     `train(weights, round)` returns the weights after one round, or a `Trained`. Rounds are counted from 1.
     `evaluate(weights)` returns a loss, or metrics such as `{"loss": 0.3, "accuracy": 0.9}`.
+    `state` is a dict of arrays and numbers that `train` changes, such as a momentum. A replaced pod gets it back.
 
     Outside a training pod, this trains alone for `rounds` rounds, or for one, and returns the weights.
     """
-    trainer = _Functions(_copy(as_float32(weights)), train, evaluate, rounds)
+    trainer = _Functions(_copy(as_float32(weights)), train, evaluate, rounds, state)
     if not is_in_pod():
         return _train_alone(trainer)
     first = script_session().start
@@ -33,16 +40,35 @@ def serve(weights: Mapping[str, Any], train: Train, evaluate: Evaluate, rounds: 
             restart()
         return trainer
 
-    serve_trainer(make)
-    raise SystemExit(0)
+    serve_until_finish(make)
+    if trainer.result is None:
+        raise SystemExit(0)
+    return trainer.result
 
 
-@dataclass
 class _Functions:
-    weights: Weights
-    train_round: Train
-    measure: Evaluate
-    rounds: int | None
+    def __init__(
+        self, weights: Weights, train: Train, measure: Evaluate, rounds: int | None, state: dict[str, Any] | None
+    ) -> None:
+        self.weights = weights
+        self.train_round = train
+        self.measure = measure
+        self.rounds = rounds
+        self.facts: Mapping[str, Any] = {}
+        self.result: Weights | None = None
+        self._state = state
+        self._first_state = copy.deepcopy(state)
+
+    def state(self) -> Any:
+        return self._state
+
+    def restore(self, state: Any) -> None:
+        if self._state is not None:
+            self._state.clear()
+            self._state.update(copy.deepcopy(self._first_state or {}) if state is None else state)
+
+    def finish(self, weights: Weights, round: int) -> None:
+        self.result = weights
 
     def first_weights(self) -> Weights:
         return self.weights

@@ -1,7 +1,7 @@
 """A callback that joins `model.fit` of Keras 3 to the training."""
 
 import os
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 import keras
@@ -9,57 +9,114 @@ import numpy as np
 
 from .errors import CodeError
 from .loop import Loop
-from .pulled import frozen_digest_in, misfit, other_base
-from .tensors import Weights, digest_of, first_difference, load_weights, shapes_of
+from .pulled import frozen_digest_in, load_with_local, misfit, other_base
+from .script import settings
+from .tensors import Weights, digest_of, first_difference, shapes_of
 
 
 class Join(keras.callbacks.Callback):  # type: ignore[misc]
-    """Exchanges weights after every `learning.localSteps` batches. In a training pod, `fit` ends the process.
+    """Exchanges weights after `local_epochs` epochs, or else after every `learning.localSteps` batches.
 
-    `evaluate()` returns a loss or metrics with a loss, for example from `model.evaluate(..., return_dict=True)`.
-    `rows` is the number of this validator's training rows.
+    `evaluate()` returns a loss or metrics, for example from `model.evaluate(..., return_dict=True)`. `rows` is the
+    number of this validator's training rows. `local` has the layers, or classes of layers, that stay at this site.
+    When `fit` returns, the model has the best weights of the run.
     """
 
     def __init__(
-        self, evaluate: Callable[[], Mapping[str, Any] | float], rounds: int | None = None, rows: int | None = None
+        self,
+        evaluate: Callable[[], Mapping[str, Any] | float],
+        rounds: int | None = None,
+        rows: int | None = None,
+        local_epochs: int | None = None,
+        local: Sequence[Any] = (),
     ) -> None:
         super().__init__()
         self._evaluate = evaluate
         self._rounds = rounds
         self._rows = rows
+        self._local_epochs = local_epochs
+        self._local = local
 
     def on_train_begin(self, logs: object = None) -> None:
-        if self.model.steps_per_execution != 1:
+        if self.model.steps_per_execution != 1 and self._local_epochs is None:
             raise CodeError("Rounds are counted in single batches. Compile the model without steps_per_execution.")
-        batches = self.params.get("steps")
-        max_steps = batches * self.params["epochs"] if batches else None
-        self._loop = Loop(_KerasModel(lambda: self.model, self._evaluate), self._rounds, self._rows, max_steps)
-        self._loop.reseed()
+        model = _KerasModel(lambda: self.model, self._evaluate, self._local, settings().common_rounds)
+        self._optimizing = _KerasOptimizing(lambda: self.model, model, self.params.get("steps"), self._local_epochs)
+        loop = self._loop = Loop(model, self._optimizing, self._rounds, self._rows)
+        batches, epochs = self.params.get("steps"), self.params["epochs"]
+        if self._local_epochs is not None:
+            loop.count_epochs(self._local_epochs)
+        elif batches:
+            loop.max_steps = batches * epochs
+        loop.resume()
+        loop.reseed()
+        loop.finish_at_max_steps()
+        first_epoch = loop.first_epoch if self._local_epochs else loop.steps // batches if batches else 0
+        # BackupAndRestore of Keras uses this attribute in the same way.
+        self.model._initial_epoch = epochs if loop.is_over else first_epoch or self.model._initial_epoch
+        self._missed_epochs = 0
+        self._is_epoch_open = False
 
     def on_train_batch_begin(self, batch: int, logs: object = None) -> None:
         self._loop.reseed()
+        self._optimizing.forget_weights()
 
     def on_train_batch_end(self, batch: int, logs: object = None) -> None:
         self._loop.step()
+        self.model.stop_training |= self._loop.is_over
+
+    def on_epoch_end(self, epoch: int, logs: object = None) -> None:
+        loop, epoch = self._loop, epoch + self._missed_epochs
+        self._is_epoch_open = not loop.end_epoch(epoch) and self._local_epochs is not None
+        self._optimizing.note_weights()
+        if self._local_epochs is not None:
+            # `fit` cannot skip epochs, so it ends sooner instead.
+            self._missed_epochs += max(0, loop.first_epoch - epoch - 1)
+            self.model.stop_training |= loop.is_over or max(epoch + 1, loop.first_epoch) >= self.params["epochs"]
 
     def on_train_end(self, logs: object = None) -> None:
-        self._loop.finish()
+        self.model._initial_epoch = None
+        self._loop.finish(self._is_epoch_open)
 
 
-def load(model: Any, path: str | os.PathLike[str], *, check_frozen: bool = True) -> None:
+def load(model: Any, path: str | os.PathLike[str], *, check_frozen: bool = True, site: str | None = None) -> None:
     """Loads what `murmur pull` has written into a Keras model. `path` is model.safetensors or its folder.
 
     The weights that the file lacks must be those of the training, which is checked unless `check_frozen` is false.
+    If the training had local layers, `site` names the validator whose ones are loaded.
     """
-    weights, frozen = load_weights(path), frozen_digest_in(path)
+    weights, frozen = load_with_local(path, site), frozen_digest_in(path)
     named = _float_weights(model)
     expected = {name: weight for name, weight in named.items() if name in weights or frozen is None}
     if difference := first_difference(shapes_of(expected), weights):
         raise misfit(path, difference)
     if check_frozen and _digest({name: weight for name, weight in named.items() if name not in weights}) != frozen:
         raise other_base(path)
+    _assign(model, named, weights)
+
+
+def _assign(model: Any, variables: Mapping[str, Any], weights: Weights) -> None:
+    """Layers such as Normalization compute with copies of their weights, which compiled functions hold as constants."""
+    new = {id(variables[name]): array for name, array in weights.items()}
+    stale = [
+        layer
+        for layer in _layers_of(model)
+        if hasattr(layer, "finalize_state")
+        and any(id(one) in new and not np.array_equal(one.numpy(), new[id(one)]) for one in layer.weights)
+    ]
     for name, array in weights.items():
-        named[name].assign(array)
+        variables[name].assign(array)
+    for layer in stale:
+        layer.finalize_state()
+    if stale:
+        model.test_function = model.predict_function = None
+        if model.train_function is not None:
+            model.make_train_function(force=True)
+
+
+def _layers_of(model: Any) -> list[Any]:
+    """`_flatten_layers` is private, but nothing public lists nested layers."""
+    return list(model._flatten_layers())
 
 
 def _float_weights(model: Any) -> dict[str, Any]:
@@ -77,19 +134,39 @@ def _digest(weights: Mapping[str, Any]) -> str | None:
 class _KerasModel:
     """Exchanges the float weights of layers that are not frozen, which include the statistics of BatchNorm."""
 
-    def __init__(self, model: Callable[[], Any], evaluate: Callable[[], Any]) -> None:
+    def __init__(
+        self,
+        model: Callable[[], Any],
+        evaluate: Callable[[], Any],
+        local: Sequence[Any] = (),
+        common_rounds: bool = True,
+    ) -> None:
+        """Without `common_rounds`, the tensors are those of release 0.5.0, since Models of it must go on."""
         # With JAX, the variables are out of date during `fit` until a callback asks for the model.
         self._model = model
         self._evaluate = evaluate
-        named = _float_weights(model())
+        named, layers = _float_weights(model()), _layers_of(model())
         if not model().trainable_weights:
             raise CodeError("The model has no trainable weights. Set trainable on the layers that should learn.")
-        # `_flatten_layers` is private, but nothing public lists nested layers.
-        frozen = {id(weight) for layer in model()._flatten_layers() if not layer.trainable for weight in layer.weights}
+        # LoRA freezes the kernel of a layer, but not the layer.
+        with_base = [
+            one for one in layers if not one.trainable or (common_rounds and getattr(one, "lora_enabled", False))
+        ]
+        frozen = {id(weight) for layer in with_base for weight in layer.weights}
         frozen -= {id(weight) for weight in model().trainable_weights}
+        staying = _local_ids(layers, local) - frozen
         self._frozen = {name: weight for name, weight in named.items() if id(weight) in frozen}
-        self._exchanged = {name: weight for name, weight in named.items() if id(weight) not in frozen}
+        self._local = {name: weight for name, weight in named.items() if id(weight) in staying}
+        self._exchanged = {name: weight for name, weight in named.items() if id(weight) not in frozen | staying}
         self.shapes = shapes_of(self._exchanged)
+
+    def facts(self) -> dict[str, Any]:
+        frozen = self.frozen_digest()
+        return {} if frozen is None else {"frozen": frozen}
+
+    def local_weights(self) -> Weights:
+        self._model()
+        return {name: np.asarray(weight.numpy(), np.float32) for name, weight in self._local.items()}
 
     def frozen_digest(self) -> str | None:
         self._model()
@@ -100,9 +177,7 @@ class _KerasModel:
         return {name: np.asarray(weight.numpy(), np.float32) for name, weight in self._exchanged.items()}
 
     def set_weights(self, weights: Weights) -> None:
-        self._model()
-        for name, weight in self._exchanged.items():
-            weight.assign(weights[name])
+        _assign(self._model(), {**self._exchanged, **self._local}, weights)
 
     def evaluate(self) -> Any:
         """`model.evaluate` resets the metrics, which `fit` goes on to use for the present epoch."""
@@ -112,3 +187,61 @@ class _KerasModel:
         finally:
             for variable, value in saved:
                 variable.assign(value)
+
+
+def _local_ids(layers: Sequence[Any], local: Any) -> set[int]:
+    ids: set[int] = set()
+    for entry in local if isinstance(local, list | tuple | set) else [local]:
+        found = [
+            one for one in layers if entry in (one, one.name) or (isinstance(entry, type) and isinstance(one, entry))
+        ]
+        if not any(one.weights for one in found):
+            raise CodeError(f"local has {entry!r}, which is no layer with weights. Give layers, names or classes.")
+        ids.update(id(weight) for one in found for weight in one.weights)
+    return ids
+
+
+class _KerasOptimizing:
+    """See Optimizing. The variables of an optimizer include its step, which a schedule follows."""
+
+    def __init__(
+        self, model: Callable[[], Any], exchanged: _KerasModel, batches: int | None, local_epochs: int | None
+    ) -> None:
+        self._model = model
+        self._exchanged = exchanged
+        self._steps_per_round = (batches or 0) * (local_epochs or 0)
+        self._noted: str | None = None
+
+    def state(self) -> Any:
+        return [np.asarray(variable.numpy()) for variable in self._variables()]
+
+    def restore(self, state: Any) -> None:
+        for variable, value in zip(self._variables(), state, strict=True):
+            variable.assign(value)
+
+    def skip(self, rounds: int) -> None:
+        optimizer = getattr(self._model().optimizer, "inner_optimizer", self._model().optimizer)
+        optimizer._iterations.assign_add(rounds * self._steps_per_round)
+
+    def exchanging(self) -> None:
+        """Only the end of `fit` is watched."""
+
+    def exchanged(self) -> None:
+        """Only the end of `fit` is watched."""
+
+    def forget_weights(self) -> None:
+        self._noted = None
+
+    def note_weights(self) -> None:
+        """EarlyStopping may put earlier weights back after the last epoch."""
+        self._noted = digest_of(self._exchanged.weights().items())
+
+    def are_weights_trained(self, counts_steps: bool) -> bool:
+        noted, self._noted = self._noted, None
+        return noted in (None, digest_of(self._exchanged.weights().items()))
+
+    def _variables(self) -> list[Any]:
+        model = self._model()
+        if not model.optimizer.built:
+            model.optimizer.build(model.trainable_variables)
+        return list(model.optimizer.variables)

@@ -1,50 +1,48 @@
 """Divides a training loop that the user's code drives into rounds, and answers the validator between them."""
 
 import multiprocessing
-from collections.abc import Callable, Mapping
+import os
+import time
+from collections.abc import Callable
 from functools import partial
-from typing import Any, Protocol
+from typing import Any, NoReturn
 
 from .connection import is_in_pod
-from .errors import CodeError, describe, log, log_error
+from .errors import CodeError, describe, log, log_error, warn
+from .loop_model import LoopModel, Optimizing
 from .metrics import evaluation_text
 from .noise import Secret, protect_opacus
+from .pulled import save_local
 from .ranks import Ranks, ranks_of_process
-from .script import ALONE, needs_restart, restart, script_session, settings
-from .session import Session, Start, Task
+from .resume import BEGINS_ANEW, Resume
+from .script import ALONE, CHANGED, needs_restart, restart, script_session, settings
+from .session import Session, Start, Task, read_state
 from .tensors import Weights
 
 Answer = Callable[[Session], None]
 
-
-class LoopModel(Protocol):
-    """What a loop needs of a framework's model."""
-
-    @property
-    def shapes(self) -> Mapping[str, tuple[int, ...]]:
-        """The tensors that are exchanged."""
-
-    def frozen_digest(self) -> str | None:
-        """Returns the SHA-256 digest of the parameters that are not trained, if there are any."""
-
-    def weights(self) -> Weights:
-        """Returns the tensors that are exchanged. They may share their memory with the model."""
-
-    def set_weights(self, weights: Weights) -> None:
-        """Copies tensors into the model."""
-
-    def evaluate(self) -> Any:
-        """Returns the metrics of the present weights, and changes nothing that the training depends on."""
+_REPLACED = (
+    "The script has replaced its weights after its last step, for example with its own best ones. They were not sent, "
+    "since they would undo later rounds. The validators choose the best version themselves."
+)
 
 
 class Loop:
-    """Making it waits for the first round. When the validator says `stop`, a method raises SystemExit(0)."""
+    """Making it waits for the first round. When the validator says `stop`, a method raises SystemExit(0).
+
+    A round is `local_steps` steps, or `local_epochs` epochs if that is set before the first step.
+    """
 
     joined: "Loop | None" = None
     """The loop of this process, if it has joined a validator."""
 
     def __init__(
-        self, model: LoopModel, rounds: int | None, rows: int | None = None, max_steps: int | None = None
+        self,
+        model: LoopModel,
+        optimizing: Optimizing,
+        rounds: int | None,
+        rows: int | None = None,
+        max_steps: int | None = None,
     ) -> None:
         """`max_steps` is the length of the loop. If it is known, a restarted pod trains only the steps that remain."""
         if Loop.joined is not None:
@@ -55,9 +53,18 @@ class Loop:
                 "For several GPUs, use murmur train --processes instead of starting processes yourself."
             )
         self._model = model
+        self._optimizing = optimizing
         self._rounds = rounds
-        self._max_steps = max_steps
+        self.max_steps = max_steps
+        self.local_epochs: int | None = None
         self._steps = 0
+        """Those of the present round."""
+        self._position = 0
+        """The steps that the loop has made, also in earlier processes."""
+        self._replayed: int | None = None
+        self._missed_steps = 0
+        self._last_steps = 0
+        self._seconds = 0.0
         self._has_validator = is_in_pod()
         self._is_training_alone = not self._has_validator
         self._ranks = ranks_of_process() if self._has_validator else Ranks()
@@ -66,25 +73,72 @@ class Loop:
         self.rows = rows
         self._secret = self._ranks.share(Secret())
         self._has_reseeded = False
+        self._result: Weights | None = None
+        self._resume: Resume | None = None
+        self._began = time.monotonic()
         if not self._has_validator:
             log(ALONE)
             return
         Loop.joined = self
         protect_opacus()
-
-        def begin(session: Session) -> None:
-            session.set_first_weights(model.weights(), rounds, model.frozen_digest())
-            session.answer_start()
-
-        self._wait_for_round(begin)
-        if self.round > 1:
-            log(f"The training goes on with round {self.round}. The loop begins again, with a new optimizer.")
-        self._finish_at_max_steps()
+        self._join()
 
     @property
     def steps(self) -> int:
         """The number of steps since the first round, including those that this process has missed."""
-        return (self.round - 1) * self.start.local_steps + self._steps
+        if self.local_epochs is None:
+            return (self.round - 1) * self.start.local_steps + self._steps
+        return self._position + self._missed_steps
+
+    @property
+    def is_over(self) -> bool:
+        """Whether the run has ended, and the model has its result."""
+        return self._result is not None
+
+    @property
+    def first_epoch(self) -> int:
+        """That of the present round, counted from 0."""
+        return (self.round - 1) * (self.local_epochs or 1)
+
+    def count_epochs(self, local_epochs: int) -> None:
+        """Makes each round so many epochs."""
+        if int(local_epochs) != local_epochs or local_epochs < 1:
+            raise CodeError(f"A round cannot have {local_epochs!r} epochs. Give a whole number of at least 1.")
+        has_stepped = self._position > 0 or (self._resume is not None and self._resume.is_replaying)
+        if self.local_epochs != local_epochs and (has_stepped or self.local_epochs is not None):
+            raise CodeError("The length of a round cannot change. Put all training into loops over run.epochs.")
+        if self.local_epochs is None and self.start.local_steps != Start.local_steps:
+            warn("--local-steps (learning.localSteps) has no effect, since the rounds of this script are epochs.")
+        self.local_epochs = local_epochs
+
+    def resume(self) -> None:
+        """Goes on with the state of the last process, if there was one. The caller moves the loop to its place."""
+        resume, self._resume = self._resume, None
+        if resume is None:
+            return
+        if resume.is_replaying:
+            self._set_round_weights({**resume.weights, **resume.state["local"]})
+        self._position, self._seconds = resume.state["position"], resume.state["seconds"]
+        self._last_steps, self._missed_steps = resume.state["last_steps"], resume.state["missed_steps"]
+        try:
+            self._optimizing.restore(resume.state["optimizing"])
+        except Exception as error:
+            warn(f"A replaced pod has begun with a new optimizer, since its state did not fit: {describe(error)}")
+        self._skip(self.round - 1 - resume.state["round"])
+        self._began = time.monotonic()
+
+    def before_step(self, may_replay: bool) -> None:
+        """For a loop that only its script can move. After a restart, it repeats its steps up to its place."""
+        if self.is_over:
+            log("The run is over, so the script ends here. With run.epochs, it would go on after its loop.")
+            raise SystemExit(0)
+        resume = self._resume
+        if resume is not None and not resume.is_replaying:
+            may_replay = may_replay and self._ranks.share(resume.is_worth_replaying())
+            if may_replay:
+                resume.begin_replay()
+            else:
+                self.resume()
 
     def reseed(self) -> None:
         """Makes secret what is drawn from now on. Call it in each step, since the code may set seeds in its loop."""
@@ -98,34 +152,120 @@ class Loop:
 
     def step(self) -> None:
         """Counts a step of the optimizer. After the last one of a round, it waits for the next round."""
-        self._steps += 1
-        self._finish_at_max_steps()
-        if self._steps < self.start.local_steps:
+        if self._resume is not None and self._resume.is_replaying:
+            if self._resume.replay_step():
+                self.resume()
+                self._replayed = self._position
             return
-        self._steps = 0
-        if self._has_validator:
-            self._wait_for_round(partial(self._send_trained, finished=False))
-            self._finish_at_max_steps()
-        elif self.round == self._rounds:
-            self.finish()
-            log(f"The script has asked for {self._rounds} rounds, so it ends here, as it would in a training pod.")
-            raise SystemExit(0)
-        else:
-            self.round += 1
+        if self.is_over:
+            return
+        self._steps += 1
+        self._position += 1
+        if self.local_epochs is not None:
+            return
+        self.finish_at_max_steps()
+        if self._steps >= self.start.local_steps and not self.is_over:
+            self._end_round()
+            self.finish_at_max_steps()
 
-    def finish(self) -> None:
-        """Sends the steps since the last round, and then answers the validator until it says `stop`."""
+    def end_epoch(self, epoch: int) -> bool:
+        """After the last epoch of a round, it waits for the next round, and returns True. Epochs count from 0."""
+        if self.local_epochs is None or self.is_over or epoch + 1 < self.first_epoch + self.local_epochs:
+            return False
+        self._end_round()
+        return True
+
+    def finish(self, has_trained: bool = False) -> None:
+        """Sends the steps since the last round, and answers the validator until the model has the result of the run.
+
+        `has_trained` says that there is something to send even without steps.
+        """
         if self._is_training_alone:
             self._is_training_alone = False
             self._show_evaluation()
+        is_replaying = self._resume is not None and self._resume.is_replaying
+        wants_more = self._position == self._replayed and (self.start.rounds or 0) >= self.round
+        if Loop.joined is self and not self.is_over and (is_replaying or wants_more):
+            self._restart("The loop has no steps left for the rounds to come", **{BEGINS_ANEW: "1"})
+        if Loop.joined is self and not self.is_over:
+            is_trained = self._optimizing.are_weights_trained(counts_steps=self.local_epochs is None)
+            if not is_trained:
+                warn(_REPLACED)
+            self._exchange(finished=True, idle=not (is_trained and (self._steps > 0 or has_trained)))
         # A validator that has restarted may ask for a round again. It gets its weights back unchanged.
-        while Loop.joined is self:
-            self._wait_for_round(partial(self._send_trained, finished=True))
+        while Loop.joined is self and not self.is_over:
+            self._exchange(finished=True, idle=True)
+        if self._result is not None:
+            self._model.set_weights(self._result)
 
-    def _finish_at_max_steps(self) -> None:
-        if self._has_validator and self._max_steps is not None and self.steps >= self._max_steps:
-            log(f"All {self._max_steps} steps of the loop are trained.")
+    def finish_at_max_steps(self) -> None:
+        if self._has_validator and not self.is_over and self.max_steps is not None and self.steps >= self.max_steps:
+            log(f"All {self.max_steps} steps of the loop are trained.")
             self.finish()
+
+    def _join(self) -> None:
+        model = self._model
+
+        def begin(session: Session) -> None:
+            facts = {**model.facts(), **session.offer_to_finish(), **({"hasLocal": True} if has_local else {})}
+            session.set_first_weights(model.weights(), self._rounds, facts)
+            session.answer_start()
+
+        first_local = {name: tensor.copy() for name, tensor in model.local_weights().items()}
+        has_local = bool(first_local)
+        # Evaluations come before the first round, and need the local tensors.
+        if has_local and (newest := self._kept_state(None)) is not None:
+            model.set_weights(newest["local"])
+        self._wait_for_round(begin)
+        if self.is_over:
+            return
+        state = self._kept_state(self.round) if self.round > 1 else None
+        self._set_round_weights(first_local if state is None else state["local"])
+        if state is not None and BEGINS_ANEW not in os.environ:
+            timeout = self._ranks.share(script_session().timeout if self._ranks.is_first else 0)
+            self._resume = Resume(state, model.weights(), timeout)
+            log(f"The training goes on with round {self.round}, and with the state after round {state['round']}.")
+        elif self.round > 1:
+            log(f"The training goes on with round {self.round}. The loop begins again, with a new optimizer.")
+
+    def _kept_state(self, before: int | None) -> Any:
+        return read_state(self._ranks.share(script_session().kept_state(before) if self._ranks.is_first else None))
+
+    def _end_round(self) -> None:
+        if self._has_validator:
+            before = self.round
+            self._exchange(finished=False, idle=False)
+            if self.is_over or self.local_epochs is None:
+                return
+            if self.round <= before:
+                self._restart(f"The validator goes back to round {self.round}")
+            self._skip(self.round - before - 1)
+        elif self.round == self._rounds:
+            self.finish()
+            log(f"The script has asked for {self._rounds} rounds, so it ends here, as it would in a training pod.")
+            if self.local_epochs is None:
+                raise SystemExit(0)
+            self._result = {}
+        else:
+            self._steps = 0
+            self.round += 1
+
+    def _skip(self, rounds: int) -> None:
+        """A loop of steps cannot skip any, so its schedules must not either."""
+        if rounds > 0 and self.local_epochs is not None:
+            self._missed_steps += rounds * self._last_steps
+            self._optimizing.skip(rounds)
+
+    def _exchange(self, finished: bool, idle: bool) -> None:
+        self._last_steps, self._steps = self._steps, 0
+        self._seconds += time.monotonic() - self._began
+        self._optimizing.exchanging()
+        self._wait_for_round(partial(self._send_trained, finished=finished, idle=idle))
+        self._optimizing.exchanged()
+
+    def _set_round_weights(self, weights: Weights) -> None:
+        self._model.set_weights(weights)
+        self._optimizing.exchanged()
 
     def _show_evaluation(self) -> None:
         """An error is only logged, since the script may go on to save what it has trained."""
@@ -134,8 +274,17 @@ class Loop:
         except Exception as error:
             log_error(error)
 
-    def _send_trained(self, session: Session, finished: bool) -> None:
-        session.answer_train(self._model.weights(), self.rows, finished=finished)
+    def _send_trained(self, session: Session, finished: bool, idle: bool) -> None:
+        if not idle:
+            session.keep_state(self._state)
+        session.answer_train(self._model.weights(), self.rows, finished=finished, idle=idle)
+
+    def _state(self) -> dict[str, Any]:
+        return {
+            **{"round": self.round, "position": self._position, "seconds": self._seconds},
+            **{"last_steps": self._last_steps, "missed_steps": self._missed_steps},
+            **{"local": self._model.local_weights(), "optimizing": self._optimizing.state()},
+        }
 
     def _wait_for_round(self, answer: Answer) -> None:
         while True:
@@ -143,11 +292,18 @@ class Loop:
             if task.do == "start":
                 answer = Session.answer_start
                 continue
-            self._model.set_weights(self._ranks.share_weights(task.weights, self._model.shapes))
+            weights = self._ranks.share_weights(task.weights, self._model.shapes)
+            self._model.set_weights(weights)
+            if task.do == "finish":
+                self._result = weights
+                if self._ranks.is_first:
+                    save_local(self._model.local_weights(), weights)
+                return
             # The model has the weights now, so this copy need not last through the round.
-            task.weights = {}
+            task.weights = weights = {}
             if task.do == "train":
                 self.round = task.round
+                self._began = time.monotonic()
                 return
             answer = self._evaluate()
 
@@ -159,7 +315,8 @@ class Loop:
             session = script_session()
             try:
                 answer(session)
-                self._restart_if_changed(session)
+                if needs_restart(self.start, session.start):
+                    self._restart(CHANGED)
                 task = session.task
                 shared = (Task(task.do, task.round), session.start)
             except Exception as error:
@@ -174,12 +331,10 @@ class Loop:
         self.start = shared[1]
         return task if self._ranks.is_first else shared[0]
 
-    def _restart_if_changed(self, session: Session) -> None:
-        if not needs_restart(self.start, session.start):
-            return
+    def _restart(self, why: str, **variables: str) -> NoReturn:
         if self._ranks.is_alone:
-            restart()
-        raise CodeError("The partition, the seed or the config has changed. The ranks end, and will be started again.")
+            restart(why, **variables)
+        raise CodeError(f"{why}. The ranks end, and will be started again.")
 
     def _evaluate(self) -> Answer:
         """All ranks evaluate, since the code may use collectives. The metrics are those of the first rank."""

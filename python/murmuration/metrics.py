@@ -10,11 +10,15 @@ from .errors import CodeError
 
 # A result has at most 8 KiB, of which the other fields need less than one.
 _MAX_METRICS_BYTES = 7 * 1024
+_MAX_OF_TRAINING = 8
 _ACCURACY = re.compile(r"((eval|val|valid|validation|test)[_/ -])?(acc|accuracy|rewards/accuracies)", re.IGNORECASE)
 
 
-def loss_name(names: Collection[str], wanted: str | None) -> str:
-    """Picks the metric that is the loss: `wanted`, else `loss`, else the only name that contains "loss"."""
+def loss_name(names: Collection[str], wanted: str | None, is_needed: bool = True) -> str | None:
+    """Picks the metric that is the loss: `wanted`, else `loss`, else the only name that contains "loss".
+
+    Unless a loss `is_needed`, it returns None if no name contains that word.
+    """
     listed = ", ".join(names) or "no number"
     if wanted is not None:
         if wanted not in names:
@@ -27,7 +31,9 @@ def loss_name(names: Collection[str], wanted: str | None) -> str:
         return candidates[0]
     if candidates:
         raise CodeError(f"The evaluation reports several losses: set code.loss to one of {', '.join(candidates)}.")
-    raise CodeError(f"The evaluation has no loss: report one, or name it in code.loss. It reports {listed}.")
+    if is_needed:
+        raise CodeError(f"The evaluation has no loss: report one, or name it in code.loss. It reports {listed}.")
+    return None
 
 
 def finite_or_none(number: Any) -> float | None:
@@ -36,29 +42,57 @@ def finite_or_none(number: Any) -> float | None:
     return value if math.isfinite(value) else None
 
 
-def evaluation_result(reported: Any, wanted_loss: str | None) -> dict[str, Any]:
-    """Makes the result of an `evaluate` task from a mapping of metrics, or from a loss alone."""
+def evaluation_result(
+    reported: Any, wanted_loss: str | None, needs_loss: bool = True, ranked: str | None = None
+) -> dict[str, Any]:
+    """Makes the result of an `evaluate` task from a mapping of metrics, from a loss alone, or from None.
+
+    The metric `ranked`, by which the best version is chosen, keeps its name.
+    """
     if isinstance(reported, Mapping):
         numbers = {str(name): finite_or_none(value) for name, value in reported.items() if _is_number(value)}
     elif _is_number(reported):
         numbers = {"loss": finite_or_none(reported)}
+    elif reported is None and not needs_loss:
+        numbers = {}
     else:
         found = type(reported).__name__
         raise CodeError(f"evaluate returned {found}. Return a dict of numbers, such as {{'loss': 0.3}}.")
-    loss = numbers.pop(loss_name(numbers, wanted_loss))
+    kept = {ranked: numbers[ranked]} if ranked in numbers and ranked != "loss" else {}
+    # Several losses need no choice if one of them, or another metric, chooses the version.
+    is_ambiguous = wanted_loss is None and "loss" not in numbers and sum("loss" in one.lower() for one in numbers) > 1
+    if kept and is_ambiguous:
+        name = ranked if "loss" in str(ranked).lower() else None
+    else:
+        name = loss_name(numbers, wanted_loss, needs_loss) if numbers or needs_loss else None
+    result: dict[str, Any] = {} if name is None else {"loss": numbers.pop(name)}
     accuracies = [name for name in numbers if _ACCURACY.fullmatch(name)]
     if len(accuracies) == 1:
         numbers["accuracy"] = numbers.pop(accuracies[0])
-    if len(json.dumps(numbers)) > _MAX_METRICS_BYTES:
-        raise CodeError(f"The {len(numbers)} metrics of the evaluation exceed 7 KiB as JSON. Report fewer.")
-    return {"loss": loss, "metrics": numbers} if numbers else {"loss": loss}
+    metrics = {**kept, **numbers}
+    if len(json.dumps(metrics)) > _MAX_METRICS_BYTES:
+        raise CodeError(f"The {len(metrics)} metrics of the evaluation exceed 7 KiB as JSON. Report fewer.")
+    return {**result, "metrics": metrics} if metrics else result
+
+
+def few_of(metrics: Mapping[str, Any] | None) -> dict[str, float | None] | None:
+    """Returns as many metrics of a training as fit beside the other fields of its result, or None if there are none."""
+    numbers = [(str(name), finite_or_none(value)) for name, value in (metrics or {}).items() if _is_number(value)]
+    return dict([(name, value) for name, value in numbers if len(json.dumps(name)) <= 66][:_MAX_OF_TRAINING]) or None
 
 
 def evaluation_text(reported: Any) -> str:
     """Describes what an evaluation has returned, such as `loss 0.3   accuracy 0.9`."""
-    result = evaluation_result(reported, None)
-    numbers = {"loss": result["loss"], **result.get("metrics", {})}
-    return "   ".join(f"{name} {'not finite' if value is None else f'{value:.4g}'}" for name, value in numbers.items())
+    try:
+        result = evaluation_result(reported, None, needs_loss=False)
+    except CodeError:
+        if not isinstance(reported, Mapping):
+            raise
+        # Without a Model, nothing says which of several losses counts.
+        result = {"metrics": {name: finite_or_none(value) for name, value in reported.items() if _is_number(value)}}
+    numbers = {**{name: result[name] for name in result.keys() & {"loss"}}, **result.get("metrics", {})}
+    texts = [f"{name} {'not finite' if value is None else f'{value:.4g}'}" for name, value in numbers.items()]
+    return "   ".join(texts) or "no metrics"
 
 
 def _is_number(value: Any) -> bool:

@@ -1,21 +1,66 @@
-"""Checks that a pulled file is loaded onto the frozen tensors with which it was trained."""
+"""Checks that a pulled file is loaded with the frozen and the local tensors with which it was trained."""
 
 import json
 import os
 from pathlib import Path
 
 from .errors import CodeError
+from .output_folder import outputs
+from .tensors import Weights, digest_of, encode, load_weights
 
 _LENGTH_BYTES = 8
+_LOCAL_FILE = "local.safetensors"
 
 
 def frozen_digest_in(path: str | os.PathLike[str]) -> str | None:
     """Returns the digest of the frozen tensors that `murmur pull` has put into a file, if the training had any."""
-    file = Path(path) / "model.safetensors" if Path(path).is_dir() else Path(path)
+    return _metadata_of(_file_of(path)).get("frozen")
+
+
+def save_local(local: Weights, exchanged: Weights) -> None:
+    """Writes the tensors that have stayed at this site to the output folder, with the digest of those beside them."""
+    if local:
+        (outputs() / _LOCAL_FILE).write_bytes(b"".join(encode(local, {"beside": _digest(exchanged)})))
+
+
+def load_with_local(path: str | os.PathLike[str], site: str | None) -> Weights:
+    """Returns the pulled tensors, and the local ones of a site if the training had such."""
+    file = _file_of(path)
+    weights = load_weights(file)
+    files = {one.parent.name: one for one in sorted(file.parent.glob(f"outputs/*/{_LOCAL_FILE}"))}
+    if "local" not in _metadata_of(file):
+        if site is not None:
+            raise CodeError(
+                f"{file} is the same for all sites, since its training had no local tensors: leave out site."
+            )
+        return weights
+    if not files:
+        raise CodeError(
+            f"{file} lacks the tensors that stay at each site. murmur pull fetches them from the validators "
+            "once the run has ended."
+        )
+    if site not in files and (site is not None or len(files) > 1):
+        raise CodeError(
+            f"Each site has tensors of its own. Choose one of {', '.join(files)}, as in site={min(files)!r}."
+        )
+    local = files[site or min(files)]
+    if _metadata_of(local).get("beside") != _digest(weights):
+        raise CodeError(f"{local} belongs to another version than {file}. Pull the last version of the last run.")
+    return {**weights, **load_weights(local)}
+
+
+def _file_of(path: str | os.PathLike[str]) -> Path:
+    return Path(path) / "model.safetensors" if Path(path).is_dir() else Path(path)
+
+
+def _metadata_of(file: Path) -> dict[str, str]:
     with file.open("rb") as stream:
         header = json.loads(stream.read(int.from_bytes(stream.read(_LENGTH_BYTES), "little")))
-    digest: str | None = header.get("__metadata__", {}).get("frozen")
-    return digest
+    return dict(header.get("__metadata__", {}))
+
+
+def _digest(weights: Weights) -> str:
+    return digest_of((name, weights[name]) for name in sorted(weights))
 
 
 def misfit(path: str | os.PathLike[str], difference: str) -> CodeError:

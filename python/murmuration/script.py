@@ -10,11 +10,13 @@ from types import TracebackType
 from typing import NoReturn
 
 from .connection import is_in_pod
-from .errors import CodeError, log
+from .errors import CodeError, describe, log, warn
 from .ranks import ranks_of_process
 from .session import Session, Start
 
 ALONE = "There is no validator, so this script trains alone. Use murmur train to run it on a fleet."
+
+CHANGED = "The partition, the seed or the config has changed"
 
 # Child processes, such as the workers of a DataLoader, find the settings there. If one of them asked the validator,
 # its session would replace that of the script.
@@ -61,18 +63,32 @@ def script_session() -> Session:
 
 def needs_restart(old: Start, new: Start) -> bool:
     """Tells whether a script may have loaded its rows or built its model with settings that no longer hold."""
-    return (old.seed, old.index, old.of, old.config) != (new.seed, new.index, new.of, new.config)
+    return any(getattr(old, name) != getattr(new, name) for name in ("seed", "index", "of", "config", "node_config"))
 
 
-def restart() -> NoReturn:
-    """Runs the script again in this process. The validator has the weights, so only the optimizer's state is lost."""
-    log("The partition, the seed or the config has changed, so the script starts again.")
+def restart(why: str = CHANGED, **variables: str) -> NoReturn:
+    """Runs the script again in this process. The validator has the weights and the state."""
+    log(f"{why}, so the script starts again.")
     # The workers of a DataLoader would outlive it, since they end only when their parent's process ID is gone.
     for child in multiprocessing.active_children():
         child.terminate()
     sys.stdout.flush()
     os.chdir(_FIRST_FOLDER)
-    os.execve(sys.executable, [sys.executable, *sys.orig_argv[1:]], _FIRST_ENVIRONMENT)
+    os.execve(sys.executable, [sys.executable, *sys.orig_argv[1:]], {**_FIRST_ENVIRONMENT, **variables})
+
+
+def end_after_training(error: BaseException | None = None) -> bool:
+    """Ends the task `finish`, if the script has got it. An error in its last lines cannot harm the weights any more."""
+    session = Session.latest
+    if session is None or session.is_closed or session.task.do != "finish":
+        return False
+    if error is not None:
+        warn(f"The code has failed after its last round, so it may not have saved all its files: {describe(error)}")
+    session.answer_finish()
+    if not session.is_closed and os.environ.get("WORLD_SIZE", "1") == "1":
+        restart("The validator needs the code once more")
+    session.is_closed = True
+    return True
 
 
 def _report_end(session: Session) -> None:
@@ -82,12 +98,12 @@ def _report_end(session: Session) -> None:
 
     def report_error(kind: type[BaseException], error: BaseException, trace: TracebackType | None) -> None:
         print_error(kind, error, trace)
-        if isinstance(error, Exception):
+        if isinstance(error, Exception) and not end_after_training(error):
             session.fail(error)
         session.is_closed = True
 
     def report_exit() -> None:
-        if not session.is_closed and os.getpid() == process:
+        if not session.is_closed and os.getpid() == process and not end_after_training():
             message = "The script ended before the training did. End it with run.finish() or murmuration.serve()."
             log(message)
             session.fail(CodeError(message))

@@ -1,13 +1,25 @@
 """Keeps track of the task in hand, and answers what needs none of the user's code."""
 
-from collections.abc import Callable, Mapping, Sequence
+import math
+import zlib
+from collections.abc import Callable, Generator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, Literal
 
 from .connection import Connection, RefusedError
-from .errors import CodeError, describe, log, log_error
-from .metrics import evaluation_result, finite_or_none
+from .dependence import Dependence, Result
+from .devices import uses_gpu
+from .errors import CodeError, describe, log, log_error, take_warnings, warn
+from .metrics import evaluation_result, few_of, finite_or_none
+from .output_folder import OutputFolder
+from .state import decode_state, encode_state
+from .storage import Storage
 from .tensors import Weights, as_float32, decode, encode, first_difference, shapes_of
+
+# Even with letters that JSON escapes, so many fit into a result.
+_WARNINGS_IN_RESULT = 2
+
+Message = tuple[dict[str, Any], Sequence[memoryview]]
 
 
 @dataclass(frozen=True)
@@ -22,13 +34,16 @@ class Start:
     rounds: int | None = None
     loss: str | None = None
     ignore_strategy: bool = False
+    node_config: Mapping[str, str] = field(default_factory=dict)
+    common_rounds: bool = True
+    best_metric: str | None = None
 
 
 @dataclass
 class Task:
     """What the validator asks for. `weights` are empty for `start` and `stop`."""
 
-    do: Literal["start", "train", "evaluate", "stop"]
+    do: Literal["start", "train", "evaluate", "finish", "stop"]
     round: int = 0
     weights: Weights = field(default_factory=dict)
 
@@ -45,9 +60,19 @@ class Session:
         self._max_weights: int | None = None
         self._weight_count = 0
         self._shapes: dict[str, tuple[int, ...]] = {}
-        self._first: tuple[dict[str, Any], Sequence[memoryview]] | None = None
+        self._first: Message | None = None
+        # These need a validator of release 0.6.0 or later.
+        self._storage: Storage | None = None
+        self._outputs: OutputFolder | None = None
+        self._dependence = Dependence(self._figure_of)
+        self._evaluation: Generator[Weights, Result, Result] | None = None
+        # What the present round has begun from, and the same with the result of the last one.
+        self._begun_from: tuple[int, int] | None = None
+        self._trained: tuple[tuple[int, int] | None, Message] | None = None
         self.start = Start()
         self.task = Task("start")
+        self.timeout = math.inf
+        """The seconds that a task may take."""
         self.is_closed = False
         Session.latest = self
 
@@ -61,45 +86,90 @@ class Session:
         if self._id is None:
             self._exchange({})
 
-    def set_first_weights(self, weights: Mapping[str, Any], rounds: int | None, frozen: str | None = None) -> None:
-        """Keeps a copy of the first weights, since `start` comes again whenever the validator has restarted."""
+    def set_first_weights(
+        self, weights: Mapping[str, Any], rounds: int | None, facts: Mapping[str, Any] | None = None
+    ) -> None:
+        """Keeps a copy of the first weights, since `start` comes again whenever the validator has restarted.
+
+        `facts` are further fields of its result.
+        """
         if rounds is not None and (int(rounds) != rounds or rounds < 1):
             raise CodeError(f"The code asks for {rounds!r} rounds. Ask for a whole number of at least 1.")
         converted = as_float32(weights)
         self._weight_count = sum(tensor.size for tensor in converted.values())
         self._shapes = shapes_of(converted)
-        fields = {"rounds": None if rounds is None else int(rounds), "frozen": frozen}
+        fields = {"rounds": None if rounds is None else int(rounds), **(facts or {})}
+        self._trained = None
         self._first = (_without_none(fields), encode(converted))
         self._copy_first_if_they_fit()
 
+    def offer_to_finish(self) -> dict[str, Any]:
+        """Returns the fact with which code asks for the task `finish`. Earlier releases do not have it."""
+        return {} if self._storage is None else {"finishes": True}
+
     def answer_start(self) -> None:
         """Sends the first weights. If they are too many, it sends their number, and the validator names the fix."""
-        self._exchange(*(self._copy_first_if_they_fit() or ({"weights": self._weight_count}, ())))
+        fields, body = self._copy_first_if_they_fit() or ({"weights": self._weight_count}, ())
+        self._exchange({**fields, **self._warnings()}, body)
 
     def answer_train(
-        self, weights: Mapping[str, Any], rows: int | None = None, loss: float | None = None, finished: bool = False
+        self,
+        weights: Mapping[str, Any],
+        rows: int | None = None,
+        loss: float | None = None,
+        finished: bool = False,
+        idle: bool = False,
+        metrics: Mapping[str, Any] | None = None,
     ) -> None:
-        """Sends the trained weights."""
+        """Sends the trained weights, after the output files. They are `idle` if nothing was trained."""
         converted = as_float32(weights)
         if difference := first_difference(self._shapes, converted):
             raise CodeError(f"Training must return the tensors of the first weights, but {difference}.")
         result = _without_none({"rows": None if rows is None else int(rows), "finished": bool(finished) or None})
         if loss is not None:
             result["loss"] = finite_or_none(loss)
-        self._exchange(result, encode(converted))
+        body = encode(converted)
+        if self._outputs is not None:
+            self._outputs.send()
+            result |= _without_none({"idle": idle or None, "usesGpu": uses_gpu(), "metrics": few_of(metrics)})
+            self._trained = None
+            self._trained = (self._begun_from, (result, _copied(body)))
+        self._exchange({**result, **self._warnings()}, body)
 
     def answer_evaluate(self, evaluate: Callable[[], Any]) -> None:
         """Sends what `evaluate` returns. If it raises, the validator abstains this once, and the run goes on."""
+        start = self.start
         try:
-            result = evaluation_result(evaluate(), self.start.loss)
+            result = evaluation_result(evaluate(), start.loss, not start.common_rounds, start.best_metric)
         except Exception as error:
             log_error(error)
             result = {"error": describe(error)}
-        self._exchange(result)
+        self._answer_evaluation(result)
 
     def answer_error(self, line: str) -> None:
-        """Says that this task has failed, and goes on."""
-        self._exchange({"error": line})
+        """Says that this evaluation has failed, and goes on."""
+        self._answer_evaluation({"error": line})
+
+    def answer_finish(self) -> None:
+        """Says that the code has done all that follows its last round."""
+        if self._outputs is not None:
+            self._outputs.send()
+        self._exchange(self._warnings())
+
+    def keep_state(self, state: Callable[[], Any]) -> None:
+        """Gives the validator what a successor of this process needs after the present round, unless that is None."""
+        if self._storage is None:
+            return
+        try:
+            if (kept := state()) is not None:
+                self._storage.put_state(self.task.round, encode_state(kept))
+        except Exception as error:
+            reason = describe(error)
+            warn(f"The state of the code is not kept, so a replaced pod would begin without it: {reason}", kind="state")
+
+    def kept_state(self, before: int | None) -> bytearray | None:
+        """Returns the bytes of the newest state from before a round, or of any round."""
+        return None if self._storage is None else self._storage.state_before(before)
 
     def fail(self, error: BaseException) -> None:
         """Reports an error that ends the process."""
@@ -107,28 +177,58 @@ class Session:
             return
         self.is_closed = True
         try:
+            if self._outputs is not None:
+                self._outputs.send()
             self._connection.send_last(_without_none({"id": self._id, "error": describe(error)}))
         except RefusedError as refusal:
             log(f"The error could not be reported. {refusal}")
 
-    def _copy_first_if_they_fit(self) -> tuple[dict[str, Any], Sequence[memoryview]] | None:
+    def _warnings(self) -> dict[str, Any]:
+        warnings = [] if self._storage is None else take_warnings(_WARNINGS_IN_RESULT)
+        return {"warnings": warnings} if warnings else {}
+
+    def _figure_of(self, result: Result) -> object:
+        return result.get("metrics", {}).get(self.start.best_metric, result.get("loss"))
+
+    def _answer_evaluation(self, result: Result) -> None:
+        if self._evaluation is not None:
+            try:
+                self.task = Task("evaluate", self.task.round, self._evaluation.send(result))
+                return
+            except StopIteration as end:
+                result = end.value
+        self._exchange(result)
+
+    def _copy_first_if_they_fit(self) -> Message | None:
         """Weights that are refused are not trained, so they stay as they are without a copy."""
         assert self._first is not None, "set_first_weights comes first"
         if self._max_weights is not None and self._weight_count > self._max_weights:
             return None
         fields, pieces = self._first
-        self._first = (
-            fields,
-            [piece if isinstance(piece.obj, bytes) else memoryview(bytes(piece)) for piece in pieces],
-        )
+        self._first = (fields, _copied(pieces))
         return self._first
 
+    def _first_weights(self) -> Weights:
+        assert self._first is not None, "set_first_weights comes first"
+        return decode(bytearray().join(self._first[1]))
+
     def _exchange(self, result: Mapping[str, Any], body: Sequence[memoryview] = ()) -> None:
+        self._take_task(result, body)
+        # A validator that has restarted has lost the result. Training the round again would use up the next rows.
+        while self.task.do == "train" and self._trained is not None and self._trained[0] == self._begun_from:
+            self._take_task(*self._trained[1])
+        self._evaluation = None
+        if self.task.do == "evaluate" and self._storage is not None:
+            self._evaluation = self._dependence.evaluation(self.task.weights, self._first_weights)
+            self.task.weights = next(self._evaluation)
+
+    def _take_task(self, result: Mapping[str, Any], body: Sequence[memoryview]) -> None:
         # The old weights are released before the new ones arrive.
         self.task.weights = {}
         answer = self._connection.exchange({**_without_none({"id": self._id}), **result}, body)
         fields = answer.fields
         self._id = fields.get("id")
+        self.timeout = fields.get("timeoutSeconds", math.inf)
         do = fields["do"]
         if do == "stop":
             self.task = Task("stop")
@@ -137,10 +237,12 @@ class Session:
             self.task = Task("start")
             self.start = _start_of(fields)
             self._max_weights = fields.get("maxWeights")
-        elif do in ("train", "evaluate") and self._first is not None:
+            self._use_storage(fields.get("maxOutputBytes"))
+        elif do in ("train", "evaluate", "finish") and self._first is not None:
             self.task = Task(do, fields["round"], decode(answer.body))
             if do == "train":
                 self.start = replace(self.start, index=fields["index"], of=fields["of"])
+                self._begun_from = (self.task.round, zlib.crc32(answer.body))
             if difference := first_difference(self._shapes, self.task.weights):
                 raise CodeError(
                     f"The validator's weights do not fit the code's model: {difference}. "
@@ -148,6 +250,26 @@ class Session:
                 )
         else:
             raise CodeError(f"The task {do} was not expected. Use the Python package of the validator's release.")
+
+    def _use_storage(self, max_output_bytes: int | None) -> None:
+        if max_output_bytes is None:
+            self._storage = self._outputs = None
+        elif self._storage is None:
+            self._storage = Storage(self._connection)
+            self._outputs = OutputFolder(self._storage, max_output_bytes)
+
+
+def read_state(data: bytearray | None) -> Any:
+    """Returns the state that `keep_state` was given, or None."""
+    try:
+        return None if data is None else decode_state(data)
+    except ValueError as error:
+        warn(f"The kept state of the code is damaged, so this pod has begun without it: {error}.")
+        return None
+
+
+def _copied(pieces: Sequence[memoryview]) -> list[memoryview]:
+    return [piece if isinstance(piece.obj, bytes) else memoryview(bytes(piece)) for piece in pieces]
 
 
 def _start_of(fields: Mapping[str, Any]) -> Start:
@@ -160,6 +282,9 @@ def _start_of(fields: Mapping[str, Any]) -> Start:
         rounds=fields.get("rounds"),
         loss=fields.get("loss"),
         ignore_strategy=fields.get("ignoreStrategy", False),
+        node_config=fields.get("nodeConfig", {}),
+        common_rounds=fields.get("commonRounds", False),
+        best_metric=fields.get("bestMetric"),
     )
 
 

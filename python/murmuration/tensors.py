@@ -40,9 +40,9 @@ def as_float32(weights: Mapping[str, Any]) -> Weights:
     return converted
 
 
-def encode(weights: Mapping[str, Any]) -> list[memoryview]:
+def encode(weights: Mapping[str, Any], metadata: Mapping[str, str] | None = None) -> list[memoryview]:
     """Returns the pieces of a safetensors file. They share their memory with the tensors that are float32."""
-    header: dict[str, object] = {}
+    header: dict[str, object] = {} if metadata is None else {"__metadata__": dict(metadata)}
     pieces: list[memoryview] = []
     offset = 0
     for name, array in as_float32(weights).items():

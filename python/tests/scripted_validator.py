@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any
+from urllib.parse import parse_qsl, urlsplit
 
 from murmuration.tensors import Weights, decode, encode
 
@@ -19,6 +20,9 @@ RECORDED = PACKAGE_FOLDER.parent / "test" / "unit" / "releases" / "recorded"
 TOKEN = "token-of-the-test"
 PATIENCE_SECONDS = 120
 START = {"seed": 7, "index": 0, "of": 1, "localSteps": 2, "config": {}, "maxWeights": 10_000_000}
+
+# What validators add to it since release 0.6.0, for a Model with common rounds.
+COMMON = {"commonRounds": True, "nodeConfig": {}, "maxOutputBytes": 2**20}
 
 
 @dataclass
@@ -42,6 +46,9 @@ class ScriptedValidator:
         self.faults: list[int | str] = []
         self.sessions: list[str] = []
         self.process: subprocess.Popen[bytes] | None = None
+        self.states: dict[int, bytes] = {}
+        self.outputs: dict[str, bytes] = {}
+        self.kept_log = bytearray()
         self._start = START
         self._task: tuple[dict[str, Any], bytes] | None = None
         self._count = 0
@@ -80,6 +87,15 @@ class ScriptedValidator:
 
     def evaluate(self, weights: Weights, round: int = 0) -> Result:
         return self.ask({"do": "evaluate", "round": round}, weights)
+
+    def finish(self, weights: Weights, round: int) -> Result:
+        return self.ask({"do": "finish", "round": round}, weights)
+
+    def replace_pod(self) -> None:
+        """Kills the code. The caller starts it again."""
+        assert self.process is not None
+        self.process.kill()
+        self.process.wait()
 
     def stop(self) -> int:
         """Sends `stop`, and returns the exit code."""
@@ -129,18 +145,56 @@ class ScriptedValidator:
                 self._task = None
             if is_answer or (answered is None and "error" in result):
                 self._results.put(Result(result, decode(body) if body else {}))
-            if is_new and self._task is not None and self._task[0]["do"] in ("train", "evaluate"):
+            if is_new and self._task is not None and self._task[0]["do"] in ("train", "evaluate", "finish"):
                 # As the real validator does, this one gives a new session `start` before the waiting task.
                 partition = {name: self._task[0][name] for name in ("index", "of") if name in self._task[0]}
                 return {"id": 0, "do": "start", **self._start, **partition}, b""
             self._changed.wait_for(lambda: self._task is not None, timeout=0.1)
             return self._task
 
+    def _keep(self, method: str, url: str, body: bytes) -> bytes | None:
+        """Answers the routes of the state, the outputs and the log. None stands for the status 404."""
+        route, query = urlsplit(url).path, dict(parse_qsl(urlsplit(url).query))
+        if route == "/v1/log":
+            self.kept_log += body
+        elif route == "/v1/outputs":
+            return json.dumps({"files": [{"path": path} for path in self.outputs]}).encode()
+        elif route == "/v1/state" and method == "PUT":
+            self.states[int(query["round"])] = body
+        elif route == "/v1/state":
+            rounds = [round for round in self.states if round < float(query.get("before", "inf"))]
+            return self.states[max(rounds)] if rounds else None
+        elif route != "/v1/output":
+            return None
+        elif method == "GET":
+            return self.outputs.get(query["path"])
+        elif method == "PUT":
+            self.outputs[query["path"]] = body
+        else:
+            self.outputs.pop(query["path"], None)
+        return b""
+
     def _handler(self) -> type[BaseHTTPRequestHandler]:
         validator = self
 
         class Handler(BaseHTTPRequestHandler):
+            def do_GET(self) -> None:
+                body = self.rfile.read(int(self.headers["Content-Length"] or 0))
+                answer = validator._keep(self.command, self.path, body)
+                self.send_response(404 if answer is None else 200 if self.command == "GET" else 204)
+                self.send_header("Content-Length", str(len(answer or b"")))
+                self.end_headers()
+                self.wfile.write(answer or b"")
+
+            def do_PUT(self) -> None:
+                self.do_GET()
+
+            def do_DELETE(self) -> None:
+                self.do_GET()
+
             def do_POST(self) -> None:
+                if self.path == "/v1/log":
+                    return self.do_GET()
                 body = bytearray(self.rfile.read(int(self.headers["Content-Length"])))
                 fault = validator.faults.pop(0) if validator.faults else None
                 if self.path != "/v1/next" or self.headers["Authorization"] != f"Bearer {TOKEN}":
@@ -164,11 +218,15 @@ class ScriptedValidator:
         return Handler
 
 
-def write_pulled(folder: Path, weights: Weights, frozen: str | None = None) -> Path:
-    """Writes model.safetensors as `murmur pull` does, and returns its folder."""
+def write_pulled(folder: Path, weights: Weights, frozen: str | None = None, local: bytes | None = None) -> Path:
+    """Writes model.safetensors as `murmur pull` does, and the `local` tensors of a site. Returns the folder."""
+    metadata = {**({"frozen": frozen} if frozen else {}), **({"local": "true"} if local else {})}
+    if local:
+        (folder / "outputs" / "north").mkdir(parents=True, exist_ok=True)
+        (folder / "outputs" / "north" / "local.safetensors").write_bytes(local)
     data = b"".join(encode(weights))
     end = 8 + int.from_bytes(data[:8], "little")
-    header = json.dumps({"__metadata__": {"frozen": frozen} if frozen else {}, **json.loads(data[8:end])}).encode()
+    header = json.dumps({"__metadata__": metadata, **json.loads(data[8:end])}).encode()
     header += b" " * (-len(header) % 8)
     (folder / "model.safetensors").write_bytes(len(header).to_bytes(8, "little") + header + data[end:])
     return folder
@@ -185,3 +243,37 @@ def plain_environment() -> dict[str, str]:
         "FLWR_TELEMETRY_ENABLED": "0",
         "FLWR_DISABLE_UPDATE_CHECK": "1",
     }
+
+
+def begin(validator: ScriptedValidator, script: str, **fields: Any) -> Result:
+    """Runs a script in a Model with common rounds, and returns the result of `start`."""
+    (validator.folder / "train.py").write_text(script)
+    validator.run("train.py")
+    return validator.start(**{**COMMON, **fields})
+
+
+def train_alone(validator: ScriptedValidator, weights: Weights, rounds: range) -> Weights:
+    """Each round goes on from the result of the one before, as it does for a single site."""
+    for round in rounds:
+        result = validator.train(weights, round)
+        assert "error" not in result.fields, validator.log
+        weights = result.weights
+    return weights
+
+
+def with_and_without_restart(
+    validator: ScriptedValidator, script: str, rounds: int, killed_after: int
+) -> list[Weights]:
+    """Returns the weights of an undisturbed run, and those of a run whose pod is replaced."""
+    first = begin(validator, script).weights
+    undisturbed = train_alone(validator, first, range(1, rounds + 1))
+    validator.replace_pod()
+    validator.states.clear()
+    before = train_alone(validator, begin(validator, script).weights, range(1, killed_after + 1))
+    validator.replace_pod()
+    begin(validator, script)
+    return [undisturbed, train_alone(validator, before, range(killed_after + 1, rounds + 1))]
+
+
+def distance(one: Weights, other: Weights) -> float:
+    return max(float(abs(one[name] - other[name]).max()) for name in one | other)

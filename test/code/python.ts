@@ -30,6 +30,9 @@ export const trlPython = (): Promise<string> => installed('python.sh', 'trl');
 /** The path of a Python with PyTorch, transformers, Opacus and pytest. */
 export const opacusPython = (): Promise<string> => installed('python.sh', 'opacus');
 
+/** The path of a Python that also has Lightning, peft, timm, torchao and loralib. */
+export const lightningPython = (): Promise<string> => installed('python.sh', 'lightning');
+
 /** The path of a Python with Keras and JAX. */
 export const kerasPython = (): Promise<string> => installed('python-runtimes.sh');
 

@@ -7,8 +7,9 @@ and switches off its telemetry first, so the modules that need Flower are import
 from __future__ import annotations
 
 import contextlib
+import signal
 import sys
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -25,6 +26,8 @@ __all__ = ["check", "run"]
 
 # A check knows no fleet, and plays the first of this many validators.
 CHECKED_PARTITIONS = 4
+# An evaluation that is slow or hangs on this machine must not keep the training from starting.
+EVALUATION_SECONDS = 120
 
 
 def run(folder: Path) -> None:
@@ -34,11 +37,13 @@ def run(folder: Path) -> None:
         serve_trainer(lambda start: _make_trainer(folder, start))
 
 
-def check(folder: Path, config: Mapping[str, str], loss: str | None, ignore_strategy: bool) -> dict[str, Any]:
-    """Describes the app as `python -m murmuration check` prints it. A refusal is in `error`."""
+def check(
+    folder: Path, config: Mapping[str, str], loss: str | None, ignore_strategy: bool, **more: Any
+) -> dict[str, Any]:
+    """Describes the app as `python -m murmuration check` prints it. A refusal is in `error`. `more` is of `Start`."""
     folder = folder.resolve()
     report: dict[str, Any] = {"kind": "flower", "ignored": []}
-    start = Start(of=CHECKED_PARTITIONS, config=config, loss=loss, ignore_strategy=ignore_strategy)
+    start = Start(of=CHECKED_PARTITIONS, config=config, loss=loss, ignore_strategy=ignore_strategy, **more)
     try:
         with working_in(folder), contextlib.redirect_stdout(sys.stderr):
             trainer = _make_trainer(folder, start)
@@ -46,9 +51,10 @@ def check(folder: Path, config: Mapping[str, str], loss: str | None, ignore_stra
             report["rounds"] = trainer.rounds
             report["tensors"] = len(weights)
             report["weights"] = sum(tensor.size for tensor in weights.values())
-            report["ignored"] = list(trainer.ignored)
-            if (found := _find_loss(trainer, loss)) is not None:
+            report.update(trainer.facts)
+            if (found := _find_loss(trainer, start)) is not None:
                 report["loss"] = found
+            report["ignored"] = list(trainer.ignored)
     except Exception as error:
         log_error(error)
         report["error"] = describe(error)
@@ -63,14 +69,34 @@ def _make_trainer(folder: Path, start: Start) -> FlowerTrainer:
         return FlowerTrainer(project, start)
 
 
-def _find_loss(trainer: FlowerTrainer, wanted: str | None) -> str | None:
+@contextlib.contextmanager
+def _within(seconds: int) -> Iterator[None]:
+    def give_up(*_: object) -> None:
+        raise RuntimeError(f"The evaluation has not ended within {seconds} seconds.")
+
+    before = signal.signal(signal.SIGALRM, give_up)
+    signal.alarm(seconds)
+    try:
+        yield
+    finally:
+        signal.alarm(0)
+        signal.signal(signal.SIGALRM, before)
+
+
+def _find_loss(trainer: FlowerTrainer, start: Start) -> str | None:
     """Evaluates the first weights. That may fail here, since the rows may be only in the cluster."""
     try:
-        metrics = trainer.evaluate(trainer.first_weights(), 0)
+        with _within(EVALUATION_SECONDS):
+            metrics = trainer.evaluate(trainer.first_weights(), 0)
     except CodeError:
         raise
     except Exception as error:
         log_error(error)
         log("The app cannot evaluate on this machine, so its loss is unknown.")
         return None
-    return loss_name(metrics, wanted)
+    if start.best_metric is not None:
+        if metrics and start.best_metric not in metrics:
+            listed = ", ".join(metrics)
+            raise CodeError(f"code.best names {start.best_metric}, but the evaluation reports {listed}: choose one.")
+        return start.loss
+    return loss_name(metrics, start.loss, not start.common_rounds) if metrics or not start.common_rounds else None

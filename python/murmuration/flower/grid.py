@@ -76,6 +76,6 @@ class RecordingGrid:
             instructions, round = self.evaluate, self.finished_rounds
         # A strategy may give each node its own config. A node that it leaves out gets another's.
         if round not in instructions or message.metadata.dst_node_id == self._node_id:
-            instructions[round] = Instruction.of(message)
+            instructions[round] = Instruction.of(message, round)
         if self.first_weights is None:
             self.first_weights = tensors_of(message.content, "The ServerApp sends")

@@ -112,6 +112,20 @@ def working_in(folder: Path) -> Iterator[None]:
         os.chdir(before)
 
 
+def typed(text: str) -> Setting:
+    """Reads a value of a node config. As in Flower, 3 is a number, and "3" with its quotes is a text."""
+    try:
+        value = _toml().loads(f"value = {text}")["value"]
+    except ValueError:
+        return text
+    return value if isinstance(value, bool | int | float | str) else text
+
+
+def _toml() -> Any:
+    """Flower brings tomli, which became tomllib in Python 3.11."""
+    return importlib.import_module("tomllib" if sys.version_info >= (3, 11) else "tomli")
+
+
 def _require_flower() -> None:
     oldest = ".".join(map(str, OLDEST_FLOWER))
     try:
@@ -126,8 +140,7 @@ def _require_flower() -> None:
 
 
 def _read_toml(file: Path) -> dict[str, Any]:
-    # Flower brings tomli, which became tomllib in Python 3.11.
-    toml = importlib.import_module("tomllib" if sys.version_info >= (3, 11) else "tomli")
+    toml = _toml()
     try:
         return dict(toml.loads(file.read_text(encoding="utf-8")))
     except FileNotFoundError:

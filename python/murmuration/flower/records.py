@@ -7,7 +7,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from flwr.app import Array, ArrayRecord, Message, RecordDict
+from flwr.app import Array, ArrayRecord, ConfigRecord, Message, MetricRecord, RecordDict
+from flwr.common import Code
 from numpy.typing import NDArray
 
 from murmuration.errors import CodeError
@@ -25,21 +26,47 @@ class Instruction:
     message_type: str
     weights_key: str
     records: Mapping[str, Any]
+    # The round for which it was recorded. A strategy that is started again counts from 1 again, and this one does not.
+    round: int
 
     @staticmethod
-    def of(message: Message) -> Instruction:
+    def of(message: Message, round: int) -> Instruction:
         weights_key = _key_of_weights(message.content, "The ServerApp sends")
         records = {key: one for key, one in message.content.items() if key != weights_key}
-        return Instruction(message.metadata.message_type, weights_key, copy.deepcopy(records))
+        return Instruction(message.metadata.message_type, weights_key, copy.deepcopy(records), round)
 
     def message(self, tensors: Tensors, node_id: int, round: int) -> Message:
         """Makes the message for a node. An instruction may serve for a later round than its own."""
         content = RecordDict(copy.deepcopy(dict(self.records)))
         for config in content.config_records.values():
             if "server-round" in config:
-                config["server-round"] = round
-        content[self.weights_key] = ArrayRecord({name: Array(one) for name, one in tensors.items()})
+                config["server-round"] += round - self.round
+        content[self.weights_key] = record_of(tensors)
         return Message(content, dst_node_id=node_id, message_type=self.message_type, group_id=str(round))
+
+
+def record_of(tensors: Tensors) -> ArrayRecord:
+    return ArrayRecord({name: Array(one) for name, one in tensors.items()})
+
+
+def plain_state(state: RecordDict) -> list[Any]:
+    """`context.state` as lists and bytes, in its order."""
+
+    def plain(record: Any) -> tuple[str, Any]:
+        if isinstance(record, ArrayRecord):
+            return "arrays", {name: (one.dtype, one.shape, one.stype, one.data) for name, one in record.items()}
+        return "metrics" if isinstance(record, MetricRecord) else "config", dict(record)
+
+    return [(key, *plain(record)) for key, record in state.items()]
+
+
+def state_of(plain: list[Any]) -> RecordDict:
+    def record(kind: str, items: Any) -> Any:
+        if kind == "arrays":
+            return ArrayRecord({name: Array(*fields) for name, fields in items.items()})
+        return MetricRecord(items) if kind == "metrics" else ConfigRecord(items)
+
+    return RecordDict({key: record(kind, items) for key, kind, items in plain})
 
 
 def tensors_of(content: RecordDict, sender: str) -> Tensors:
@@ -58,6 +85,12 @@ def numbers_of(content: RecordDict) -> dict[str, float]:
         for name, value in record.items()
         if isinstance(value, int | float)
     }
+
+
+def lacks_evaluation(reply: Message) -> bool:
+    """Whether a NumPyClient has no method `evaluate`."""
+    status = {} if reply.has_error() else reply.content.config_records.get("evaluateres.status", {})
+    return bool(status.get("code") == Code.EVALUATE_NOT_IMPLEMENTED.value)
 
 
 def content_of(reply: Message) -> RecordDict:

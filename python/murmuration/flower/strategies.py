@@ -1,4 +1,4 @@
-"""Decides which strategies and mods gossip can stand in for, and says what has no effect."""
+"""Decides which strategies and mods validators can stand in for, and says what has no effect."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from typing import Any
 
+from flwr.app import MetricRecord
 from flwr.server.strategy import FedAvg as LegacyFedAvg
 from flwr.serverapp.strategy import FedAvg
 
@@ -37,6 +38,7 @@ class Api:
     aggregate: str
     fraction: str
     metric_functions: tuple[str, ...]
+    no_metrics: Any
 
 
 MESSAGE_API = Api(
@@ -44,12 +46,14 @@ MESSAGE_API = Api(
     "aggregate_train",
     "fraction_train",
     ("train_metrics_aggr_fn", "evaluate_metrics_aggr_fn"),
+    MetricRecord,
 )
 LEGACY_API = Api(
     LegacyFedAvg,
     "aggregate_fit",
     "fraction_fit",
     ("fit_metrics_aggregation_fn", "evaluate_metrics_aggregation_fn"),
+    dict,
 )
 
 
@@ -61,16 +65,14 @@ def admit_mods(mods: Iterable[Any]) -> None:
             raise CodeError(f"The ClientApp uses {name}, {REFUSED_MODS[name]}")
 
 
-def admit_strategy(strategy: Any, api: Api, ignore_strategy: bool) -> list[str]:
-    """Refuses a strategy that gossip cannot replace. Returns sentences on what has no effect."""
+def admit_strategy(strategy: Any, api: Api) -> list[str]:
+    """Refuses a strategy that needs a trusted server. Returns sentences on what has no effect."""
     for layer in layers_of(strategy):
         for kind in type(layer).__mro__:
             if kind.__name__.startswith(("DifferentialPrivacy", "DPFedAvg")):
                 raise CodeError(f"The ServerApp uses {kind.__name__}, {NO_SERVER_PRIVACY}")
 
     name, ignored = type(strategy).__name__, []
-    if overrides(strategy, api.plain, api.aggregate):
-        ignored.append(admit_aggregation(f"{name}.{api.aggregate}", ignore_strategy))
     if overrides(strategy, api.plain, "aggregate_evaluate"):
         ignored.append(f"{name}.aggregate_evaluate is not called: no server collects the metrics.")
     for fraction in (api.fraction, "fraction_evaluate"):
@@ -92,8 +94,8 @@ def admit_aggregation(name: str, ignore_strategy: bool) -> str:
     if not ignore_strategy:
         raise CodeError(
             f"{name} aggregates in its own way, but validators average their weights. "
-            "Use FedAvg or FedProx, or accept the average with --ignore-strategy "
-            "(code.ignoreStrategy in a Model)."
+            "Use FedAvg, FedProx, FedAvgM, FedAdam, FedYogi or FedAdagrad, or accept the average with "
+            "--ignore-strategy (code.ignoreStrategy in a Model)."
         )
     return f"{name} is not called: validators average their weights instead."
 

@@ -5,84 +5,165 @@ from __future__ import annotations
 import copy
 import secrets
 from collections.abc import Mapping
+from numbers import Real
 from typing import Any
 
 from flwr.app import Context, Message, RecordDict
 from numpy.typing import NDArray
 
+from murmuration import outputs
 from murmuration.errors import CodeError
 from murmuration.noise import Secret, protect_flower
 from murmuration.protocol import Start, Trained
 
 from .components import load_components
+from .ending import run_ending
 from .grid import FIRST_NODE_ID, RUN_ID, SERVER_NODE_ID, RecordingGrid
-from .project import Project, explaining_missing_packages, working_in
-from .records import Instruction, Tensors, content_of, numbers_of, tensors_of
+from .project import Project, Setting, explaining_missing_packages, typed, working_in
+from .records import Instruction, Tensors, content_of, lacks_evaluation, numbers_of, plain_state, state_of, tensors_of
 from .rehearsal import rehearse
-from .scratch import working_in_copy
+from .scratch import Scratch
 from .seeds import seed_frameworks, seeded
 
 
+class _NoEvaluationError(Exception):
+    """The ClientApp has no function that evaluates."""
+
+
 class FlowerTrainer:
-    """A `Trainer` for a Flower app. Only tensors of floating-point numbers are exchanged."""
+    """A `LastingTrainer` for a Flower app. Only tensors of floating-point numbers are exchanged."""
 
     def __init__(self, project: Project, start: Start) -> None:
-        self._folder = project.folder
-        node_config = {"partition-id": start.index, "num-partitions": start.of}
+        self._project = project
+        self._start = start
+        own = {name: typed(text) for name, text in start.node_config.items()}
+        node_config = {"partition-id": start.index, "num-partitions": start.of, **own}
         self._context = _context(project, FIRST_NODE_ID + start.index, node_config)
 
         protect_flower()
         seed_frameworks(start.seed)
-        self._client_app, server_app = load_components(project)
+        self._client_app, self._server_app = load_components(project)
         # The imports may have brought further generators.
         seed_frameworks(start.seed)
-        grid = RecordingGrid(self._context.node_id, max(start.of, 2), self._ask_for_weights)
-        server_context = _context(project, SERVER_NODE_ID, {})
-        with working_in_copy(project.folder):
-            self._plan = rehearse(server_app, server_context, grid, start.ignore_strategy)
+        # It stays, since evaluate_fn and the configs of the rounds may name its folders.
+        self._scratch = Scratch(project.folder)
+        with working_in(self._scratch.folder):
+            self._plan = rehearse(self._server_app, _context(project, SERVER_NODE_ID, {}), self._grid(), start)
         self._secret = Secret()
         self._secret.reseed_all()
         self._evaluation_seed = secrets.randbits(32)
         self._trained_round = 1
+        self._can_evaluate = bool(self._plan.evaluate)
+        self._metrics: dict[int, Mapping[str, float]] = {}
+        self.facts = {"server": self._plan.server} if self._plan.server else {}
 
         # The last tensors of the app. They give the order, the types, and what is not exchanged.
         self._own = self._plan.first_weights
+        self._first_state = copy.deepcopy(self._context.state)
         if not _exchanged(self._own):
             raise CodeError(
                 "The app has no weights of floating-point numbers, so there is nothing to average. "
                 "Trees, such as those of XGBoost, cannot be trained this way."
             )
         self.rounds: int | None = len(self._plan.train)
-        self.ignored = (*self._plan.ignored, *_describe_federation(project), *_describe_local_tensors(self._own))
+
+    @property
+    def ignored(self) -> tuple[str, ...]:
+        """Sentences on what has no effect. Whether the ClientApp evaluates is known after the first evaluation."""
+        central = self._plan.central if self._can_evaluate else None
+        unused = (
+            [f"{central[0]} is called only after the last round: each validator evaluates on its own rows."]
+            if central
+            else []
+        )
+        return (*self._plan.ignored, *unused, *_describe_federation(self._project), *_describe_local_tensors(self._own))
+
+    def state(self) -> Any:
+        local = {name: tensor for name, tensor in self._own.items() if not _is_exchanged(tensor)}
+        if not local and not self._context.state:
+            return None
+        return {
+            "partition": [self._start.index, self._start.of],
+            "state": plain_state(self._context.state),
+            "local": local,
+        }
+
+    def restore(self, state: Any) -> None:
+        """A ClientApp may have noted its rows, so the state of another partition is not used."""
+        if state is not None and state["partition"] == [self._start.index, self._start.of]:
+            self._context.state = state_of(state["state"])
+            self._own = {**self._own, **state["local"]}
+        else:
+            self._context.state = copy.deepcopy(self._first_state)
+
+    def finish(self, weights: Tensors, round: int) -> None:
+        scratch = Scratch(self._project.folder)
+        context = _context(self._project, SERVER_NODE_ID, {})
+        try:
+            with working_in(scratch.folder):
+                run_ending(
+                    self._server_app, context, self._grid(), self._typed(weights), round, self._metrics.get(round, {})
+                )
+        finally:
+            scratch.move_written(outputs())
 
     def first_weights(self) -> Tensors:
         return _exchanged(self._plan.first_weights)
 
     def train(self, weights: Mapping[str, NDArray[Any]], round: int) -> Trained:
-        reply = self._send(self._plan.train, weights, round, self._context)
+        reply = content_of(self._send(self._plan.train, weights, round, self._context))
         self._trained_round = round
         trained = tensors_of(reply, "The ClientApp returns")
         _require_same_tensors(self._own, trained)
         self._own = {name: trained[name] for name in self._own}
         numbers = numbers_of(reply)
         rows = numbers.get(self._plan.rows_key)
+        metrics = {name: value for name, value in numbers.items() if name != self._plan.rows_key}
         losses = [value for name, value in numbers.items() if "loss" in name.lower()]
         only_loss = losses[0] if len(losses) == 1 else None
         return Trained(
             weights=_exchanged(self._own),
             rows=None if rows is None else int(rows),
             loss=numbers.get("train_loss", numbers.get("loss", only_loss)),
+            metrics=metrics,
         )
 
     def evaluate(self, weights: Mapping[str, NDArray[Any]], round: int) -> Mapping[str, float]:
-        # Judging the weights of others must not change the state of this node.
-        context = copy.deepcopy(self._context)
-        # A validator finishes a round after its evaluations. In Flower, they have the number of that round.
-        round = max(round, self._trained_round)
         # Many apps split their rows at random in each call, but validators compare the losses of several calls.
         with seeded(self._evaluation_seed, self._secret):
-            numbers = numbers_of(self._send(self._plan.evaluate, weights, round, context))
-        return {name: value for name, value in numbers.items() if name != self._plan.rows_key}
+            metrics = self._evaluate_client(weights, round)
+            if metrics is None:
+                metrics = self._evaluate_centrally(weights, round)
+        self._metrics[round] = metrics
+        return metrics
+
+    def _evaluate_client(self, weights: Mapping[str, NDArray[Any]], round: int) -> dict[str, float] | None:
+        if not self._can_evaluate:
+            return None
+        # Judging the weights of others must not change the state of this node.
+        context = copy.deepcopy(self._context)
+        # Without common rounds, a validator finishes a round after its evaluations. In Flower, they have its number.
+        round = max(round, 1 if self._start.common_rounds else self._trained_round)
+        try:
+            reply = self._send(self._plan.evaluate, weights, round, context)
+        except _NoEvaluationError:
+            reply = None
+        if reply is None or lacks_evaluation(reply):
+            self._can_evaluate = False
+            return None
+        return {name: value for name, value in numbers_of(content_of(reply)).items() if name != self._plan.rows_key}
+
+    def _evaluate_centrally(self, weights: Mapping[str, NDArray[Any]], round: int) -> dict[str, float]:
+        if self._plan.central is None:
+            if self._start.common_rounds:
+                return {}
+            raise CodeError(
+                "The app does not evaluate, but without common rounds validators need a loss to vote: "
+                "add a function with @app.evaluate() that reports one."
+            )
+        with working_in(self._scratch.folder), explaining_missing_packages():
+            metrics = self._plan.central[1](round, self._typed(weights)) or {}
+        return {name: value for name, value in metrics.items() if isinstance(value, Real)}  # type: ignore[misc]
 
     def _send(
         self,
@@ -90,19 +171,23 @@ class FlowerTrainer:
         weights: Mapping[str, NDArray[Any]],
         round: int,
         context: Context,
-    ) -> RecordDict:
+    ) -> Message:
         """Sends the instruction of a round, or the last one before it, with the given weights."""
         latest = max((one for one in instructions if one <= round), default=min(instructions))
-        tensors = {
+        return self._call(instructions[latest].message(self._typed(weights), context.node_id, round), context)
+
+    def _typed(self, weights: Mapping[str, NDArray[Any]]) -> Tensors:
+        return {
             name: weights[name].astype(own.dtype, copy=False) if _is_exchanged(own) else own
             for name, own in self._own.items()
         }
-        message = instructions[latest].message(tensors, context.node_id, round)
-        return content_of(self._call(message, context))
+
+    def _grid(self) -> RecordingGrid:
+        return RecordingGrid(self._context.node_id, max(self._start.of, 2), self._ask_for_weights)
 
     def _ask_for_weights(self, message: Message) -> Message:
         # The ClientApp may keep files, and so must not work in the ServerApp's temporary folder.
-        with working_in(self._folder):
+        with working_in(self._project.folder):
             reply = self._call(message, self._context)
         content_of(reply)
         return reply
@@ -113,14 +198,11 @@ class FlowerTrainer:
                 return self._client_app(message, context)
         except ValueError as error:
             if str(error).startswith("No evaluate function registered"):
-                raise CodeError(
-                    "The ClientApp cannot evaluate, but validators need a loss to vote: "
-                    "add a function with @app.evaluate() that reports one."
-                ) from error
+                raise _NoEvaluationError from error
             raise
 
 
-def _context(project: Project, node_id: int, node_config: Mapping[str, int]) -> Context:
+def _context(project: Project, node_id: int, node_config: Mapping[str, Setting]) -> Context:
     return Context(
         run_id=RUN_ID,
         node_id=node_id,

@@ -1,11 +1,11 @@
 """Joins a PyTorch loop to the training. PyTorch is imported only when one of these functions is called."""
 
 import os
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
-from ..connection import is_in_pod
 from ..loop import Loop
+from ..script import settings
 from ..session import Start
 from .optimizers import check_parameters, is_of_opacus, plain_optimizer
 
@@ -15,16 +15,22 @@ class Run:
 
     def __init__(self, loop: Loop) -> None:
         self._loop = loop
-        self._has_sharded = False
+        self._has_rows = loop.rows is not None
+        self._epochs = 0
+        self._has_begun_round = False
+        self._is_placed = False
+        """Whether the script has asked where it is. It then finds its own place after a restart."""
 
     @property
     def round(self) -> int:
         """The present round, counted from 1. It survives restarts of the pod."""
+        self._is_placed = True
         return self._loop.round
 
     @property
     def steps(self) -> int:
         """The number of optimizer steps so far. Schedules should follow it, since it survives restarts of the pod."""
+        self._is_placed = True
         return self._loop.steps
 
     @property
@@ -38,52 +44,85 @@ class Run:
 
         shard, rows = shard_of(dataset, self.settings.index, self.settings.of)
         # The first dataset is taken to be the one for training. A later one is usually held out.
-        if not self._has_sharded:
+        if not self._has_rows:
             self._loop.rows = rows
-        self._has_sharded = True
+        self._has_rows = True
         return shard
 
+    def epochs(self, epochs: int | Iterable[Any], local_epochs: int = 1) -> Iterator[Any]:
+        """Yields the epochs of a loop, and makes each round `local_epochs` of them. `epochs` is a number or a range.
+
+        So all sites train until the end, however many rows they have. A restarted pod skips the epochs that are done.
+        """
+        loop = self._loop
+        loop.count_epochs(local_epochs)
+        for epoch in range(epochs) if isinstance(epochs, int) else epochs:
+            number, self._epochs = self._epochs, self._epochs + 1
+            if loop.is_over:
+                return
+            if number < loop.first_epoch:
+                continue
+            loop.resume()
+            self._has_begun_round = True
+            yield epoch
+            self._has_begun_round = not loop.end_epoch(number)
+
     def finish(self) -> None:
-        """Says that the loop has ended. In a training pod, it answers evaluations and then ends the process."""
-        self._loop.finish()
+        """Says that the loop has ended. It returns when the run is over, and the model then has the best weights."""
+        self._loop.finish(self._has_begun_round)
+
+    def _before_step(self) -> None:
+        self._loop.before_step(may_replay=not self._is_placed)
 
 
 def join(
-    model: Any, optimizer: Any, *, evaluate: Callable[[], Mapping[str, Any] | float], rounds: int | None = None
+    model: Any,
+    optimizer: Any,
+    *,
+    evaluate: Callable[[], Mapping[str, Any] | float | None],
+    rounds: int | None = None,
+    rows: int | None = None,
+    local: Sequence[Any] = (),
+    keep: Sequence[Any] = (),
 ) -> Run:
-    """Waits for the first round, and from then on exchanges weights after every `learning.localSteps` steps.
+    """Waits for the first round. Weights are then exchanged by `run.epochs`, or after `learning.localSteps` steps.
 
-    `evaluate()` measures `model` on this validator's held-out rows, and returns a loss or metrics with a loss. It runs
-    in eval mode and without gradients. The training ends with the loop, or after `rounds` rounds.
+    `evaluate()` measures `model` on this validator's held-out rows, and returns a loss or metrics. It runs in eval mode
+    and without gradients. The training ends with the loop, or after `rounds` rounds. `rows` is the number of this
+    validator's training rows, by which it counts in the average.
 
     `optimizer` may be a list. Then the steps of the last one count, so put last the one that steps last.
 
+    `local` names what stays at this site: modules, classes of modules, or patterns such as "head.*". `keep` has objects
+    with a `state_dict` that a replaced pod gets back, such as a GradScaler. Optimizers and schedulers always are.
+
     Outside a training pod, the loop trains alone.
     """
-    from .gradients import before_gradients
     from .model import TorchModel, without_opacus
+    from .optimizing import TorchOptimizing
+    from .steps import count_steps
 
-    given = optimizer if isinstance(optimizer, list | tuple) else [optimizer]
+    given = [] if optimizer is None else optimizer if isinstance(optimizer, list | tuple) else [optimizer]
     optimizers = [plain_optimizer(one) for one in given]
     # With a plain optimizer, release 0.5.0 has stored the names of the wrapper, and such runs must go on.
     if any(is_of_opacus(one) for one in given):
         model = without_opacus(model)
-    exchanged = TorchModel(model, evaluate)
+    exchanged = TorchModel(model, evaluate, local, settings().common_rounds)
     check_parameters(model, optimizers)
-    loop = Loop(exchanged, rounds)
-    if is_in_pod():
-        # Reseeding at once would give each validator another random_split, if that comes after this call.
-        before_gradients(model, optimizers, loop.reseed)
-    optimizers[-1].register_step_post_hook(lambda *_: loop.step())
-    return Run(loop)
+    optimizing = TorchOptimizing(model, exchanged.parameters(), optimizers, keep)
+    loop = Loop(exchanged, optimizing, rounds, rows)
+    run = Run(loop)
+    count_steps(model, optimizers, optimizing, loop, run._before_step)
+    return run
 
 
-def load(model: Any, path: str | os.PathLike[str], *, check_frozen: bool = True) -> None:
+def load(model: Any, path: str | os.PathLike[str], *, check_frozen: bool = True, site: str | None = None) -> None:
     """Loads what `murmur pull` has written into a PyTorch model. `path` is model.safetensors or its folder.
 
     The file has only the tensors that were exchanged. The other parameters must be those of the training, which is
-    checked unless `check_frozen` is false. If the file is refused, the model stays as it was.
+    checked unless `check_frozen` is false. If the file is refused, the model stays as it was. If the training had local
+    tensors, `site` names the validator whose ones are loaded.
     """
     from .model import load_into
 
-    load_into(model, path, check_frozen)
+    load_into(model, path, check_frozen, site)

@@ -1,32 +1,17 @@
 """Finds the moment in each step of a loop at which the rows are chosen, and no noise is on the gradients yet."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from typing import Any
 
 import torch
 
 
-def before_gradients(model: Any, optimizers: Sequence[Any], action: Callable[[], None]) -> None:
-    """Calls `action` once in each step: with the first gradient of the model, or else before an optimizer steps."""
-    is_due = True
-
-    def act(*_: object) -> None:
-        nonlocal is_due
-        if is_due:
-            is_due = False
-            action()
-
-    def on_step_end(*_: object) -> None:
-        nonlocal is_due
-        is_due = True
-
+def on_gradients(model: Any, action: Callable[[], None]) -> None:
+    """Calls `action` before each gradient of the model is added to its parameter."""
     for parameter in model.parameters():
         if parameter.requires_grad:
-            parameter.register_hook(torch.utils.hooks.unserializable_hook(act))
-    _before_functional_calls(act)
-    for optimizer in optimizers:
-        optimizer.register_step_pre_hook(act)
-        optimizer.register_step_post_hook(on_step_end)
+            parameter.register_hook(torch.utils.hooks.unserializable_hook(lambda _: action()))
+    _before_functional_calls(action)
 
 
 def _before_functional_calls(action: Callable[[], None]) -> None:

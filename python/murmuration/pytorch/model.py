@@ -3,7 +3,7 @@
 import contextlib
 import os
 import random
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Collection, Iterator, Sequence
 from typing import Any
 
 import numpy as np
@@ -11,8 +11,11 @@ import torch
 from numpy.typing import NDArray
 
 from ..errors import CodeError
-from ..pulled import frozen_digest_in, misfit, other_base
-from ..tensors import Weights, digest_of, first_difference, load_weights, shapes_of
+from ..pulled import frozen_digest_in, load_with_local, misfit, other_base
+from ..tensors import Weights, digest_of, first_difference, shapes_of
+from .adapter import adapter_of
+from .copies import shift_copies
+from .tensor_kinds import inner_tensors, local_names, packed_ids
 
 
 class TorchModel:
@@ -21,7 +24,10 @@ class TorchModel:
     Integer buffers stay local, and frozen parameters are represented by a digest. Tied weights are sent once.
     """
 
-    def __init__(self, model: Any, evaluate: Callable[[], Any]) -> None:
+    def __init__(
+        self, model: Any, evaluate: Callable[[], Any], local: Sequence[Any] = (), common_rounds: bool = True
+    ) -> None:
+        """Without `common_rounds`, the tensors are those of release 0.5.0, since Models of it must go on."""
         if not isinstance(model, torch.nn.Module):
             found = type(model).__name__
             raise CodeError(f"join needs a torch.nn.Module, and got {found}. Put several into a torch.nn.ModuleDict.")
@@ -30,18 +36,39 @@ class TorchModel:
         self._model = model
         self._evaluate = evaluate
         tensors = _tensors_of(model)
-        self.shapes = shapes_of({name: tensor for name, tensor in tensors.items() if _is_exchanged(name, tensor)})
+        packed = packed_ids(model)
+        self._packed = {name for name, tensor in tensors.items() if common_rounds and id(tensor) in packed}
+        changing = {name: one for name, one in tensors.items() if name not in self._packed and _is_exchanged(name, one)}
+        self._local = local_names(model, changing, local)
+        self.shapes = shapes_of({name: tensor for name, tensor in changing.items() if name not in self._local})
         if not any(tensors[name].requires_grad for name in self.shapes):
-            raise CodeError("The model has no trainable parameter. Set requires_grad on those that should learn.")
+            raise CodeError(
+                "All trainable parameters are local, so there is nothing to exchange. Leave some out of local."
+                if any(tensors[name].requires_grad for name in self._local)
+                else "The model has no trainable parameter. Set requires_grad on those that should learn."
+            )
 
     def frozen_digest(self) -> str | None:
-        return _digest(_base_of(self._model, self.shapes))
+        return _digest(_base_of(self._model, {*self.shapes, *self._local}, self._packed))
+
+    def facts(self) -> dict[str, Any]:
+        facts = {"frozen": self.frozen_digest(), "adapter": adapter_of(self._model, self.shapes)}
+        return {name: value for name, value in facts.items() if value is not None}
+
+    def parameters(self) -> dict[str, Any]:
+        """Returns the exchanged parameters by name."""
+        tensors = _tensors_of(self._model)
+        return {name: tensors[name] for name in self.shapes if not _is_buffer(tensors[name])}
+
+    def local_weights(self) -> Weights:
+        tensors = _tensors_of(self._model) if self._local else {}
+        return {name: _to_numpy(tensors[name]) for name in self._local}
 
     def weights(self) -> Weights:
         # The tensors are looked up each time, since moving a model to a device replaces its buffers.
         tensors = _tensors_of(self._model)
         for name, tensor in tensors.items():
-            if tensor.requires_grad and name not in self.shapes:
+            if tensor.requires_grad and name not in self.shapes and name not in self._local:
                 raise CodeError(
                     f"The parameter {name} became trainable after murmuration.join, so it is not exchanged. "
                     "Make it trainable before you join."
@@ -49,7 +76,8 @@ class TorchModel:
         return {name: _to_numpy(tensors[name]) for name in self.shapes}
 
     def set_weights(self, weights: Weights) -> None:
-        _copy_into(_tensors_of(self._model), weights)
+        with _as_in_training(self._model):
+            _copy_into(_tensors_of(self._model), weights)
 
     def evaluate(self) -> Any:
         model = self._model
@@ -61,7 +89,8 @@ class TorchModel:
     def _keeping_local_buffers(self) -> Iterator[None]:
         """The exchanged tensors need no such care, since each round brings its own."""
         local = _tensors_of(self._model).items()
-        saved = [(tensor, tensor.clone()) for name, tensor in local if name not in self.shapes and _is_buffer(tensor)]
+        spared = {*self.shapes, *self._packed}
+        saved = [(tensor, tensor.clone()) for name, tensor in local if name not in spared and _is_buffer(tensor)]
         try:
             yield
         finally:
@@ -69,19 +98,22 @@ class TorchModel:
                 tensor.copy_(copy)
 
 
-def load_into(model: Any, path: str | os.PathLike[str], check_frozen: bool) -> None:
+def load_into(model: Any, path: str | os.PathLike[str], check_frozen: bool, site: str | None) -> None:
     """Copies pulled weights into a model. Which of its parameters are frozen now does not matter."""
-    weights, frozen = load_weights(path), frozen_digest_in(path)
+    weights, frozen = load_with_local(path, site), frozen_digest_in(path)
     if weights.keys().isdisjoint(_tensors_of(model)):
         model = without_opacus(model)
     # A Flower app may have sent tied weights under each of their names.
     by_any_name = dict(_walk(model))
     in_file = {id(by_any_name[name]) for name in weights if name in by_any_name}
     covered = {name for name, tensor in _tensors_of(model).items() if id(tensor) in in_file}
-    base = _base_of(model, covered)
+    # Release 0.5.0 has exchanged the scales of a packed base.
+    ids = packed_ids(model)
+    packed = {name for name, tensor in _tensors_of(model).items() if id(tensor) in ids and ids.isdisjoint(in_file)}
+    base = _base_of(model, covered, packed)
     expected = {name: tensor for name, tensor in by_any_name.items() if name in weights}
     for name, tensor in _tensors_of(model).items():
-        is_statistic = _is_buffer(tensor) and _is_exchanged(name, tensor)
+        is_statistic = _is_buffer(tensor) and name not in packed and _is_exchanged(name, tensor)
         # A file without a digest says that the training had no frozen parameters.
         is_needed = name in base and frozen is None and (check_frozen or tensor.requires_grad)
         if name not in covered and (is_statistic or is_needed):
@@ -90,7 +122,8 @@ def load_into(model: Any, path: str | os.PathLike[str], check_frozen: bool) -> N
         raise misfit(path, difference)
     if check_frozen and _digest(base) != frozen:
         raise other_base(path)
-    _copy_into(by_any_name, weights)
+    with _as_in_training(model):
+        _copy_into(by_any_name, weights)
 
 
 def without_opacus(model: Any) -> Any:
@@ -125,8 +158,8 @@ def _walk(module: Any, prefix: str = "") -> Iterator[tuple[str, Any]]:
             yield from _walk(child, f"{prefix}{name}.")
 
 
-def _base_of(model: Any, exchanged: Collection[str]) -> dict[str, Any]:
-    """Returns the parameters that are not exchanged, and that the outputs depend on.
+def _base_of(model: Any, exchanged: Collection[str], packed: Collection[str]) -> dict[str, Any]:
+    """Returns the parameters and the packed buffers that are not exchanged, and that the outputs depend on.
 
     Those of an inactive adapter of peft are left out. For example, trl adds one as its reference, which the model
     that loads the result does not have.
@@ -136,7 +169,7 @@ def _base_of(model: Any, exchanged: Collection[str]) -> dict[str, Any]:
     return {
         name: tensor
         for name, tensor in _tensors_of(model).items()
-        if name not in exchanged and not _is_buffer(tensor) and inactive.isdisjoint(name.split("."))
+        if name not in exchanged and (name in packed or not _is_buffer(tensor)) and inactive.isdisjoint(name.split("."))
     }
 
 
@@ -153,7 +186,8 @@ def _digest(tensors: dict[str, Any]) -> str | None:
         on_cpu = tensor.detach().cpu()
         return (on_cpu.bfloat16().view(torch.int16) if on_cpu.is_floating_point() else on_cpu).numpy()
 
-    return digest_of((name, numbers(tensors[name])) for name in sorted(tensors)) if tensors else None
+    parts = (part for name in sorted(tensors) for part in inner_tensors(name, tensors[name]))
+    return digest_of((name, numbers(tensor)) for name, tensor in parts) if tensors else None
 
 
 def _is_sharded(model: Any) -> bool:
@@ -186,6 +220,7 @@ def _to_numpy(tensor: Any) -> NDArray[Any]:
 def _copy_into(tensors: dict[str, Any], weights: Weights) -> None:
     with torch.no_grad():
         for name, array in weights.items():
+            shift_copies(tensors[name], array)
             tensors[name].copy_(torch.from_numpy(array))
     # If the optimizer steps within `autocast`, that would go on using its copies of the earlier weights.
     torch.clear_autocast_cache()
@@ -193,13 +228,26 @@ def _copy_into(tensors: dict[str, Any], weights: Weights) -> None:
 
 @contextlib.contextmanager
 def _keeping_modes(model: Any) -> Iterator[None]:
-    """Each module gets its own mode back, since a loop may keep some of them in eval mode."""
+    """Each module gets its own mode back, since a loop may keep some of them in eval mode.
+
+    That takes `train`, in which some modules empty a cache, or take an adapter out of their base again.
+    """
     modes = [(module, module.training) for module in model.modules()]
     try:
         yield
     finally:
         for module, is_training in modes:
-            module.training = is_training
+            if module.training != is_training:
+                module.train(is_training)
+
+
+@contextlib.contextmanager
+def _as_in_training(model: Any) -> Iterator[None]:
+    """In eval mode, such modules would go on using what they have computed from the earlier weights."""
+    with _keeping_modes(model):
+        if not all(module.training for module in model.modules()):
+            model.train()
+        yield
 
 
 @contextlib.contextmanager

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from typing import Any
 
-from ..errors import CodeError, log
+from ..errors import CodeError, warn
 
 
 def plain_optimizer(optimizer: Any) -> Any:
@@ -35,13 +35,14 @@ def refuse_own_weights(optimizer: Any) -> None:
 
 
 def check_parameters(model: Any, optimizers: Sequence[Any]) -> None:
-    """Parameters outside the model may be local on purpose, so they get only a line in the log."""
+    """Parameters outside the model may be local on purpose, so they get only a warning."""
     trained = {id(one) for optimizer in optimizers for group in optimizer.param_groups for one in group["params"]}
     outside = trained - {id(parameter) for parameter in model.parameters()}
-    if outside == trained:
+    if optimizers and outside == trained:
         raise CodeError("The optimizer has no parameter of the model. Pass join the model that the optimizer trains.")
     if outside:
-        log(
-            f"The model lacks {len(outside)} of the optimizer's {len(trained)} tensors, so these are not exchanged. "
-            "To exchange them, pass join a torch.nn.ModuleDict of all modules."
+        warn(
+            f"The model lacks {len(outside)} of the optimizer's {len(trained)} tensors, so these are not exchanged, "
+            "and the pulled file lacks them. Pass join a torch.nn.ModuleDict of all modules, "
+            "and name in local those that are to stay at their site."
         )

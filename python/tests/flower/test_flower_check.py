@@ -15,6 +15,16 @@ Edit = Callable[[str, str, str], None]
 
 STRATEGIES = "import flwr.serverapp.strategy as strategies\napp = ServerApp()"
 
+SUBCLASS = """
+class Own(FedAvg):
+    def aggregate_train(self, number, replies):
+        arrays, metrics = super().aggregate_train(number, replies)
+        LINE
+        return arrays, metrics
+
+app = ServerApp()
+"""
+
 FEDERATIONS = """
 [tool.flwr.federations]
 default = "small"
@@ -49,8 +59,7 @@ def test_the_command_describes_the_sample(app: Path) -> None:
     command = ["-m", "murmuration", "check", str(app), "--config", "num-server-rounds=3"]
     output = subprocess.check_output([sys.executable, *command], cwd=Path(__file__).parents[2], timeout=120)
     report = json.loads(output)
-    [sentence] = report.pop("ignored")
-    assert "saving the model" in sentence
+    assert report.pop("ignored") == []
     assert report == {"kind": "flower", "rounds": 3, "tensors": 4, "weights": 195, "loss": "val_loss"}
 
 
@@ -58,7 +67,7 @@ def test_names_what_has_no_effect(app: Path, edit: Edit) -> None:
     edit("server", "FedAvg()", "FedAvg(0.5, 0.0, train_metrics_aggr_fn=lambda *_: 1 / 0)")
     edit("server", "grid=grid,", "grid=grid, evaluate_fn=lambda *_: 1 / 0,")
     fractions = ["fraction_train=0.5", "fraction_evaluate=0.0"]
-    assert ignored(app) == [*fractions, "train_metrics_aggr_fn", "evaluate_fn", "What"]
+    assert ignored(app) == [*fractions, "train_metrics_aggr_fn", "evaluate_fn"]
 
 
 def test_names_what_has_no_effect_with_a_numpy_client(legacy_app: Path, edit: Edit) -> None:
@@ -68,13 +77,46 @@ def test_names_what_has_no_effect_with_a_numpy_client(legacy_app: Path, edit: Ed
 
 def test_names_the_nodes_of_the_default_federation(app: Path, edit: Edit) -> None:
     edit("pyproject", "[tool.flwr.app.config]", f"{FEDERATIONS}\n[tool.flwr.app.config]")
-    assert ignored(app) == ["What", "num-supernodes=10"]
+    assert ignored(app) == ["num-supernodes=10"]
 
 
 def test_an_own_aggregation_needs_consent(app: Path, edit: Edit) -> None:
-    edit("server", "FedAvg", "FedAdam")
-    assert "FedAdam.aggregate_train aggregates in its own way" in refusal(app)
-    assert "FedAdam.aggregate_train" in ignored(app, ignore_strategy=True)
+    edit("server", "FedAvg", "FedMedian")
+    assert "FedMedian.aggregate_train aggregates in its own way" in refusal(app)
+    assert "FedMedian.aggregate_train" in ignored(app, ignore_strategy=True)
+
+
+@pytest.mark.parametrize(
+    ("strategy", "kind"),
+    [
+        ("FedAdam()", "adam"),
+        ("FedYogi(eta=0.5)", "yogi"),
+        ("FedAdagrad()", "adagrad"),
+        ("FedAvgM(server_momentum=0.9)", "momentum"),
+        ("FedProx(proximal_mu=0.1)", None),
+    ],
+)
+def test_finds_the_server_optimizer(app: Path, edit: Edit, strategy: str, kind: str | None) -> None:
+    edit("server", "app = ServerApp()", STRATEGIES)
+    edit("server", "FedAvg()", f"strategies.{strategy}")
+    report = check(app, {}, None, False)
+    assert (report.get("error"), report.get("server", {}).get("kind")) == (None, kind)
+    assert ("needs common rounds" in check(app, {}, None, False, common_rounds=False).get("error", "")) == bool(kind)
+
+
+@pytest.mark.parametrize(
+    ("line", "is_accepted"),
+    [
+        ("print(number); arrays.to_numpy_ndarrays()[0].tofile('saved')", True),
+        ("arrays = replies[0].content['arrays']", False),
+        ("arrays = replies[0].content['arrays'] if number > 5 else arrays", False),
+    ],
+)
+def test_a_subclass_is_judged_by_what_it_computes(app: Path, edit: Edit, line: str, is_accepted: bool) -> None:
+    edit("server", "FedAvg()", "Own()")
+    edit("server", "app = ServerApp()", SUBCLASS.replace("LINE", line))
+    assert ("aggregates in its own way" not in check(app, {}, None, False).get("error", "")) == is_accepted
+    assert not (app / "saved").exists()
 
 
 def test_an_own_legacy_aggregation_needs_consent(legacy_app: Path, edit: Edit) -> None:
@@ -93,7 +135,7 @@ def test_privacy_on_the_server_cannot_be_ignored(app: Path, edit: Edit) -> None:
 def test_local_privacy_is_accepted(app: Path, edit: Edit) -> None:
     edit("client", "app = ClientApp()", "from flwr.clientapp.mod import LocalDpMod\napp = ClientApp()")
     edit("client", "app.train()", "app.train(mods=[LocalDpMod(1.0, 1.0, 1.0, 0.1)])")
-    assert ignored(app) == ["What"]
+    assert ignored(app) == []
 
 
 @pytest.mark.parametrize("mod", ["secaggplus_mod", "secagg_mod", "fixedclipping_mod"])
@@ -106,7 +148,7 @@ def test_refuses_mods_that_need_a_server(app: Path, edit: Edit, mod: str, call: 
 
 def test_runs_the_default_workflow(legacy_app: Path, edit: Edit) -> None:
     edit("server", "app = ServerApp(server_fn=components)", WORKFLOW)
-    assert ignored(legacy_app) == ["min_available_clients=9", "What", "Tensors"]
+    assert ignored(legacy_app) == ["What", "min_available_clients=9", "Tensors"]
 
 
 def test_refuses_the_workflow_of_secure_aggregation(legacy_app: Path, edit: Edit) -> None:
@@ -118,8 +160,6 @@ def test_refuses_the_workflow_of_secure_aggregation(legacy_app: Path, edit: Edit
 @pytest.mark.parametrize(
     ("file", "old", "new", "message"),
     [
-        ("client", "val_loss", "error", "accuracy"),
-        ("client", "@app.evaluate()", "", "add a function with @app.evaluate()"),
         ("client", "from spirals", "import absent_package\nfrom spirals", "pip install absent_package"),
         ("client", "def train(", "def train((", "SyntaxError"),
         ("server", "result = FedAvg().start(", "return dict(", "runs no strategy"),
@@ -136,10 +176,25 @@ def test_refuses(app: Path, edit: Edit, file: str, old: str, new: str, message: 
     assert message in refusal(app)
 
 
-@pytest.mark.parametrize("method", ["evaluate", "get_parameters"])
-def test_refuses_a_numpy_client_without_a_method(legacy_app: Path, edit: Edit, method: str) -> None:
-    edit("client", f"def {method}", "def other")
-    assert f"does not implement `{method}`" in refusal(legacy_app)
+@pytest.mark.parametrize(
+    ("old", "new", "message"),
+    [("val_loss", "error", "accuracy"), ("@app.evaluate()", "", "add a function with @app.evaluate()")],
+)
+def test_only_common_rounds_need_no_loss(app: Path, edit: Edit, old: str, new: str, message: str) -> None:
+    edit("client", old, new)
+    assert ignored(app) == []
+    assert message in check(app, {}, None, False, common_rounds=False)["error"]
+
+
+def test_refuses_a_numpy_client_without_first_weights(legacy_app: Path, edit: Edit) -> None:
+    edit("client", "def get_parameters", "def other")
+    assert "does not implement `get_parameters`" in refusal(legacy_app)
+
+
+def test_accepts_a_numpy_client_that_does_not_evaluate(legacy_app: Path, edit: Edit) -> None:
+    edit("client", "def evaluate", "def other")
+    assert "loss" not in check(legacy_app, {}, None, False)
+    assert ignored(legacy_app) == ["min_available_clients=9", "Tensors"]
 
 
 def test_the_loss_can_be_named(app: Path, edit: Edit) -> None:
@@ -149,6 +204,12 @@ def test_the_loss_can_be_named(app: Path, edit: Edit) -> None:
 
 def test_accepts_an_app_whose_rows_are_elsewhere(app: Path, edit: Edit) -> None:
     edit("task", "draw_rows(200, seed=2 * partition + 1)", "np.load('absent.npz')")
+    assert set(check(app, {}, None, False)) == {"kind", "rounds", "tensors", "weights", "ignored"}
+
+
+def test_accepts_an_app_whose_evaluation_hangs_here(app: Path, edit: Edit, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("murmuration.flower.EVALUATION_SECONDS", 1)
+    edit("task", "draw_rows(200, seed=2 * partition + 1)", "__import__('signal').pause()")
     assert set(check(app, {}, None, False)) == {"kind", "rounds", "tensors", "weights", "ignored"}
 
 

@@ -32,7 +32,7 @@ def test_a_numpy_client_goes_on_when_the_fleet_grows(legacy_app: Path, validator
 def test_a_refusal_reaches_the_validator(
     app: Path, edit: Callable[[str, str, str], None], validator: ScriptedValidator
 ) -> None:
-    edit("server", "FedAvg", "FedAdam")
+    edit("server", "FedAvg", "FedMedian")
     validator.run(app)
-    assert validator.start().fields["error"].startswith("FedAdam.aggregate_train aggregates in its own way")
+    assert validator.start().fields["error"].startswith("FedMedian.aggregate_train aggregates in its own way")
     assert validator.exit_code() == 1

@@ -4,7 +4,7 @@ from pathlib import Path
 import numpy as np
 import pytest
 from repeated import assert_drawn, run_twice
-from scripted_validator import ScriptedValidator, write_pulled
+from scripted_validator import ScriptedValidator, distance, with_and_without_restart, write_pulled
 
 pytestmark = pytest.mark.skipif("KERAS_PYTHON" not in os.environ, reason="KERAS_PYTHON names no Python with Keras")
 
@@ -33,8 +33,7 @@ murmuration.keras.load(model, ".")
 
 
 def test_fit_is_divided_into_rounds_and_its_weights_load(validator: ScriptedValidator) -> None:
-    validator.executable = os.environ["KERAS_PYTHON"]
-    validator.environment["KERAS_BACKEND"] = "jax"
+    use_keras(validator)
     (validator.folder / "train.py").write_text(MODEL + FIT)
     validator.run("train.py")
     first = validator.start()
@@ -54,6 +53,45 @@ def test_fit_is_divided_into_rounds_and_its_weights_load(validator: ScriptedVali
     assert validator.exit_code() == 1
     assert "loaded\n" in validator.log
     assert "CodeError: . was trained with other frozen weights" in validator.log
+
+
+def use_keras(validator: ScriptedValidator) -> None:
+    validator.executable = os.environ["KERAS_PYTHON"]
+    validator.environment["KERAS_BACKEND"] = "jax"
+
+
+@pytest.mark.parametrize("arguments", ["local_epochs=1", "local_epochs=1, local=[keras.layers.BatchNormalization]"])
+def test_a_replaced_pod_goes_on_with_its_optimizer_and_its_epoch(validator: ScriptedValidator, arguments: str) -> None:
+    use_keras(validator)
+    schedule = "keras.optimizers.Adam(keras.optimizers.schedules.CosineDecay(0.1, 20))"
+    script = MODEL.replace("keras.optimizers.SGD(0.1)", schedule) + FIT.replace("rows=40", arguments)
+    script = script.replace("verbose=0, callbacks", "verbose=0, epochs=4, callbacks")
+    assert distance(*with_and_without_restart(validator, script, rounds=4, killed_after=2)) < 1e-6
+
+
+NORMALIZED = """
+import keras, numpy as np
+import murmuration.keras
+
+model = keras.Sequential([keras.Input((1,)), keras.layers.Normalization(), keras.layers.Dense(1)])
+x = np.array([[900.0], [1100.0]], np.float32)
+model.predict(x, verbose=0)
+murmuration.keras.load(model, ".")
+print("predicted", model.predict(x, verbose=0).ravel().round(3).tolist())
+
+adapted = keras.Sequential([keras.Input((512,)), keras.layers.Dense(512, use_bias=False, lora_rank=4)])
+print("exchanged", list(murmuration.keras._KerasModel(lambda: adapted, float).shapes.values()))
+"""
+
+
+def test_normalization_follows_the_weights_and_lora_sends_only_its_adapter(validator: ScriptedValidator) -> None:
+    use_keras(validator)
+    numbers = {"0.mean": [1000], "1.variance": [10_000], "3.kernel": [[1]], "4.bias": [0]}
+    write_pulled(validator.folder, {name: np.array(one, np.float32) for name, one in numbers.items()})
+    validator.python("-c", NORMALIZED)
+    assert validator.exit_code() == 0, validator.log
+    assert "predicted [-1.0, 1.0]" in validator.log
+    assert "exchanged [(512, 4), (4, 512)]" in validator.log
 
 
 NOISY = """

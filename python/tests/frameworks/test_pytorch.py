@@ -250,7 +250,8 @@ def test_a_script_that_starts_again_leaves_no_worker_behind(validator: ScriptedV
     validator.run("train.py")
     validator.start(seed=1, config={"by": "fork"})
     validator.train(weight(0))
-    [worker] = psutil.Process(validator.process.pid).children()
+    [script] = psutil.Process(validator.process.pid).children()
+    [worker] = script.children()
     validator.start(seed=2, config={"by": "fork"})
     assert worker.status() == psutil.STATUS_ZOMBIE
     # The rows are 2 and 3, so the script has its new settings.

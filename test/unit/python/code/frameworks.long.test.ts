@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import {
   flowerPython,
   kerasPython,
+  lightningPython,
   numpyPython,
   oldestFlowerPython,
   opacusPython,
@@ -16,9 +17,15 @@ it('the Python package passes its tests with PyTorch and the Trainer of Hugging 
   const files = [
     'tests/frameworks/test_pytorch.py',
     'tests/frameworks/test_pytorch_load.py',
+    'tests/frameworks/test_pytorch_loops.py',
     'tests/frameworks/test_huggingface.py',
   ];
   const output = await runModule(await torchPython(), ['pytest', '-q', ...files]);
+  expect(output).toMatch(ALL_PASSED);
+});
+
+it('the Python package passes its tests with Lightning, and with libraries that keep weights in their own way', async () => {
+  const output = await runModule(await lightningPython(), ['pytest', '-q', 'tests/frameworks/test_libraries.py']);
   expect(output).toMatch(ALL_PASSED);
 });
 
