@@ -3519,6 +3519,27 @@ spec:
                         type: string
                         maxLength: 1024
                       maxProperties: 64
+                    nodeConfig:
+                      description: Settings that differ between sites, such as the path of their rows. A Flower app gets them as its node config.
+                      maxItems: 65
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          node:
+                            description: "Name of a validator. Default: all."
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                          config:
+                            type: object
+                            additionalProperties:
+                              type: string
+                              maxLength: 1024
+                            maxProperties: 64
+                            description: Its settings. Those for a named validator override those for all.
+                        required:
+                          - config
                     rounds:
                       description: "Training ends after this many rounds. Default: as many as the code asks for."
                       type: integer
@@ -3539,6 +3560,24 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 64
+                    best:
+                      description: "Which version is the best. Default: that with the lowest loss, or the last one if the code reports no loss."
+                      type: object
+                      properties:
+                        mode:
+                          type: string
+                          enum:
+                            - min
+                            - max
+                            - last
+                          description: "min or max: the version with the lowest or the highest value of metric. last: that of the last round."
+                        metric:
+                          description: A metric of the evaluation, by its name in the code.
+                          type: string
+                          minLength: 1
+                          maxLength: 64
+                      required:
+                        - mode
                     ignoreStrategy:
                       description: "true: run a Flower app although its strategy aggregates in its own way. Weights are averaged instead."
                       type: boolean
@@ -3564,6 +3603,13 @@ spec:
                           x-kubernetes-validations:
                             - rule: self.matches(r'^[0-9a-f]{64}$')
                               message: code.tensors.frozen must be the 64 hex digits that murmur network model writes.
+                        method:
+                          description: SHA-256 of the server optimizer, the config of the adapter and the use of local tensors, if the code has any.
+                          type: string
+                          maxLength: 64
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[0-9a-f]{64}$')
+                              message: code.tensors.method must be the 64 hex digits that murmur network model writes.
                       required:
                         - shapes
                     imageDigest:
@@ -4396,6 +4442,15 @@ spec:
                 - rule: "!has(self.suspend) || !self.suspend || (has(self.data) || has(self.code))"
                   message: "suspend stops training, and this Model has nothing to train: remove it, or suspend the fleet."
                   fieldPath: .suspend
+                - rule: "!(has(self.code) && has(self.code.best)) || has(self.code.best.metric) == (self.code.best.mode != 'last')"
+                  message: "code.best needs a metric with the modes min and max, and none with last: correct it."
+                  fieldPath: .code.best
+                - rule: "!(has(self.code) && has(self.code.best)) || (has(self.learning) && has(self.learning.commonRounds))"
+                  message: "code.best needs learning.commonRounds, without which each validator chooses by its loss: remove it, or create a Model with both."
+                  fieldPath: .code.best
+                - rule: "!(has(self.code) && has(self.code.best)) || self.code.best.mode != 'last' || !(has(self.learning) && has(self.learning.earlyStopping))"
+                  message: "learning.earlyStopping needs a metric, which code.best with the mode last does not compare: remove one of them."
+                  fieldPath: .code.best
                 - rule: "!has(self.code) || !has(self.data) || (has(self.data.partition) && self.data.partition == 'own' && !(has(self.data.source) && (has(self.data.source.builtin) || has(self.data.source.url) || has(self.data.source.configMap) || has(self.data.source.claim) || has(self.data.source.upload))))"
                   message: "data.source and any data.partition but own cannot be used with code, which reads its own rows on each validator: remove data."
                   fieldPath: .data
@@ -5312,7 +5367,7 @@ spec:
                     updates:
                       type: integer
                       minimum: 0
-                      description: Number of training updates in its weights. Less than age if earlier weights were better.
+                      description: Number of training updates in its weights. Less than age if earlier weights were better. With common rounds, it can be more.
                       format: int64
                     metrics:
                       description: Its metrics on the test rows.
@@ -5370,7 +5425,7 @@ spec:
                     updates:
                       type: integer
                       minimum: 0
-                      description: Number of training updates in its weights. Less than age if earlier weights were better.
+                      description: Number of training updates in its weights. Less than age if earlier weights were better. With common rounds, it can be more.
                       format: int64
                     metrics:
                       description: Its metrics on the test rows.
@@ -5465,7 +5520,7 @@ spec:
                       updates:
                         type: integer
                         minimum: 0
-                        description: Number of training updates in its weights. Less than age if earlier weights were better.
+                        description: Number of training updates in its weights. Less than age if earlier weights were better. With common rounds, it can be more.
                         format: int64
                       metrics:
                         description: Its metrics on the test rows.
@@ -5773,6 +5828,46 @@ spec:
                       items:
                         type: string
                         maxLength: 253
+                    sites:
+                      description: What the code of each validator has told of this run. In a larger fleet, those with warnings come first.
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            type: string
+                            maxLength: 253
+                            description: Name of the validator.
+                          rows:
+                            description: Number of its training rows, if the code has told it.
+                            type: integer
+                            minimum: 0
+                            format: int64
+                          endedAfter:
+                            description: The round after which its code had no further one.
+                            type: integer
+                            minimum: 0
+                            format: int64
+                          usesGpu:
+                            description: Whether its code has computed on a GPU, if it has told that.
+                            type: boolean
+                          metrics:
+                            description: "Once the run has ended: all metrics of its best version on this site, and those of the last training."
+                            type: object
+                            additionalProperties:
+                              type: string
+                              maxLength: 32
+                            maxProperties: 56
+                          warnings:
+                            description: What may make the result differ from what the code seems to ask for.
+                            maxItems: 6
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 400
+                        required:
+                          - name
                     limited:
                       description: Validators that had notably more rows in the finished run than their partners counted for them.
                       maxItems: 16
@@ -5836,9 +5931,9 @@ spec:
                           description: The round whose result they are.
                           format: int64
                         loss:
+                          description: The mean of the validation losses that the members have told, by their shares; or of the metric of code.best. Absent if they have compared none.
                           type: string
                           maxLength: 32
-                          description: The mean of the validation losses that the members have told, by their shares.
                         without:
                           maxItems: 16
                           type: array
@@ -5848,7 +5943,6 @@ spec:
                           description: The members that did not count in that round.
                       required:
                         - round
-                        - loss
                         - without
                     waitingFor:
                       description: The members for which the present round has waited for more than ten seconds.

@@ -91,6 +91,8 @@ export const MODEL_CONDITIONS = {
   HeldOut: 'HeldOut',
   /** No validator or owner keeps refusing the weights or versions of another one. A Model gets this condition when it is first False. */
   Cooperating: 'Cooperating',
+  /** The code computes on the GPU that its training pods hold. Only models with code have this condition, while they hold one. */
+  BackendReady: 'BackendReady',
   /** The best versions are written to backup.url. The message says how to restore the last one. Only models with backup have this condition. */
   BackedUp: 'BackedUp',
   /** The Service for workers leads to a validator that can give them tasks. Only models with learning.workers have this condition. */
@@ -179,7 +181,7 @@ export const REASONS = {
   SchedulingGated: 'SchedulingGated',
   /** No node has a free GPU of the requested kind. */
   NoGpuFree: 'NoGpuFree',
-  /** A GPU was asked for, but the validator computes on the CPU. */
+  /** A GPU was asked for, but the validator or the code computes on the CPU. */
   GpuNotUsed: 'GpuNotUsed',
   /** The GPU has stopped working, and transformers go on with the CPU until the pod is restarted. */
   GpuLost: 'GpuLost',

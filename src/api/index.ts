@@ -17,8 +17,11 @@ export { BackupReport, backupFolderOf, MAX_BACKUP_MESSAGE, SavedVersion } from '
 export type { ClassWeights } from './model/class-weights.ts';
 export * from './model/classes.ts';
 export { DEFAULT_CODE_TIMEOUT_SECONDS, MAX_LEFT_OUT, type ModelCode } from './model/code.ts';
+export { type CodeBest, isChosenByLoss, isNameOfScore, rankedMetricOf, rankOf } from './model/code-best.ts';
 export { CODE_DEFAULTS } from './model/code-defaults.ts';
+export { CodeAdapter, CodeMethod, ServerOptimizer } from './model/code-method.ts';
 export { MAX_EARLIER_RUNS, roundOfVersion } from './model/code-rounds.ts';
+export * from './model/code-sites.ts';
 export { codeMemoryBytes, codeVolumeBytes, MAX_CODE_WEIGHTS, type StoringSpec } from './model/code-size.ts';
 export { type CodeTensors, codeTensorsOf, tensorsDifference, weightsIn } from './model/code-tensors.ts';
 export {

@@ -118,3 +118,11 @@ async function isAccepted(client: Client, namespace: string): Promise<boolean> {
   }
   return true;
 }
+
+export {
+  type CodeMetric,
+  codeMetricsIn,
+  isCodeMetric,
+  nameOfCodeMetric,
+  valueOfCodeMetric,
+} from './page/code-metrics.ts';

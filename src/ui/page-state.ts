@@ -326,13 +326,14 @@ export interface PageState {
   readonly eventsTrouble?: string;
 }
 
-/** Time in unix ms, accuracy, loss, the other metrics, and the number of updates. null: not measured. */
+/** Time in unix ms, accuracy, loss, the other metrics, the number of updates, and the metrics that code names itself. null: not measured. */
 export type CurvePoint = readonly [
   at: number,
   accuracy: number | null,
   loss: number | null,
   others?: Metrics,
   updates?: number,
+  ofCode?: Readonly<Record<string, number>>,
 ];
 
 /** How a model learned, sent apart from the state since it is large and changes slowly. */

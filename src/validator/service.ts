@@ -41,6 +41,8 @@ export interface Service {
   stop?(): Promise<unknown>;
 
   routes?(http: FastifyInstance): void;
+  /** For the server that only a port forward reaches, since HTTP does not encrypt. */
+  gatewayRoutes?(gateway: FastifyInstance): void;
   /** Sets gauges, before the metrics are read. */
   refreshMetrics?(): void;
   /** Fetches what the next report needs. The report itself waits for nothing, so that all of it is about one charter. */
@@ -52,6 +54,9 @@ export interface Service {
   modelStatus?(model: CharterModel): object;
   /** CIDs of blocks that must not be deleted. Undefined while that is not known: then none is. */
   blocksInUse?(): Iterable<string> | undefined;
+
+  /** Whether the run of a Model must not be reported as ended yet, although it is trained. */
+  holdsEnd?(uid: string): boolean;
 
   readonly gate?: TrainingGate;
   readonly learnerHooks?: LearnerHooks;

@@ -271,6 +271,16 @@ groups:
           summary: "Validators of model {{ $labels.namespace }}/{{ $labels.model }} keep refusing each other: {{ $labels.reason }}."
           description: "Condition Cooperating of the Model says who refuses whom. Sites that just differ need a new Model with learning.commonRounds."
           runbook: docs/runbooks.md#murmurationvalidatorsrefuseeachother
+      - alert: MurmurationCodeGpuNotUsed
+        expr: >-
+          max by (namespace, network, model) (murmuration_model_unmet_condition{condition="BackendReady",reason="GpuNotUsed"}) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The code of model {{ $labels.namespace }}/{{ $labels.model }} holds a GPU and does not use it."
+          description: "It trains on the CPU, which is slow, while others could use the GPU."
+          runbook: docs/runbooks.md#murmurationcodegpunotused
       - alert: MurmurationPrivacyBudgetSpent
         expr: >-
           max by (namespace, network, model) (murmuration_model_privacy_budget_spent_bool) == 1 unless max by (namespace, network, model) (murmuration_model_converged_bool) == 1 unless max by (namespace, network, model) (murmuration_model_privacy_budget_spent_bool offset 1d) == 1

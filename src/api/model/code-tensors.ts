@@ -1,6 +1,7 @@
 /** What owners agree on about a model that each trains with its own copy of the code. Pure. See ADR 104. */
 import { z } from 'zod';
 import { type Rule, type Transition, text } from '../rules.ts';
+import { type CodeMethod, methodDigestOf } from './code-method.ts';
 
 const MAX_TENSORS = 4096;
 const MAX_DIMENSIONS = 8;
@@ -13,6 +14,11 @@ export const codeTensors = z.object({
   frozen: text(/^[0-9a-f]{64}$/, 64, 'code.tensors.frozen must be the 64 hex digits that murmur network model writes.')
     .optional()
     .describe('SHA-256 of the tensors that are not exchanged, if the code has such.'),
+  method: text(/^[0-9a-f]{64}$/, 64, 'code.tensors.method must be the 64 hex digits that murmur network model writes.')
+    .optional()
+    .describe(
+      'SHA-256 of the server optimizer, the config of the adapter and the use of local tensors, if the code has any.',
+    ),
 });
 export type CodeTensors = z.output<typeof codeTensors>;
 
@@ -47,12 +53,17 @@ export const codeTensorsTransition: Transition = {
 interface Started {
   readonly tensors: readonly { readonly name: string; readonly shape: readonly number[] }[];
   readonly frozen?: string | undefined;
+  readonly method?: CodeMethod | undefined;
 }
 
-export const codeTensorsOf = ({ tensors, frozen }: Started): CodeTensors => ({
-  shapes: Object.fromEntries(tensors.map(({ name, shape }) => [name, [...shape]])),
-  ...(frozen !== undefined && { frozen }),
-});
+export function codeTensorsOf({ tensors, frozen, method: ofCode }: Started): CodeTensors {
+  const method = methodDigestOf(ofCode);
+  return {
+    shapes: Object.fromEntries(tensors.map(({ name, shape }) => [name, [...shape]])),
+    ...(frozen !== undefined && { frozen }),
+    ...(method !== undefined && { method }),
+  };
+}
 
 export const weightsIn = ({ shapes }: CodeTensors): number =>
   Object.values(shapes).reduce((sum, shape) => sum + shape.reduce((all, side) => all * side, 1), 0);
@@ -66,6 +77,8 @@ export function tensorsDifference(agreed: CodeTensors, found: CodeTensors): stri
     const quoted = JSON.stringify(name.slice(0, 128).replace(/\p{C}/gu, ' '));
     return `tensor ${quoted} is ${shown(has.get(name))} in the code, but ${shown(wanted.get(name))} in code.tensors`;
   }
+  if (agreed.method !== found.method)
+    return 'the code has another server optimizer, config of its adapter or use of local tensors than code.tensors.method';
   if (agreed.frozen === found.frozen) return undefined;
   const digest = ({ frozen }: CodeTensors): string => frozen?.slice(0, 16) ?? 'missing';
   return `the digest of the frozen tensors is ${digest(found)} in the code, but ${digest(agreed)} in code.tensors`;

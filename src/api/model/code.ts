@@ -3,13 +3,17 @@ import { z } from 'zod';
 import { command, imageName } from '../containers.ts';
 import { label, uploadCid } from '../metadata.ts';
 import { has, integer, type Rule, type Transition, withRules } from '../rules.ts';
+import { codeBest, codeBestRules } from './code-best.ts';
 import { MAX_EARLIER_RUNS } from './code-rounds.ts';
+import { shownSite } from './code-sites.ts';
 import { codeTensors, codeTensorsRules, imageDigest } from './code-tensors.ts';
 import { hasSource } from './data.ts';
 import { refuse } from './pretrained-rules.ts';
 
 /** How long one task of the code may take, unless `code.timeoutSeconds` says otherwise. */
 export const DEFAULT_CODE_TIMEOUT_SECONDS = 1800;
+
+const settings = z.record(z.string(), z.string().max(1024)).meta({ maxProperties: 64 });
 
 const fields = z.object({
   runtime: label('code.runtime')
@@ -28,11 +32,21 @@ const fields = z.object({
     .describe('A folder that murmur train has sent. It is the working directory of the code. It requires allowCode.'),
   image: imageName.optional().describe('Replaces the image of the runtime. It requires allowCode.'),
   command: command.optional().describe('Replaces the command of the runtime. It requires allowCode.'),
-  config: z
-    .record(z.string(), z.string().max(1024))
-    .meta({ maxProperties: 64 })
+  config: settings
     .optional()
     .describe('Settings that the code receives. They override the run config of a Flower app.'),
+  nodeConfig: z
+    .array(
+      z.object({
+        node: z.string().min(1).max(253).optional().describe('Name of a validator. Default: all.'),
+        config: settings.describe('Its settings. Those for a named validator override those for all.'),
+      }),
+    )
+    .max(65)
+    .optional()
+    .describe(
+      'Settings that differ between sites, such as the path of their rows. A Flower app gets them as its node config.',
+    ),
   rounds: integer(1, 1_000_000)
     .optional()
     .describe('Training ends after this many rounds. Default: as many as the code asks for.'),
@@ -51,6 +65,11 @@ const fields = z.object({
     .max(64)
     .optional()
     .describe('Which metric of the code is its loss. Default: loss, or the only one with loss in its name.'),
+  best: codeBest
+    .optional()
+    .describe(
+      'Which version is the best. Default: that with the lowest loss, or the last one if the code reports no loss.',
+    ),
   ignoreStrategy: z
     .boolean()
     .optional()
@@ -67,7 +86,7 @@ const fields = z.object({
 export const code = withRules(fields, codeTensorsRules);
 export type ModelCode = z.output<typeof code>;
 
-/** How many names `status.code.leftOut` and `limited` have at most. */
+/** How many names `status.code.leftOut`, `limited` and `sites` have at most. */
 export const MAX_LEFT_OUT = 16;
 
 export const codeStatus = z.object({
@@ -99,6 +118,13 @@ export const codeStatus = z.object({
     .max(MAX_LEFT_OUT)
     .optional()
     .describe('Validators without working code when the others finished the run.'),
+  sites: z
+    .array(shownSite)
+    .max(MAX_LEFT_OUT)
+    .optional()
+    .describe(
+      'What the code of each validator has told of this run. In a larger fleet, those with warnings come first.',
+    ),
   limited: z
     .array(z.string().max(253))
     .max(MAX_LEFT_OUT)
@@ -110,6 +136,7 @@ const WITH_CODE = { cel: 'has(self.code)', words: 'with code' };
 
 /** Refuses the fields that need validators to know the rows or the graph of a model. Those with defaults get a warning instead. */
 export const codeRules: readonly Rule[] = [
+  ...codeBestRules,
   {
     cel: `!has(self.code) || !has(self.data) || (has(self.data.partition) && self.data.partition == 'own' && !${hasSource('self.data')})`,
     says: 'data.source and any data.partition but own cannot be used with code, which reads its own rows on each validator: remove data.',

@@ -47,7 +47,10 @@ export const CommonRoundsStatus = z.object({
       loss: z
         .string()
         .max(32)
-        .describe('The mean of the validation losses that the members have told, by their shares.'),
+        .optional()
+        .describe(
+          'The mean of the validation losses that the members have told, by their shares; or of the metric of code.best. Absent if they have compared none.',
+        ),
       without: z.array(name).max(MAX_LISTED_MEMBERS).describe('The members that did not count in that round.'),
     })
     .optional()

@@ -160,13 +160,16 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'code.image': local('0.5.0'),
   'code.command': local('0.5.0'),
   'code.config': local('0.5.0'),
+  'code.nodeConfig': local('0.6.0', { fields: ['node', 'config'] }),
   'code.loss': local('0.5.0'),
+  'code.best': agreed('0.6.0', { fields: ['mode', 'metric'] }),
   'code.ignoreStrategy': local('0.5.0'),
   'code.timeoutSeconds': local('0.5.0', { views: [] }),
   'code.completeRounds': local('0.5.0', { views: [] }),
   // More rounds continue from the last one. They need a last version of their own, as more epochs do.
   'code.rounds': agreed('0.5.0', { views: ['training'] }),
   'code.tensors': agreed('0.5.0', { fields: ['shapes', 'frozen'] }),
+  'code.tensors.method': agreed('0.6.0'),
   'code.imageDigest': agreed('0.5.0', { views: ['training'] }),
 
   learning: agreed('0.1.0', {

@@ -78,13 +78,16 @@ function leadIn(metric: MetricName, score: Score): Lead | undefined {
   return value === undefined || baseline === undefined ? undefined : { metric, value, baseline };
 }
 
+/** For code without a loss. */
+const anyLeadIn = (score: Score): Lead | undefined => METRIC_NAMES.flatMap((name) => leadIn(name, score) ?? [])[0];
+
 /**
  * The lead that later versions are compared with: in balanced accuracy for classes, in R² for quantities, and otherwise in the loss.
  * Plain accuracy would not do, since the baseline is nearly perfect in it when one class is rare.
  */
 export function leadOf(score: Score): Lead | undefined {
   const usual = leadIn('balancedAccuracy', score) ?? leadIn('r2', score);
-  return usual !== undefined && leadShareOf(usual) >= CLEAR_LEAD ? usual : leadIn('loss', score);
+  return usual !== undefined && leadShareOf(usual) >= CLEAR_LEAD ? usual : (leadIn('loss', score) ?? anyLeadIn(score));
 }
 
 /**

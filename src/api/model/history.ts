@@ -48,7 +48,9 @@ export const measuredVersion = z.object({
   cid: z.string().max(128).describe('CID of the version.'),
   short: z.string().max(16).describe('The CID, shortened.'),
   age: count.describe('Its number, as in /versions/<number>: the age at which it was certified.'),
-  updates: count.describe('Number of training updates in its weights. Less than age if earlier weights were better.'),
+  updates: count.describe(
+    'Number of training updates in its weights. Less than age if earlier weights were better. With common rounds, it can be more.',
+  ),
   metrics: statusMetrics.optional().describe('Its metrics on the test rows.'),
 });
 

@@ -23,6 +23,6 @@ export const trainingMetricsOf = ({ status }: Pick<Model, 'status'>): Metrics =>
 /** The metric that is shown first: that of the target, else that of the task. The loss is the only one that all code reports. */
 export function mainMetricOf({ task, code, learning }: ModelSpec): MetricName {
   if (learning.target !== undefined) return learning.target.metric;
-  if (code !== undefined) return 'loss';
+  if (code !== undefined) return METRIC_NAMES.find((name) => name === code.best?.metric) ?? 'loss';
   return task === 'regression' ? 'r2' : task === 'generation' ? 'perplexity' : 'accuracy';
 }

@@ -226,6 +226,7 @@ const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
   Improving: { reasons: [REASONS.NoVersion, REASONS.Plateau] },
   Cooperating: { reasons: [REASONS.WeightsRefused, REASONS.VersionsRejected] },
   HeldOut: { reasons: [REASONS.NeverTrainedOn, REASONS.SplitKept, ...LEAKS] },
+  BackendReady: { reasons: [REASONS.Pending, REASONS.GpuNotUsed] },
   BackedUp: { reasons: [REASONS.Pending, REASONS.BackupFailed, REASONS.BackupExists] },
   WorkersReady: {
     reasons: [

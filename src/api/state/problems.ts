@@ -131,6 +131,7 @@ function modelProblemsOf(model: Model, nodes: readonly ValidatorNode[], now: num
     ...blockingConditionsOf(model, now).filter((one) => !isRepeated(one)),
     ifFalse(model, MODEL_CONDITIONS.BackedUp),
     ifFalse(model, MODEL_CONDITIONS.Promoted),
+    ifFalse(model, MODEL_CONDITIONS.BackendReady),
     cooperating?.reason === REASONS.WeightsRefused ? cooperating : undefined,
     workers?.reason === REASONS.Pending ? undefined : workers,
     missingCodeOf(model, members, now),

@@ -1,4 +1,4 @@
-import { withConnection } from '../../client/cluster/connection.ts';
+import { type Connection, withConnection } from '../../client/cluster/connection.ts';
 import { askWhyStopped } from '../../client/cluster/stopped.ts';
 import { failed, reasonOf, usageError } from '../../client/errors.ts';
 import { printable } from '../../client/pod/exchange.ts';
@@ -6,10 +6,11 @@ import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { chooseLogs, type LogContainer, whyNoTrainingLog } from '../logs/choose-logs.ts';
 import { after, followLog, type Position } from '../logs/follow-log.ts';
+import { keptLogs } from '../logs/kept-logs.ts';
 import { lineText, outputText } from '../logs/line-text.ts';
 import { mergeLogs } from '../logs/merge-logs.ts';
 import { readLines } from '../logs/read-lines.ts';
-import { followChanging, keyOf, type Log, trainingLogs } from '../logs/training-logs.ts';
+import { followChanging, keyOf, type Log, type TrainingChoice, trainingLogs } from '../logs/training-logs.ts';
 
 /** Flags of `murmur logs`. */
 export interface LogsFlags extends ClusterFlags {
@@ -46,15 +47,7 @@ export async function logs(flags: LogsFlags, io: Io): Promise<void> {
     const logs = [...validators, ...(previous === true ? [] : await findTraining())];
     if (logs.length === 0) {
       const none = await whyNoTrainingLog(connection, training, io.signal);
-      const follow = [
-        'murmur logs',
-        ...flags.names,
-        ...(flags.container === 'code' ? ['--container code'] : []),
-        '--follow',
-        where,
-      ];
-      if (flags.follow !== true)
-        throw failed(none, `To keep the output of the next run, start this before it: ${follow.join(' ')}`);
+      if (flags.follow !== true) return printKept(connection, { training, none }, flags, io);
       io.note(`${none} Waiting for a training pod.`);
     }
     const running = logs.filter(({ request }) => !stopped.some(({ metadata }) => metadata.name === request.pod));
@@ -93,6 +86,31 @@ export async function logs(flags: LogsFlags, io: Io): Promise<void> {
         followChanging(connection, { find: findTraining, positionOf, print }, io),
     ]);
   });
+}
+
+/** @param none why there are no pods @throws CommandError if the validators have no log either */
+async function printKept(
+  connection: Connection,
+  { training, none }: { readonly training: TrainingChoice; readonly none: string },
+  flags: LogsFlags,
+  io: Io,
+): Promise<void> {
+  const { kept, refusals } = await keptLogs(connection, training, io.signal);
+  if (kept.length === 0) {
+    const container = flags.container === 'code' ? ['--container code'] : [];
+    const follow = ['murmur logs', ...flags.names, ...container, '--follow', connection.where].join(' ');
+    throw failed([none, ...refusals].join('\n'), `To see the output of the next run, start this before it: ${follow}`);
+  }
+  if (flags.since !== undefined)
+    throw usageError('The log that validators keep of a finished run has no times.', 'Use --tail instead of --since.');
+  const print = printer(
+    flags,
+    kept.map(({ log }) => log),
+    io,
+  );
+  for (const { log, lines } of kept)
+    for (const line of lines.slice(Math.max(0, lines.length - (flags.tail ?? DEFAULT_TAIL)))) print(log, line);
+  for (const refusal of refusals) io.err.write(`${refusal}\n`);
 }
 
 const seconds = (since: number | undefined) => (since === undefined ? {} : { sinceSeconds: since / 1000 });

@@ -50,7 +50,8 @@ export async function plot(flags: PlotFlags, io: Io): Promise<void> {
       const { client, transport, namespace, where } = connection;
       const listed = await listFleets(client, namespace, io.signal);
       const found = chooseModel(listed, model, connection);
-      const metrics = chooseMetrics(found, flags.metric);
+      // A wrong name is refused before any validator is asked. Those of code are known only from the curves.
+      if (found.spec.code === undefined) chooseMetrics(found, flags.metric);
       const running = runningFor(found, listed, connection);
       const made = Date.parse(found.metadata.creationTimestamp ?? '');
       const between = { from: Number.isFinite(made) ? made : 0, to: io.now() };
@@ -68,6 +69,7 @@ export async function plot(flags: PlotFlags, io: Io): Promise<void> {
           )
         );
       }
+      const metrics = chooseMetrics(found, flags.metric, curves);
       const missing = metrics.filter((metric) =>
         curves.every(({ points }) => points.every((point) => valueAt(point, metric) === undefined)),
       );

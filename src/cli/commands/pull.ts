@@ -1,6 +1,6 @@
 import { glob } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isTrue, type ModelStatus, roundOfVersion } from '../../api/index.ts';
+import { isTrue, type Model, type ModelStatus, roundOfVersion } from '../../api/index.ts';
 import { chooseModel } from '../../client/cluster/choose.ts';
 import { toCommandError, withConnection } from '../../client/cluster/connection.ts';
 import { listFleets } from '../../client/cluster/list.ts';
@@ -18,6 +18,7 @@ import type { Io } from '../io.ts';
 import { baseSteps, pullSteps } from '../pull/steps.ts';
 import { printJson } from '../render/json.ts';
 import { runSteps } from '../up/show-steps.ts';
+import { candidateOf } from '../versions/stored.ts';
 
 /** Flags of `murmur pull`. */
 export interface PullFlags extends ClusterFlags, OutputFlags {
@@ -55,15 +56,15 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
     const isServedOne = flags.version === undefined && isTrue(chosen, 'Serving');
     const awake = isServedOne ? chosen : await wake(connection, chosen, 'all', io);
     const pullOptions = { ...target, model, version, format, authority, release };
-    const stepsOf = format === 'transformers' ? baseSteps : pullSteps;
+    const stepsOf: typeof pullSteps = format === 'transformers' ? baseSteps : pullSteps;
     const abort = new AbortController();
     const context = { connection, io, signal: AbortSignal.any([io.signal, abort.signal]) };
     const run = flags.merge
       ? await (await import('../pull/merge-steps.ts')).mergeSteps(spec, pullOptions, context)
-      : stepsOf(pullOptions, context);
+      : stepsOf(pullOptions, context, spec.code !== undefined);
     try {
       await runSteps(run.steps, io, (reason) => abort.abort(reason));
-      return { pulled: await run.outcome(), code: spec.code && (status?.code ?? {}) };
+      return { pulled: withOutputsWarning(await run.outcome(), awake), code: spec.code && (status?.code ?? {}) };
     } catch (error) {
       if (!io.signal.aborted && !isOnlyBase && version === undefined) checkNotLost(awake, 'Replicated');
       if (!io.signal.aborted) throw toCommandError(error, connection);
@@ -84,12 +85,24 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
   else io.out.write(`${pulledText(pulled, shown, code).join('\n')}\n`);
 }
 
+/** Validators keep one set of files for a Model. */
+function withOutputsWarning(pulled: Pulled, model: Model): Pulled {
+  if (!pulled.outputs?.some((path) => path.startsWith('outputs/'))) return pulled;
+  const warning =
+    model.status?.code?.finished === undefined
+      ? 'The run has not ended, so the files in outputs may still change.'
+      : candidateOf(model)?.cid === pulled.version.cid
+        ? undefined
+        : 'The files in outputs are those of the last run, whose result is another version.';
+  return warning === undefined ? pulled : { ...pulled, warnings: [...pulled.warnings, warning] };
+}
+
 function pulledText(
-  { model, format, merged, version, signedBy, vouchedFor, verifiedThrough }: Pulled,
+  { model, format, adapter, merged, version, signedBy, vouchedFor, verifiedThrough }: Pulled,
   shown: string,
   code: ModelStatus['code'],
 ): readonly string[] {
-  const { file, usage } = mainFileOf(format, code !== undefined);
+  const { file, usage } = mainFileOf(adapter ? 'peft' : format, code !== undefined);
   const next = `Next:  ${usage(`${shown}/${file}`)}`;
   if (format === 'transformers' && !merged)
     return [

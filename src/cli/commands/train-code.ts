@@ -1,9 +1,18 @@
 /** `murmur train` for a Python script or a Flower app. */
 import { totalmem } from 'node:os';
-import { DEFAULT_NETWORK, type Model, type ModelCode, type StoringSpec, type ValidatorFleet } from '../../api/index.ts';
+import {
+  DEFAULT_NETWORK,
+  hasCommonRounds,
+  type Model,
+  type ModelCode,
+  type Runtime,
+  type StoringSpec,
+  type ValidatorFleet,
+} from '../../api/index.ts';
 import { type Connection, withConnection } from '../../client/cluster/connection.ts';
 import { type Listed, listedKinds, listFleets, listNetworks } from '../../client/cluster/list.ts';
 import { failed, usageError } from '../../client/errors.ts';
+import { isCheckout } from '../../client/folders.ts';
 import { plural } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import { quoted } from '../../client/repeated-flags.ts';
@@ -19,7 +28,9 @@ import { type Cluster, confirmSending, findCluster, findModel, startCluster } fr
 import { AGREED_NOTE, checkAgreedFlags, firstLocalFields, isAgreedCode } from '../train/code/agreed.ts';
 import { commandOf, earlierArguments, earlierProcesses, earlierPython } from '../train/code/command.ts';
 import { followCode } from '../train/code/follow.ts';
+import { buildCommands, type CodeImage, imageOf, provideImage } from '../train/code/image.ts';
 import {
+  bestText,
   type CodeFlags,
   type CodeModelOptions,
   codeChanges,
@@ -28,25 +39,40 @@ import {
   keptFlags,
   newCodeModel,
   withEarlierFlags,
+  withScoreAsBest,
 } from '../train/code/new-model.ts';
+import { withNodeNames } from '../train/code/node-config.ts';
 import { type PreparedCode, prepareCode } from '../train/code/prepare.ts';
 import { printCodeResult } from '../train/code/print-result.ts';
+import { withRoot } from '../train/code/project-root.ts';
 import { choosePython } from '../train/code/python.ts';
 import { checkRoom, needsOfCode } from '../train/code/room.ts';
-import { chooseRuntime, fleetsWithoutLocal, LOCAL_RUNTIME, networkForCode } from '../train/code/runtime.ts';
+import {
+  BUILT_RUNTIME,
+  chooseRuntime,
+  fleetsWithout,
+  hasRuntimeOfUser,
+  LOCAL_RUNTIME,
+  namesOfFleet,
+  networkForCode,
+  validatorsIn,
+} from '../train/code/runtime.ts';
 import type { CodeSource } from '../train/code/source.ts';
+import { checkTrialSize, trialOf } from '../train/code/trial.ts';
 import { chooseFleet } from '../train/fleet.ts';
 import { KEEPS_GATE } from '../train/gate.ts';
 import { checkName } from '../train/new-model.ts';
+import { droppedFields, whoHas } from '../train/older-cluster.ts';
 import { fleetOfDryRun } from '../train/printed-network.ts';
 import { readyToTrain } from '../train/resting-model.ts';
-import { sendData, whileTraining } from '../train/send.ts';
+import { sendData, undo, whileTraining } from '../train/send.ts';
 import { detail } from '../train/steps.ts';
 import { applyManifest } from '../up/manifest.ts';
 
 export interface TrainCodeFlags extends CodeFlags, ClusterFlags, OutputFlags {
   readonly name?: string;
   readonly network?: string;
+  readonly validators?: number;
   /** False with --no-gate. */
   readonly gate?: boolean;
   readonly embedded?: boolean;
@@ -88,18 +114,28 @@ export async function trainCode(source: CodeSource, flags: TrainCodeFlags, io: I
   }
 }
 
-async function prepareRun(source: CodeSource, flags: TrainCodeFlags, io: Io): Promise<Run> {
-  checkName(flags.name);
-  const settings = { ...flags, name: flags.name ?? codeNameOf(source) };
-  const cluster = await findCluster(settings, io);
+async function prepareRun(found: CodeSource, given: TrainCodeFlags, io: Io): Promise<Run> {
+  checkName(given.name);
+  const flags = withScoreAsBest(given);
+  const cluster = await findCluster(flags, io);
+  const settings = { ...flags, name: flags.name ?? codeNameOf(found), ...trialOf(flags.validators, cluster) };
   const isLocal = cluster.embedded !== undefined;
   const earlier = cluster.isNew || flags.dryRun ? undefined : await findModel(cluster, settings.name, io);
   const before = earlier && codeToContinue(earlier, settings.network);
   if (earlier !== undefined && isAgreedCode(earlier)) checkAgreedFlags(earlier, flags);
   if (earlier !== undefined) checkRoundsFlag(earlier, flags);
+  const source = await withRoot(found, {
+    given: flags.root,
+    workingFolder: io.folder,
+    before,
+    note: (text) => detail('note', text, io),
+  });
+  if (flags.best !== undefined && given.best === undefined)
+    detail('note', printable(`More ${given.loss} is better, so --loss counts as --best ${bestText(flags.best)}`), io);
+  const commonRounds = earlier === undefined ? flags.commonRounds !== false : hasCommonRounds(earlier.spec);
   const needsPython = isLocal || flags.python !== undefined;
   const chosen = needsPython ? await choosePython(flags.python, earlierPython(before), io) : undefined;
-  const prepared = await prepareCode(source, chosen?.python, withEarlierFlags(before, flags), io);
+  const prepared = await prepareCode(source, chosen?.python, { ...withEarlierFlags(before, flags), commonRounds }, io);
   const scriptArguments = flags.scriptArguments ?? earlierArguments(source, before);
   const localPython = isLocal ? chosen?.python : undefined;
   const command = commandOf(source, { localPython, scriptArguments, processes: flags.processes, before });
@@ -122,10 +158,11 @@ async function printModel(run: Run, io: Io): Promise<void> {
     throw usageError('A dry run does not ask the cluster for its runtimes.', 'Name the one to use with --runtime.');
   const choice = isLocal ? await fleetOfDryRun(settings, async () => sizesOf(run), io) : undefined;
   const network = choice?.network ?? settings.network ?? DEFAULT_NETWORK;
-  const validators = choice?.validators;
+  const validators = settings.validators ?? choice?.validators;
   const { commonRounds } = roundsInFleet(settings, { network, validators, nodes: [] });
   const model = newCodeModel({
     ...settings,
+    nodeConfig: namedForDryRun(settings),
     commonRounds,
     network,
     validators,
@@ -138,6 +175,16 @@ async function printModel(run: Run, io: Io): Promise<void> {
     `# The validators of network ${network} train it. For others, print it with --network.\n`,
   ].join('');
   io.out.write(settings.output === 'json' ? `${JSON.stringify(model, null, 2)}\n` : comment + yamlText(model));
+}
+
+/** A number names a validator only if its fleet is known. */
+function namedForDryRun({ nodeConfig }: TrainCodeFlags): TrainCodeFlags['nodeConfig'] {
+  const numbered = nodeConfig?.find(({ node = '' }) => /^\d+$/.test(node));
+  if (numbered === undefined) return nodeConfig;
+  throw usageError(
+    `A dry run does not ask the cluster which validator has the number ${numbered.node}.`,
+    'Give its name in --node-config.',
+  );
 }
 
 async function trainModel(run: Run, io: Io): Promise<void> {
@@ -155,7 +202,17 @@ async function trainModel(run: Run, io: Io): Promise<void> {
   });
 }
 
-/** Asks, gives an embedded cluster its fleet and runtime, and creates or changes the Model. */
+/** The runtime that murmur adds to the fleets of its own cluster, unless the user has chosen another one. */
+function ownRuntimeOf({ cluster, settings, earlier }: Run, listed: Listed, image: CodeImage): Runtime | undefined {
+  const wanted = settings.runtime ?? earlier?.spec.code?.runtime;
+  if (cluster.embedded !== undefined)
+    return wanted === undefined || wanted === LOCAL_RUNTIME.name ? LOCAL_RUNTIME : undefined;
+  const isWanted = wanted === undefined ? !hasRuntimeOfUser(listed) : wanted === BUILT_RUNTIME;
+  const canBuild = cluster.kind !== undefined && isCheckout();
+  return isWanted && canBuild ? { name: BUILT_RUNTIME, image: image.name, allowCode: true } : undefined;
+}
+
+/** Asks, gives murmur's own cluster its fleet and runtime, and creates or changes the Model. */
 async function writeModel(connection: Connection, run: Run, io: Io): Promise<WrittenModel> {
   const { client, namespace, where } = connection;
   const { settings, source, cluster, earlier, packed, weights, command, kept } = run;
@@ -166,19 +223,23 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
     // Only an agreed Model may be trained in a joint network.
     networks: isAgreedCode(earlier) ? [] : await listNetworks(client, namespace, io.signal),
   };
-  const wanted = settings.runtime ?? before?.runtime ?? (isLocal ? LOCAL_RUNTIME.name : undefined);
-  const addsRuntime = isLocal && wanted === LOCAL_RUNTIME.name;
+  const image = await imageOf(source);
+  const own = ownRuntimeOf(run, listed, image);
+  const wanted = own?.name ?? settings.runtime ?? before?.runtime;
   const { network, validators, fleet } = chooseFleet(listed, {
     ...sizesOf(run),
     network: earlier?.spec.network ?? settings.network ?? networkForCode(listed, wanted),
-    replicas: earlier?.spec.shards.replicas,
-    isOwnCluster: addsRuntime,
-    runtimes: [LOCAL_RUNTIME],
+    replicas: settings.validators ?? earlier?.spec.shards.replicas,
+    isOwnCluster: own !== undefined,
+    runtimes: own && [own],
     where,
   });
-  const lacking = addsRuntime ? fleetsWithoutLocal(listed, network) : [];
+  checkTrialSize(settings.validators, { network, validators }, where);
+  const names = fleet ? namesOfFleet(fleet.metadata.name, validators) : validatorsIn(listed, network);
+  const nodeConfig = withNodeNames(settings.nodeConfig, names);
+  const lacking = own ? fleetsWithout(listed, network, own) : [];
   const others = listed.fleets.filter((one) => !lacking.includes(one));
-  const runtime = chooseRuntime({ ...listed, fleets: others }, network, wanted);
+  const runtime = chooseRuntime({ ...listed, fleets: others }, network, wanted, { ...buildCommands(image), where });
   const { commonRounds, notes } = roundsInFleet(settings, { network, validators, nodes: listed.nodes });
   if (weights !== undefined)
     checkRoom(listed, {
@@ -188,7 +249,9 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
       where,
     });
   if (earlier !== undefined) await readyToTrain(connection, earlier, io);
-  const options = { ...settings, namespace, network, validators, runtime, command, upload: packed.source };
+  const built = runtime === BUILT_RUNTIME && own !== undefined ? image : undefined;
+  const ofCode = { runtime, image: built?.name, command, upload: packed.source, nodeConfig };
+  const options = { ...settings, namespace, network, validators, ...ofCode };
   detail('model', `${settings.name} ${before === undefined ? 'is new' : continuationText(before, packed)}`, io);
   if (isAgreedCode(earlier)) detail('note', AGREED_NOTE, io);
   if (earlier === undefined) for (const note of notes) detail('note', note, io);
@@ -199,11 +262,23 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   if (isLocal) detail('warning', 'Nothing is isolated: the code runs as you, and can read all your files.', io);
   await confirmSending(cluster, { file: `The folder ${source.folder}`, namespace, yes: settings.yes }, io);
   io.signal.throwIfAborted();
+  if (built !== undefined && cluster.kind !== undefined) await provideImage(built, cluster.kind, io);
   if (fleet !== undefined) await applyManifest(client, [fleet], namespace);
-  for (const one of lacking) await addLocalRuntime(connection, one);
-  return earlier === undefined
+  for (const one of lacking) if (own !== undefined) await addRuntime(connection, one, own);
+  const changes = codeChanges(options, before);
+  const written = await (earlier === undefined
     ? createCodeModel(connection, { ...options, commonRounds }, io)
-    : changeSpec(client, earlier, { ...codeChanges(options), ...firstLocalFields(earlier, validators, settings.gate) });
+    : changeSpec(client, earlier, { ...changes, ...firstLocalFields(earlier, validators, settings.gate) }));
+  await refuseIfDropped(codeChanges(options), written, io);
+  return written;
+}
+
+/** @throws CommandError after undoing the write, if the CRDs of an earlier release have dropped a field that a flag has set */
+async function refuseIfDropped(sent: object, written: WrittenModel, io: Io): Promise<void> {
+  const dropped = droppedFields(sent, written.model.spec).find(({ path }) => /^code\.(best|nodeConfig)$/.test(path));
+  if (dropped === undefined) return;
+  await undo(written, io);
+  throw failed(`${whoHas(dropped, `no ${dropped.path}`)}.`, 'Upgrade Murmuration there, or leave out that flag.');
 }
 
 async function createCodeModel({ client }: Connection, options: CodeModelOptions, io: Io): Promise<WrittenModel> {
@@ -218,8 +293,8 @@ function continuationText({ upload }: ModelCode, packed: PackedUpload): string {
   return upload.cid === packed.source.cid ? 'has this code already' : 'goes on with the changed code';
 }
 
-async function addLocalRuntime({ client }: Connection, fleet: ValidatorFleet): Promise<void> {
-  const runtimes = [...(fleet.spec.template.spec.runtimes ?? []), LOCAL_RUNTIME];
+async function addRuntime({ client }: Connection, fleet: ValidatorFleet, runtime: Runtime): Promise<void> {
+  const runtimes = [...(fleet.spec.template.spec.runtimes ?? []), runtime];
   const patch = { spec: { template: { spec: { runtimes } } } };
   await client.patch(listedKinds.fleets, keyOf(fleet), patch, { fieldManager: 'murmur-train' });
 }

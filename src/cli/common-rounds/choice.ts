@@ -14,7 +14,7 @@ import type { ManifestObject } from '../up/manifest.ts';
 
 const FIELD = 'learning.commonRounds';
 /** Each validator gets the weights of all others, so larger fleets keep the rounds in which it has a few partners. */
-const MAX_VALIDATORS = 16;
+export const MAX_VALIDATORS = 16;
 const OTHERWISE = 'each validator decides alone which weights it merges.';
 
 export interface RoundsFlags {

@@ -1,5 +1,12 @@
 /** What `train` and `network train` say at the end of common rounds. For other Models, all lists are empty. Pure. */
-import { isHigherBetter, MAX_LISTED_MEMBERS, type Model, parseMetrics, type ShownRounds } from '../../api/index.ts';
+import {
+  isHigherBetter,
+  MAX_LISTED_MEMBERS,
+  type Model,
+  parseMetrics,
+  rankedMetricOf,
+  type ShownRounds,
+} from '../../api/index.ts';
 import { plural } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import { metricText, metricValue } from '../render/metrics.ts';
@@ -18,14 +25,13 @@ export function commonResultLines(model: Model): readonly string[] {
   return [
     `The common result ${rounds.final ? 'is' : 'so far is'} version ${best.age}, CID ${best.cid}`,
     ...(rounds.final && rounds.best
-      ? [
-          printable(
-            `It has the weights of round ${rounds.best.round}, whose loss on the validation rows of all is ${rounds.best.loss}.`,
-          ),
-        ]
+      ? [printable(`It has the weights of round ${rounds.best.round}${figureText(model, rounds.best.loss)}.`)]
       : []),
   ];
 }
+
+const figureText = ({ spec }: Model, figure: string | undefined): string =>
+  figure === undefined ? '' : `, whose ${rankedMetricOf(spec)} is ${figure} in the mean of the sites, by their shares`;
 
 /** The listed members, and those of `expected` that have never taken part. A full list may have left out others too. */
 export function withAbsent({ members }: ShownRounds, expected: readonly string[]): Member[] {

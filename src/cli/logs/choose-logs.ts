@@ -92,17 +92,14 @@ export async function whyNoTrainingLog(
     const { name } = model.metadata;
     const learning = findCondition(model, MODEL_CONDITIONS.Learning);
     if (learning?.reason === REASONS.RoundsCompleted)
-      return `The run of ${name} has ended, so its training pods were deleted, and their output with them.`;
+      return `The run of ${name} has ended, so its training pods were deleted.`;
     return learning?.status === 'False' ? printable(`${name} has no training pod: ${learning.message}`) : [];
   });
-  return (
-    reasons.join('\n') ||
-    'There are no such training pods. They and their logs exist only while a Model with code trains.'
-  );
+  return reasons.join('\n') || 'There are no such training pods. They exist only while a Model with code trains.';
 }
 
 /** None for a role that may read only validators and their logs. */
-async function listModels({ client, namespace }: Connection, signal: AbortSignal): Promise<readonly Model[]> {
+export async function listModels({ client, namespace }: Connection, signal: AbortSignal): Promise<readonly Model[]> {
   try {
     const { items } = await client.list(listedKinds.models, { namespace, signal });
     return items;

@@ -18,7 +18,9 @@ import { defined } from '../../lib/base/index.ts';
 import { CodeFailedError } from '../../ml/learning/index.ts';
 import { type AgreedModel, fromAgreed, printable } from '../../network/joint/index.ts';
 import type { Io } from '../io.ts';
-import { type CodeFlags, codeNameOf } from '../train/code/new-model.ts';
+import { type CodeFlags, codeNameOf, withScoreAsBest } from '../train/code/new-model.ts';
+import { firstSiteConfig } from '../train/code/node-config.ts';
+import { withRoot } from '../train/code/project-root.ts';
 import { findPython } from '../train/code/python.ts';
 import { type CodeSource, findCode } from '../train/code/source.ts';
 import { runStep } from '../train/steps.ts';
@@ -33,18 +35,20 @@ export type OwnCodeFlags = Omit<CodeFlags, 'scriptArguments'>;
 /** The Model that owners can agree on. It has nothing of the code but its tensors. @throws CommandError */
 export async function modelOfCode(
   source: CodeSource,
-  flags: OwnCodeFlags & { readonly name?: string },
+  given: OwnCodeFlags & { readonly name?: string },
   io: Io,
 ): Promise<ManifestObject> {
+  const flags = withScoreAsBest(given);
   const { tensors, rounds } = await startHere(source, flags, io);
   if (rounds === undefined)
     throw usageError(`${source.file} does not say how many rounds it trains.`, 'Name a number with --rounds.');
-  const learning = flags.localSteps === undefined ? undefined : { localSteps: flags.localSteps };
+  const { best, localSteps } = flags;
+  const learning = defined({ localSteps, commonRounds: best && {} });
   return {
     apiVersion: API_VERSION,
     kind: 'Model',
     metadata: { name: flags.name ?? codeNameOf(source) },
-    spec: defined({ code: { rounds, tensors }, learning }),
+    spec: { code: defined({ rounds, best, tensors }), ...(Object.keys(learning).length > 0 && { learning }) },
   };
 }
 
@@ -61,8 +65,9 @@ export async function codeFor(model: AgreedModel, path: string, io: Io): Promise
 /** Starts the code as our validator will. @throws CommandError */
 export async function checkOwnCode(model: AgreedModel, source: CodeSource, flags: OwnCodeFlags, io: Io): Promise<void> {
   const { code, learning } = ModelSpec.parse(fromAgreed(model.spec));
-  const agreed = defined({ rounds: code?.rounds, localSteps: learning.localSteps });
-  const { tensors } = await startHere(source, { ...flags, ...agreed }, io);
+  const agreed = defined({ rounds: code?.rounds, best: code?.best, localSteps: learning.localSteps });
+  const commonRounds = learning.commonRounds !== undefined;
+  const { tensors } = await startHere(source, { ...withScoreAsBest(flags), ...agreed, commonRounds }, io);
   const difference = code?.tensors && tensorsDifference(code.tensors, tensors);
   if (difference === undefined) return;
   throw failed(
@@ -72,12 +77,17 @@ export async function checkOwnCode(model: AgreedModel, source: CodeSource, flags
 }
 
 /** Runs the code on this machine until it has its first weights. */
-async function startHere(source: CodeSource, flags: OwnCodeFlags, io: Io) {
+async function startHere(found: CodeSource, flags: OwnCodeFlags, io: Io) {
+  const source = await withRoot(found, { given: flags.root, workingFolder: io.folder });
   const python = await findPython(flags.python, io);
   const { startOnce } = await import('../../validator/index.ts');
-  const { config, rounds, loss, ignoreStrategy, localSteps } = flags;
-  const code = { runtime: 'local', ...defined({ config, rounds, loss, ignoreStrategy }) };
-  const written = { code, learning: defined({ localSteps }) };
+  const { config, rounds, loss, best, ignoreStrategy, localSteps } = flags;
+  const nodeConfig = flags.nodeConfig && [{ config: firstSiteConfig(flags.nodeConfig) }];
+  const code = { runtime: 'local', ...defined({ config, nodeConfig, rounds, loss, best, ignoreStrategy }) };
+  const written = {
+    code,
+    learning: defined({ localSteps, commonRounds: flags.commonRounds === false ? undefined : {} }),
+  };
   const parsed = ModelSpec.safeParse(written);
   if (!parsed.success)
     throw usageError(`The Model would be invalid: ${parsed.error.issues[0]?.message}`, 'Correct the flags.');

@@ -20,7 +20,8 @@ export const curvesFor =
     return curves.map(({ validator, points }: Curve) => ({
       validator,
       points: points.map(
-        ({ at, accuracy, loss, metrics = {}, updates }): CurvePoint => [at, accuracy, loss, metrics, updates],
+        ({ at, accuracy, loss, metrics = {}, updates, codeMetrics }): CurvePoint =>
+          codeMetrics ? [at, accuracy, loss, metrics, updates, codeMetrics] : [at, accuracy, loss, metrics, updates],
       ),
     }));
   };

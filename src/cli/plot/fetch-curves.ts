@@ -1,6 +1,6 @@
 /** Fetches learning curves from the validators of a model. */
 import { z } from 'zod';
-import { METRIC_NAMES, type Metrics } from '../../api/index.ts';
+import { MAX_METRIC_NAME, METRIC_NAMES, type Metrics } from '../../api/index.ts';
 import type { Running } from '../../client/cluster/choose.ts';
 import { withSource } from '../../client/errors.ts';
 import { fetchJson, type Pod } from '../../client/pod/exchange.ts';
@@ -18,6 +18,8 @@ export interface Sample {
   readonly divergence: number | null;
   /** The other metrics of the task. Validators up to release 0.2.0 have none. */
   readonly metrics?: Metrics | undefined;
+  /** With `code`: its metrics with other names. */
+  readonly codeMetrics?: Readonly<Record<string, number>> | undefined;
 }
 
 /** The curve of one validator, oldest point first. */
@@ -33,18 +35,30 @@ const MAX_CONCURRENT_REQUESTS = 8;
 /** How far a validator's clock may be off. ms */
 const MAX_CLOCK_SKEW_MS = 10 * 60_000;
 
+const MAX_CODE_CURVES = 64;
+
 const measure = z.number().min(0).max(1e9).nullable();
 const metrics = z.object(Object.fromEntries(METRIC_NAMES.map((name) => [name, z.number().exactOptional()])));
+const codeMetrics = z
+  .record(
+    z
+      .string()
+      .max(MAX_METRIC_NAME)
+      .regex(/^[ -~]+$/),
+    z.number(),
+  )
+  .refine((all) => Object.keys(all).length <= MAX_CODE_CURVES);
 const historySchema = z.object({
   points: z
     .array(
       z.object({
         at: count,
         updates: count,
-        loss: measure,
+        loss: z.number().min(-1e12).max(1e12).nullable(),
         accuracy: z.number().min(0).max(1).nullable(),
         divergence: measure,
         metrics: metrics.optional(),
+        codeMetrics: codeMetrics.optional(),
       }),
     )
     .max(1024),

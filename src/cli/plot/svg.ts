@@ -4,6 +4,7 @@ import { duration, plural } from '../../client/numbers.ts';
 import {
   type DrawnMark,
   drawMarks,
+  isCodeMetric,
   linearScale,
   linePath,
   type Mark,
@@ -14,7 +15,7 @@ import {
   valueAxis,
   valueScale,
 } from '../../ui/index.ts';
-import { DEFAULT_METRICS, type PlotMetric, valueAt } from './choose-metrics.ts';
+import { DEFAULT_METRICS, type PlotMetric, plainName, valueAt } from './choose-metrics.ts';
 import type { Curve, Sample } from './fetch-curves.ts';
 
 /** Title, marks and size of the picture. */
@@ -112,18 +113,19 @@ function panelOf(metric: PlotMetric, curves: readonly Curve[], start: number, op
   });
   if (lines.length === 0) return [];
   const updates = curves.map(({ points }) => points.map((point) => [point.at - start, point.updates] as const));
-  if (metric === 'divergence') return [{ metric, label: metric, lines, marks: [] }];
+  if (metric === 'divergence' || isCodeMetric(metric)) return [{ metric, label: plainName(metric), lines, marks: [] }];
   const marks = marksOf(metric, options.target, options, updates);
   return [{ metric, label: metricLabel(metric, options.classes), lines, marks }];
 }
 
 function drawPanel({ metric, label, lines, marks }: Panel, box: Box, span: number, index: number): readonly string[] {
-  const isScore = metric !== 'divergence' && isHigherBetter(metric);
+  const isScore = metric !== 'divergence' && !isCodeMetric(metric) && isHigherBetter(metric);
   const axis = valueAxis({
     curves: lines.map(({ spots }) => spots.map((spot) => spot.y)),
     // A divergence says most beside 0, where validators agree.
     marked: metric === 'divergence' ? [0] : marks.flatMap(({ value }) => value ?? []),
     isScore,
+    showsAll: isCodeMetric(metric),
     steps: Math.min(8, (box.bottom - box.top) / TICK_HEIGHT),
   });
   const x = linearScale([0, span], [box.left, box.right]);

@@ -1,4 +1,5 @@
-import { type Command, InvalidArgumentError } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { type CodeBest, isNameOfScore, type ModelCode } from '../../api/index.ts';
 import { readCount, readDuration } from '../flags.ts';
 
 /** Adds `NAME=VALUE` to the settings that earlier flags have given. */
@@ -11,10 +12,43 @@ export function readSetting(
   return { ...earlier, [text.slice(0, at)]: text.slice(at + 1) };
 }
 
+/** Adds `[VALIDATOR:]NAME=VALUE` to the settings that earlier flags have given. */
+function readNodeSetting(text: string, earlier: ModelCode['nodeConfig'] = []): NonNullable<ModelCode['nodeConfig']> {
+  const [, node, setting = text] = /^([a-z0-9][-a-z0-9.]*):(.*)$/s.exec(text) ?? [];
+  return [...earlier, { ...(node !== undefined && { node }), config: readSetting(setting, undefined) }];
+}
+
+/** A name alone is enough if it tells which way is better. */
+export function readBest(text: string): CodeBest {
+  const [, mode, metric] = /^(min|max):(.+)$/.exec(text) ?? [];
+  if (metric !== undefined) return { mode: mode === 'min' ? 'min' : 'max', metric };
+  if (text === 'last') return { mode: 'last' };
+  if (isNameOfScore(text)) return { mode: 'max', metric: text };
+  if (/loss/i.test(text)) return { mode: 'min', metric: text };
+  throw new InvalidArgumentError(`Write max:${text} if more is better, min:${text} if less is, or last.`);
+}
+
+export const withBest = (command: Command): Command =>
+  command.option(
+    '--best <rule>',
+    'the version to pull: max:METRIC, min:METRIC or last (default: lowest loss)',
+    readBest,
+  );
+
+/** Adds the flags that say where the code and its rows are. */
+export const withPlaces = (command: Command): Command =>
+  command
+    .option('--node-config <[node:]name=value>', 'a setting of one validator, or of all; repeatable', readNodeSetting)
+    .option('--root <folder>', 'the folder above a script that is sent (default: that with its packages)');
+
 /** Adds the flags of CodeFlags. */
 export const withCode = (command: Command): Command =>
-  command
-    .optionsGroup('Your own code:')
+  withPlaces(withBest(command.optionsGroup('Your own code:')))
+    .addOption(
+      new Option('--validators <count>', 'try the code with so many sites, in a cluster that murmur has created')
+        .argParser(readCount)
+        .conflicts('network'),
+    )
     .option('--rounds <count>', 'rounds to train (default: as many as the code asks for)', readCount)
     .option('--config <name=value>', "a setting for the code, or of a Flower app's run config; repeatable", readSetting)
     .option('--local-steps <count>', 'steps of the optimizer in one round of a script', readCount)

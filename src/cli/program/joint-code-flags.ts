@@ -2,15 +2,14 @@
 import type { Command } from 'commander';
 import { readCount } from '../flags.ts';
 import type { Io } from '../io.ts';
-import { readSetting } from './code-flags.ts';
+import { readSetting, withBest, withPlaces } from './code-flags.ts';
 
 /** Flags of these commands that suit both code and data. */
 const OF_OWNERS = ['--owner', '--address', '--expose', '--out', '--model', '--no-common-rounds'];
 
 /** Adds the flags that each owner sets for itself. Call it last, since it begins a group in the help. */
 export const withOwnCode = (command: Command): Command =>
-  command
-    .optionsGroup('Your own code:')
+  withPlaces(command.optionsGroup('Your own code:'))
     .option(
       '--config <name=value>',
       "a setting for your code, or of a Flower app's run config; repeatable",
@@ -22,8 +21,10 @@ export const withOwnCode = (command: Command): Command =>
 
 /** Adds those, and the flags that go into the agreement. */
 export const withAgreedCode = (command: Command): Command =>
-  withOwnCode(
-    command.option('--no-common-rounds', 'each owner merges and chooses alone; needed if one runs release 0.5.0'),
+  withBest(
+    withOwnCode(
+      command.option('--no-common-rounds', 'each owner merges and chooses alone; needed if one runs release 0.5.0'),
+    ),
   )
     .option('--rounds <count>', 'rounds that all owners train (default: as many as the code asks for)', readCount)
     .option('--local-steps <count>', 'steps of the optimizer in one round of a script', readCount);

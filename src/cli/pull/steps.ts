@@ -4,6 +4,7 @@ import { bytes as bytesText, count, duration, plural } from '../../client/number
 import { signedText } from '../../client/pull/check-certificate.ts';
 import { type FetchedChunks, fetchChunks, type OnProgress, type PullContext } from '../../client/pull/fetch-version.ts';
 import { hasFormat } from '../../client/pull/formats.ts';
+import { pullOutputs } from '../../client/pull/pull-outputs.ts';
 import {
   type Chosen,
   choose,
@@ -33,7 +34,8 @@ const charterStep = (chosen: () => Promise<Chosen>): Step => ({
   },
 });
 
-export function pullSteps(options: PullOptions, context: PullContext): PullRun {
+/** @param isCode whether the Model has code, whose files are fetched too */
+export function pullSteps(options: PullOptions, context: PullContext, isCode = false): PullRun {
   let version: string | undefined;
   const chosen = once(() => choose(options, context.connection, context.signal));
   const known = once(async () => {
@@ -45,6 +47,18 @@ export function pullSteps(options: PullOptions, context: PullContext): PullRun {
   const outcome = once(async () =>
     finishPull(options, { ...(await chosen()), ...(await known()), ...(await chunks.promise) }, context),
   );
+  const written = Promise.withResolvers<void>();
+  const outputs = once(async () => pullOutputs(options.out, await chosen(), context));
+  const outputsStep: Step = {
+    name: 'outputs',
+    run: async (report) => {
+      await written.promise;
+      report.begin();
+      const { files } = await outputs();
+      const logs = files.filter((path) => path.startsWith('logs/')).length;
+      return `${plural(files.length - logs, 'file')} and ${plural(logs, 'log')} of the code`;
+    },
+  };
   const steps: readonly Step[] = [
     charterStep(chosen),
     {
@@ -79,11 +93,17 @@ export function pullSteps(options: PullOptions, context: PullContext): PullRun {
         report.begin();
         const isUnchanged = folder === undefined && (await hasFormat(options.out, options.format, description));
         await outcome();
+        written.resolve();
         return `${options.shown}, ${isUnchanged ? 'unchanged' : 'checked and complete'}`;
       },
     },
+    ...(isCode ? [outputsStep] : []),
   ];
-  return { steps, outcome, version: () => version };
+  const withOutputs = async (): Promise<Pulled> => {
+    const [pulled, { files, warnings }] = [await outcome(), await outputs()];
+    return { ...pulled, outputs: files, warnings: [...pulled.warnings, ...warnings] };
+  };
+  return { steps, outcome: isCode ? withOutputs : outcome, version: () => version };
 }
 
 /** For the files of a pretrained model. */

@@ -29,6 +29,8 @@ export interface Cluster {
   readonly isNew: boolean;
   /** Its name, if it is an own embedded one. */
   readonly embedded?: string | undefined;
+  /** Its name, if it is an own one of kind. */
+  readonly kind?: string | undefined;
 }
 
 /** Reads only kubeconfigs. @throws CommandError */
@@ -59,7 +61,16 @@ export async function findCluster(flags: ClusterFlags & { readonly embedded?: bo
   const recorded = kubeconfigOf(name ?? '', io.env);
   const isOwn =
     existsSync(recorded) && (await loadKubeConfig({ kubeconfig: recorded }, io)).getCurrentCluster().server === server;
-  return { flags, context, server, isOwn, isNew: false, embedded: isOwn ? embeddedName(context) : undefined };
+  const embedded = isOwn ? embeddedName(context) : undefined;
+  return {
+    flags,
+    context,
+    server,
+    isOwn,
+    isNew: false,
+    embedded,
+    kind: isOwn && embedded === undefined ? name : undefined,
+  };
 }
 
 /** Creates or restarts an embedded cluster with its operator, as `up` does. Leaves other clusters alone. */

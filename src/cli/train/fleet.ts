@@ -16,6 +16,9 @@ import type { ManifestObject } from '../up/manifest.ts';
 
 /** A network of its own keeps large files off the small volumes of the fleet of `up`. */
 const OWN_NETWORK = 'trainers';
+/** That of `--validators`. It is never chosen by itself. */
+export const trialNetwork = (validators: number): string => `trial-${validators}`;
+export const isTrialNetwork = (network: string): boolean => /^trial-\d+$/.test(network);
 /** On one machine, more would only share its processors. */
 const REPLICAS = 2;
 export const NEW_VALIDATOR = { memory: '6Gi', storage: '12Gi' } as const;
@@ -99,7 +102,8 @@ export function chooseFleet({ fleets, nodes, networks = [] }: Listed, options: F
   const joint = networks.filter(({ spec }) => spec.owner !== undefined).map(({ metadata }) => metadata.name);
   const usable = [...members]
     .filter(([name, all]) => !joint.includes(name) && (!isOwnCluster || all.every((spec) => hasRoom(spec, options))))
-    .map(([name]) => name);
+    .map(([name]) => name)
+    .filter((name) => !(isOwnCluster && isTrialNetwork(name)));
   const usual = [OWN_NETWORK, DEFAULT_NETWORK].find((name) => usable.includes(name));
   if ((options.network ?? usual) === undefined && usable.length > 1)
     throw usageError('There are several networks of validators.', `Set --network to one of: ${usable.join(', ')}.`);

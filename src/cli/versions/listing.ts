@@ -8,6 +8,7 @@ import {
   metricLabel,
   modelStateOf,
   parseMetrics,
+  rankedMetricOf,
   roundOfVersion,
   type StoredVersionStatus,
   type VersionRole,
@@ -66,7 +67,7 @@ export function versionsTable(model: Model, { now, isWide = false }: TableOption
   const isCommon = hasCommonRounds(model.spec);
   if (isCommon) metrics.delete('loss');
   const common: Column<StoredVersionStatus> = {
-    head: 'COMMON LOSS',
+    head: `COMMON ${printable(rankedMetricOf(model.spec)).toUpperCase()}`,
     cell: ({ commonLoss }) => printable(commonLoss ?? unknown),
   };
   const isCode = model.spec.code !== undefined;

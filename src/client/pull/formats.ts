@@ -16,6 +16,7 @@ import {
 import { encodeSafetensors } from '../../ml/pretrained/index.ts';
 import { assemble } from '../../network/chunks/index.ts';
 import { failed, usageError } from '../errors.ts';
+import { adapterFiles, adapterOf } from './code-adapter.ts';
 import { type CodeDescription, type Described, isOfCode } from './describe-version.ts';
 import { type PulledFile, readChunk, Shards } from './folder.ts';
 import { classNamesOf, json, type PulledVersion } from './model-files.ts';
@@ -50,12 +51,15 @@ const WEIGHTS_OF_CODE = {
   usage: (path: string) => `murmuration.load(model, '${path}')   for PyTorch, or safetensors.numpy.load_file`,
 } as const;
 
-/** With this metadata, `murmuration.load` refuses a model whose frozen tensors are not those of the training. */
-const frozenOf = ({ code }: CodeDescription): Readonly<Record<string, string>> =>
-  'frozen' in code && typeof code.frozen === 'string' ? { frozen: code.frozen } : {};
+/** With this metadata, `murmuration.load` refuses a model whose frozen tensors are not those of the training, and adds local ones. */
+const metadataOf = ({ code }: CodeDescription): Readonly<Record<string, string>> => ({
+  ...('frozen' in code && typeof code.frozen === 'string' && { frozen: code.frozen }),
+  ...('hasLocal' in code && { local: 'true' }),
+});
 
 /** The file that a library opens, and how. */
-export const mainFileOf = (format: Format, isCode: boolean) => (isCode ? WEIGHTS_OF_CODE : FORMATS[format]);
+export const mainFileOf = (format: Format, isCode: boolean) =>
+  isCode && format !== 'peft' ? WEIGHTS_OF_CODE : FORMATS[format];
 
 /** The requested format, or else the usual one for this kind of Model. @throws CommandError if the format cannot hold the model */
 export function chooseFormat(
@@ -66,7 +70,7 @@ export function chooseFormat(
   const { pretrained } = architecture;
   const [kind, ...formats]: readonly [string, Format, ...Format[]] =
     code !== undefined
-      ? ['only its own code knows its layers', 'safetensors']
+      ? ['only its own code knows its layers', 'safetensors', 'peft']
       : pretrained === undefined
         ? ['it has no pretrained model', 'tfjs', 'keras', 'onnx']
         : data === undefined
@@ -85,7 +89,13 @@ const scalingName = 'group2-shard1of1.bin';
 
 /** Refuses a model that TensorFlow.js cannot compute, before it is downloaded. @throws CommandError */
 export function checkFormat(format: Format, description: Described['description']): void {
-  if (isOfCode(description)) return;
+  if (isOfCode(description)) {
+    if (format !== 'peft' || adapterOf(description) !== undefined) return;
+    throw usageError(
+      'The code of this version has not trained one adapter of peft in common rounds.',
+      'Leave out --format.',
+    );
+  }
   try {
     if (format === 'tfjs') layersModelOf(description);
   } catch (error) {
@@ -113,8 +123,11 @@ export interface Exported extends Pick<PulledVersion, 'manifest' | 'description'
 export async function formatFiles(format: Format, pulled: Exported, folder: string): Promise<readonly PulledFile[]> {
   const { manifest, description, model, version, release } = pulled;
   const readTensors = () => assemble(manifest, (_, chunk) => readChunk(folder, manifest, chunk));
-  if (isOfCode(description))
-    return [{ name: WEIGHTS_OF_CODE.file, content: encodeSafetensors(await readTensors(), frozenOf(description)) }];
+  if (isOfCode(description)) {
+    const [tensors, adapter] = [await readTensors(), adapterOf(description)];
+    const weights = { name: WEIGHTS_OF_CODE.file, content: encodeSafetensors(tensors, metadataOf(description)) };
+    return [...(adapter === undefined ? [] : adapterFiles(adapter, tensors)), weights];
+  }
   if (format === 'tfjs') return tfjsFiles(pulled, description);
   const tensors = await readTensors();
   const metadata = { version, task: description.task, classes: JSON.stringify(classNamesOf(description)) };

@@ -1,5 +1,6 @@
 /** The files that every pulled folder has beside the weights: their meaning, and a record of what was verified. Pure. */
 
+import { isChosenByLoss } from '../../api/index.ts';
 import { MANIFEST_FILE, type ModelDescription } from '../../ml/learning/index.ts';
 import { type Manifest, manifestCid, updatesOf } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
@@ -88,6 +89,13 @@ export const versionJson = (version: string, manifest: Manifest): object => ({
   chunks: manifest.chunks.map(String),
 });
 
+/** Stands in a manifest for a figure that nobody has measured. */
+const NO_LOSS = 1e12;
+
+/** In the place of a loss, the manifest of code may have the rank by another metric. */
+const hasLoss = (manifest: Manifest, { spec }: CharterModel): boolean =>
+  manifest.v === 2 && manifest.validationLoss !== NO_LOSS && isChosenByLoss(spec.code?.best);
+
 /** Describes the version and how it was verified, in enough detail to verify it again without the cluster. */
 function metadataOf(pulled: PulledVersion): object {
   const { namespace, model, version, manifest, certificate, votingSet, signers, input, authority, charterSeq, now } =
@@ -104,7 +112,7 @@ function metadataOf(pulled: PulledVersion): object {
       labels: model.labels ?? {},
     },
     ...(isOfCode(description) ? { code: description.code } : { task: description.task }),
-    version: versionJson(version, manifest),
+    version: { ...versionJson(version, manifest), ...(!hasLoss(manifest, model) && { validationLoss: undefined }) },
     ...(certificate && { certificate: showCertificate(certificate, votingSet) }),
     ...(through === undefined ? {} : { verifiedThrough: { version: through, manifest: linkName, link: 'best' } }),
     vouchedFor: pulled.isVouchedFor,

@@ -9,6 +9,7 @@ import type { Connection } from '../cluster/connection.ts';
 import { listFleets } from '../cluster/list.ts';
 import { failed, usageError } from '../errors.ts';
 import { chooseVersion, type VerifiedVersion, type WantedVersion } from './choose-version.ts';
+import { adapterOf } from './code-adapter.ts';
 import { type Described, describeVersion, isOfCode, UNDESCRIBED_WARNING } from './describe-version.ts';
 import { type FetchedChunks, type PullContext, type Target, unwritable } from './fetch-version.ts';
 import { addFiles, inspectFolder, type PulledFile } from './folder.ts';
@@ -40,6 +41,10 @@ export interface Pulled {
   readonly merged?: true;
   /** Absent for a Model with code. */
   readonly task?: TaskName;
+  /** The folder also has the weights of code as an adapter of peft. */
+  readonly adapter?: true;
+  /** For a Model with code: the paths of its logs and output files in the folder. */
+  readonly outputs?: readonly string[];
   readonly version: {
     readonly cid: string;
     readonly short: string;
@@ -130,7 +135,7 @@ export async function finishPull(
     model: pullOptions.model,
     folder: pullOptions.out,
     format,
-    ...(!isOfCode(all.description) && { task: all.description.task }),
+    ...(isOfCode(all.description) ? adapterOf(all.description) && { adapter: true } : { task: all.description.task }),
     version: {
       cid: version,
       short: shortCid(version),

@@ -1,4 +1,4 @@
-import type { Metrics } from '../../api/index.ts';
+import type { CodeMethod, Metrics } from '../../api/index.ts';
 import type { NamedTensor } from '../../lib/codec/index.ts';
 import type { PartitionSlot } from '../data/index.ts';
 
@@ -9,6 +9,8 @@ export interface CodeStarted {
   readonly rounds: number | undefined;
   /** Digest of the tensors that are not exchanged. */
   readonly frozen: string | undefined;
+  /** Only in common rounds. */
+  readonly method?: CodeMethod | undefined;
 }
 
 export interface CodeTrained {
@@ -17,11 +19,15 @@ export interface CodeTrained {
   readonly rows: number | undefined;
   readonly loss: number;
   readonly isFinished: boolean;
+  /** In common rounds: it has trained nothing, so its weights must not count. */
+  readonly isIdle?: boolean;
 }
 
 export interface CodeEvaluated {
-  /** NaN if the code has given no finite number. */
-  readonly loss: number;
+  /** NaN if the code has given a number that is not finite. Undefined if it has none, which only common rounds allow. */
+  readonly loss: number | undefined;
+  /** With `code.best`: its metric, with the sign that makes lower better. */
+  readonly rank?: number | undefined;
   readonly metrics: Metrics;
   readonly otherMetrics: Readonly<Record<string, number>>;
 }
@@ -36,8 +42,17 @@ export interface TrainingCode {
   train(tensors: readonly NamedTensor[], round: number, slot: PartitionSlot): Promise<CodeTrained>;
   /** An error of the code is a result here, since the weights of a peer may have caused it. @param round the number of finished rounds */
   evaluate(tensors: readonly NamedTensor[], round: number): Promise<CodeEvaluated | { readonly error: string }>;
+  /** Gives the code the result of the run, and waits until it has saved its files. @param round that of these weights */
+  finish(tensors: readonly NamedTensor[], round: number): Promise<void>;
   /** Rejects if the code that has started is no longer there. */
   check(): Promise<void>;
+}
+
+/** The result of a run, as this site sees it. */
+export interface RunEnd {
+  /** All that the code has measured, by name. */
+  readonly metrics: Readonly<Record<string, number>>;
+  readonly warnings: readonly string[];
 }
 
 /** What is known of the code once it has started. */

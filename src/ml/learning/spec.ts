@@ -10,6 +10,7 @@ const CODE_MARGIN_SHARE = 0.1;
 export type LearnableModelSpec = Pick<ModelSpec, 'task' | 'architecture' | 'learning' | 'serving'> & {
   readonly data: DataSpec;
   readonly versions?: ModelSpec['versions'] | undefined;
+  readonly code?: ModelSpec['code'];
 };
 
 /**

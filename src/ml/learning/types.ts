@@ -97,6 +97,8 @@ export interface Updated {
   readonly rounds?: number;
   /** With `code`: this update was the last round of the local code. */
   readonly isLast?: true;
+  /** With `code` in common rounds: the code had nothing left to train, so there are no weights to offer. */
+  readonly isEmpty?: true;
 }
 
 /** The sender of a message. */

@@ -142,11 +142,25 @@ export type Manifest = z.infer<typeof manifestSchema>;
 export function bestVersionOf(cid: CID, manifest: Manifest): BestVersion | undefined {
   if (manifest.v === 1) return undefined;
   const { age, updates, validationLoss, best } = manifest;
-  return validationLoss === undefined ? best : { cid, age, updates, validationLoss };
+  const named = validationLoss === undefined ? best : { cid, age, updates, validationLoss };
+  return named && { ...named, updates: roundAgesOf(manifest.commonRound)?.best.age ?? named.updates };
 }
 
 /** Number of training updates in the weights of a version. */
-export const updatesOf = (manifest: Manifest): number => (manifest.v === 1 ? manifest.age : manifest.updates);
+export function updatesOf(manifest: Manifest): number {
+  if (manifest.v === 1) return manifest.age;
+  const ages = roundAgesOf(manifest.commonRound);
+  return (manifest.validationLoss === undefined ? ages?.due : ages?.best)?.age ?? manifest.updates;
+}
+
+const aged = z.object({ age: count });
+const roundAgesSchema = z.object({ state: z.object({ best: aged, due: aged }) });
+
+/**
+ * Common rounds go on during a vote, so version 5 can get the weights of round 6. Only its decision tells that, since earlier releases
+ * refuse a manifest whose `updates` are above its age.
+ */
+const roundAgesOf = (claim: Provenance['commonRound']) => claim && roundAgesSchema.safeParse(claim).data?.state;
 
 /** Encodes a manifest as a block. Throws MalformedError when the manifest is not valid. */
 export function encodeManifest(manifest: Manifest): Uint8Array {

@@ -1,12 +1,14 @@
 /** The training pod of one validator and Model. Pure. */
 import { posix } from 'node:path';
 import { ANNOTATIONS, CODE_FILES, CODE_VARIABLES, LABELS, PORTS, type Runtime } from '../../api/index.ts';
+import { parseQuantity } from '../../lib/base/index.ts';
 import { ownerReference, type Pod } from '../../lib/kube/index.ts';
 import { APP_NAME, managed } from '../labels.ts';
 import { containerResources, hardened } from '../node/children/container.ts';
 import { withPullSecrets } from '../node/children/pull-secrets.ts';
 import { strategicMerge } from '../node/children/strategic-merge.ts';
 import { userIds } from '../node/children/user-ids.ts';
+import { isGpuResource } from '../node/gpu.ts';
 import { digestOf } from '../reconcile/digest.ts';
 import { FAILURES } from './ended-pod.ts';
 import { claimsIn } from './runtime.ts';
@@ -22,7 +24,7 @@ const GRACE_SECONDS = 5;
 /** Leaves room for a suffix within the 63 characters of a host name. */
 const MAX_PREFIX_LENGTH = 54;
 
-/** Without it, Karpenter moves the pod to save a node, and the code loses the state of its optimizer. */
+/** Without it, Karpenter moves the pod to save a node, and the code trains its round again. */
 const DO_NOT_DISRUPT = 'karpenter.sh/do-not-disrupt';
 
 const MOUNTS = [
@@ -124,6 +126,10 @@ function podSpec({ model, code, setting }: CodeWorld, { node }: Trainer, runtime
       { name: 'HOME', value: '/tmp' },
       // The image has no entry for the user id, and PyTorch asks for a name.
       { name: 'USER', value: 'murmuration' },
+      // The images of PyTorch ask for all GPUs, which NVIDIA's runtime would give outside of any quota.
+      ...(holdsGpu(runtime) ? [] : [{ name: 'NVIDIA_VISIBLE_DEVICES', value: 'void' }]),
+      // Libraries count the cores of the Node, and their threads would be throttled.
+      ...(limits.cpu === undefined ? [] : [{ name: 'OMP_NUM_THREADS', value: threadsOf(limits.cpu) }]),
     ],
     securityContext: hardened,
     resources: containerResources({ requests, limits, gpu }),
@@ -152,6 +158,16 @@ function podSpec({ model, code, setting }: CodeWorld, { node }: Trainer, runtime
       { name: 'shm', emptyDir: { medium: 'Memory' } },
     ],
   };
+}
+
+const threadsOf = (cpu: string | number): string => String(Math.max(1, Math.floor(parseQuantity(String(cpu)))));
+
+/** Whether the runtime asks for a GPU, in its own field or in its template. */
+export function holdsGpu({ resources, podTemplate }: Runtime): boolean {
+  const { containers = [] } = strategicMerge({ containers: [] }, podTemplate?.spec) as Partial<PodSpec>;
+  const patched = Array.isArray(containers) ? containers.find((one) => one?.name === 'code')?.resources : undefined;
+  const limits = Object.keys({ ...resources?.limits, ...patched?.limits });
+  return resources?.gpu !== undefined || limits.some(isGpuResource) || (patched?.claims?.length ?? 0) > 0;
 }
 
 const sharesClaim = ({ exclusiveClaims }: Trainer, { podTemplate }: Runtime): boolean =>

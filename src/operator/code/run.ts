@@ -8,6 +8,7 @@ import { reportingVotes } from '../model/reporting-votes.ts';
 import { counts, currentReports, type ModelWorld, type Reported, recentReports } from '../model/world.ts';
 import { digestOf } from '../reconcile/digest.ts';
 import { roundsStatus } from './rounds.ts';
+import { shownSites } from './sites.ts';
 
 type CodeStatus = NonNullable<ModelStatus['code']>;
 
@@ -37,7 +38,7 @@ export const isFinished = (model: Model): boolean =>
 export function codeStatus(world: RunWorld): CodeStatus {
   const { model } = world;
   const reports = currentReports(world).map(({ report }) => report);
-  const rounds = roundsStatus(model, reports);
+  const rounds = { ...roundsStatus(model, reports), ...sitesStatus(world) };
   const leftOut = isFinished(model) ? (model.status?.code?.leftOut ?? []) : leftOutAtEnd(world);
   const uncertified = isFinished(model) ? model.status?.code?.uncertified === true : haveGivenUp(reports);
   if (leftOut === undefined || (!uncertified && (!hasResult(model) || needsNewVersion(world)))) return rounds;
@@ -49,6 +50,16 @@ export function codeStatus(world: RunWorld): CodeStatus {
     ...(leftOut.length > 0 && { leftOut }),
     ...(limited.length > 0 && { limited }),
   };
+}
+
+function sitesStatus(world: RunWorld): Pick<CodeStatus, 'sites'> {
+  const { model, learners } = world;
+  const { code, observedTraining } = model.status ?? {};
+  const isChanged = observedTraining?.specDigest !== observedTrainingOf(model).specDigest;
+  const kept = isChanged ? [] : (code?.sites ?? []);
+  const validators = learners.map(({ node }) => node);
+  const sites = isFinished(model) ? kept : shownSites(currentReports(world), kept, validators);
+  return sites.length > 0 ? { sites } : {};
 }
 
 /** One that has ended the run knows its certificate, which the others will get too. */

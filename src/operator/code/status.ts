@@ -9,6 +9,7 @@ import { longestRoundMs } from '../objects/effective-spec.ts';
 import { evictionWarning } from '../queue/standing.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import { endCondition } from './end-condition.ts';
+import { gpuCondition } from './gpu-use.ts';
 import { type Obstacle, obstacleOf } from './obstacles.ts';
 import { awaitedOwnersCondition } from './other-owners.ts';
 import { codeStatus, type RunWorld } from './run.ts';
@@ -22,12 +23,23 @@ export function codePart(world: CodeWorld, reported: RunWorld): ModelPart {
   const isOver = code.finished !== undefined;
   return {
     status: { code },
+    warning: unknownNodesWarning(world),
+    condition: () => gpuCondition(world, code.sites ?? [], isOver),
     whyNotReady: (found) =>
       whyNotReady(world, found, isOver) ??
       (code.uncertified && found.versions.version === undefined ? uncertifiedCondition('Ready', found) : undefined),
     learning: (found) =>
       isOver ? endCondition(code, found) : (awaitedOwnersCondition(found.reports) ?? learningCondition(world, found)),
   };
+}
+
+function unknownNodesWarning({ code, trainers }: CodeWorld): string | undefined {
+  const names = trainers.map(({ node }) => node.metadata.name);
+  const unknown = (code.nodeConfig ?? []).flatMap(({ node }) =>
+    node === undefined || names.includes(node) ? [] : node,
+  );
+  if (unknown.length === 0 || names.length === 0) return undefined;
+  return `code.nodeConfig has no effect for ${unknown[0]}, which is no validator of this Model: name one such as ${names[0]}.`;
 }
 
 interface Progress {

@@ -5,7 +5,7 @@ import type { ValidatorNode } from '../kinds.ts';
  * Whether an extended resource is a GPU or a part of one: `nvidia.com/gpu`, `nvidia.com/gpu.shared`, `nvidia.com/mig-1g.5gb`,
  * `gpu.intel.com/i915`.
  */
-const isGpuResource = (name: string): boolean => name.includes('/') && /gpu|\/mig-/i.test(name);
+export const isGpuResource = (name: string): boolean => name.includes('/') && /gpu|\/mig-/i.test(name);
 
 /** Scheduler messages about ResourceClaims; "no new claims to deallocate" is part of every message and means nothing. */
 const NO_DEVICE =

@@ -1,9 +1,10 @@
 /** The learning curves of a model: thin lines for validators, a bold one for their mean, and marks for the target and the served version. */
 import type { MetricName, ModelCurves, ShownModel } from '../page-state.ts';
+import { type CodeMetric, codeMetricsIn, isCodeMetric, nameOfCodeMetric } from './code-metrics.ts';
 import { drawingOf, margin, valueAt } from './curve-lines.ts';
 import type { DrawnMark, MarkedVersions } from './curve-marks.ts';
 import { el, set, setText, svg, whenChanged } from './dom.ts';
-import { duration } from './format.ts';
+import { duration, measure } from './format.ts';
 import { metricLabel } from './metric-labels.ts';
 import { metricNames, metricTitle, metricValue } from './metrics.ts';
 
@@ -20,7 +21,7 @@ const noPods = 'The validators keep the curve, and show it when they run again.'
 const fromStatus = 'Since this page was started. The validators could not be asked for more.';
 
 export function makeChart(model: string, first: MetricName): Chart {
-  let metric = first;
+  let metric: MetricName | CodeMetric = first;
   let curves: ModelCurves | undefined;
   let versions: MarkedVersions = {};
   let classes: ShownModel['classes'];
@@ -31,16 +32,17 @@ export function makeChart(model: string, first: MetricName): Chart {
   const note = el('p', { class: 'hint' });
   const frame = el('div', { class: 'frame' }, picture);
   const element = el('div', { class: 'chart empty' });
-  const options = metricNames.map((option) => {
+  const optionFor = (option: MetricName | CodeMetric) => {
     const input = el('input', { type: 'radio', name: `metric of ${model}`, value: option });
     input.checked = option === metric;
     input.addEventListener('change', () => {
       metric = option;
       draw();
     });
-    const title = el('span', {}, metricTitle(option));
+    const title = el('span', {}, titleOf(option));
     return { option, title, label: el('label', { hidden: option !== first }, input, title) };
-  });
+  };
+  const options = metricNames.map(optionFor);
   const choice = el(
     'fieldset',
     { class: 'choice' },
@@ -87,10 +89,12 @@ export function makeChart(model: string, first: MetricName): Chart {
       ...(isEndShown ? [svg('circle', { class: 'end', cx: end.x, cy: end.y, r: 3 })] : []),
       ...marks.flatMap(dotAndLabel),
     );
-    const value = metricValue(metric, end?.value);
+    const [name, value] = isCodeMetric(metric)
+      ? [nameOfCodeMetric(metric), measure(end?.value)]
+      : [metricLabel(metric, classes), metricValue(metric, end?.value)];
     const marked = marks.length === 0 ? '' : `. Marked: ${marks.map(({ label }) => label.text).join(', ')}`;
     set(picture, {
-      'aria-label': `${metricLabel(metric, classes)} of ${model} over ${duration(span)}, now ${value}${marked}`,
+      'aria-label': `${name} of ${model} over ${duration(span)}, now ${value}${marked}`,
     });
     const thin = `Thin lines: ${curves.lines.length} validators. Bold line: their mean.`;
     const lines = curves.isFromStatus ? fromStatus : single.length > 0 ? thin : '';
@@ -104,6 +108,10 @@ export function makeChart(model: string, first: MetricName): Chart {
   }).observe(frame);
   const showCurves = whenChanged((next: ModelCurves) => {
     curves = next;
+    const ofCode = codeMetricsIn(next.lines.flatMap(({ points }) => points.map((point) => point[5])));
+    const added = ofCode.filter((one) => !options.some(({ option }) => option === one)).map(optionFor);
+    options.push(...added);
+    choice.append(...added.map(({ label }) => label));
     for (const { option, label } of options) {
       const isMeasured = next.lines.some(({ points }) => points.some((point) => valueAt(point, option) !== undefined));
       label.hidden = !isMeasured && option !== first && option !== metric;
@@ -124,13 +132,16 @@ export function makeChart(model: string, first: MetricName): Chart {
     show(next, shown) {
       const { servedVersion, heldBack } = shown;
       classes = shown.classes;
-      for (const { option, title } of options) setText(title, metricTitle(option, classes));
+      for (const { option, title } of options) setText(title, titleOf(option, classes));
       showVersions({ ...(servedVersion && { servedVersion }), ...(heldBack && { heldBack }) });
       showWhyEmpty(shown.state.phase === 'Asleep' || shown.state.phase === 'ScaledToZero' ? noPods : noMeasurements);
       showCurves(next);
     },
   };
 }
+
+const titleOf = (metric: MetricName | CodeMetric, classes?: ShownModel['classes']): string =>
+  isCodeMetric(metric) ? nameOfCodeMetric(metric) : metricTitle(metric, classes);
 
 const dotAndLabel = ({ kind, dot, label }: DrawnMark): readonly SVGElement[] => [
   ...(dot === undefined ? [] : [svg('circle', { class: `mark ${kind}`, cx: dot.x, cy: dot.y, r: 4.5 })]),

@@ -1,5 +1,6 @@
 /** What the chart of a model draws: lines in pixels, their mean, the marks, and the ticks. Pure. */
 import type { CurvePoint, MetricName, ModelCurves } from '../page-state.ts';
+import { type CodeMetric, isCodeMetric, valueOfCodeMetric } from './code-metrics.ts';
 import { type DrawnMark, drawMarks, type MarkedVersions, marksOf, type UpdateCurve } from './curve-marks.ts';
 import { duration } from './format.ts';
 import { linearScale, linePath, timeTicks } from './geometry.ts';
@@ -32,13 +33,18 @@ export const margin = { left: 52, right: 12, top: 12, bottom: 24 };
 const TICK_WIDTH = 90;
 
 /** The value of a metric at one point; undefined if it was not measured. */
-export const valueAt = ([, accuracy, loss, others]: CurvePoint, metric: MetricName): number | undefined =>
-  (metric === 'accuracy' ? accuracy : metric === 'loss' ? loss : others?.[metric]) ?? undefined;
+export function valueAt(
+  [, accuracy, loss, others, , ofCode]: CurvePoint,
+  metric: MetricName | CodeMetric,
+): number | undefined {
+  if (isCodeMetric(metric)) return valueOfCodeMetric(ofCode, metric);
+  return (metric === 'accuracy' ? accuracy : metric === 'loss' ? loss : others?.[metric]) ?? undefined;
+}
 
 /** Undefined if there are not two points yet. */
 export function drawingOf(
   { lines, target }: ModelCurves,
-  metric: MetricName,
+  metric: MetricName | CodeMetric,
   { width, height }: Size,
   versions: MarkedVersions = {},
 ): Drawing | undefined {
@@ -53,16 +59,20 @@ export function drawingOf(
   const times = series.flatMap((points) => points.map(([at]) => at));
   const [from, to] = [smallest(times), -smallest(times.map((at) => -at))];
   if (!(to > from)) return undefined;
-  const marks = marksOf(
-    metric,
-    target,
-    versions,
-    lines.map(({ points }) => updatesOf(points)),
-  );
+  const isOfScore = !isCodeMetric(metric) && isScore(metric);
+  const marks = isCodeMetric(metric)
+    ? []
+    : marksOf(
+        metric,
+        target,
+        versions,
+        lines.map(({ points }) => updatesOf(points)),
+      );
   const axis = valueAxis({
     curves: series.map((points) => points.map(([, value]) => value)),
     marked: marks.flatMap(({ value }) => value ?? []),
-    isScore: isScore(metric),
+    isScore: isOfScore,
+    showsAll: isCodeMetric(metric),
     steps: 5,
   });
   const box = { left: margin.left, right: width - margin.right, top: margin.top, bottom: height - margin.bottom };
@@ -74,7 +84,7 @@ export function drawingOf(
   return {
     single: series.length > 1 ? series.map((points) => linePath(points, x, y)) : [],
     mean: linePath(mean, x, y),
-    marks: drawMarks(marks, { ...box, x, y, mean }, isScore(metric)),
+    marks: drawMarks(marks, { ...box, x, y, mean }, isOfScore),
     cutsOff: axis.cutsOff,
     ...(last === undefined ? {} : { end: { x: x(last[0]), y: y(last[1]), value: last[1] } }),
     rows: axis.ticks.map(({ value, text }) => ({ y: y(value), text })),

@@ -16,6 +16,8 @@ export interface ValueAxisOptions {
   readonly marked: readonly number[];
   /** A score is at most 1, and higher is better. Other metrics are at least 0, and lower is better. */
   readonly isScore: boolean;
+  /** Nothing is known about the metric, so no value counts as an outlier. */
+  readonly showsAll?: boolean;
   /** About how many intervals between ticks there is room for. */
   readonly steps: number;
 }
@@ -33,12 +35,14 @@ const [MIN_SPAN, MAX_VALUE] = [1e-12, 1e15];
  * An axis with round ticks that shows the differences. For example, a curve that starts at 0.1 and then stays between 0.83 and 0.87 gets
  * an axis from 0.83 to 0.87.
  */
-export function valueAxis({ curves, marked, isScore, steps }: ValueAxisOptions): ValueAxis {
+export function valueAxis({ curves, marked, isScore, showsAll, steps }: ValueAxisOptions): ValueAxis {
   // Turns a value into its distance from a perfect model, and back.
   const distance = (value: number): number => (isScore ? 1 - value : value);
   const distances = (values: readonly number[]): readonly number[] =>
     values.map((value) => distance(Math.max(-MAX_VALUE, Math.min(MAX_VALUE, value))));
-  const shown = shownDistances(curves.map(distances), distances(marked), isScore).map(distance);
+  const all = distances([...curves.flat(), ...marked]);
+  const isUnusual = showsAll || (!isScore && all.some((value) => value < 0));
+  const shown = (isUnusual ? all : shownDistances(curves.map(distances), distances(marked), isScore)).map(distance);
   const [least, most] = shown.length === 0 ? [0, 1] : [Math.min(...shown), Math.max(...shown)];
   const lacking = Math.max(0, Math.max(MIN_SPAN, MIN_SPAN_SHARE * Math.max(-least, most) || 1) - (most - least));
   const [low, high] = isScore && most > 0.5 ? [least - lacking, most] : [least, most + lacking];

@@ -1,21 +1,28 @@
+import path from 'node:path';
 import type { FastifyInstance } from 'fastify';
 import type { Gauge, Registry } from 'prom-client';
-import { REASONS } from '../../api/index.ts';
+import { hasCommonRounds, REASONS, type TrainingSpec } from '../../api/index.ts';
 import { aborted, deepEqual, defined, errorMessage, systemClock } from '../../lib/base/index.ts';
 import { gauge } from '../../lib/metrics/index.ts';
 import type { OpenUpload } from '../../ml/data/index.ts';
-import type { CharterModel } from '../../network/membership/index.ts';
+import { sha256OfJson } from '../../ml/learning/index.ts';
+import { type CharterModel, hasData } from '../../network/membership/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
+import { validationSha256Of } from '../learn/run/training-run.ts';
 import type { Service } from '../service.ts';
 import type { Versions } from '../versions/versions.ts';
 import { Wakeup } from '../wakeup.ts';
 import { agreedCode } from './agreed-code.ts';
 import { codeOverLink } from './code-over-link.ts';
-import { codeRooms } from './code-room.ts';
+import { codeRooms, serverBytesOf } from './code-room.ts';
+import { EndRuns } from './end-runs.ts';
 import { withFirstWeights } from './first-weights.ts';
 import { type Caller, codeAddress, createCodeServer } from './server.ts';
+import { SiteFiles } from './site-files.ts';
+import { SiteRecord } from './site-record.ts';
+import { offerSiteFiles } from './site-routes.ts';
 import { TrainingPod } from './training-pod.ts';
 
 const WAITING = 'The training pod is not running, or its code has not joined yet. See kubectl get pods.';
@@ -23,11 +30,27 @@ const WAITING = 'The training pod is not running, or its code has not joined yet
 export interface CodeComponents
   extends Pick<
     ValidatorContext,
-    'options' | 'world' | 'state' | 'charter' | 'roster' | 'topology' | 'metrics' | 'events'
+    'options' | 'world' | 'state' | 'charter' | 'roster' | 'topology' | 'metrics' | 'events' | 'log' | 'problems'
   > {
   readonly tasks: Tasks;
   readonly versions: Pick<Versions, 'stored' | 'reports'>;
   readonly uploads: OpenUpload;
+  /** See Learning.isTrained. */
+  readonly isTrained: (model: CharterModel) => boolean;
+}
+
+export interface Code extends Service {
+  /** The metrics of the last training of a Model. */
+  readonly ofTraining: (uid: string) => Readonly<Record<string, number>>;
+}
+
+/** All that belongs to one Model that this validator trains. */
+interface Trained {
+  readonly pod: TrainingPod;
+  program: unknown;
+  readonly record: SiteRecord;
+  /** Settles when the record has been read. */
+  readonly isRead: Promise<unknown>;
 }
 
 export const codeMetric = (registry: Registry): Gauge<'model' | 'metric'> =>
@@ -45,10 +68,17 @@ const programOf = ({ spec: { code } }: CharterModel): unknown => [
   code?.command,
 ];
 
+/** Owners that have agreed on tensors share one digest, so the own code is added. */
+const runOf = (spec: TrainingSpec): string => {
+  const { rounds: _rounds, timeoutSeconds: _timeout, completeRounds: _complete, ...code } = spec.code ?? {};
+  return sha256OfJson([validationSha256Of(spec), code]).slice(0, 16);
+};
+
 /** Connects the learners of Models with `code` to their training pods. Its port is open once the charter has such a Model. */
-export function buildCode(components: CodeComponents): Service {
-  const { options, world, state, charter, roster, tasks, versions, uploads, events } = components;
-  const pods = new Map<string, { readonly pod: TrainingPod; program: unknown }>();
+export function buildCode(components: CodeComponents): Code {
+  const { options, world, state, charter, roster, tasks, versions, uploads, events, log } = components;
+  const pods = new Map<string, Trained>();
+  const files = new Map<string, SiteFiles>();
   const modelOf = (uid: string) => charter()?.models.find((one) => one.uid === uid);
   const isFinished = (uid: string): boolean => modelOf(uid)?.code?.isFinished === true;
   const hasNoPod = (uid: string): boolean =>
@@ -56,11 +86,38 @@ export function buildCode(components: CodeComponents): Service {
   const foreignSeats = (): number => components.topology().partners().length;
   const rooms = codeRooms({ world, volume: state.volume, modelOf, isFinished, foreignSeats });
   const otherMetric = codeMetric(components.metrics.registry);
+  const folderOf = (uid: string): string => path.join(state.checkpoints(uid), 'site');
+  // They stay readable on a validator that no longer trains the Model.
+  const filesOf = (uid: string): SiteFiles | undefined => {
+    if (modelOf(uid)?.spec.code === undefined) return undefined;
+    const room = (): number =>
+      rooms.spare() -
+      (tasks.get(uid)?.learner?.code?.method?.server
+        ? serverBytesOf((tasks.get(uid)?.learner?.maxMessageBytes ?? 0) / 4)
+        : 0);
+    if (!files.has(uid)) files.set(uid, new SiteFiles({ folder: folderOf(uid), disk: world.disk, room }));
+    return files.get(uid);
+  };
+  const recordFor = (uid: string, run: string): Pick<Trained, 'record' | 'isRead'> => {
+    const record = new SiteRecord(path.join(folderOf(uid), 'record.json'), world.disk, run);
+    const isRead = record.load().catch((err: unknown) => log.warn({ err }, 'the record of the code cannot be read'));
+    return { record, isRead };
+  };
+  const recordOf = (uid: string): SiteRecord | undefined => (isFinished(uid) ? undefined : pods.get(uid)?.record);
+  const endRuns = new EndRuns({ ...components, stored: versions.stored, recordOf, onEnded: () => events.emit('news') });
+  const ending = new Wakeup(world.sleep);
+  for (const event of ['measured', 'news'] as const) events.on(event, () => ending.wake());
+  const saveRecords = () =>
+    components.problems.writing('code', async () => {
+      for (const { record, isRead } of pods.values()) await isRead.then(() => record.save());
+    });
 
   const callerOf = (tokenDigest: string): Caller | undefined => {
     const model = charter()?.models.find(({ code }) => code?.tokenDigest === tokenDigest);
-    const pod = model && pods.get(model.uid)?.pod;
-    return model && pod && { pod, upload: model.spec.code?.upload?.cid, isFinished: isFinished(model.uid) };
+    const [known, ofSite] = model === undefined ? [] : [pods.get(model.uid), filesOf(model.uid)];
+    if (model === undefined || known === undefined || ofSite === undefined) return undefined;
+    const kept = { files: ofSite, run: known.record.run };
+    return { pod: known.pod, upload: model.spec.code?.upload?.cid, isFinished: isFinished(model.uid), kept };
   };
   let http: FastifyInstance | undefined;
   let cannotListen: string | undefined;
@@ -98,6 +155,7 @@ export function buildCode(components: CodeComponents): Service {
       rounds,
       firstAge: task.run && (task.runs?.epochsFrom?.age ?? 0),
       areRowsLimited: task.loop?.areRowsLimited || undefined,
+      site: recordOf(model.uid)?.report,
     });
     if (isFinished(model.uid)) return { ...known, ...describeFinished(model, age) };
     if (pod.hasJoined || hasNoPod(model.uid) || problem !== undefined) return known;
@@ -119,22 +177,37 @@ export function buildCode(components: CodeComponents): Service {
         if (model === undefined) pods.delete(uid);
         else known.program = programOf(model);
       }
-      for (const model of trained)
-        if (!pods.has(model.uid)) pods.set(model.uid, { pod: new TrainingPod(systemClock), program: programOf(model) });
+      for (const uid of files.keys()) if (!models.some((one) => one.uid === uid)) files.delete(uid);
+      for (const model of trained.filter(hasData)) {
+        const [known, run] = [pods.get(model.uid), runOf(model.spec)];
+        const pod = known?.pod ?? new TrainingPod(systemClock);
+        if (known?.record.run !== run)
+          pods.set(model.uid, { pod, program: programOf(model), ...recordFor(model.uid, run) });
+      }
       if (pods.size > 0) wakeup.wake();
     },
     gate: { state: (uid) => (isFinished(uid) ? 'paused' : 'train'), isOver: hasNoPod },
+    holdsEnd: (uid) => endRuns.isDue(uid),
+    ofTraining: (uid) => pods.get(uid)?.record.ofTraining ?? {},
+    gatewayRoutes: (gateway) => offerSiteFiles(gateway, filesOf),
     learnerHooks: {
       create({ codeStart, ...init }, next, stopped) {
         const task = tasks.get(init.model.uid);
         const code = task?.model.spec.code;
         if (task === undefined || code === undefined) return next(init);
         // A Model that has just left the charter gets a pod that nobody can reach, until its task is stopped.
-        const pod = pods.get(init.model.uid)?.pod ?? new TrainingPod(systemClock);
+        const { pod = new TrainingPod(systemClock), record } = pods.get(init.model.uid) ?? {};
         const link = pod.connect(task.progress.problem?.message);
         stopped.addEventListener('abort', link.close, { signal: link.broken });
-        const linked = codeOverLink(link, init.model, code, rooms.of(task.model));
-        return next({ ...init, code: withFirstWeights(agreedCode(linked, code.tensors), codeStart) });
+        const linked = codeOverLink(
+          link,
+          init.model,
+          code,
+          rooms.of(task.model),
+          record && { name: options.name, record },
+        );
+        const agreed = agreedCode(linked, code.tensors, hasCommonRounds(task.model.spec));
+        return next({ ...init, code: withFirstWeights(agreed, codeStart) });
       },
       async loaded({ spec }) {
         // The others send their weights again once they know that the code has joined.
@@ -144,18 +217,24 @@ export function buildCode(components: CodeComponents): Service {
     loops: [
       { what: 'open the port for training pods', everyMs: 2_000, wakeup, run: listen },
       { what: 'stop training through pods', run: stopTasks },
+      { what: 'end runs of code', everyMs: 500, wakeup: ending, run: (until) => endRuns.look(until) },
+      { what: 'save what code has told', everyMs: 5_000, run: saveRecords },
     ],
     modelReport: describe,
     modelStatus: describe,
     refreshMetrics() {
       otherMetric.reset();
       for (const { model, progress } of tasks.list())
-        for (const [metric, value] of Object.entries(progress.otherMetrics ?? {}))
+        for (const [metric, value] of Object.entries({
+          ...progress.otherMetrics,
+          ...pods.get(model.uid)?.record.ofTraining,
+        }))
           otherMetric.set({ model: model.name, metric }, value);
     },
     async stop() {
       for (const { pod } of pods.values()) pod.close();
       await http?.close();
+      await saveRecords();
     },
   };
 }

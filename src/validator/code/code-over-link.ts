@@ -1,5 +1,5 @@
 import { DEFAULT_CODE_TIMEOUT_SECONDS, hasCommonRounds, type ModelCode } from '../../api/index.ts';
-import { seedOf } from '../../lib/base/index.ts';
+import { defined, seedOf } from '../../lib/base/index.ts';
 import {
   CodeFailedError,
   checkSameTensors,
@@ -8,15 +8,43 @@ import {
   type TrainingCode,
 } from '../../ml/learning/index.ts';
 import { safetensorsParts } from '../../ml/pretrained/index.ts';
-import { maxWeightsOf, type Room, refusalOfWeights } from './code-room.ts';
-import { evaluationOf } from './messages.ts';
+import { maxWeightsOf, type Room, refusalOfServer, refusalOfWeights } from './code-room.ts';
+import { evaluationOf, refusalOfLoss, refusalOfMethod, trainingMetricsOf } from './messages.ts';
+import { MAX_OUTPUT_BYTES } from './site-files.ts';
+import type { SiteRecord } from './site-record.ts';
 import type { Answer, Link, Task } from './training-pod.ts';
 import { inSharedMemory, type Place } from './weights-body.ts';
 
+/** The validator beside which the code runs. A command that only starts the code has none, and keeps no files. */
+export interface Site {
+  readonly name: string;
+  readonly record: Pick<SiteRecord, 'warned' | 'trained' | 'evaluated'>;
+}
+
+/** Those for all validators, and then those for this one. */
+export const nodeConfigOf = ({ nodeConfig = [] }: ModelCode, name: string | undefined): Record<string, string> =>
+  Object.fromEntries(
+    [undefined, name].flatMap((wanted) =>
+      nodeConfig.flatMap(({ node, config }) => (node === wanted ? Object.entries(config) : [])),
+    ),
+  );
+
 /** Turns the calls of a learner into tasks of the protocol. */
-export function codeOverLink(link: Link, { uid, spec }: ModelInit, code: ModelCode, room: Room): TrainingCode {
+export function codeOverLink(
+  link: Link,
+  { uid, spec }: ModelInit,
+  code: ModelCode,
+  room: Room,
+  site?: Site,
+): TrainingCode {
   const { config = {}, rounds, loss, ignoreStrategy, timeoutSeconds = DEFAULT_CODE_TIMEOUT_SECONDS } = code;
-  const ask = (task: Task): Promise<Answer> => link.ask(task, 1000 * timeoutSeconds);
+  const isCommon = hasCommonRounds(spec);
+  let finishes = false;
+  const ask = async (task: Task): Promise<Answer> => {
+    const answer = await link.ask(task, 1000 * timeoutSeconds);
+    site?.record.warned(answer.result);
+    return answer;
+  };
   const weightsOf = ({ result, tensors }: Answer, when: string) => {
     if (result.error !== undefined) throw new CodeFailedError(`The code has failed ${when}: ${result.error}`);
     if (tensors === undefined) throw new CodeFailedError(`The code has sent no weights ${when}.`);
@@ -25,9 +53,9 @@ export function codeOverLink(link: Link, { uid, spec }: ModelInit, code: ModelCo
   return {
     async start(slot) {
       const checkFit = (weights: number): void => {
-        const refusal = refusalOfWeights(weights, room.now(slot.of));
-        if (refusal !== undefined) throw new CodeFailedError(refusal);
+        refuse(refusalOfWeights(weights, room.now(slot.of)));
       };
+      refuse(refusalOfLoss(code));
       const place: Place = (tensors, weights) => {
         checkFit(weights);
         room.take(weights, slot.of);
@@ -38,11 +66,27 @@ export function codeOverLink(link: Link, { uid, spec }: ModelInit, code: ModelCo
       const maxWeights = maxWeightsOf(room.now(slot.of));
       // Some libraries take only seeds of 31 bits.
       const settings = { seed: seedOf(uid) >>> 1, localSteps: spec.learning.localSteps, config, maxWeights };
-      const answer = await ask({ fields: { do: 'start', ...slot, ...settings, rounds, loss, ignoreStrategy }, place });
+      const choices = {
+        ...{ rounds, loss, ignoreStrategy, bestMetric: code.best?.metric, commonRounds: isCommon },
+        ...{ nodeConfig: nodeConfigOf(code, site?.name), maxOutputBytes: site && MAX_OUTPUT_BYTES },
+      };
+      const answer = await ask({ fields: { do: 'start', ...slot, ...settings, ...choices }, place });
       const { result } = answer;
       if (answer.tensors === undefined && result.weights) checkFit(result.weights);
       const tensors = weightsOf(answer, 'at its start');
-      return { tensors, rounds: rounds ?? result.rounds ?? undefined, frozen: result.frozen ?? undefined };
+      const { server, adapter, hasLocal } = result;
+      refuse(refusalOfMethod(result, code, isCommon));
+      if (server !== undefined)
+        refuse(
+          refusalOfServer(
+            tensors.reduce((sum, { data }) => sum + data.length, 0),
+            room.now(slot.of),
+          ),
+        );
+      finishes = result.finishes === true;
+      // The versions of a Model without common rounds keep the description that release 0.5.0 gives them.
+      const method = isCommon ? defined({ server, adapter, hasLocal }) : undefined;
+      return { tensors, rounds: rounds ?? result.rounds ?? undefined, frozen: result.frozen ?? undefined, method };
     },
     async train(weights, round, slot) {
       const place: Place = (tensors) => {
@@ -53,13 +97,26 @@ export function codeOverLink(link: Link, { uid, spec }: ModelInit, code: ModelCo
       const tensors = weightsOf(answer, `in round ${round}`);
       const { result } = answer;
       // Only common rounds can weigh by zero rows.
-      const rows = result.rows === 0 && hasCommonRounds(spec) ? 0 : result.rows || undefined;
-      return { tensors, rows, loss: result.loss ?? Number.NaN, isFinished: result.finished === true };
+      const rows = result.rows === 0 && isCommon ? 0 : result.rows || undefined;
+      site?.record.trained(round, result, trainingMetricsOf(result));
+      const end = { isFinished: result.finished === true, isIdle: isCommon && result.idle === true };
+      return { tensors, rows, loss: result.loss ?? Number.NaN, ...end };
     },
     async evaluate(weights, round) {
       const { result } = await ask({ fields: { do: 'evaluate', round }, body: safetensorsParts(weights) });
-      return evaluationOf(result);
+      site?.record.evaluated(round, result);
+      return evaluationOf(result, code, isCommon);
+    },
+    async finish(weights, round) {
+      if (!finishes) return;
+      const { result } = await ask({ fields: { do: 'finish', round }, body: safetensorsParts(weights) });
+      if (result.error !== undefined)
+        site?.record.warned({ warnings: [`The code has failed after its last round: ${result.error}`] });
     },
     check: async () => link.broken.throwIfAborted(),
   };
+}
+
+function refuse(reason: string | undefined): void {
+  if (reason !== undefined) throw new CodeFailedError(reason);
 }

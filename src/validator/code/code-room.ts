@@ -40,6 +40,8 @@ export interface CodeRoomsOptions {
 /** Divides the memory and the volume of a validator among the Models with code that it trains, in the order in which they start. */
 export function codeRooms({ world, volume, modelOf, isFinished, foreignSeats }: CodeRoomsOptions): {
   of(model: { readonly uid: string; readonly spec: Trained['spec'] }): Room;
+  /** What one Model may take for the files of its code. Models share it equally. */
+  spare(): number;
 } {
   const taken = new Map<string, CodeRoom['others'][number]>();
   return {
@@ -52,6 +54,12 @@ export function codeRooms({ world, volume, modelOf, isFinished, foreignSeats }: 
       },
       take: (weights, validators) => void taken.set(uid, { spec, validators: validators + foreignSeats(), weights }),
     }),
+    spare() {
+      const needs = [...taken.values()].map((one) =>
+        codeVolumeBytes(one.weights, withoutHistory(one.spec), one.validators),
+      );
+      return (volume.size - sum(needs)) / Math.max(1, taken.size);
+    },
   };
 }
 
@@ -76,6 +84,25 @@ export function refusalOfWeights(weights: number, room: CodeRoom): string | unde
   const beside = others.length === 0 ? '' : ' beside the other Models with code';
   return `${has}, which do not fit on a validator${beside}. Set ${fixes.join(' and ')}, or ${ADAPTERS}.`;
 }
+
+/** What the volume has left beside the weights. Earlier versions give way. Pure. */
+export const spareBytesOf = (weights: number, room: CodeRoom): number =>
+  room.volumeSize -
+  sum(
+    [...room.others, { ...room, weights }].map((one) =>
+      codeVolumeBytes(one.weights, withoutHistory(one.spec), one.validators),
+    ),
+  );
+
+/** Why there is no room for the moments of a server optimizer; undefined if there is. Pure. */
+export function refusalOfServer(weights: number, room: CodeRoom): string | undefined {
+  const missing = serverBytesOf(weights) - spareBytesOf(weights, room);
+  if (missing <= 0) return undefined;
+  return `The server optimizer does not fit on the volume. Set storage.size of the validators to at least ${mebibytes(room.volumeSize + missing)}.`;
+}
+
+/** It has two moments and the plain average, for the last result and for two of the next. */
+export const serverBytesOf = (weights: number): number => 8 * 4 * weights;
 
 /** The most weights that are not refused. Pure. */
 export function maxWeightsOf(room: CodeRoom): number {

@@ -8,13 +8,14 @@ import type { OpenUpload } from '../../ml/data/index.ts';
 import { createServer, refuse } from '../json-server.ts';
 import { asciiJson, MAX_BODY_BYTES, resultOf } from './messages.ts';
 import { servePresence } from './presence.ts';
+import { type CallerOfFiles, serveSiteFiles } from './site-routes.ts';
 import type { TrainingPod } from './training-pod.ts';
 import { bodyOf } from './weights-body.ts';
 
 const BYTES = 'application/octet-stream';
 const SESSION = /^[A-Za-z0-9]{1,64}$/;
-/** For each Model. A process has one open request, and one for its presence. */
-const MAX_REQUESTS = 5;
+/** For each Model. A process has one open request, one for its presence, and one for its log. */
+const MAX_REQUESTS = 7;
 /** How long a request waits for the rest of an upload. */
 const UPLOAD_MS = 2_000;
 /** A connection that is silent for this long is closed. A request waits half as long for a task. */
@@ -27,6 +28,7 @@ export interface Caller {
   /** CID of `code.upload`. */
   readonly upload: string | undefined;
   readonly isFinished: boolean;
+  readonly kept?: Omit<CallerOfFiles, 'isDismissed'>;
 }
 
 export interface CodeServerOptions {
@@ -66,6 +68,10 @@ export function createCodeServer({ callerOf, uploads }: CodeServerOptions): Fast
   http.addContentTypeParser('*', (_request, _body, done) => done(null));
 
   servePresence(http, (request) => identify(request)?.pod);
+  serveSiteFiles(http, (request) => {
+    const { pod, kept } = identify(request) ?? {};
+    return pod && kept && { ...kept, isDismissed: (session) => pod.isDismissed(session) };
+  });
 
   http.get('/v1/code', async (request, reply) => {
     const upload = identify(request)?.upload;

@@ -14,7 +14,10 @@ const MAX_DISMISSED = 64;
 const MAX_ATTEMPTS = 5;
 
 export interface Task {
-  readonly fields: { readonly do: 'start' | 'train' | 'evaluate' | 'stop'; readonly [field: string]: unknown };
+  readonly fields: {
+    readonly do: 'start' | 'train' | 'evaluate' | 'finish' | 'stop';
+    readonly [field: string]: unknown;
+  };
   /** In parts, which must not change while the task is open. */
   readonly body?: readonly Uint8Array[];
   /** Present if the result has weights. They may take the place of those in `body`. */
@@ -135,6 +138,10 @@ export class TrainingPod {
   /** A process seems to have gone, so partners need not wait for it. Its task stays open: a proxy may only have cut the idle connection. */
   miss(session: string): void {
     if (session === this.#session) this.#isMissing = true;
+  }
+
+  isDismissed(session: string): boolean {
+    return this.#dismissed.has(session);
   }
 
   /** Ends the present learner with this message. */

@@ -5,7 +5,9 @@ import { type Holdings, updatesOf } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import { MAX_DATA_NAME, type StoredVersionReport } from '../../network/overlay/index.ts';
 import { weightsOf } from '../learn/loops/common-rounds/certified.ts';
+import { figureOf } from '../learn/loops/common-rounds/rules/state.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
+import { validationSha256Of } from '../learn/run/training-run.ts';
 import type { StoredVersions } from '../replicas/stored-versions.ts';
 import type { VersionReports } from '../versions/version-reports.ts';
 import type { CertificateStore } from '../volume/certificates.ts';
@@ -34,6 +36,13 @@ export function describeVersion(uid: string, cid: CID, sources: VersionSources):
   const [metrics, score] = [sources.measured.metricsOf(text), sources.measured.scoreOf(text)];
   const lead = score && leadOf(score);
   const ofRound = weightsOf(manifest);
+  // Other code may have chosen by another metric.
+  const task = sources.tasks.get(uid);
+  const spec = task?.model.spec;
+  const isOfSpec =
+    spec !== undefined &&
+    (spec.code === undefined || (manifest.v === 2 && manifest.sha256.validation === validationSha256Of(spec)));
+  const commonLoss = ofRound && isOfSpec ? figureOf(ofRound, spec.code?.best) : undefined;
   return {
     cid: text,
     age: manifest.age,
@@ -42,7 +51,7 @@ export function describeVersion(uid: string, cid: CID, sources: VersionSources):
     ...(certificate && { voters: certificate.signatures.length }),
     ...(manifest.v === 2 && { data: describeData(uid, manifest.sha256.data, sources) }),
     ...(metrics && { metrics }),
-    ...(ofRound && { commonLoss: ofRound.loss }),
+    ...(commonLoss !== undefined && { commonLoss }),
     ...(lead && { lead }),
     ...(sources.stored.isWithdrawn(uid, { cid, age: manifest.age }) && { isWithdrawn: true }),
   };

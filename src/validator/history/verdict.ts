@@ -9,17 +9,19 @@ type Verdict = Pick<HeldBackReport, 'state' | 'comparison'>;
 /** Compares the present run with the approved version. */
 export function verdictOn(
   { score }: Run,
-  { lead }: StoredVersionReport,
+  { lead, metrics }: StoredVersionReport,
   gate: Gate,
   isOfPresentData: boolean,
 ): Verdict {
   if (score === undefined) return { state: 'measuring' };
   const comparison = lead && compareLeads(lead, score, gate);
-  if (comparison === undefined) return { state: 'incomparable' };
-  if (!isGoodEnough(comparison)) return { state: 'worse', comparison };
-  if (gate.promotion === 'Manual') return { state: 'manual', comparison };
+  // Code may have no metric that the gate knows. If it never had one, there is nothing to guard.
+  const hasNoMetric = lead === undefined && Object.keys({ ...metrics, ...score.metrics }).length === 0;
+  if (comparison === undefined && !hasNoMetric) return { state: 'incomparable' };
+  if (comparison !== undefined && !isGoodEnough(comparison)) return { state: 'worse', comparison };
+  if (gate.promotion === 'Manual') return { state: 'manual', ...(comparison && { comparison }) };
   // One edit can end a rollback and bring new data. The run that was rolled back must not answer again in the meantime.
-  return isOfPresentData ? { state: 'passed', comparison } : { state: 'measuring' };
+  return isOfPresentData ? { state: 'passed', ...(comparison && { comparison }) } : { state: 'measuring' };
 }
 
 /** The best version of the saved run, while a validator that has restarted has not read its manifest again. */

@@ -13,7 +13,6 @@ import { describeStatus } from '../report/status.ts';
 import type { Service } from '../service.ts';
 import type { Serving } from '../serving/build-serving.ts';
 import { Catalog } from '../serving/catalog.ts';
-import type { Uploads } from '../uploads/build-uploads.ts';
 import type { Versions } from '../versions/versions.ts';
 import type { VotingSets } from '../versions/voting-sets.ts';
 import { createGateway } from './block-gateway.ts';
@@ -98,17 +97,22 @@ export function buildHttp(components: HttpComponents): Server {
   };
 }
 
-export interface GatewayComponents extends Pick<ValidatorContext, 'options' | 'state'> {
+export interface GatewayComponents extends Pick<ValidatorContext, 'options' | 'state' | 'services'> {
   readonly baseReplicas: Pick<BaseReplicas, 'block'>;
-  readonly uploads: Uploads | undefined;
 }
 
-/** The server for blocks of models, and for uploads. */
+/** The server for blocks of models, for uploads, and for the files of code. */
 export function buildGateway(components: GatewayComponents): Server {
-  const { baseReplicas, uploads, options, state } = components;
+  const { baseReplicas, options, state, services } = components;
   const gateway = createGateway(async (cid) => (await state.chunks.get(cid)) ?? baseReplicas.block(cid));
-  uploads?.gatewayRoutes(gateway);
-  return serverOf(gateway, 'blocks', options.blocks);
+  const server = serverOf(gateway, 'blocks', options.blocks);
+  return {
+    ...server,
+    start() {
+      for (const service of services()) service.gatewayRoutes?.(gateway);
+      return server.start();
+    },
+  };
 }
 
 function serverOf(http: FastifyInstance, what: string, address: string) {

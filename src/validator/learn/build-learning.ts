@@ -45,6 +45,8 @@ export interface Learning extends Service {
   readonly isDone: (uid: string) => boolean;
   /** Whether training is done, has completed its epochs, or is paused at its target. */
   readonly hasStopped: (uid: string) => boolean;
+  /** Whether code has nothing left to train or to measure. */
+  readonly isTrained: (model: CharterModel) => boolean;
 }
 
 export interface LearningComponents
@@ -73,6 +75,8 @@ export interface LearningComponents
   readonly bases: BaseSource;
   readonly uploads: OpenUpload;
   readonly embeddings: EmbeddingKeepers;
+  /** See Code.ofTraining. */
+  readonly ofTraining: (uid: string) => Readonly<Record<string, number>>;
 }
 
 export function buildLearning(components: LearningComponents): Learning {
@@ -106,10 +110,11 @@ export function buildLearning(components: LearningComponents): Learning {
   const needsNoTraining = (uid: string): boolean =>
     epochs.hasEnded(uid) || [pause, plateau, commonEnd].some((one) => one.state(uid) === 'paused');
   // The operator then deletes the training pods, without which nothing can be measured.
+  const isTrained = (model: CharterModel): boolean => needsNoTraining(model.uid) && versions.reports.isComplete(model);
   const hasEnded = (model: CharterModel): boolean => {
     const { uid, spec } = model;
     if (spec.code === undefined) return epochs.hasEnded(uid);
-    return needsNoTraining(uid) && versions.reports.isComplete(model);
+    return isTrained(model) && !services().some((service) => service.holdsEnd?.(uid));
   };
   const isSuspended = (uid: string): boolean => tasks.get(uid)?.model.spec.suspend === true;
   const suspension: TrainingGate = { state: (uid) => (isSuspended(uid) ? 'paused' : 'train') };
@@ -150,6 +155,7 @@ export function buildLearning(components: LearningComponents): Learning {
   const curves = new LearningCurves({
     file: state.curve,
     tasks: () => tasks.list(),
+    ofTraining: components.ofTraining,
     now: world.now,
     onUnreadable: (file, error) => log.warn({ file, err: error }, 'cannot be read and is left out'),
     disk: world.disk,
@@ -172,6 +178,7 @@ export function buildLearning(components: LearningComponents): Learning {
   return {
     pause,
     curves,
+    isTrained,
     isDone: gate.isDone,
     hasStopped: (uid) => gate.isDone(uid) || epochs.hasEnded(uid) || pause.state(uid) === 'paused',
     onCharter,

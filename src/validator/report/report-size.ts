@@ -15,7 +15,7 @@ const MIN_COMMITMENTS = 8;
 
 /**
  * Encodes a report within the limit of gossip, 16 KiB. What does not fit is left out, the least important first: lists of versions,
- * all pins but one, single workers, all refusals but one, buffer maps from the end of the list, most tallies, notes on data, the ends of long messages, some commitments, reputation from the end, metrics of other owners from the end, metrics, splits, the rest of audits, evidence, backups, the rest of workers and refusals, the state of bases. A missing map only means that others keep
+ * all pins but one, single workers, all refusals but one, buffer maps from the end of the list, most tallies, notes on data, the ends of long messages, some commitments, reputation from the end, metrics of other owners from the end, metrics, splits, the rest of audits, evidence, backups, the rest of workers and refusals, what code has told, the state of bases. A missing map only means that others keep
  * their copies longer, and the operator keeps the notes that it knows.
  * @throws MalformedError when the report is invalid for another reason than its size
  */
@@ -103,6 +103,11 @@ function smallerThan(report: Report): Report | undefined {
     return { ...report, models: models.map(({ workers, ...model }) => model) };
   if (models.some(({ refuses, dispute }) => (refuses ?? dispute) !== undefined))
     return { ...report, models: models.map(({ refuses, dispute, ...model }) => model) };
+  const ofCode = models.findLast(({ site }) => site !== undefined);
+  if (ofCode !== undefined) {
+    const { site, ...rest } = ofCode;
+    return { ...report, models: models.map((model) => (model === ofCode ? rest : model)) };
+  }
   const last = models.findLast(({ pretrained }) => pretrained !== undefined);
   if (last === undefined) return undefined;
   const { pretrained, ...plain } = last;

@@ -7,7 +7,7 @@ import { Holdings } from '../../network/chunks/index.ts';
 import { buildAdapters } from '../adapters/build-adapters.ts';
 import { buildAudits } from '../audit/build-audits.ts';
 import { buildBackup } from '../backup/build-backup.ts';
-import { buildCode } from '../code/build-code.ts';
+import { buildCode, type Code } from '../code/build-code.ts';
 import { openContext, type ValidatorContext } from '../context/context.ts';
 import type { ValidatorOptions } from '../context/options.ts';
 import { ServiceRegistry } from '../context/service-registry.ts';
@@ -118,7 +118,12 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
       bases: adapters.bases,
       uploads: uploads.open,
       embeddings: embeddings.keeperOf,
+      ofTraining: (uid) => code?.ofTraining(uid) ?? {},
     });
+  const code: Code | undefined =
+    uploads &&
+    learning &&
+    buildCode({ ...context, tasks, versions, uploads: uploads.open, isTrained: learning.isTrained });
   const pipelines = buildPipelines({ ...context, bases, tasks });
   const privacy = buildPrivacy({ ...context, tasks, versions });
   const users = await buildUsers({ ...context, tasks });
@@ -200,7 +205,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     evaluation: evaluationService({ tasks, stored, models: () => charter()?.models ?? [], clock: systemClock }),
     http,
     modelSeries: modelSeriesService(context.metrics, charter),
-    gateway: buildGateway({ ...context, baseReplicas: replicas.baseReplicas, uploads }),
+    gateway: buildGateway({ ...context, baseReplicas: replicas.baseReplicas }),
     reputation: reputationService(state.reputation, state.reputationFile, context),
     curves: learning && curvesService(context, learning.curves),
     answerChecks,
@@ -212,7 +217,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     versions: versionsService(context, versions),
     embeddings,
     // Before learning, whose tasks need its pods.
-    code: uploads && buildCode({ ...context, tasks, versions, uploads: uploads.open }),
+    code,
     learning,
     refusals: learning && buildRefusals({ ...context, tasks, versions }),
     jobs,

@@ -1,5 +1,4 @@
 import path from 'node:path';
-import type { FastifyInstance } from 'fastify';
 import { isVolumeFull } from '../../lib/disk/index.ts';
 import type { OpenUpload } from '../../ml/data/index.ts';
 import { ChunkStore, DATA_PROTOCOL } from '../../network/chunks/index.ts';
@@ -20,8 +19,6 @@ const CHECK_MS = 2000;
 /** The data that are sent to a training validator. See ADR 60. */
 export interface Uploads extends Service {
   readonly open: OpenUpload;
-  /** For the server that only a port forward reaches, since HTTP does not encrypt. */
-  readonly gatewayRoutes: (http: FastifyInstance) => void;
 }
 
 export type UploadsComponents = Pick<

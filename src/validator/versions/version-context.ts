@@ -49,7 +49,10 @@ export async function versionContext(
   const named =
     newest?.v === 2 && isComparable(newest, run) && joint?.hasCertificate !== false ? stored.best(uid) : undefined;
   // A version that was chosen on the owner's own rows is not named in manifests.
-  const best = named?.validationLoss === undefined ? undefined : { ...named, validationLoss: named.validationLoss };
+  const best =
+    named?.validationLoss === undefined
+      ? undefined
+      : { ...named, updates: Math.min(named.updates, named.age), validationLoss: named.validationLoss };
   // The best version of a run that was given up counts as lost, or it would be the one to beat, and patience would count from it.
   const isLost = best !== undefined && (stored.isLost(best.cid) || runs?.hasGivenUp(newest) === true);
   const newestRun = storedRunOf(stored.newest(uid), stored);

@@ -180,7 +180,7 @@ export class VersionReports {
     const manifest = await stored.manifest(cid, signal);
     let measured: Measured = { run, metrics: undefined };
     if (manifest.v === 2 && isComparable(manifest, run)) {
-      const weights = { age: manifest.age, tensors: (await stored.read(cid, signal)).tensors };
+      const weights = { age: updatesOf(manifest), tensors: (await stored.read(cid, signal)).tensors };
       if (measurement === 'certainty' || (measurement === 'score' && !this.#baselines.has(run))) {
         const analysis = await learner.analyze(weights);
         this.#baselines.set(run, analysis.baseline.metrics);

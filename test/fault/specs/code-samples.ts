@@ -14,6 +14,8 @@ const withCode = {
 };
 const withUpload = { ...withCode, 'code.upload': upload };
 const withTensors = { ...withCode, 'code.rounds': 5, 'code.tensors': { shapes: { w: [2] } } };
+const withNodeConfig = { ...withCode, 'code.nodeConfig': [{ config: { rows: 'a.csv' } }] };
+const withBest = { ...withCode, learning: { commonRounds: {} }, 'code.best': { mode: 'max', metric: 'dice' } };
 const withRuntime = { runtimes: [runtime] };
 
 const name: Sample = { valid: ['flower'], nonsense: ['Torch', 'a b'] };
@@ -27,6 +29,16 @@ const CODE: Readonly<Record<string, Sample>> = {
   'Model.code.image': { ...image, alongside: withCode },
   'Model.code.command': { ...command, alongside: withCode },
   'Model.code.config': { valid: [{ 'step-size': '0.1' }], nonsense: [{ a: 'x'.repeat(1025) }], alongside: withCode },
+  'Model.code.nodeConfig': { valid: [[{ config: { a: '1' } }]], nonsense: [[{}]], alongside: withCode },
+  'Model.code.nodeConfig.0.node': { valid: ['flock-0'], nonsense: [''], alongside: withNodeConfig },
+  'Model.code.nodeConfig.0.config': {
+    valid: [{ a: '1' }],
+    nonsense: [{ a: 'x'.repeat(1025) }],
+    alongside: withNodeConfig,
+  },
+  'Model.code.best.mode': { valid: ['min'], nonsense: ['last'], alongside: withBest },
+  'Model.code.best.metric': { valid: ['val_auc'], nonsense: [''], alongside: withBest },
+  'Model.code.tensors.method': { valid: ['a'.repeat(64)], nonsense: ['', 'abc'], alongside: withTensors },
   'Model.code.rounds': { valid: [20], alongside: withCode },
   'Model.code.timeoutSeconds': { valid: [60], alongside: withCode },
   'Model.code.completeRounds': { valid: [true], alongside: withCode },

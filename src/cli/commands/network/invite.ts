@@ -23,6 +23,7 @@ import { firstAgreement, modelOf } from '../../network/proposal.ts';
 import { modelLines } from '../../network/review.ts';
 import { type SingleSeatFlags, withSeat } from '../../network/single-seat.ts';
 import { printJson } from '../../render/json.ts';
+import { nodeConfigWords } from '../../train/code/node-config.ts';
 import { findCode } from '../../train/code/source.ts';
 import type { InspectFlags } from '../../train/inspect.ts';
 import { modelNameOf } from '../../train/new-model.ts';
@@ -134,7 +135,7 @@ const agreementFile = (name: string): string => `${name}-agreement.json`;
 
 const trainCommand = (
   agreement: string,
-  { file, label, dialect = [], config = {}, loss, ignoreStrategy, python }: OwnFlags,
+  { file, label, dialect = [], config = {}, nodeConfig, root, loss, ignoreStrategy, python }: OwnFlags,
   { where }: Connection,
 ): string =>
   [
@@ -144,6 +145,8 @@ const trainCommand = (
     ...given('--label', label),
     ...dialect.flatMap((field) => given('--dialect', field)),
     ...Object.entries(config).flatMap(([name, value]) => given('--config', `${name}=${value}`)),
+    ...nodeConfigWords(nodeConfig).flatMap((word) => given('--node-config', word)),
+    ...given('--root', root),
     ...given('--loss', loss),
     ...(ignoreStrategy ? ['--ignore-strategy'] : []),
     ...given('--python', python),

@@ -1,7 +1,7 @@
 /** What `train` does differently with the Model of an agreement: it gives it the owner's code, and changes nothing that was agreed. Pure. */
-import { agreedUidOf, type Model } from '../../../api/index.ts';
+import { agreedUidOf, type CodeBest, isChosenByLoss, type Model } from '../../../api/index.ts';
 import { usageError } from '../../../client/errors.ts';
-import { defined } from '../../../lib/base/index.ts';
+import { deepEqual, defined } from '../../../lib/base/index.ts';
 
 export const AGREED_NOTE = 'Your code stays in your cluster. Rounds go on while enough owners run theirs.';
 
@@ -11,7 +11,7 @@ export const isAgreedCode = (model: Model | undefined): boolean =>
 /** @throws CommandError if the Model takes no uploaded code, or for a flag that the operator would undo */
 export function checkAgreedFlags(
   { metadata, spec }: Model,
-  { rounds, localSteps }: { readonly rounds?: number; readonly localSteps?: number },
+  { rounds, localSteps, best }: { readonly rounds?: number; readonly localSteps?: number; readonly best?: CodeBest },
 ): void {
   if (spec.code?.imageDigest !== undefined)
     throw usageError(
@@ -21,11 +21,12 @@ export function checkAgreedFlags(
   const given = [
     { flag: '--rounds', field: 'code.rounds', value: rounds, agreed: spec.code?.rounds },
     { flag: '--local-steps', field: 'learning.localSteps', value: localSteps, agreed: spec.learning.localSteps },
+    { flag: '--best', field: 'code.best', value: best, agreed: spec.code?.best },
   ];
-  const other = given.find(({ value, agreed }) => value !== undefined && value !== agreed);
+  const other = given.find(({ value, agreed }) => value !== undefined && !deepEqual(value, agreed));
   if (other === undefined) return;
   throw usageError(
-    `The owners of Model ${metadata.name} have agreed on ${other.field}: ${other.agreed}.`,
+    `The owners of Model ${metadata.name} have agreed on ${other.field}: ${JSON.stringify(other.agreed) ?? 'the default'}.`,
     `Leave out ${other.flag}. To change it for all owners: murmur network propose --model FILE`,
   );
 }
@@ -35,6 +36,6 @@ export function firstLocalFields({ spec }: Model, validators: number, gate = tru
   if (spec.code?.runtime !== undefined) return {};
   return defined({
     shards: validators < spec.shards.replicas ? { replicas: validators } : undefined,
-    serving: gate && spec.serving === undefined ? { gate: {} } : undefined,
+    serving: gate && spec.serving === undefined && isChosenByLoss(spec.code?.best) ? { gate: {} } : undefined,
   });
 }

@@ -47,13 +47,23 @@ export function earlierProcesses(source: CodeSource, before: ModelCode | undefin
 export const earlierArguments = (source: CodeSource, before: ModelCode | undefined): readonly string[] =>
   splitCommand(source, before)?.rest.map(unescaped) ?? [];
 
+/** The path under which a script of the same name has run so far. */
+export function earlierEntry({ file }: CodeSource, before: ModelCode | undefined): string | undefined {
+  if (before?.upload?.file !== file) return undefined;
+  return before.command?.map(unescaped).find((word) => word === file || word.endsWith(`/${file}`));
+}
+
 /** Divides the command after the name of the script. Undefined if the Model has run another file. */
 function splitCommand(
-  { file, entry }: CodeSource,
+  source: CodeSource,
   before: ModelCode | undefined,
 ): { readonly start: readonly string[]; readonly rest: readonly string[] } | undefined {
+  const { file, entry } = source;
   if (before?.command === undefined || before.upload?.file !== file) return undefined;
   const { command } = before;
-  const end = command.includes(escaped(entry)) ? command.indexOf(escaped(entry)) + 1 : command.length;
-  return { start: command.slice(0, end), rest: command.slice(end) };
+  const at = command.indexOf(escaped(earlierEntry(source, before) ?? entry));
+  if (at < 0) return { start: command, rest: [] };
+  // An edited command may name the script in its image, by an absolute path.
+  const script = command[at]?.startsWith('/') ? command.slice(at, at + 1) : [escaped(entry)];
+  return { start: [...command.slice(0, at), ...script], rest: command.slice(at + 1) };
 }

@@ -1,19 +1,32 @@
 /** The Model for a script or a Flower app, and what a later run changes in it. Pure. */
 import { basename } from 'node:path';
-import { API_VERSION, DEFAULT_NETWORK, Model, type ModelCode } from '../../../api/index.ts';
+import {
+  API_VERSION,
+  type CodeBest,
+  DEFAULT_NETWORK,
+  isChosenByLoss,
+  isNameOfScore,
+  Model,
+  type ModelCode,
+} from '../../../api/index.ts';
 import { usageError } from '../../../client/errors.ts';
 import type { PackedUpload } from '../../../client/upload/pack.ts';
 import { defined } from '../../../lib/base/index.ts';
 import type { RoundsFlags } from '../../common-rounds/choice.ts';
 import { checkNotDeleted, nameTaken } from '../earlier-model.ts';
+import { isTrialNetwork } from '../fleet.ts';
 import { modelNameOf, SHARD_REPLICAS } from '../new-model.ts';
 import { isAgreedCode } from './agreed.ts';
+import { mergeNodeConfigs, type NodeConfig, nodeConfigWords } from './node-config.ts';
 import type { CodeSource } from './source.ts';
 
 /** The flags of `train` that are only for code. */
 export interface CodeFlags extends RoundsFlags {
   readonly rounds?: number;
   readonly config?: Readonly<Record<string, string>>;
+  readonly nodeConfig?: NodeConfig | undefined;
+  readonly best?: CodeBest;
+  readonly root?: string;
   readonly runtime?: string;
   readonly localSteps?: number;
   readonly processes?: number;
@@ -35,6 +48,8 @@ export interface CodeModelOptions extends Omit<CodeFlags, 'runtime' | 'python' |
   /** Default: true. */
   readonly gate?: boolean | undefined;
   readonly runtime: string;
+  /** Absent for that of the runtime. */
+  readonly image?: string | undefined;
   readonly command: readonly string[];
   readonly upload: PackedUpload['source'];
 }
@@ -42,6 +57,20 @@ export interface CodeModelOptions extends Omit<CodeFlags, 'runtime' | 'python' |
 /** Many projects have a `train.py`, so such a script is named after its folder. */
 export const codeNameOf = ({ file, folder }: CodeSource): string =>
   modelNameOf(['train.py', 'main.py'].includes(file) ? basename(folder) : file);
+
+/** `--loss accuracy` can only mean that the highest accuracy is the best. @throws CommandError if `--best` says otherwise */
+export function withScoreAsBest<Flags extends CodeFlags>(flags: Flags): Flags {
+  const { loss, ...others } = flags;
+  if (loss === undefined || !isNameOfScore(loss)) return flags;
+  if (flags.best !== undefined || flags.commonRounds === false)
+    throw usageError(
+      `--loss ${loss} names a score, of which more is better.`,
+      `Leave it out. With common rounds, --best max:${loss} chooses by it.`,
+    );
+  return { ...others, best: { mode: 'max', metric: loss } } as Flags;
+}
+
+export const bestText = ({ mode, metric }: CodeBest): string => (metric === undefined ? mode : `${mode}:${metric}`);
 
 /** It has only the fields that differ from the defaults. @throws CommandError if the API server would refuse it */
 export function newCodeModel(options: CodeModelOptions) {
@@ -55,7 +84,7 @@ export function newCodeModel(options: CodeModelOptions) {
       ...codeChanges(options),
       ...(options.commonRounds && { learning: defined({ localSteps: options.localSteps, commonRounds: {} }) }),
       shards: validators < SHARD_REPLICAS ? { replicas: validators } : undefined,
-      serving: gate ? { gate: {} } : undefined,
+      serving: gate && isChosenByLoss(options.best) ? { gate: {} } : undefined,
     }),
   };
   const [issue] = Model.safeParse(model).error?.issues ?? [];
@@ -73,24 +102,35 @@ export function codeToContinue(model: Model, network: string | undefined): Model
   if (code === undefined || (code.upload === undefined && !isAgreedCode(model)))
     throw nameTaken(model, 'does not get its code from murmur train.');
   if (network !== undefined && network !== model.spec.network)
-    throw nameTaken(model, `has --network ${model.spec.network}.`);
+    throw nameTaken(
+      model,
+      isTrialNetwork(network) ? 'trains with other validators.' : `has --network ${model.spec.network}.`,
+    );
   return code;
 }
 
 /** The merge patch for the spec. It has only what the command line sets, so edits and earlier flags stay. */
-export function codeChanges(options: CodeModelOptions): object {
-  const { runtime, upload, command, config, rounds, loss, ignoreStrategy, localSteps, roundTimeout } = options;
+export function codeChanges(options: CodeModelOptions, before?: ModelCode): object {
+  const { runtime, image, upload, command, config, rounds, loss, ignoreStrategy, localSteps, roundTimeout } = options;
   const timeoutSeconds = roundTimeout && Math.ceil(roundTimeout / 1000);
+  const nodeConfig = options.nodeConfig && mergeNodeConfigs(before?.nodeConfig, options.nodeConfig);
+  const best = options.best && { ...(before?.best?.metric !== undefined && { metric: null }), ...options.best };
+  const ofRun = { config, nodeConfig, rounds, timeoutSeconds, loss, best, ignoreStrategy };
   return defined({
-    code: defined({ runtime, upload, command, config, rounds, timeoutSeconds, loss, ignoreStrategy }),
+    code: defined({ runtime, image, upload, command, ...ofRun }),
     learning: localSteps === undefined ? undefined : { localSteps },
   });
 }
 
 /** The flags of this run, together with those that the Model keeps from earlier ones. */
 export function withEarlierFlags(before: ModelCode | undefined, flags: CodeFlags): CodeFlags {
-  const { rounds, loss, ignoreStrategy, config } = before ?? {};
-  return { ...defined({ rounds, loss, ignoreStrategy }), ...flags, config: { ...config, ...flags.config } };
+  const { rounds, loss, best, ignoreStrategy, config, nodeConfig } = before ?? {};
+  return {
+    ...defined({ rounds, loss, best, ignoreStrategy }),
+    ...flags,
+    config: { ...config, ...flags.config },
+    nodeConfig: mergeNodeConfigs(nodeConfig, flags.nodeConfig),
+  };
 }
 
 /** What a Model keeps although the command line does not have it, such as `--rounds 3`. */
@@ -101,6 +141,10 @@ export function keptFlags(before: ModelCode, flags: CodeFlags): readonly string[
       ? [`--rounds ${before.rounds}`]
       : []),
     ...settings.map(([name, value]) => `--config ${name}=${value}`),
+    ...nodeConfigWords(flags.nodeConfig ? [] : before.nodeConfig).map((word) => `--node-config ${word}`),
+    ...(before.best !== undefined && (flags.best ?? before.tensors) === undefined
+      ? [`--best ${bestText(before.best)}`]
+      : []),
     ...(before.timeoutSeconds !== undefined && flags.roundTimeout === undefined
       ? [`--round-timeout ${before.timeoutSeconds}s`]
       : []),

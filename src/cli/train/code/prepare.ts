@@ -1,4 +1,5 @@
 /** All that `train` does with code before it sends anything. */
+import { posix } from 'node:path';
 import { packCode } from '../../../client/code/index.ts';
 import { usageError } from '../../../client/errors.ts';
 import { bytes, plural } from '../../../client/numbers.ts';
@@ -41,7 +42,7 @@ export async function prepareCode(
     detail('left out', printable(`${path}: ${why}`), io);
   if (archive.leftOut.length > MAX_SHOWN_PATHS)
     detail('left out', plural(archive.leftOut.length - MAX_SHOWN_PATHS, 'more path'), io);
-  if (source.kind === 'script' && !archive.files.includes(source.file))
+  if (source.kind === 'script' && !archive.files.includes(posix.normalize(source.entry)))
     throw usageError(
       `${source.file} is itself left out of what is sent.`,
       'Copy it to an ordinary file that is neither hidden nor ignored.',
@@ -58,7 +59,7 @@ export async function prepareCode(
     detail('python', python, io);
     for (const part of checked.ignored) detail('no effect', printable(part), io);
   } else if (source.kind === 'flower') {
-    detail('note', 'Client sampling, central evaluation and the final save of the ServerApp have no effect.', io);
+    detail('note', 'Client sampling has no effect: all validators take part in each round.', io);
     detail('note', 'The app was not checked. If this machine has its packages, add --python python3.', io);
   }
   return { packed: await packBytes(ARCHIVE, archive.bytes, source.file), weights };

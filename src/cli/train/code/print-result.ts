@@ -18,6 +18,7 @@ import { heldBackError } from '../gate.ts';
 import { commandIn } from '../print-result.ts';
 import { refusalWarnings } from '../refusals.ts';
 import { isAgreedCode } from './agreed.ts';
+import { siteResults, sitesTable, siteWarnings } from './sites.ts';
 import type { CodeSource } from './source.ts';
 
 interface CodeRun {
@@ -36,7 +37,8 @@ export function printCodeResult({ settings, source, cluster, earlier, owners }: 
   const best = candidateOf(model);
   const round = best && roundOfVersion(model.status?.code, best.age, best.updates);
   const metrics = parseMetrics(best?.metrics ?? model.status?.bestVersion?.metrics);
-  const warnings = [...warningsOf(earlier, model, command), ...commonRoundsWarnings(model, owners)];
+  const remarks = [...siteWarnings(model), ...commonRoundsWarnings(model, owners)];
+  const warnings = [...warningsOf(earlier, model, command), ...remarks];
   if (settings.output === 'json')
     printJson(io.out, 'CodeTrainingResult', {
       model: name,
@@ -46,27 +48,29 @@ export function printCodeResult({ settings, source, cluster, earlier, owners }: 
       commonRounds: model.status?.commonRounds,
       heldBack: heldBackJson(model),
       metrics,
+      sites: siteResults(model),
       warnings,
     });
   if (codeEndingOf(model)?.is === 'heldBack') {
-    const remarks = commonRoundsWarnings(model, owners).map((warning) => `! ${warning}`);
-    for (const line of [...commonResultLines(model), ...remarks]) io.note(line);
+    for (const line of [...commonResultLines(model), ...sitesTable(model), ...remarks.map((one) => `! ${one}`)])
+      io.note(line);
     const path = relative(io.folder, join(source.folder, source.entry)) || '.';
     throw heldBackError(model, command(`train ${quoted(path)} --name ${name}`), command);
   }
   if (settings.output === 'json') return;
   const next: (readonly [string, string])[] = [
-    [command(`pull ${name}`), 'download it as model.safetensors'],
+    [command(`pull ${name}`), 'download it, with the files and the log of the code'],
     [command(`versions ${name}`), 'compare its versions'],
   ];
   if (cluster.isNew) next.push([`${murmurCommand(isCheckout(), io.env)} down`, 'remove the cluster with its models']);
-  // The lines about the common result have the loss that counts.
-  const { loss: _, ...others } = metrics;
-  const figures = metricsText(model.status?.commonRounds?.final && model.status.commonRounds.best ? others : metrics);
+  // The lines about the common result and the sites have the figures that count. These are those of one site.
+  const hasOwnLines = model.status?.commonRounds?.final && model.status.commonRounds.best;
+  const figures = hasOwnLines ? '' : metricsText(metrics);
   const from = round === undefined ? '' : `, certified after round ${round}`;
   const lines = [
     ...(best === undefined ? [] : [`The best version is ${best.age}${from}${figures === '' ? '.' : `: ${figures}`}`]),
     ...commonResultLines(model),
+    ...sitesTable(model),
     ...warnings.map((warning) => `! ${warning}`),
     ...commandsText(next),
   ];
@@ -93,12 +97,8 @@ function warningsOf(earlier: Model | undefined, model: Model, command: (words: s
   const [before, best] = [earlier && candidateOf(earlier), candidateOf(model)];
   const [lossBefore, loss] = [before, best].map((one) => parseMetrics(one?.metrics).loss);
   // A run begins with the present weights, which stay the best ones if it only does harm.
-  if (
-    warnings.length === 0 &&
-    model.status?.commonRounds?.best?.round !== 0 &&
-    loss !== undefined &&
-    loss === lossBefore
-  )
+  const isSaid = model.status?.commonRounds?.best?.round === 0 || model.spec.code?.best !== undefined;
+  if (warnings.length === 0 && !isSaid && loss !== undefined && loss === lossBefore)
     warnings.push(
       `These rounds have not lowered the loss: version ${before?.age} ${before?.cid === best?.cid ? 'stays the best' : 'had the same'}.`,
     );

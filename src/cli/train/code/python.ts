@@ -10,6 +10,7 @@ import { parseJson, printable } from '../../../client/pod/exchange.ts';
 import type { Io } from '../../io.ts';
 import { tryTool } from '../../up/run-program.ts';
 import type { CodeFlags } from './new-model.ts';
+import { firstSiteConfig } from './node-config.ts';
 import type { CodeSource } from './source.ts';
 import { withoutLauncher } from './traceback.ts';
 
@@ -87,6 +88,9 @@ export async function checkCode(python: string, source: CodeSource, flags: CodeF
   const command = [
     ...[python, '-m', 'murmuration', 'check', source.entry],
     ...Object.entries(flags.config ?? {}).flatMap(([name, value]) => ['--config', `${name}=${value}`]),
+    ...Object.entries(firstSiteConfig(flags.nodeConfig)).flatMap((pair) => ['--node-config', pair.join('=')]),
+    ...(flags.best?.metric === undefined ? [] : ['--best-metric', flags.best.metric]),
+    ...(flags.commonRounds === false ? ['--no-common-rounds'] : []),
     ...(flags.loss === undefined ? [] : ['--loss', flags.loss]),
     ...(flags.ignoreStrategy ? ['--ignore-strategy'] : []),
   ];

@@ -22,6 +22,7 @@ const FLOWER_TABLE = /^[ \t]*\[[ \t]*tool\.flwr[ \t]*[.\]]/m;
 const FLAGS_OF_CODE = [
   ...['--rounds', '--config', '--runtime', '--local-steps', '--processes'],
   ...['--round-timeout', '--loss', '--ignore-strategy', '--python', '--no-common-rounds'],
+  ...['--best', '--node-config', '--root', '--validators'],
 ];
 const COMMON_FLAGS = [
   ...['--name', '--dry-run', '--yes', '--no-gate', '--network', '--embedded', '--timeout'],
@@ -73,6 +74,8 @@ export function checkFlagsFit(source: CodeSource | undefined, given: readonly st
     throw usageError('--ignore-strategy is for Flower apps, and a script has no strategy.', 'Leave it out.');
   if (source.kind === 'flower' && given.includes('--processes'))
     throw usageError('--processes is for scripts. A Flower app runs in one process.', 'Leave it out.');
+  if (source.kind === 'flower' && given.includes('--root'))
+    throw usageError('--root is for scripts. The root of a Flower app is its folder.', 'Leave it out.');
   if (source.kind === 'flower' && given.includes('--local-steps'))
     throw usageError(
       '--local-steps is for scripts. A Flower app decides itself how long a round is.',

@@ -7,6 +7,7 @@ import type {
   LayerRange,
   Metrics,
   PretrainedPin,
+  SiteReport,
   SizeEstimate,
   SplitRecord,
   Unaudited,
@@ -117,6 +118,8 @@ export interface ModelReport {
   readonly firstAge?: number;
   /** With `code`: the sender has notably more rows than its partners count for it. */
   readonly areRowsLimited?: true;
+  /** With `code`, until the operator has recorded the end of the run. */
+  readonly site?: SiteReport;
   /** With `learning.commonRounds`, while the model is loaded. */
   readonly commonRounds?: CommonRoundsStatus;
   /** The steps of `learning.epochs` or the rounds of `code` are taken, and a version was certified after them. */

@@ -3,4 +3,4 @@ export const MIN_GAIN = 0.001;
 
 /** The loss that a better version stays below. @param minDelta that of `learning.earlyStopping` */
 export const betterThan = (loss: number, minDelta = '0'): number =>
-  Math.min(loss * (1 - MIN_GAIN), loss - Number(minDelta));
+  Math.min(loss * (1 - Math.sign(loss) * MIN_GAIN), loss - Number(minDelta));

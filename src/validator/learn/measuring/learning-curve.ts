@@ -12,12 +12,17 @@ export interface CurvePoint {
   readonly divergence: number | null;
   /** The other metrics of the task. Absent if there are none. */
   readonly metrics?: Metrics;
+  /** With `code`: its metrics with other names. Absent if there are none. */
+  readonly codeMetrics?: Readonly<Record<string, number>>;
 }
 
 /** Maximum number of points that are kept. */
 export const CURVE_POINTS = 256;
 /** Minimum time between two points, in ms; it doubles each time the curve is full. */
 const FIRST_STEP_MS = 2_000;
+
+/** Changed code may have other metrics. The file keeps those that came last. */
+const MAX_CODE_CURVES = 48;
 
 const measured = z.number().nullable();
 const curveSchema = z.strictObject({
@@ -38,6 +43,13 @@ const metricsSchema = z.object({
       ]),
     )
     .max(CURVE_POINTS + 1),
+  /** The metrics of code: their names, and [at, updates, a value for each name]. */
+  ofCode: z
+    .object({
+      names: z.array(z.string()).max(MAX_CODE_CURVES),
+      points: z.array(z.tuple([z.int(), z.int(), z.array(measured)])).max(CURVE_POINTS + 1),
+    })
+    .exactOptional(),
 });
 
 /**
@@ -84,7 +96,18 @@ export class LearningCurve {
     const points = this.points.flatMap(({ at, updates, metrics }) =>
       metrics === undefined ? [] : [[at, updates, metrics]],
     );
-    return Buffer.from(JSON.stringify({ v: 1, points }));
+    const ofCode = this.points.filter(({ codeMetrics }) => codeMetrics !== undefined);
+    const names = [...new Set(ofCode.toReversed().flatMap(({ codeMetrics = {} }) => Object.keys(codeMetrics)))].slice(
+      0,
+      MAX_CODE_CURVES,
+    );
+    const rows = ofCode.map(({ at, updates, codeMetrics = {} }) => {
+      const values = names.map((name) =>
+        Object.hasOwn(codeMetrics, name) ? Number(codeMetrics[name]?.toPrecision(6)) : null,
+      );
+      return [at, updates, values];
+    });
+    return Buffer.from(JSON.stringify({ v: 1, points, ...(names.length > 0 && { ofCode: { names, points: rows } }) }));
   }
 
   /**
@@ -93,11 +116,17 @@ export class LearningCurve {
    * @throws ZodError or SyntaxError if the bytes are invalid
    */
   restoreMetrics(bytes: Uint8Array): void {
-    const { points } = metricsSchema.parse(JSON.parse(Buffer.from(bytes).toString()));
+    const { points, ofCode } = metricsSchema.parse(JSON.parse(Buffer.from(bytes).toString()));
     const saved = new Map(points.map(([at, updates, metrics]) => [`${at} ${updates}`, metrics]));
+    const named = (values: readonly (number | null)[]) =>
+      Object.fromEntries(
+        (ofCode?.names ?? []).flatMap((name, at) => (typeof values[at] === 'number' ? [[name, values[at]]] : [])),
+      );
+    const savedOfCode = new Map(ofCode?.points.map(([at, updates, values]) => [`${at} ${updates}`, named(values)]));
     this.#points = this.#points.map((point) => {
-      const metrics = saved.get(`${point.at} ${point.updates}`);
-      return metrics === undefined ? point : { ...point, metrics };
+      const key = `${point.at} ${point.updates}`;
+      const [metrics, codeMetrics] = [saved.get(key), savedOfCode.get(key)];
+      return { ...point, ...(metrics && { metrics }), ...(codeMetrics && { codeMetrics }) };
     });
   }
 

@@ -17,6 +17,8 @@ export interface LearningCurvesOptions {
   /** File of a model's curve, beside its checkpoints. It ends in `.json`. */
   readonly file: (uid: string) => string;
   readonly tasks: () => readonly Pick<ModelTask, 'model' | 'progress' | 'learner'>[];
+  /** The metrics that code has told of its last training. */
+  readonly ofTraining?: (uid: string) => Readonly<Record<string, number>>;
   /** Unix ms. */
   readonly now: () => number;
   /** Called with a file that cannot be read. It is ignored, and replaced at the next save. */
@@ -49,7 +51,10 @@ export class LearningCurves {
     const uids = new Set(tasks.map(({ model }) => model.uid));
     for (const uid of this.#kept.keys()) if (!uids.has(uid)) this.#kept.delete(uid);
     for (const { model, progress, learner } of tasks) {
-      if (learner === undefined || (progress.loss === undefined && progress.accuracy === undefined)) continue;
+      const codeMetrics = { ...progress.otherMetrics, ...this.#options.ofTraining?.(model.uid) };
+      const hasCodeMetrics = Object.keys(codeMetrics).length > 0;
+      const isMeasured = (progress.loss ?? progress.accuracy) !== undefined || hasCodeMetrics;
+      if (learner === undefined || !isMeasured) continue;
       const kept = this.#kept.get(model.uid) ?? (await this.#open(model.uid));
       this.#kept.set(model.uid, kept);
       const point = {
@@ -59,6 +64,7 @@ export class LearningCurves {
         accuracy: finiteOrNull(progress.accuracy),
         divergence: finiteOrNull(progress.divergence),
         ...otherMetrics(progress),
+        ...(hasCodeMetrics && { codeMetrics }),
       };
       if (isSame(kept.curve.points.at(-1), point)) continue;
       kept.curve.add(point);

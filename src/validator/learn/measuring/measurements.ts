@@ -5,7 +5,7 @@ const DIVERGENCE_WEIGHT = 0.1;
 
 /** A loss for reports, status and metrics; undefined if it is NaN or infinite. */
 export const reportedLoss = (loss: number): number | undefined =>
-  Number.isFinite(loss) ? Math.min(loss, MAX_REPORTED) : undefined;
+  Number.isFinite(loss) ? Math.max(-MAX_REPORTED, Math.min(loss, MAX_REPORTED)) : undefined;
 
 /**
  * Adds the relative distance of a merged model to the moving average. The distance is infinite while the local weights are all zero, as

@@ -27,7 +27,7 @@ export function trainingRunOf(spec: TrainingSpec, input: ModelInput, dataSha256:
   return runWith({ ...describeModel(spec, input) }, spec, dataSha256, base);
 }
 
-/** The run of a learner that is ready. Of the model of `code`, only the digest of its frozen tensors is known. */
+/** The run of a learner that is ready. Of the model of `code`, only the digest of its frozen tensors and its method are known. */
 export function runOfLearner(
   spec: TrainingSpec,
   { input, code }: Pick<Learner, 'input' | 'code'>,
@@ -35,7 +35,11 @@ export function runOfLearner(
   base?: string,
 ): TrainingRun | undefined {
   if (code === undefined) return input && trainingRunOf(spec, input, dataSha256, base);
-  return runWith({ code: code.frozen === undefined ? {} : { frozen: code.frozen } }, spec, dataSha256);
+  return runWith(
+    { code: { ...(code.frozen !== undefined && { frozen: code.frozen }), ...code.method } },
+    spec,
+    dataSha256,
+  );
 }
 
 function runWith(

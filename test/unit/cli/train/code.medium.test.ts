@@ -233,7 +233,7 @@ describe('murmur train with code, on a cluster with images', () => {
   const torch = { name: 'torch', image: 'acme/torch:2', allowCode: true };
 
   it.each([
-    [undefined, 'Add {name: python, image: IMAGE, allowCode: true} to its spec.template.spec.runtimes'],
+    [undefined, 'kubectl patch validatorfleet flock'],
     [[{ ...torch, allowCode: false }], 'The runtime torch of ValidatorFleet flock does not allow uploaded code'],
     [[torch, { ...torch, name: 'jax' }], 'Set --runtime to one of: torch, jax.'],
     [[torch], 'add --yes'],

@@ -192,6 +192,10 @@ export const cases: Readonly<Record<string, AlertCase>> = {
     '1x2 stale',
     unmet('Cooperating'),
   ),
+  MurmurationCodeGpuNotUsed: one(model, 'murmuration_model_unmet_condition', '1x120', '1x2 stale', {
+    ...unmet('BackendReady'),
+    reason: 'GpuNotUsed',
+  }),
   MurmurationPrivacyBudgetSpent: one(model, 'murmuration_model_privacy_budget_spent_bool', '1x120', '0x120'),
   MurmurationAccuracyFell: one(model, 'murmuration_model_accuracy_ratio', '0.95x10 0.8x110', '0.95x10 0.93x110'),
   MurmurationModelsDrift: one(model, 'murmuration_model_divergence_ratio', '0.9x120', '0.02x120'),

@@ -154,3 +154,21 @@ it('makes the token once, and anew for a later Model of the same name', () => {
   const later = { ...model, metadata: { ...model.metadata, uid: 'uid-later' } };
   expect(planToken(later, secret, () => 'other')).toMatchObject([{ do: 'delete' }]);
 });
+
+describe('the environment of the code', () => {
+  const variablesWith = (runtime: object) => {
+    const env = created(worldOf({ trainers: [withRuntime(runtime)] }))[0]?.spec?.containers[0]?.env ?? [];
+    return ['NVIDIA_VISIBLE_DEVICES', 'OMP_NUM_THREADS'].map((name) => env.find((one) => one.name === name)?.value);
+  };
+  const patched = (container: object) => ({ podTemplate: { spec: { containers: [{ name: 'code', ...container }] } } });
+
+  it.each([
+    [{}, ['void', undefined]],
+    [{ resources: { gpu: { count: 1 }, limits: { cpu: '2500m' } } }, [undefined, '2']],
+    [{ resources: { limits: { cpu: '200m' } } }, ['void', '1']],
+    [patched({ resources: { limits: { 'nvidia.com/gpu': 1 } } }), [undefined, undefined]],
+    [patched({ env: [{ name: 'NVIDIA_VISIBLE_DEVICES', value: 'all' }] }), ['all', undefined]],
+  ])('follows the resources of the runtime %j', (runtime, expected) => {
+    expect(variablesWith(runtime)).toEqual(expected);
+  });
+});

@@ -318,3 +318,35 @@ describe('code whose validators refuse each other', () => {
     expect(verbs(fleet(model))).toContain('create');
   });
 });
+
+describe('the sites of a run', () => {
+  const site = { rows: 40, metrics: { dice: 0.123456789 } };
+
+  it('stay in the status when the run is over, until the spec changes', () => {
+    const told = four({ ...ENDED, site }, { ...ENDED, site: { ...site, endedAfter: 6 } });
+    const model = judged(judged(judged(codeModel(), told), told), four(STORED));
+    expect(model.status.code?.sites?.map(({ name, endedAfter }) => endedAfter ?? name)).toEqual(['a', 'b', 'c', 6]);
+    expect(model.status.code?.sites?.[0]).toEqual({ name: 'a', rows: 40, metrics: { dice: '0.123457' } });
+    expect(judged(edited(model, codeSpec({ rounds: 30 })), four(undefined)).status.code).not.toHaveProperty('sites');
+  });
+
+  it.each([
+    [{ gpu: { count: 1 } }, undefined, 'Unknown Pending'],
+    [{ gpu: { count: 1 } }, true, 'True Reconciled'],
+    [{ gpu: { count: 1 } }, false, 'False GpuNotUsed'],
+    [{ limits: { 'amd.com/gpu': 1 } }, false, 'False GpuNotUsed'],
+    [{}, false, undefined],
+  ])('with the resources %j and usesGpu %s make BackendReady %s', (resources, usesGpu, expected) => {
+    const withGpu = ['a', 'b', 'c', 'd'].map((name) => trainer(name, { runtimes: [{ ...RUNTIME, resources }] }));
+    const reports = four({}, { site: usesGpu === undefined ? {} : { usesGpu } });
+    const model = judged(codeModel(), reports, started(worldOf({ trainers: withGpu })));
+    expect(findCondition(model, 'BackendReady') && stateOf(model, 'BackendReady')).toBe(expected);
+    if (expected === 'False GpuNotUsed')
+      expect(messageOf(model, 'BackendReady')).toMatch(/code of d .*LD_LIBRARY_PATH.*runtimeClassName: nvidia/);
+  });
+
+  it('warn of settings for a validator that does not exist', () => {
+    const model = codeModel({ nodeConfig: [{ node: 'e', config: { path: 'e.csv' } }] });
+    expect(judged(model, four({})).status.warnings).toEqual([expect.stringContaining('no effect for e')]);
+  });
+});

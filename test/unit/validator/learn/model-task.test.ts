@@ -51,6 +51,7 @@ function fakeLearner(init: LearnerInit, size: number, done: string[]): Learner {
     taskSetup: () => Promise.reject(new ModelError('it has no mathematics')),
     beginRound: async () => undefined,
     change: () => Promise.reject(new ModelError('it has no code')),
+    endRun: () => Promise.reject(new ModelError('it has no code')),
     mergeAgain: async () => undefined,
     openRound: async () => undefined,
     closeRound: async () => ({ isApplied: false, refused: [] }),

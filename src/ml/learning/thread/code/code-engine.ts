@@ -3,12 +3,12 @@ import { hasCommonRounds, weighsByRows } from '../../../../api/index.ts';
 import { ModelError } from '../../../data/index.ts';
 import type { Decoded } from '../../exchange/frame.ts';
 import { layoutOf, mergeInto } from '../../model/weight-layout.ts';
-import type { LearnerFacts, LearnerInit, MergeOutcome, Sender, Updated } from '../../types.ts';
+import type { LearnerFacts, LearnerInit, MergeOutcome, Sender, Snapshot, Updated } from '../../types.ts';
 import { Core } from '../core/core.ts';
 import type { Handlers } from '../core/operation.ts';
 import { coreOperations } from '../core/operations.ts';
 import { OPERATIONS, type Operations } from '../protocol.ts';
-import { CodeModel, EvaluationError, flatWeightsOf } from './code-model.ts';
+import { type CodeEvaluation, CodeModel, EvaluationError, flatWeightsOf } from './code-model.ts';
 import type { CallCode } from './remote-code.ts';
 
 export type CodeEngine = Handlers<Operations> & LearnerFacts;
@@ -45,6 +45,9 @@ export function createCodeEngine(
   ]);
   if (resume !== undefined) core.load(resume);
 
+  // In common rounds, ages are exact, so the code is told the round of the weights that it measures.
+  const scoreOf = (snapshot: Snapshot | undefined): CodeEvaluation =>
+    model.score(core.weightsOf(snapshot), hasCommonRounds(init.spec) ? snapshot?.age : undefined);
   const own: Partial<Handlers<Operations>> = {
     beginRound: () => void model.begin(core.participant.own.flat, core.age),
     update(leased) {
@@ -64,16 +67,23 @@ export function createCodeEngine(
     evaluate(snapshot) {
       // This is called regularly, so a pod that has gone is noticed even while nothing is trained.
       call('check');
-      return core.evaluate(snapshot);
+      return snapshot === undefined ? core.evaluate() : scoreOf(snapshot);
     },
     // Harmful weights can make the code raise an error. They lose their contest then, and the rounds go on.
-    ...(hasCommonRounds(init.spec) && { validate: (snapshot) => lossOrNaN(model, core.weightsOf(snapshot)) }),
+    ...(hasCommonRounds(init.spec) && {
+      validate: (snapshot) => orNaN(() => scoreOf(snapshot).rank),
+      score(snapshot) {
+        const harm = orNaN(() => scoreOf(snapshot).harm);
+        return { loss: harm, accuracy: Number.NaN };
+      },
+    }),
+    endRun: (result, isCommon) => model.endRun(core.weightsOf(result), result.age, isCommon),
     snapshot: () => ({ ...core.snapshot(), age: model.settledAge }),
     // The last version must have the last round.
     best: (limit) => (model.hasEnded ? undefined : core.best(limit)),
     analyze: (snapshot) => ({
       rows: 0,
-      metrics: core.evaluate(snapshot).metrics ?? {},
+      metrics: scoreOf(snapshot).metrics ?? {},
       baseline: { metrics: model.baseline.metrics ?? {} },
     }),
     validationRow: () => undefined,
@@ -90,12 +100,13 @@ export function createCodeEngine(
 const described = (trained: Updated, model: CodeModel, isWeighed: boolean): Updated => ({
   ...trained,
   ...(isWeighed && model.rows !== undefined && { rows: model.rows }),
+  ...(model.isIdle && (model.endsBy(trained.age - 1) ? { isEmpty: true } : { rows: 0 })),
   ...(model.endsBy(trained.age) && { isLast: true }),
 });
 
 function settle(core: Core, model: CodeModel): Updated {
   const { flat, age } = core.participant.own;
-  if (!model.guard.settles(() => lossOrNaN(model, flat))) flat.set(core.participant.average);
+  if (!model.guard.settles(() => orNaN(() => model.score(flat).loss))) flat.set(core.participant.average);
   const { loss } = model.checked(flat, 'the merged weights');
   core.participant.load(flat, age);
   model.settledAge = age;
@@ -104,9 +115,9 @@ function settle(core: Core, model: CodeModel): Updated {
   return { age, loss, unused: 0, ...(rounds !== undefined && { rounds }), ...(hasEnded && { end: 'earlier' }) };
 }
 
-function lossOrNaN(model: CodeModel, weights: Float32Array): number {
+function orNaN(measure: () => number | undefined): number {
   try {
-    return model.score(weights).loss;
+    return measure() ?? Number.NaN;
   } catch (error) {
     if (error instanceof EvaluationError) return Number.NaN;
     throw error;

@@ -1,7 +1,8 @@
 import { createHash } from 'node:crypto';
+import { hasCommonRounds } from '../../../../api/index.ts';
 import { dropOldest } from '../../../../lib/base/index.ts';
 import { allFinite, type NamedTensor } from '../../../../lib/codec/index.ts';
-import type { CodeFacts, CodeStarted } from '../../code-types.ts';
+import type { CodeFacts, CodeStarted, RunEnd } from '../../code-types.ts';
 import { CodeFailedError } from '../../errors.ts';
 import type { Trainee } from '../../exchange/trainee.ts';
 import { describe, fromTensors, type Layout, layoutOf, mergeInto } from '../../model/weight-layout.ts';
@@ -9,6 +10,7 @@ import type { Evaluation, ModelInit, TrainingSlot } from '../../types.ts';
 import { BestWeights } from '../core/best-weights.ts';
 import type { Exchange, StepPolicy, Trainable } from '../core/trainable.ts';
 import type { CallCode } from './remote-code.ts';
+import { warningsOfResult } from './result-checks.ts';
 import { type RoundFraming, roundFraming } from './round-frame.ts';
 import { RoundGuard } from './round-guard.ts';
 import { checkSameTensors } from './same-tensors.ts';
@@ -18,6 +20,15 @@ const MAX_EVALUATIONS = 128;
 
 /** The code has raised an error in an evaluation. It may still be able to evaluate other weights. */
 export class EvaluationError extends CodeFailedError {}
+
+export interface CodeEvaluation extends Evaluation {
+  /** Whether the code has given a loss that cannot be used, or none where one is needed. */
+  readonly isBroken: boolean;
+  /** The figure by which versions are chosen. Without one, the last is the best. */
+  readonly rank: number | undefined;
+  /** The figure by which a far change is found to do harm. */
+  readonly harm: number | undefined;
+}
 
 /** The core that has the weights of the model. */
 export interface CoreOfCode {
@@ -37,17 +48,21 @@ export class CodeModel implements Trainable {
   readonly guard: RoundGuard;
   readonly framing: RoundFraming;
   /** The evaluation of the first weights. */
-  readonly baseline: Evaluation;
+  readonly baseline: CodeEvaluation;
   /** The age of the weights that the last round has left, after those of the others were merged. */
   settledAge = 0;
   /** The number of rows of the last round, if the code has told it. */
   rows: number | undefined;
+  /** Whether it has trained nothing in the last round. */
+  isIdle = false;
   readonly #call: CallCode;
+  readonly #hasLocal: boolean;
+  readonly #firstDigest: string;
   readonly #core: CoreOfCode;
   /** The memory that this thread shares with the main thread. All weights go to the code and come back through it. */
   readonly #shared: Float32Array;
   /** By the digest of the weights. */
-  readonly #evaluations = new Map<string, Evaluation>();
+  readonly #evaluations = new Map<string, CodeEvaluation>();
   #slot: TrainingSlot;
   /** The round after which the code has said that it has no further one. */
   #finishedAfter: number | undefined;
@@ -67,7 +82,9 @@ export class CodeModel implements Trainable {
     start: Float32Array,
     core: CoreOfCode,
   ) {
-    const { tensors, rounds, frozen } = started;
+    const { tensors, rounds, frozen, method } = started;
+    this.#hasLocal = method?.hasLocal === true;
+    this.#firstDigest = digestOf(start);
     // Messages carry the uid, so those of a validator with other frozen tensors are refused.
     this.init =
       frozen === undefined ? init : { ...init, uid: `${init.uid} with frozen tensors ${frozen.slice(0, 16)}` };
@@ -81,7 +98,7 @@ export class CodeModel implements Trainable {
     const never = { rows: 0, batchSize: 1, gap: Number.MAX_SAFE_INTEGER };
     this.validation = new BestWeights({ ...never, lossOf: (weights) => this.score(weights).loss });
     this.baseline = this.checked(start, 'the first weights');
-    this.facts = { rounds, frozen, baselineLoss: this.baseline.loss };
+    this.facts = { rounds, frozen, method, baselineLoss: this.baseline.loss };
     const trainee = {
       baselineLoss: this.baseline.loss,
       referenceLoss: (weights: Float32Array) => this.score(weights).loss,
@@ -137,35 +154,58 @@ export class CodeModel implements Trainable {
     return this.score(weights);
   }
 
-  /** A negative loss becomes NaN, which is above every limit. @throws EvaluationError, CodeFailedError, CodeGoneError */
-  score(weights: Float32Array): Evaluation {
-    const key = createHash('sha256').update(weights).digest('base64');
-    const evaluation = this.#evaluations.get(key) ?? this.#evaluate(weights);
+  /** @param age that of the weights, if they are not the present ones @throws EvaluationError, CodeFailedError, CodeGoneError */
+  score(weights: Float32Array, age = this.settledAge): CodeEvaluation {
+    const key = digestOf(weights);
+    const evaluation = this.#evaluations.get(key) ?? this.#evaluate(weights, age);
     this.#evaluations.delete(key);
     dropOldest(this.#evaluations.set(key, evaluation), MAX_EVALUATIONS);
     return evaluation;
   }
 
-  /** Evaluates weights of this validator. Without their loss, it could judge no others. @throws CodeFailedError, CodeGoneError */
-  checked(weights: Float32Array, what: string): Evaluation {
-    const evaluation = this.score(weights);
-    if (!Number.isNaN(evaluation.loss)) return evaluation;
+  /** Evaluates weights of this validator, which must not be broken. @throws CodeFailedError, CodeGoneError */
+  checked(weights: Float32Array, what: string, age?: number): CodeEvaluation {
+    const evaluation = this.score(weights, age);
+    if (!evaluation.isBroken) return evaluation;
     throw new CodeFailedError(
-      `The loss of ${what} is missing, negative or not finite. Let the evaluation return a loss of 0 or more, or lower the learning rate.`,
+      hasCommonRounds(this.init.spec)
+        ? `The loss of ${what} is not finite. Lower the learning rate. A site without validation rows should report no loss.`
+        : `The loss of ${what} is missing, negative or not finite. Let the evaluation return a loss of 0 or more, or lower the learning rate. A new Model with common rounds takes any finite loss, or none.`,
     );
+  }
+
+  /** See the operation. @throws CodeFailedError, CodeGoneError */
+  endRun(weights: Float32Array, age: number, isCommon: boolean): RunEnd {
+    const { metrics, otherMetrics, rank } = this.score(weights, isCommon ? age : undefined);
+    // The newest result was measured a moment ago.
+    const now = isCommon && age < this.settledAge && rank !== undefined ? this.#evaluate(weights, age).rank : rank;
+    const hasFirstWeights = digestOf(weights) === this.#firstDigest;
+    const best = this.init.spec.code?.best;
+    const warnings = warningsOfResult({ best, hasFirstWeights, first: this.baseline.rank, inItsRound: rank, now });
+    if (isCommon) this.#call('finish', this.#tensorsOf(weights), this.#roundOf(age));
+    return { metrics: { ...metrics, ...otherMetrics }, warnings };
   }
 
   repartition(slot: TrainingSlot): void {
     this.#slot = slot;
   }
 
-  #evaluate(weights: Float32Array): Evaluation {
-    const result = this.#call('evaluate', this.#tensorsOf(weights), this.#roundOf(this.settledAge));
+  /** A loss that cannot be used becomes NaN, which is above every limit. */
+  #evaluate(weights: Float32Array, age: number): CodeEvaluation {
+    const result = this.#call('evaluate', this.#tensorsOf(weights), this.#roundOf(age));
     if ('error' in result) throw new EvaluationError(`The code has failed in an evaluation: ${result.error}`);
-    const { loss, metrics, otherMetrics } = result;
-    const accuracy = metrics.accuracy ?? Number.NaN;
-    if (!(loss >= 0)) return { loss: Number.NaN, accuracy, metrics, otherMetrics };
-    return { loss, accuracy, metrics: { ...metrics, loss }, otherMetrics };
+    const { spec } = this.init;
+    const { loss: told, metrics, otherMetrics } = result;
+    const isBroken = hasCommonRounds(spec) ? Number.isNaN(told) : !((told ?? Number.NaN) >= 0);
+    const loss = isBroken ? undefined : told;
+    const ranked = spec.code?.best === undefined ? loss : result.rank;
+    return {
+      ...{ loss: loss ?? Number.NaN, accuracy: metrics.accuracy ?? Number.NaN, isBroken },
+      ...{ metrics: { ...metrics, ...(loss !== undefined && { loss }) }, otherMetrics },
+      // Local tensors belong to the last round, so no earlier weights can be used with them.
+      rank: this.#hasLocal ? undefined : ranked,
+      harm: isBroken ? undefined : (loss ?? ranked ?? (metrics.accuracy && -metrics.accuracy)),
+    };
   }
 
   #train(weights: Float32Array, age: number): ReturnType<Trainee['train']> {
@@ -173,15 +213,17 @@ export class CodeModel implements Trainable {
     this.#begun = undefined;
     const result = this.#call('trained');
     if (result === undefined) throw new RangeError('The code has not begun a round.');
-    const { tensors, rows, loss, isFinished } = result;
+    const { tensors, rows, loss, isFinished, isIdle = false } = result;
     const what = `the weights of round ${round}`;
     const trained = flatWeightsOf(tensors, this.layout, what);
     // The average is evaluated anyway. This names code that is broken from its start, or that may have spoiled an average.
-    if (!this.#hasTrained || this.guard.evaluatesAll) this.checked(trained, what);
+    if (!this.#hasTrained || this.guard.evaluatesAll)
+      this.checked(trained, what, hasCommonRounds(this.init.spec) ? age + 1 : undefined);
     this.#hasTrained = true;
     weights.set(trained);
     this.rows = rows;
-    if (isFinished) this.#finishedAfter = round;
+    this.isIdle = isIdle;
+    if (isFinished) this.#finishedAfter = isIdle ? round - 1 : round;
     return { steps: 1, loss };
   }
 
@@ -206,6 +248,8 @@ export class CodeModel implements Trainable {
     }));
   }
 }
+
+const digestOf = (weights: Float32Array): string => createHash('sha256').update(weights).digest('base64');
 
 /** @throws CodeFailedError that names the first tensor that differs from the layout, or is not finite */
 export function flatWeightsOf(tensors: readonly NamedTensor[], layout: Layout, what: string): Float32Array {

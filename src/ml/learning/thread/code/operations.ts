@@ -1,4 +1,6 @@
 import { ModelError } from '../../../data/index.ts';
+import type { RunEnd } from '../../code-types.ts';
+import type { Snapshot } from '../../types.ts';
 import type { ExtensionFor } from '../core/feature.ts';
 import { operation } from '../core/operation.ts';
 
@@ -13,11 +15,13 @@ export const codeOperations = {
    * the same order get the same bits. It does nothing in a round in which the guard has clipped weights.
    */
   mergeAgain: operation<(bytes: Uint8Array, share: number) => void>({ movesFirstArgument: true }),
+  /** Measures and checks the result of the run. With `isCommon`, the code then gets it, and runs the lines after its last round. */
+  endRun: operation<(result: Snapshot, isCommon: boolean) => RunEnd>({ keepsWeights: true }),
 };
 
 /** The handlers of all other models. */
 export const withoutCode = (): ExtensionFor<typeof codeOperations> => ({
-  handlers: () => ({ beginRound: refuse, change: refuse, mergeAgain: refuse }),
+  handlers: () => ({ beginRound: refuse, change: refuse, mergeAgain: refuse, endRun: refuse }),
 });
 
 function refuse(): never {

@@ -35,6 +35,7 @@ export function serveCode(code: TrainingCode): ServedCode {
   const remote: RemoteCode = {
     start: (slot) => code.start(slot),
     evaluate: (tensors, rounds) => code.evaluate(tensors, rounds),
+    finish: (tensors, round) => code.finish(tensors, round),
     check: () => code.check(),
     async begin(...given) {
       round = code.train(...given);

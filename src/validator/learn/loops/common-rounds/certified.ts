@@ -44,9 +44,9 @@ export const isComplete = ({ best, due }: State, newest: Certified | undefined):
   newest.weights.digest === due?.digest &&
   newest.state.best?.digest === best?.digest;
 
-/** The state from which a member without a record goes on. It has only the weights of the newest version, and the best. */
+/** The state from which a member without a record goes on. It has only the weights of the newest version, and the best, so a server optimizer begins anew. */
 export function stateOfVersion({ state, weights }: Certified): State {
-  const { contest: _contest, isOver, ...rest } = state;
+  const { contest: _contest, moments: _moments, isOver, ...rest } = state;
   const due = state.due?.digest === weights.digest ? state.due : weights;
   const { loss: _loss, ...result } = due;
   return { ...rest, round: 0, result, due, comparedAge: result.age, ...(isOver && due === state.due && { isOver }) };

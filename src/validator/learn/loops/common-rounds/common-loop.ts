@@ -24,7 +24,7 @@ import {
   type StoredRecord,
 } from './agreement/record.ts';
 import { stateOfVersion } from './certified.ts';
-import type { State } from './rules/state.ts';
+import { digestsOfMoments, type State } from './rules/state.ts';
 import { Session, type SessionOptions } from './session.ts';
 import { type Fleet, groupOf, rulesOf, waitsOf } from './settings.ts';
 import { Site, type SiteOptions } from './site.ts';
@@ -97,13 +97,14 @@ export class CommonLoop implements TrainingLoop {
     const site = new Site({ ...options, store, shapes });
     const trains = {
       spec: sha256OfJson(options.run.sha256),
-      tensors: sha256OfJson([shapes, learner.code?.frozen ?? '']),
+      tensors: sha256OfJson([shapes, learner.code?.frozen ?? '', learner.code?.method ?? {}]),
     };
     const run = sha256OfJson([model.uid, trains]);
     const groupNow = (): Group => groupOf(fleet(), run, spec.versions.quorum);
     await this.#restore(run, store);
     while (!signal.aborted) {
-      const [group, rules] = [groupNow(), rulesOf(spec, fleet(), options.pinsFirst)];
+      const group = groupNow();
+      const rules = { ...rulesOf(spec, fleet(), options.pinsFirst), server: learner.code?.method?.server };
       const record = await this.#recordFor(group, { site, store, steps: rules.steps }, signal);
       const ofSession: SessionOptions = {
         ...{ ...options, ...waitsOf(spec), group, rules, site, store, shapes },
@@ -128,7 +129,7 @@ export class CommonLoop implements TrainingLoop {
   async #restore(run: string, store: WeightStore): Promise<void> {
     const bytes = await readIfThere(this.#options.disk, this.#file);
     const stored = bytes && decodeRecord(bytes);
-    const needed = stored?.run === run ? digestsInRecord(stored) : [];
+    const needed = stored?.run === run ? digestsInRecord(stored) : digestsOfMoments(stored?.state.moments);
     await store.restore(needed);
     this.#earlier = stored?.run === run ? undefined : stored?.state;
     if (stored?.run === run && needed.every((digest) => store.has(digest))) this.#record = stored;

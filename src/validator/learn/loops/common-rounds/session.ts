@@ -140,7 +140,7 @@ export class Session implements CommonRounds {
     for (let wasFinal = false; !signal.aborted && !isOutdated(this.#member.state); ) {
       if (2 * this.#misfits.size > group.voters.length - 1)
         throw new CodeFailedError(
-          'The weights of the other validators cannot be used here. Let the code build the same model on all, with the same frozen tensors.',
+          'The weights of the other validators cannot be used here. Let the code build the same model on all, with the same frozen tensors and strategy.',
         );
       this.#certify();
       if (this.isFinal && !wasFinal) onFinal();

@@ -61,7 +61,9 @@ export function rulesOf(spec: TrainingSpec, { seats }: Fleet, pinsFirst = false)
     patience: patienceOf(spec),
     minDelta: learning.earlyStopping?.minDelta,
     stopsEarly: learning.earlyStopping !== undefined,
+    best: code?.best,
     shortens: learning.clip !== 'none',
+    needsNoFigures: code !== undefined,
     maxShare: seats === undefined ? 1 : maxShareOf(learning.commonRounds, owners),
     distrusted: owners < MIN_FOR_MAJORITY ? 0 : Math.max(1, Math.floor((owners - 1) / 3)),
   };

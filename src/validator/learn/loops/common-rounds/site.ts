@@ -3,16 +3,24 @@ import type { Learner, Snapshot, Updated } from '../../../../ml/learning/index.t
 import { withOneCopy } from '../../learner/one-copy.ts';
 import type { Losses } from './rules/figures.ts';
 import type { Contribution } from './rules/parts.ts';
-import { MAX_LOSS, type Result, type State } from './rules/state.ts';
+import { type Result, type State, withinLimits } from './rules/state.ts';
 import { piecesOf, type WeightStore } from './weights/store.ts';
 import { type Shapes, tensorsOf } from './weights/tensors.ts';
 
 /** The losses of this many weights are remembered. */
-const MAX_LOSSES = 4;
+const MAX_LOSSES = 8;
 
 export type SiteLearner = Pick<
   Learner,
-  'code' | 'maxMessageBytes' | 'snapshot' | 'load' | 'validate' | 'beginRound' | 'untilTrained' | 'trainedWeights'
+  | 'code'
+  | 'maxMessageBytes'
+  | 'snapshot'
+  | 'load'
+  | 'validate'
+  | 'score'
+  | 'beginRound'
+  | 'untilTrained'
+  | 'trainedWeights'
 >;
 
 export interface SiteOptions {
@@ -39,21 +47,24 @@ export class Site {
     return learner.code === undefined ? {} : update(0);
   }
 
-  /** Trains a round from the result that it has just taken. */
+  /** Trains a round from the result that it has just taken. Code that turns out to have nothing left gives no weights. */
   async train(): Promise<Contribution> {
     const { learner, update, store } = this.#options;
     if (learner.code !== undefined) {
       await learner.beginRound();
       await learner.untilTrained?.();
     }
-    const { rows } = await update(learner.code && 1);
+    const { rows, isEmpty } = await update(learner.code && 1);
+    if (isEmpty) return {};
     const weights = await withOneCopy(learner, async () => store.put(piecesOf(await learner.trainedWeights())));
     return { weights, ...(rows !== undefined && { rows }) };
   }
 
   async measure({ result, contest, best }: State): Promise<Losses> {
     const { digest } = contest ?? best ?? result;
-    return { rival: await this.#lossOf({ ...result, digest }), result: await this.#lossOf(result) };
+    const isOfHarm = contest !== undefined && this.#options.learner.code !== undefined;
+    const rival = await this.#lossOf({ ...result, digest, age: (contest ? result : (best ?? result)).age }, isOfHarm);
+    return { rival, result: await this.#lossOf(result, isOfHarm) };
   }
 
   async read({ digest, age }: Result): Promise<Snapshot> {
@@ -61,13 +72,15 @@ export class Site {
     return { age, tensors: tensorsOf(await store.read(digest), shapes) };
   }
 
-  async #lossOf(result: Result): Promise<number> {
+  /** @param isOfHarm code may choose versions by another metric than its loss, or by none */
+  async #lossOf(result: Result, isOfHarm: boolean): Promise<number> {
     const { learner } = this.#options;
-    const measure = async () => (await learner.validate(await this.read(result))) ?? Number.NaN;
-    const loss = this.#losses.get(result.digest) ?? (await withOneCopy(learner, measure));
-    this.#losses.delete(result.digest);
-    dropOldest(this.#losses.set(result.digest, loss), MAX_LOSSES);
-    // NaN fails the comparison.
-    return loss < MAX_LOSS ? Math.max(0, loss) : MAX_LOSS;
+    const key = `${result.digest} ${isOfHarm}`;
+    const measure = async (): Promise<number | undefined> =>
+      isOfHarm ? (await learner.score(await this.read(result))).loss : learner.validate(await this.read(result));
+    const loss = this.#losses.get(key) ?? (await withOneCopy(learner, measure)) ?? Number.NaN;
+    this.#losses.delete(key);
+    dropOldest(this.#losses.set(key, loss), MAX_LOSSES);
+    return withinLimits(loss);
   }
 }

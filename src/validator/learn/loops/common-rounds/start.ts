@@ -2,7 +2,7 @@
 import type { Snapshot } from '../../../../ml/learning/index.ts';
 import { withOneCopy } from '../../learner/one-copy.ts';
 import { type Certified, stateOfVersion } from './certified.ts';
-import { digestsOf, firstState, type State } from './rules/state.ts';
+import { digestsOf, digestsOfMoments, firstState, type State } from './rules/state.ts';
 import type { Site, SiteLearner } from './site.ts';
 import type { WeightStore } from './weights/store.ts';
 import { piecesOfTensors } from './weights/tensors.ts';
@@ -15,7 +15,7 @@ export interface StartOptions {
   readonly newest: Certified | undefined;
   /** Fetches the weights of that version, or of the best. @throws FetchStalledError */
   readonly readVersion: (which: 'newest' | 'best') => Promise<Pick<Snapshot, 'tensors'>>;
-  /** The last state under an earlier spec. It can have counted rounds that no version has. */
+  /** The last state under an earlier spec. No version has its last rounds, or the moments of its server optimizer. */
   readonly earlier?: State | undefined;
   /** See RunRules. */
   readonly steps: number;
@@ -53,7 +53,10 @@ async function startOfRun(options: StartOptions): Promise<State> {
   const members =
     counted?.members ?? (newest?.state.members ?? []).map(({ name, share }) => ({ name, rounds: 0, share }));
   const goesOn = earlier?.result.digest === first.digest && earlier.firstAge === state.firstAge;
-  if (best !== undefined) return { ...state, best, members: goesOn ? earlier.members : members };
+  const moments =
+    goesOn && digestsOfMoments(earlier.moments).every((one) => store.has(one)) ? earlier.moments : undefined;
+  if (best !== undefined)
+    return { ...state, best, members: goesOn ? earlier.members : members, ...(moments && { moments }) };
   if (!isRestored || first.age > 0) return state;
   return { ...state, best: { ...state.result, loss: (await site.measure(state)).result } };
 }

@@ -2,7 +2,7 @@
 import { type CommonRoundsStatus, MAX_LISTED_MEMBERS } from '../../../../api/index.ts';
 import type { Group } from './agreement/group.ts';
 import type { Member } from './agreement/member.ts';
-import { type Participation, type RunRules, type State, trainedRounds } from './rules/state.ts';
+import { figureOf, type Participation, type RunRules, type State, trainedRounds } from './rules/state.ts';
 
 const NOTABLE_WAIT_MS = 10_000;
 
@@ -18,9 +18,10 @@ export function progressOf(
     .map((name) => state.members.find((one) => one.name === name) ?? { name, rounds: 0, share: 0 })
     .sort((a, b) => (names.size > MAX_LISTED_MEMBERS ? fullRounds(a) - fullRounds(b) : 0))
     .map((one) => ({ ...one, share: Number(one.share.toPrecision(4)) }));
+  const figure = state.best && figureOf(state.best, rules.best);
   const best = state.best && {
     round: trainedRounds({ ...state, result: state.best }, rules),
-    loss: String(Number(state.best.loss.toPrecision(4))),
+    ...(figure !== undefined && { loss: String(Number(figure.toPrecision(4))) }),
     without: members
       .flatMap(({ name }) => (state.best?.members.includes(name) ? [] : name))
       .slice(0, MAX_LISTED_MEMBERS),

@@ -98,6 +98,7 @@ export class Trainer {
     const began = monotonic();
     const figures = isCompared(state, rules) && { losses: await site.measure(state) };
     const trained = await site.train();
+    if (trained.weights === undefined) return member.contribute(state, { losses: await site.measure(state) });
     onTrained({ age: state.result.age + rules.steps, milliseconds: monotonic() - began });
     // The pause comes before the offer, whose time would otherwise tell how many private rows were drawn.
     const pause = began + waitMilliseconds - monotonic();

@@ -32,7 +32,7 @@ describe('a Model with code in an agreement', () => {
   it('has no other agreed field than these and the digest of an image', () => {
     const fields = [...FIELDS.values()].filter(({ parent }) => parent === 'code');
     const names = (sharing: string) => fields.filter((one) => one.sharing === sharing).map(({ path }) => path.slice(5));
-    expect(names('agreed')).toEqual(['rounds', 'tensors', 'imageDigest']);
+    expect(names('agreed')).toEqual(['best', 'rounds', 'tensors', 'imageDigest']);
     expect(names('local').toSorted()).toEqual(Object.keys(LOCAL).toSorted());
   });
 

@@ -1,9 +1,11 @@
 /** Real loops of common rounds on a virtual clock, network and disk. A round of site i raises weight i by 1, and no other. */
+
 import { createHash } from 'node:crypto';
 import { VirtualClock } from '../../../../../bench/learning/clock.ts';
 import { completeSpec, ModelSpec, TrainingSpec } from '../../../../../src/api/index.ts';
 import { seeded } from '../../../../../src/lib/base/index.ts';
 import type { Disk } from '../../../../../src/lib/disk/index.ts';
+import type { Snapshot } from '../../../../../src/ml/learning/index.ts';
 import type { Envelope, Keys } from '../../../../../src/validator/learn/loops/common-rounds/agreement/notes.ts';
 import {
   CommonLoop,
@@ -141,12 +143,14 @@ export class Simulation {
 
   #learnerOf(node: Node, signal: AbortSignal): Pick<CommonLoopOptions, 'learner' | 'update'> {
     node.weights = new Float32Array(node.weights.length);
+    const lossOf = (given?: Snapshot): number => 1 / (1 + Math.abs(given!.tensors[0]!.data[Number(node.peerId)]!));
     return {
       learner: {
         maxMessageBytes: 0,
         snapshot: async () => ({ age: 0, tensors: [{ name: 'w', shape: [node.weights.length], data: node.weights }] }),
         load: async ({ tensors }) => node.weights.set(tensors[0]!.data),
-        validate: async (given) => 1 / (1 + Math.abs(given!.tensors[0]!.data[Number(node.peerId)]!)),
+        validate: async (given) => lossOf(given),
+        score: async (given) => ({ loss: lossOf(given), accuracy: Number.NaN }),
         beginRound: async () => undefined,
         trainedWeights: async () =>
           new Uint8Array(

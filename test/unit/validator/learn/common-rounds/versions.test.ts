@@ -4,6 +4,7 @@ import {
   buildVersionInSteps,
   type Manifest,
   type Provenance,
+  updatesOf,
 } from '../../../../../src/network/chunks/index.ts';
 import { certifiedOf, isComplete } from '../../../../../src/validator/learn/loops/common-rounds/certified.ts';
 import {
@@ -54,6 +55,17 @@ describe('the versions of a run whose weights were best after round 5 of 7', () 
     expect([await check(10, best), await check(15, last, next)]).toEqual([undefined, undefined]);
     expect([isAll(first.manifest), isAll((await build(15, last)).manifest)]).toEqual([false, true]);
     expect(await check(15, last)).toMatch(/chosen as the best/);
+  });
+
+  it('tell the round of their weights if a late vote has given them a lower number', async () => {
+    const first = await build(4, (await contentOfRound(4, context))!);
+    const incumbent = { ...bestVersionOf(first.cid, first.manifest)!, updates: 4 };
+    const last = await build(6, (await contentOfRound(6, { ...context, newest: first.manifest, incumbent }))!);
+    const ages = [first, last].map(({ cid, manifest }) => [updatesOf(manifest), bestVersionOf(cid, manifest)?.updates]);
+    expect(ages).toEqual([
+      [5, 5],
+      [7, 5],
+    ]);
   });
 
   it('are rejected with other weights, figures or votes, or for a later height', async () => {

@@ -4,11 +4,13 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { realDisk } from '../../../../../src/lib/disk/index.ts';
+import type { Stepped } from '../../../../../src/validator/learn/loops/common-rounds/rules/state.ts';
 import { addChanges, distanceOf } from '../../../../../src/validator/learn/loops/common-rounds/weights/arithmetic.ts';
 import {
   type DownloadsOptions,
   obtain,
 } from '../../../../../src/validator/learn/loops/common-rounds/weights/downloads.ts';
+import { serverStep } from '../../../../../src/validator/learn/loops/common-rounds/weights/server-step.ts';
 import { partOf, WeightStore } from '../../../../../src/validator/learn/loops/common-rounds/weights/store.ts';
 import { numbersOf } from '../../../../../src/validator/learn/loops/common-rounds/weights/tensors.ts';
 import { ROUND_PART_BYTES } from '../../../../../src/validator/member-protocols.ts';
@@ -70,4 +72,26 @@ describe('large weights', () => {
     expect(asked).toEqual(['liar 0', 'liar 1', 'honest 0', 'honest 1', 'honest 1']);
     expect([store.has(digests.honest), store.has(digests.liar)]).toEqual([true, false]);
   });
+});
+
+describe('a server optimizer', () => {
+  // What FedAvgM, FedAdam, FedYogi and FedAdagrad of Flower 1.42 give after the changes 1 and 3, from 0.
+  it.each([
+    [{ kind: 'momentum', rate: 0.5, beta1: 0.9 }, 2.45],
+    [{ kind: 'adam', rate: 0.1, beta1: 0.9, beta2: 0.99, tau: 0.001 }, 0.1517324],
+    [{ kind: 'yogi', rate: 0.1, beta1: 0.9, beta2: 0.99, tau: 0.001 }, 0.22195],
+    [{ kind: 'adagrad', rate: 0.1, beta1: 0, tau: 0.001 }, 0.1947384],
+  ] as const)(
+    '%j takes the steps of Flower, and leaves a weight that nobody has changed',
+    async (optimizer, expected) => {
+      const { store } = await newStore();
+      let last: Stepped = { digest: await store.put(ends(0, 0)) };
+      const weights = async () => numbersOf(await store.read(last.digest));
+      for (const change of [1, 3]) {
+        const average = await store.put(ends(0, (await weights()).at(-1)! + change));
+        last = await serverStep(store, optimizer, { base: last.digest, average, moments: last.moments });
+      }
+      expect([(await weights())[0], (await weights()).at(-1)]).toEqual([0, expect.closeTo(expected, 5)]);
+    },
+  );
 });

@@ -3,6 +3,7 @@ import { type Contribution, type Part, pool } from '../rules/parts.ts';
 import { digestsOf, idOf, type RunRules, type State } from '../rules/state.ts';
 import { addChanges, distanceOf } from '../weights/arithmetic.ts';
 import { type DownloadsOptions, obtain } from '../weights/downloads.ts';
+import { serverStep } from '../weights/server-step.ts';
 import { type Group, voterOf } from './group.ts';
 import type { Signed } from './notes.ts';
 
@@ -88,7 +89,11 @@ export class Offers {
   async resultOf(offers: readonly Delivered[]): Promise<State | undefined> {
     const { last, rules, store } = this.#options;
     if (last !== undefined)
-      return nextState(last, offers, rules, (terms) => addChanges(store, last.result.digest, terms));
+      return nextState(last, offers, rules, async (terms) => {
+        const [base, { moments }] = [last.result.digest, last];
+        const average = await addChanges(store, base, terms);
+        return rules.server ? serverStep(store, rules.server, { base, average, moments }) : average;
+      });
     const starts = offers.flatMap(({ name, start, length }) => (start && length === 0 ? { name, state: start } : []));
     return openingState(starts, rules);
   }

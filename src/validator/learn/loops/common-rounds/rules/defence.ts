@@ -41,5 +41,7 @@ export function shorteningOf(changes: readonly Change[], doubtsRows: boolean): r
  */
 export function keepsPlain(figures: readonly Figures[], far: readonly string[]): boolean {
   const others = figures.filter(({ name }) => !far.includes(name));
-  return others.length > 0 && medianOf(others, ({ result, rival }) => rival - (1 + TOLERANCE) * result) <= 0;
+  // A loss below 0, such as a log-likelihood, passes through 0 as it falls, so its size gives no scale there.
+  const limitOf = (loss: number): number => (loss < 0 ? loss + TOLERANCE * Math.max(1, -loss) : (1 + TOLERANCE) * loss);
+  return others.length > 0 && medianOf(others, ({ result, rival }) => rival - limitOf(result)) <= 0;
 }

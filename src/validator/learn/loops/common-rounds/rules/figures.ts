@@ -1,7 +1,7 @@
 /** Combines the validation losses of the members. Pure. */
 import { betterThan } from '../../../measuring/better-loss.ts';
 import { meanOf, medianOf, type Weighed } from './shares.ts';
-import { MAX_LOSS, type RunRules } from './state.ts';
+import { MAX_LOSS, type RunRules, withinLimits } from './state.ts';
 
 /** Two members are no majority against each other. */
 export const MIN_FOR_MAJORITY = 3;
@@ -35,12 +35,7 @@ function boundedMean(figures: readonly Figures[], value: (one: Figures) => numbe
 
 /** The loss of the result on the rows of all. */
 export const commonLoss = (figures: readonly Figures[]): number =>
-  figures.length === 0
-    ? MAX_LOSS
-    : Math.min(
-        MAX_LOSS,
-        boundedMean(figures, ({ result }) => result, MAX_LOSS_LEAD),
-      );
+  withinLimits(boundedMean(figures, ({ result }) => result, MAX_LOSS_LEAD));
 
 /** Leaves out a member that contradicts all others. It could otherwise keep the first weights the best, or a run from ending. */
 function withoutLoner(figures: readonly Figures[]): readonly Figures[] {

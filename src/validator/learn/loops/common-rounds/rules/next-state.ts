@@ -9,10 +9,12 @@ import {
   isAtPlateau,
   isCompared,
   latestRowsAge,
+  MAX_LOSS,
   type Participation,
   type RunRules,
   reachesHeight,
   type State,
+  type Stepped,
   trainedRounds,
 } from './state.ts';
 
@@ -60,7 +62,7 @@ export async function nextState(
 ): Promise<State> {
   const members = [...Map.groupBy(parts, ({ name }) => name)].map(([name, own]) => ({ name, ...pool(own) }));
   const state = { ...last, round: last.round + 1 };
-  if (state.contest !== undefined) return afterContest(state, figuresOf(state, members));
+  if (state.contest !== undefined) return afterContest(state, figuresOf(state, members), rules);
   const trained = members.filter(({ terms }) => terms.length > 0);
   const areTooFew = trained.length <= Math.min(rules.distrusted, members.length / 2);
   if (areTooFew || trainedRounds(state, rules) >= rules.rounds) return closed(state, figuresOf(state, members), rules);
@@ -75,7 +77,8 @@ export async function nextState(
   // New rows after early stopping go on from the best weights. From the overfitted last ones, they might never beat those.
   if (rules.stopsEarly && isAtPlateau(last, rules) && last.best !== undefined) {
     const { digest, members: earlier } = last.best;
-    return { ...counted, result: { digest, age: last.result.age + rules.steps, members: earlier } };
+    const { moments: _moments, ...anew } = counted;
+    return { ...anew, result: { digest, age: last.result.age + rules.steps, members: earlier } };
   }
   const judged = isCompared(last, rules)
     ? compared(counted, figuresOf(counted, members), rules, reachesHeight(last, rules))
@@ -93,19 +96,23 @@ function trainersOf(members: readonly Member[], { maxShare }: RunRules): readonl
 }
 
 async function averaged(state: State, trainers: readonly Trainer[], rules: RunRules, average: Average): Promise<State> {
-  const averageWith = (scales: readonly number[]): Promise<string> =>
-    average(
+  const averageWith = async (scales: readonly number[]): Promise<Stepped> => {
+    const found = await average(
       trainers.flatMap(({ terms, share }, at) =>
         terms.map(({ digest, factor }) => ({ digest, factor: factor * share * (scales[at] ?? 1) })),
       ),
     );
+    return typeof found === 'string' ? { digest: found } : found;
+  };
   const scales = rules.shortens ? shorteningOf(trainers, rules.maxShare < 1) : [];
   const members = trainers.map(({ name }) => name);
   const far = members.filter((_, at) => (scales[at] ?? 1) < 1);
+  const { digest, moments } = await averageWith(scales);
   return {
     ...state,
-    result: { digest: await averageWith(scales), age: state.result.age + rules.steps, members },
-    ...(far.length > 0 && { contest: { digest: await averageWith([]), far } }),
+    result: { digest, age: state.result.age + rules.steps, members },
+    ...(moments && { moments }),
+    ...(far.length > 0 && { contest: { ...(await averageWith([])), far } }),
   };
 }
 
@@ -116,17 +123,22 @@ function figuresOf(state: State, members: readonly Member[]): readonly Figures[]
   return measured.map((one, at) => ({ ...one, share: shares[at] ?? 0 })).filter(({ share }) => share > 0);
 }
 
-function afterContest({ contest, ...state }: State, figures: readonly Figures[]): State {
+function afterContest({ contest, ...state }: State, figures: readonly Figures[], rules: RunRules): State {
   if (contest === undefined) return state;
-  if (keepsPlain(figures, contest.far)) return { ...state, result: { ...state.result, digest: contest.digest } };
+  const { digest, moments, far } = contest;
+  const isUnjudged = rules.needsNoFigures && figures.every(({ name }) => far.includes(name));
+  if (isUnjudged || keepsPlain(figures, far))
+    return { ...state, result: { ...state.result, digest }, ...(moments && { moments }) };
   const named = (one: Participation): Participation =>
-    contest.far.includes(one.name) ? { ...one, shortened: (one.shortened ?? 0) + 1 } : one;
+    far.includes(one.name) ? { ...one, shortened: (one.shortened ?? 0) + 1 } : one;
   return { ...state, members: state.members.map(named) };
 }
 
 function compared(state: State, figures: readonly Figures[], rules: RunRules, isDue: boolean): State {
   const { result, best } = state;
-  const isBest = best === undefined || (!rules.keepsBest && isBetter(figures, rules));
+  // Where nobody has ever had a figure, later weights are taken to be better.
+  const beats = figures.length === 0 ? best?.loss === MAX_LOSS : isBetter(figures, rules);
+  const isBest = best === undefined || (!rules.keepsBest && beats);
   const measured = { ...result, loss: commonLoss(figures) };
   // Members and rows change, and with them the loss of the best weights.
   const ofRival = figures.map((one) => ({ ...one, result: one.rival }));

@@ -1,7 +1,7 @@
 /** What validators bring to a round, and how those of one member add up. Pure. */
 import type { Losses } from './figures.ts';
 import { meanOf, sharesByRows, sum } from './shares.ts';
-import { MAX_LOSS } from './state.ts';
+import { type Stepped, withinLimits } from './state.ts';
 
 export const MAX_ROWS = 1e12;
 
@@ -28,8 +28,8 @@ export interface Term {
   readonly factor: number;
 }
 
-/** Adds changes to the last result. @returns the digest of the sum */
-export type Average = (terms: readonly Term[]) => Promise<string>;
+/** Adds changes to the last result. @returns the digest of the sum, or what the server optimizer makes of it */
+export type Average = (terms: readonly Term[]) => Promise<string | Stepped>;
 
 export interface Pooled {
   readonly terms: readonly Term[];
@@ -48,11 +48,7 @@ function byRows<T extends Part>(parts: readonly T[]): readonly (T & { readonly s
 export function pool(parts: readonly Part[]): Pooled {
   const trained = byRows(parts.filter(({ weights, length }) => weights !== undefined && Number.isFinite(length)));
   const measured = byRows(parts.filter(({ losses }) => losses !== undefined));
-  const lossOf = (which: keyof Losses): number =>
-    Math.min(
-      MAX_LOSS,
-      meanOf(measured, ({ losses }) => losses?.[which] ?? 0),
-    );
+  const lossOf = (which: keyof Losses): number => withinLimits(meanOf(measured, ({ losses }) => losses?.[which] ?? 0));
   const rows = trained.flatMap((part) => part.rows ?? []);
   return {
     terms: trained.map(({ weights = '', share }) => ({ digest: weights, factor: share })),

@@ -1,7 +1,7 @@
 /** What all members agree on after each round, and what follows from it. Pure. */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { MAX_ROUND_VOTERS } from '../../../../../api/index.ts';
+import { type CodeBest, MAX_ROUND_VOTERS, rankOf, type ServerOptimizer } from '../../../../../api/index.ts';
 import { encode } from '../../../../../lib/codec/index.ts';
 
 /** Sums of such numbers stay exact. */
@@ -9,7 +9,10 @@ export const amount = z.int().min(0).max(1e15);
 export const digest = z.string().regex(/^[0-9a-f]{64}$/);
 /** It stands for a loss that cannot be measured, too. */
 export const MAX_LOSS = 1e12;
-export const loss = z.number().min(0).max(MAX_LOSS);
+/** Or any other figure of which less is better. */
+export const loss = z.number().min(-MAX_LOSS).max(MAX_LOSS);
+/** NaN counts as not measured. */
+export const withinLimits = (value: number): number => (value < MAX_LOSS ? Math.max(-MAX_LOSS, value) : MAX_LOSS);
 const name = z.string().max(253);
 const names = z.array(name).max(MAX_ROUND_VOTERS);
 
@@ -19,6 +22,16 @@ export type Result = z.output<typeof result>;
 /** With their loss on the validation rows of all. */
 const measured = result.extend({ loss });
 export type Measured = z.output<typeof measured>;
+
+/** What a server optimizer remembers, as digests of weights. */
+const moments = z.object({ first: digest, second: digest.exactOptional(), steps: amount });
+export type Moments = z.output<typeof moments>;
+
+/** The weights after a round, and the moments that go with them. */
+export interface Stepped {
+  readonly digest: string;
+  readonly moments?: Moments;
+}
 
 /** See CommonRoundsStatus. */
 const participation = z.object({
@@ -39,8 +52,9 @@ export const stateSchema = z.object({
   /** What a round adds to the age. Rounds of another length are counted anew. */
   steps: amount.exactOptional(),
   result,
+  moments: moments.exactOptional(),
   /** Present if `result` has shortened the changes of these members. The next round chooses between it and this plain average. */
-  contest: z.object({ digest, far: names }).exactOptional(),
+  contest: z.object({ digest, moments: moments.exactOptional(), far: names }).exactOptional(),
   best: measured.exactOptional(),
   /** The last result that is due as a version. It has been compared with the best. */
   due: measured.exactOptional(),
@@ -69,9 +83,14 @@ export interface RunRules {
   readonly minDelta: string | undefined;
   readonly stopsEarly: boolean;
   readonly shortens: boolean;
+  /** Whether a change counts fully if none of the others has a figure for its harm. Code need not report one. */
+  readonly needsNoFigures?: boolean;
   readonly maxShare: number;
   /** So many members cannot choose the start, or keep a run going, by themselves. */
   readonly distrusted: number;
+  readonly server?: ServerOptimizer | undefined;
+  /** See `code.best`. */
+  readonly best?: CodeBest | undefined;
 }
 
 /** A young model changes fast, and is compared whenever its age has grown by this factor. */
@@ -91,8 +110,18 @@ export const firstState = (first: Omit<Result, 'members'>, firstAge = first.age)
 
 /** All weights that a member must have before it takes a state. */
 export const digestsOf = (state: State | undefined): readonly string[] => [
-  ...new Set([state?.result, state?.contest, state?.best, state?.due].flatMap((one) => one?.digest ?? [])),
+  ...new Set([
+    ...[state?.result, state?.contest, state?.best, state?.due].flatMap((one) => one?.digest ?? []),
+    ...[state?.moments, state?.contest?.moments].flatMap(digestsOfMoments),
+  ]),
 ];
+
+export const digestsOfMoments = (one: Moments | undefined): readonly string[] =>
+  [one?.first ?? [], one?.second ?? []].flat();
+
+/** The figure of measured weights, as the code has named it. Undefined if nobody has told one. */
+export const figureOf = ({ loss: rank }: Measured, best: CodeBest | undefined): number | undefined =>
+  rank < MAX_LOSS ? rankOf(best, rank) : undefined;
 
 export const trainedRounds = ({ result, firstAge }: State, { steps }: RunRules): number =>
   Math.max(0, Math.floor((result.age - firstAge) / steps));

@@ -88,6 +88,13 @@ describe('a far change', () => {
     expect([state.result.age, state.contest, state.members[3]!.shortened]).toEqual([1, undefined, shortened]);
   });
 
+  test('counts fully with code that reports no figure, and is still shortened if one shows harm', async () => {
+    const rules = { ...FLEET, needsNoFigures: true };
+    const contested = await next(FIRST, trained([1, 1, 1, -99]), rules);
+    expect(weightOf((await next(contested, measured(MAX_LOSS, MAX_LOSS), rules)).result)).toBe(-24);
+    expect(weightOf((await next(contested, measured(-0.9, -0.7), rules)).result)).toBeCloseTo(0.5, 12);
+  });
+
   test.each([-1, -99])('of %i with false rows is shortened to what another owner counts', async (change) => {
     const { result } = await next(FIRST, trained([change, 1, 1, 1], [MAX_ROWS]), JOINT);
     expect(weightOf(result)).toBeCloseTo(2 / 6, 12);
