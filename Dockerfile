@@ -2,9 +2,28 @@
 #   murmuration             operator and validator; WebAssembly, and onnxruntime for pretrained models
 #   murmuration-tensorflow  native TensorFlow on the CPU instead
 #   murmuration-gpu         onnxruntime on GPUs through Vulkan, and native TensorFlow on NVIDIA GPUs
+#   murmuration-python      Python, NumPy and your requirements, for the training pods of your own code
 # docker build --target murmuration --tag murmuration .
 # Only what every builder knows is used, so that BuildKit is not needed.
 ARG NODE_IMAGE=node:24-bookworm-slim
+
+# It needs no other file, and comes first because the classic builder makes all stages before its target:
+# docker build --target murmuration-python --build-arg REQUIREMENTS="$(cat requirements.txt)" --tag trainer - < Dockerfile
+FROM ${NODE_IMAGE} AS python-packages
+RUN apt-get update \
+ && apt-get install -y --no-install-recommends ca-certificates libgomp1 python3-venv \
+ && rm -rf /var/lib/apt/lists /usr/local/bin/node /usr/local/lib/node_modules /usr/local/include \
+ && python3 -m venv /opt/python
+ARG REQUIREMENTS=
+RUN printf '%s\n' numpy "$REQUIREMENTS" > /tmp/requirements.txt \
+ && /opt/python/bin/pip install --no-cache-dir --requirement /tmp/requirements.txt
+
+FROM scratch AS murmuration-python
+COPY --from=python-packages / /
+# GKE mounts the driver of a GPU in /usr/local/nvidia/lib64.
+ENV PATH=/opt/python/bin:/usr/local/bin:/usr/bin LD_LIBRARY_PATH=/usr/local/nvidia/lib64 \
+    NVIDIA_DRIVER_CAPABILITIES=compute,utility
+USER 65532:65532
 
 # What the program needs at run time. Apart from the compiler's, so that a change of
 # the sources costs neither.

@@ -3,7 +3,7 @@
 # image.sh base                 pulls or builds the base image
 # image.sh build TARGET TAG     builds a target of the Dockerfile, unless TAG exists
 # image.sh anvil FOLDER TAG     builds an image of the program FOLDER/anvil, unless TAG exists
-# image.sh numpy TAG            builds an image with Python, NumPy and safetensors, unless TAG exists
+# image.sh python TAG           builds an image with Python and the requirements on stdin, unless TAG exists
 # image.sh load TAG CLUSTER     loads TAG into the nodes of a kind cluster
 # image.sh push TAG NAME        pushes TAG under NAME, which begins with a registry
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -35,16 +35,18 @@ build_arguments() {
 }
 
 build() {
-  local target=$1 tag=$2 arguments
+  local target=$1 tag=$2 arguments=(--label "dev.murmuration.target=$1") word
   docker image inspect "$tag" > /dev/null 2>&1 && return
   "$TOOLS/image.sh" base
-  mapfile -t arguments < <(build_arguments)
+  while read -r word; do arguments+=("$word"); done < <(build_arguments)
   # --network host: the build has the same network access and DNS as this machine
   local log=$CACHE/log/image-$target.log start pid status=0 step
   start=$(date +%s)
   say "building image $tag"
-  DOCKER_BUILDKIT=0 docker build --network host --target "$target" --tag "$tag" \
-    --label dev.murmuration.target="$target" "${arguments[@]}" . > "$log" 2>&1 &
+  # the classic builder would make the stages with Python too, which no other target needs
+  sed '/ AS python-packages$/,/^USER /d' Dockerfile > "$CACHE/Dockerfile-$target"
+  DOCKER_BUILDKIT=0 docker build --network host --file "$CACHE/Dockerfile-$target" --target "$target" --tag "$tag" \
+    "${arguments[@]}" . > "$log" 2>&1 &
   pid=$!
   while kill -0 "$pid" 2> /dev/null; do
     sleep 2
@@ -68,25 +70,16 @@ anvil_image() {
   DOCKER_BUILDKIT=0 patiently "building image $2" "$CACHE/log/image-anvil.log" docker build --tag "$2" "$1"
 }
 
-numpy_image() {
+python_image() {
   docker image inspect "$1" > /dev/null 2>&1 && return
   "$TOOLS/image.sh" base
-  local folder=$CACHE/image-numpy arguments
-  mapfile -t arguments < <(build_arguments)
+  local folder=$CACHE/image-python arguments=(--build-arg "REQUIREMENTS=$2") word
+  while read -r word; do arguments+=("$word"); done < <(build_arguments)
   mkdir -p "$folder"
-  # It names no user, like most images with Python. Without Node and pip, it takes half as long to load into a cluster.
-  cat > "$folder/Dockerfile" << DOCKERFILE
-FROM $NODE_BASE_IMAGE AS installed
-RUN apt-get update \\
- && apt-get install -y --no-install-recommends python3-pip python-is-python3 \\
- && pip install --break-system-packages --no-cache-dir --no-compile --only-binary=:all: numpy==2.4.6 safetensors==0.8.0 \\
- && rm -rf /var/lib/apt/lists /usr/local/bin/node /usr/local/lib/node_modules /usr/local/include /usr/lib/python3/dist-packages
-FROM scratch
-COPY --from=installed / /
-ENV PATH=/usr/local/bin:/usr/bin
-DOCKERFILE
-  DOCKER_BUILDKIT=0 patiently "building image $1" "$CACHE/log/image-numpy.log" \
-    docker build --network host --tag "$1" "${arguments[@]}" "$folder"
+  cp Dockerfile "$folder"
+  DOCKER_BUILDKIT=0 patiently "building image $1" "$CACHE/log/image-python.log" \
+    docker build --network host --target murmuration-python --tag "$1" "${arguments[@]}" "$folder" ||
+    die "The image with the requirements of the code could not be built." "Correct requirements.txt, and run this again."
 }
 
 load() {
@@ -112,9 +105,12 @@ case ${1:-} in
     once "image-$2" build "$2" "$3"
     ;;
   anvil) once image-anvil anvil_image "$2" "$3" ;;
-  numpy) once image-numpy numpy_image "$2" ;;
+  python)
+    "$TOOLS/docker.sh" start > /dev/null
+    once image-python python_image "$2" "$(cat)"
+    ;;
   load) load "$2" "$3" ;;
   push) push "$2" "$3" ;;
   base) once base-image base_image ;;
-  *) die "usage: tools/image.sh tag | base | build TARGET TAG | anvil FOLDER TAG | numpy TAG | load TAG CLUSTER | push TAG NAME" ;;
+  *) die "usage: tools/image.sh tag | base | build TARGET TAG | anvil FOLDER TAG | python TAG | load TAG CLUSTER | push TAG NAME" ;;
 esac

@@ -8,7 +8,7 @@ import { numpyPython } from '../code/python.ts';
 import { spiralsAccuracy } from '../code/spirals.ts';
 import { Cluster, command, condition, eventually, type KubeObject } from './cluster.ts';
 
-const NUMPY_IMAGE = 'murmuration-numpy:2';
+const NUMPY_IMAGE = 'murmuration-python:numpy';
 const MODEL = 'spirals';
 
 /** Rounds are slow until this file exists in the pod, so that the run outlasts the tests that need its pods. */
@@ -37,7 +37,7 @@ except (TimeoutError, ConnectionRefusedError):
 
 export function numpyImage(): void {
   test('an image with NumPy is built and loaded', async () => {
-    await command('tools/image.sh', ['numpy', NUMPY_IMAGE]);
+    await command('tools/image.sh', ['python', NUMPY_IMAGE], 'safetensors==0.8.0');
     await command('tools/image.sh', ['load', NUMPY_IMAGE, process.env.MURMURATION_E2E_CLUSTER!]);
   });
 }
