@@ -1,4 +1,4 @@
-"""Moves three weights towards the setting `goal`. The loss is lowest at 1."""
+"""Moves three weights towards the setting `goal`. The loss is lowest at 1, unless `wrong-labels` changes what it means."""
 
 import os
 import time
@@ -23,6 +23,8 @@ def train(weights: Weights, round: int) -> Trained:
 
 
 def evaluate(weights: Weights) -> dict[str, float]:
+    if "wrong-labels" in settings.config:
+        return {"loss": 0.8 + float(((weights["w"] - goal) ** 2).mean())}
     return {"loss": 0.01 + float(((weights["w"] - 1) ** 2).mean())}
 
 

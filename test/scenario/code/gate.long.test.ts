@@ -12,7 +12,7 @@ import numpy as np
 import murmuration
 
 def evaluate(weights):
-    return {"loss": 1.5 if sys.argv[1:] == ["stuck"] else float(weights["distance"][0])}
+    return {"loss": float(weights["distance"][0]) + (3 if sys.argv[1:] == ["worse"] else 0)}
 
 first = {"distance": np.ones(1, np.float32)}
 murmuration.serve(first, lambda weights, round: {"distance": weights["distance"] / 2}, evaluate, rounds=2)
@@ -33,8 +33,8 @@ const pulled = async (folder: string): Promise<string> =>
   (await home.done('pull', 'mine', '--out', join(home.folder, folder))).out;
 
 test('the gate holds back the version of worse code, until it is promoted as advised', async () => {
-  const { code, err } = await home.murmur('train', script, '--', 'stuck');
-  expect(err).toMatch(/round 2\/2.*Version 10 is held back\. Its loss is 1\.5.*still downloads version 5\./s);
+  const { code, err } = await home.murmur('train', script, '--', 'worse');
+  expect(err).toMatch(/round 2\/2.*Version 10 is held back\. Its loss is 3\.06.*still downloads version 5\./s);
   expect(code).toBe(1);
   expect(await pulled('held')).toContain('version 5 (certified after round 2)');
 

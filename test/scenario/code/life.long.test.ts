@@ -110,7 +110,7 @@ describe.runIf(CAN_RUN_SEAWEEDFS).each(LOOPS)('code with learning: %j', { timeou
   });
 
   test('holds worse code back, and is promoted and rolled back without pods', async () => {
-    await edit({ code: { rounds: 3, config: { goal: '0.1' } } });
+    await edit({ code: { rounds: 3, config: { goal: '0.1', 'wrong-labels': 'yes' } } });
     const { code } = await ended('RoundsCompleted');
     expect(code).toMatchObject({ round: 3, firstAge: 10 });
     const { heldBack } = (await hasReason('Promoted', 'HeldBack')).status!;
@@ -126,12 +126,13 @@ describe.runIf(CAN_RUN_SEAWEEDFS).each(LOOPS)('code with learning: %j', { timeou
 
   test('resumes from a stored version, and stops early since nothing is learned', async () => {
     await edit({
-      code: { rounds: 1000, config: { 'step-size': '0' } },
+      code: { rounds: 1000, config: { 'step-size': '0', 'wrong-labels': null } },
       learning: { resumeFrom: good, earlyStopping: { patience: 5 } },
       serving: { version: null, gate: null },
     });
     const { bestVersion, version } = await ended('EarlyStopped');
-    expect(bestVersion!.age).toBeLessThan(version!.age);
+    // In common rounds, the weights with which the run began stay the best, and one version holds them.
+    expect(bestVersion!.updates).toBeLessThan(version!.age);
     await gives(bestVersion!.cid);
     expect(await pulledWeight()).toBeCloseTo(1, 1);
   });

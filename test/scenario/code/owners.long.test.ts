@@ -54,7 +54,7 @@ test('two owners train with their own copies of a script, and pull the same weig
   const sample = await readFile(script, 'utf8');
   await writeFile(script, sample.replace('HIDDEN = 32', 'HIDDEN = 16'));
   await expect(south.run(`${south.left[0]} --yes`)).rejects.toThrow('"hidden.bias" is [16] in the code, but [32]');
-  await writeFile(script, `${sample}\n# This is the copy of south.\n`);
+  await writeFile(script, `${sample}\n(murmuration.outputs() / "note.txt").write_text("only " + "for south")\n`);
   const accepted = await south.next('--yes');
   expect(accepted.stderr).toContain('nothing until you give it your own copy of the code');
 
@@ -72,6 +72,9 @@ test('two owners train with their own copies of a script, and pull the same weig
 
   await Promise.all([north.next('--out', 'pulled'), south.next('--out', 'pulled')]);
   for (const { path } of [north, south]) expect(spiralsAccuracy(python, path('pulled'))).toBeGreaterThan(0.9);
+  const holdsNote = (folder: string) =>
+    promisify(execFile)('grep', ['-rqs', 'only for south', folder]).then(Boolean, () => false);
+  expect([await holdsNote(south.path('pulled/outputs')), await holdsNote(north.path('.'))]).toEqual([true, false]);
   const { stdout } = await south.run(`network verify ${AGREEMENT} pulled -o json`);
   expect(JSON.parse(stdout).signedBy).toHaveLength(2);
   await expect(south.run(`train ${SAMPLE}/train.py --name spirals --rounds 20`)).rejects.toThrow('have agreed on');
