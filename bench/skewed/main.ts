@@ -22,7 +22,8 @@ Compares the version that murmur pull gives with Flower's last round, on the sam
   --attacks A,B    what the first member sends: ${ATTACKS.join(', ')} (default none)
   --seed N         seed of the first run, for the rows, the first weights and the batches (default 101)
   --runs N         runs of each kind, each with the next seed (default 3)
-  --no-common-rounds  each validator decides alone which weights it merges
+  --no-common-rounds
+                   each validator decides alone which weights it merges
   --fanout N       learning.fanout, in place of its default
   --help           show this help`;
 
