@@ -91,7 +91,7 @@ describe('the end of common rounds', () => {
 
   it('gives the loss by which the result was chosen, and names a member that its round lacked', () => {
     const model = modelWith({ best: { round: 3, loss: '0.25', without: ['north'] } });
-    expect(commonResultLines(model)[1]).toMatch(/round 3, .* rows of all is 0.25/);
+    expect(commonResultLines(model)[1]).toMatch(/round 3, whose loss is 0.25 in the mean/);
     expect(commonRoundsWarnings(model, undefined)).toEqual([
       expect.stringContaining('round 3, in which north did not count'),
     ]);

@@ -10,6 +10,7 @@ export const LOCAL = {
   image: 'acme/torch:3',
   command: ['python', 'train.py'],
   config: { rate: '0.1' },
+  nodeConfig: [{ node: 'flock-0', config: { rows: 'north.csv' } }],
   timeoutSeconds: 60,
   completeRounds: true,
   loss: 'val_loss',
