@@ -54,12 +54,7 @@ export function codeRooms({ world, volume, modelOf, isFinished, foreignSeats }: 
       },
       take: (weights, validators) => void taken.set(uid, { spec, validators: validators + foreignSeats(), weights }),
     }),
-    spare() {
-      const needs = [...taken.values()].map((one) =>
-        codeVolumeBytes(one.weights, withoutHistory(one.spec), one.validators),
-      );
-      return (volume.size - sum(needs)) / Math.max(1, taken.size);
-    },
+    spare: () => spareBytesOf(volume.size, [...taken.values()]) / Math.max(1, taken.size),
   };
 }
 
@@ -86,17 +81,12 @@ export function refusalOfWeights(weights: number, room: CodeRoom): string | unde
 }
 
 /** What the volume has left beside the weights. Earlier versions give way. Pure. */
-export const spareBytesOf = (weights: number, room: CodeRoom): number =>
-  room.volumeSize -
-  sum(
-    [...room.others, { ...room, weights }].map((one) =>
-      codeVolumeBytes(one.weights, withoutHistory(one.spec), one.validators),
-    ),
-  );
+const spareBytesOf = (volumeSize: number, models: CodeRoom['others']): number =>
+  volumeSize - sum(models.map((one) => codeVolumeBytes(one.weights, withoutHistory(one.spec), one.validators)));
 
 /** Why there is no room for the moments of a server optimizer; undefined if there is. Pure. */
 export function refusalOfServer(weights: number, room: CodeRoom): string | undefined {
-  const missing = serverBytesOf(weights) - spareBytesOf(weights, room);
+  const missing = serverBytesOf(weights) - spareBytesOf(room.volumeSize, [...room.others, { ...room, weights }]);
   if (missing <= 0) return undefined;
   return `The server optimizer does not fit on the volume. Set storage.size of the validators to at least ${mebibytes(room.volumeSize + missing)}.`;
 }
