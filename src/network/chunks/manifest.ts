@@ -157,8 +157,9 @@ const aged = z.object({ age: count });
 const roundAgesSchema = z.object({ state: z.object({ best: aged, due: aged }) });
 
 /**
- * Common rounds go on during a vote, so version 5 can get the weights of round 6. Only its decision tells that, since earlier releases
- * refuse a manifest whose `updates` are above its age.
+ * The true ages of the best and of the newest weights, from the signed decision in `commonRound`. Common rounds go on during a vote, so
+ * version 5 can get the weights of round 6. Its field `updates` then still says 5, since earlier releases refuse a manifest whose `updates`
+ * are above its age. Its decision says 6.
  */
 const roundAgesOf = (claim: Provenance['commonRound']) => claim && roundAgesSchema.safeParse(claim).data?.state;
 
