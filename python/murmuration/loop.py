@@ -14,7 +14,7 @@ from .metrics import evaluation_text
 from .noise import Secret, protect_opacus
 from .pulled import save_local
 from .ranks import Ranks, ranks_of_process
-from .resume import BEGINS_ANEW, Resume
+from .resume import BEGINS_ANEW, REPEATS_EPOCHS, Resume
 from .script import ALONE, CHANGED, needs_restart, restart, script_session, settings
 from .session import Session, Start, Task, read_state
 from .tensors import Weights
@@ -25,6 +25,8 @@ _REPLACED = (
     "The script has replaced its weights after its last step, for example with its own best ones. They were not sent, "
     "since they would undo later rounds. The validators choose the best version themselves."
 )
+
+_MAKE_BOTH = "Make both optimizers before the loop, and choose in each epoch: `second if epoch >= 2 else first`."
 
 
 class Loop:
@@ -75,6 +77,7 @@ class Loop:
         self._has_reseeded = False
         self._result: Weights | None = None
         self._resume: Resume | None = None
+        self._may_repeat_epochs = False
         self._began = time.monotonic()
         if not self._has_validator:
             log(ALONE)
@@ -118,6 +121,7 @@ class Loop:
             return
         if resume.is_replaying:
             self._set_round_weights({**resume.weights, **resume.state["local"]})
+        self._may_repeat_epochs = self._ranks.is_alone and resume.has_time_to_replay and REPEATS_EPOCHS not in os.environ
         self._position, self._seconds = resume.state["position"], resume.state["seconds"]
         self._last_steps, self._missed_steps = resume.state["last_steps"], resume.state["missed_steps"]
         try:
@@ -126,6 +130,24 @@ class Loop:
             warn(f"A replaced pod has begun with a new optimizer, since its state did not fit: {describe(error)}")
         self._skip(self.round - 1 - resume.state["round"])
         self._began = time.monotonic()
+
+    def repeats_epoch(self) -> bool:
+        """Tells whether an epoch that is done must run again. Its steps do not count, and `resume` discards them."""
+        resume = self._resume
+        if resume is None or REPEATS_EPOCHS not in os.environ or not resume.has_time_to_replay:
+            return False
+        resume.is_replaying = True
+        return True
+
+    def miss_optimizer(self) -> None:
+        """Acts on a first step after a restart that is not by the optimizer which the last process ended with."""
+        why = "A replaced pod lacks its optimizer, since it has skipped the line that makes it"
+        if self.local_epochs is None:
+            warn(f"{why}. It has gone on with an earlier one. {_MAKE_BOTH}")
+        elif self._may_repeat_epochs:
+            self._restart(f"{why}. It must repeat its earlier epochs", **{REPEATS_EPOCHS: "1"})
+        else:
+            raise CodeError(f"{why}. {_MAKE_BOTH}")
 
     def before_step(self, may_replay: bool) -> None:
         """For a loop that only its script can move. After a restart, it repeats its steps up to its place."""
@@ -153,7 +175,7 @@ class Loop:
     def step(self) -> None:
         """Counts a step of the optimizer. After the last one of a round, it waits for the next round."""
         if self._resume is not None and self._resume.is_replaying:
-            if self._resume.replay_step():
+            if self.local_epochs is None and self._resume.replay_step():
                 self.resume()
                 self._replayed = self._position
             return

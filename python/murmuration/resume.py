@@ -12,6 +12,9 @@ from .tensors import Weights
 BEGINS_ANEW = "MURMURATION_LOOP_BEGINS_ANEW"
 """Set for a script whose loop has no steps left at that place. It keeps only its local tensors."""
 
+REPEATS_EPOCHS = "MURMURATION_LOOP_REPEATS_EPOCHS"
+"""Set for a script that cannot skip the epochs that are done, since one of them makes an optimizer."""
+
 # The others wait meanwhile, and the round itself must still fit into its time.
 _SHARE_OF_TIMEOUT = 0.4
 
@@ -27,8 +30,12 @@ class Resume:
         self._timeout_seconds = timeout_seconds
         self._steps_left = 0
 
+    @property
+    def has_time_to_replay(self) -> bool:
+        return bool(self.state["seconds"] <= _SHARE_OF_TIMEOUT * self._timeout_seconds)
+
     def is_worth_replaying(self) -> bool:
-        if self.state["seconds"] > _SHARE_OF_TIMEOUT * self._timeout_seconds:
+        if not self.has_time_to_replay:
             warn(
                 "A replaced pod has begun its loop again, with its earlier optimizer, since repeating its steps would "
                 "take too long. Write the loop as `for epoch in run.epochs(N)`, which goes on where it was."

@@ -61,6 +61,8 @@ class Run:
             if loop.is_over:
                 return
             if number < loop.first_epoch:
+                if loop.repeats_epoch():
+                    yield epoch
                 continue
             loop.resume()
             self._has_begun_round = True

@@ -43,9 +43,18 @@ class TorchOptimizing:
         """Returns the ids of the model's parameters that an optimizer has."""
         return {id(one) for group in optimizer.param_groups for one in group["params"]} & self._names.keys()
 
+    def is_outdated(self, optimizer: Any) -> bool:
+        """Tells at the first step after a restart whether the last process had replaced this optimizer.
+
+        A script that changes its optimizer in some epoch misses that line when it skips the epoch.
+        """
+        before, self._stepped_before = self._stepped_before, []
+        if not before or optimizer not in self._finders or self._key_of(optimizer) in before:
+            return False
+        made = {self._key_of(one) for one in gc.get_objects() if issubclass(type(one), torch.optim.Optimizer)}
+        return made.isdisjoint(before)
+
     def before_step(self, optimizer: Any) -> None:
-        if self._stepped_before:
-            self._check_successor(optimizer)
         self._stepped.add(optimizer)
         if optimizer not in self._finders:
             self._replace_others(optimizer)
@@ -105,18 +114,6 @@ class TorchOptimizing:
                 for _ in range(rounds * pace):
                     scheduler.step()
                 self._positions[id(scheduler)] = (position + rounds * pace, pace)
-
-    def _check_successor(self, optimizer: Any) -> None:
-        """A script that changes its optimizer in some epoch misses that line when it skips the epoch."""
-        before, self._stepped_before = self._stepped_before, []
-        if optimizer not in self._finders or self._key_of(optimizer) in before:
-            return
-        made = {self._key_of(one) for one in gc.get_objects() if issubclass(type(one), torch.optim.Optimizer)}
-        if made.isdisjoint(before):
-            warn(
-                "A replaced pod has gone on with an earlier optimizer, since it skipped the epoch that makes the "
-                "later one. Make both before the loop, and choose in each epoch: `second if epoch >= 2 else first`."
-            )
 
     def _replace_others(self, optimizer: Any) -> None:
         """An optimizer that a script has replaced, for example to train more layers, need not be kept."""

@@ -62,9 +62,11 @@ def count_steps(
             needs_seeds = False
             loop.reseed()
 
-    def before(_: Any) -> None:
+    def before(optimizer: Any) -> None:
         reseed()
         before_step()
+        if optimizing.is_outdated(optimizer):
+            loop.miss_optimizer()
 
     def after(optimizer: Any) -> None:
         nonlocal needs_seeds

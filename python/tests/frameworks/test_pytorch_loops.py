@@ -74,19 +74,25 @@ def test_a_replaced_pod_goes_on_with_its_optimizer_schedule_and_place(
     assert distance(*with_and_without_restart(validator, scheduled(epochs, local), rounds=6, killed_after=3)) < 1e-6
 
 
-def test_an_optimizer_of_a_skipped_epoch_is_missed_with_a_fix_that_works(validator: ScriptedValidator) -> None:
-    make = "torch.optim.SGD(model.parameters(), lr=10, momentum=0.5)"
-    first = "optimizer = torch.optim.Adam(model.parameters())\n" + JOIN
-    script = f"{COUNTING}{first}for epoch in run.epochs(9):\n    if epoch == 1: optimizer = {make}\n    step(optimizer)"
-    weights = train_alone(validator, begin(validator, script).weights, range(1, 4))
+LATER = "torch.optim.SGD(model.parameters(), lr=10, momentum=0.5)"
+WITH_ADAM = f"{COUNTING}model.weight.data.zero_()\noptimizer = torch.optim.Adam(model.parameters())\n{JOIN}"
+SWITCHING = f"{WITH_ADAM}for epoch in run.epochs(9):\n    if epoch == 1: optimizer = {LATER}\n    step(optimizer)"
+
+
+def test_a_replaced_pod_repeats_the_epoch_that_makes_its_optimizer(validator: ScriptedValidator) -> None:
+    assert distance(*with_and_without_restart(validator, SWITCHING, rounds=5, killed_after=3)) < 1e-6
+
+
+def test_epochs_that_take_too_long_to_repeat_are_refused_with_a_fix_that_works(validator: ScriptedValidator) -> None:
+    hurried = "import murmuration.resume\nmurmuration.resume._SHARE_OF_TIMEOUT = 0\n"
+    weights = train_alone(validator, begin(validator, hurried + SWITCHING).weights, range(1, 4))
     validator.replace_pod()
-    begin(validator, script)
-    assert "Make both before the loop" in validator.train(weights, 4).fields["warnings"][-1]
+    begin(validator, hurried + SWITCHING)
+    assert "Make both optimizers before the loop" in validator.train(weights, 4).fields["error"]
 
     validator.replace_pod()
-    loop = f"second = {make}\nfor epoch in run.epochs(9): step(second if epoch >= 1 else optimizer)"
-    script = f"{COUNTING}model.weight.data.zero_()\n{first}{loop}"
-    assert distance(*with_and_without_restart(validator, script, rounds=5, killed_after=3)) < 1e-6
+    loop = f"second = {LATER}\nfor epoch in run.epochs(9): step(second if epoch >= 1 else optimizer)"
+    assert distance(*with_and_without_restart(validator, hurried + WITH_ADAM + loop, rounds=5, killed_after=3)) < 1e-6
 
 
 def test_local_tensors_are_not_sent_and_come_back_with_the_pulled_file(validator: ScriptedValidator) -> None:
