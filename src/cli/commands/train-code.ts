@@ -36,6 +36,7 @@ import {
   codeChanges,
   codeNameOf,
   codeToContinue,
+  endsGate,
   keptFlags,
   newCodeModel,
   withEarlierFlags,
@@ -256,7 +257,9 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   if (isAgreedCode(earlier)) detail('note', AGREED_NOTE, io);
   if (earlier === undefined) for (const note of notes) detail('note', note, io);
   if (kept.length > 0) detail('note', printable(`The Model keeps ${kept.join(' ')}`), io);
-  if (settings.gate === false && earlier?.spec.serving?.gate !== undefined) detail('note', KEEPS_GATE, io);
+  const losesGate = earlier !== undefined && endsGate(earlier, settings.best);
+  if (losesGate) detail('note', 'The Model loses its gate, which compares losses and would overrule --best.', io);
+  else if (settings.gate === false && earlier?.spec.serving?.gate !== undefined) detail('note', KEEPS_GATE, io);
   const size = plural(validators, fleet ? 'new validator' : 'validator');
   detail('fleet', `${size} in network ${network}, with the runtime ${runtime}`, io);
   if (isLocal) detail('warning', 'Nothing is isolated: the code runs as you, and can read all your files.', io);
@@ -265,7 +268,7 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   if (built !== undefined && cluster.kind !== undefined) await provideImage(built, cluster.kind, io);
   if (fleet !== undefined) await applyManifest(client, [fleet], namespace);
   for (const one of lacking) if (own !== undefined) await addRuntime(connection, one, own);
-  const changes = codeChanges(options, before);
+  const changes = { ...codeChanges(options, before), ...(losesGate && { serving: { gate: null } }) };
   const written = await (earlier === undefined
     ? createCodeModel(connection, { ...options, commonRounds }, io)
     : changeSpec(client, earlier, { ...changes, ...firstLocalFields(earlier, validators, settings.gate) }));

@@ -122,6 +122,13 @@ export function codeChanges(options: CodeModelOptions, before?: ModelCode): obje
   });
 }
 
+/** Whether `--best` now names a metric which the gate of `train` would overrule, since that compares losses. A gate with settings is the user's own. */
+export function endsGate({ spec }: Model, best: CodeBest | undefined): boolean {
+  const gate = spec.serving?.gate;
+  const isOfTrain = gate !== undefined && (gate.promotion ?? gate.minLead) === undefined;
+  return isOfTrain && isChosenByLoss(spec.code?.best) && !isChosenByLoss(best);
+}
+
 /** The flags of this run, together with those that the Model keeps from earlier ones. */
 export function withEarlierFlags(before: ModelCode | undefined, flags: CodeFlags): CodeFlags {
   const { rounds, loss, best, ignoreStrategy, config, nodeConfig } = before ?? {};
