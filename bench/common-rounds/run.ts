@@ -1,4 +1,5 @@
 /** A whole run in one process, with the real rules of a round and without the agreement on them. */
+import { MAX_LOSS } from '../../src/api/index.ts';
 import { type Random, seeded } from '../../src/lib/base/index.ts';
 import type { Losses } from '../../src/validator/learn/loops/common-rounds/rules/figures.ts';
 import { nextState } from '../../src/validator/learn/loops/common-rounds/rules/next-state.ts';
@@ -7,7 +8,6 @@ import {
   firstState,
   hasEnded,
   isCompared,
-  MAX_LOSS,
   type RunRules,
   type State,
 } from '../../src/validator/learn/loops/common-rounds/rules/state.ts';
@@ -56,7 +56,9 @@ class Run {
   async finish(): Promise<Outcome> {
     const { rules } = this.#setting;
     while (!hasEnded(this.#state, rules))
-      this.#state = await nextState(this.#state, this.#parts(), rules, async (terms) => this.#average(terms));
+      this.#state = await nextState(this.#state, this.#parts(), rules, async (terms) => ({
+        digest: this.#average(terms),
+      }));
     const { result, best = result } = this.#state;
     return { state: this.#state, best: this.#get(best.digest), last: this.#get(result.digest) };
   }

@@ -5944,6 +5944,11 @@ spec:
                       required:
                         - round
                         - without
+                    optimizerBeganAgain:
+                      description: The last round in which the server optimizer began with new moments, if that was not the first.
+                      type: integer
+                      minimum: 0
+                      format: int64
                     waitingFor:
                       description: The members for which the present round has waited for more than ten seconds.
                       maxItems: 16

@@ -28,6 +28,7 @@ export {
   CommonRoundsStatus,
   hasCommonRounds,
   MAX_LISTED_MEMBERS,
+  MAX_LOSS,
   MAX_ROUND_VOTERS,
   maxShareOf,
   type ShownRounds,

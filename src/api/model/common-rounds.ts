@@ -6,6 +6,8 @@ import { fraction } from '../quantity.ts';
 export const MAX_ROUND_VOTERS = 64;
 /** How many members and names `status.commonRounds` lists at most. */
 export const MAX_LISTED_MEMBERS = 16;
+/** The greatest loss in the decision of a round and in its manifest. It also stands for one that nobody has measured. */
+export const MAX_LOSS = 1e12;
 
 export const commonRounds = z.object({
   maxShare: fraction('learning.commonRounds.maxShare', '0.4')
@@ -55,6 +57,9 @@ export const CommonRoundsStatus = z.object({
     })
     .optional()
     .describe('The best weights so far.'),
+  optimizerBeganAgain: count
+    .optional()
+    .describe('The last round in which the server optimizer began with new moments, if that was not the first.'),
   waitingFor: z
     .array(name)
     .max(MAX_LISTED_MEMBERS)

@@ -51,6 +51,11 @@ export function commonRoundsWarnings(model: Model, owners: Owners | undefined): 
   const own = members.find(({ name }) => name === owners?.own);
   return [
     ...(isOfStart ? ['No round has improved on the weights with which this run began, so they stay the best.'] : []),
+    ...(rounds.optimizerBeganAgain === undefined
+      ? []
+      : [
+          `The server optimizer began with new moments in round ${rounds.optimizerBeganAgain}, as it does when no validator has the earlier ones. So the result is not that of one unbroken run.`,
+        ]),
     ...members.flatMap((one) =>
       memberWarnings(one === own ? { ...one, name: `${one.name} (you)` } : one, rounds.round),
     ),

@@ -1,7 +1,7 @@
 /** The files that every pulled folder has beside the weights: their meaning, and a record of what was verified. Pure. */
 
-import { isChosenByLoss } from '../../api/index.ts';
-import { MANIFEST_FILE, type ModelDescription } from '../../ml/learning/index.ts';
+import { isChosenByLoss, MAX_LOSS } from '../../api/index.ts';
+import { MANIFEST_FILE, type ModelDescription, validationSha256Of } from '../../ml/learning/index.ts';
 import { type Manifest, manifestCid, updatesOf } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import { showCertificate } from '../../network/trust/index.ts';
@@ -89,12 +89,14 @@ export const versionJson = (version: string, manifest: Manifest): object => ({
   chunks: manifest.chunks.map(String),
 });
 
-/** Stands in a manifest for a figure that nobody has measured. */
-const NO_LOSS = 1e12;
-
-/** In the place of a loss, the manifest of code may have the rank by another metric. */
-const hasLoss = (manifest: Manifest, { spec }: CharterModel): boolean =>
-  manifest.v === 2 && manifest.validationLoss !== NO_LOSS && isChosenByLoss(spec.code?.best);
+/** In common rounds, code may put the rank by another metric in the place of a loss. Only the spec of its own run tells whether it has. */
+function hasLoss(manifest: Manifest, { spec }: CharterModel): boolean {
+  if (manifest.v === 1 || manifest.validationLoss === MAX_LOSS) return false;
+  const { code, data } = spec;
+  if (code === undefined || manifest.commonRound === undefined) return true;
+  const isOfSpec = data !== undefined && manifest.sha256.validation === validationSha256Of({ ...spec, data });
+  return isOfSpec && isChosenByLoss(code.best);
+}
 
 /** Describes the version and how it was verified, in enough detail to verify it again without the cluster. */
 function metadataOf(pulled: PulledVersion): object {

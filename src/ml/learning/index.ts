@@ -32,7 +32,7 @@ export { describeModel, descriptionOf, type ModelDescription } from './model/des
 export { graphOf } from './model/graph.ts';
 export { layersModelOf } from './model/layers-model.ts';
 export { MANIFEST_FILE, pulledField, weightFilesOf } from './model/pulled-files.ts';
-export { sha256OfJson, specSha256Of } from './model/spec-digest.ts';
+export { sha256OfJson, specSha256Of, validationSha256Of } from './model/spec-digest.ts';
 export { loadCodeStart, loadStart } from './model/start-files.ts';
 export { vocabularyOf } from './model/topology.ts';
 export { isSameTraining, readTaskSetup } from './rounds/setup.ts';

@@ -22,7 +22,7 @@ interface RoundsOptions {
   readonly isCodeFinished: boolean;
 }
 
-type Progress = Pick<CommonRoundsStatus, 'round' | 'members' | 'best'>;
+type Progress = Pick<CommonRoundsStatus, 'round' | 'members' | 'best' | 'optimizerBeganAgain'>;
 
 /** What is recorded stays while no majority reports, as during sleep, but not beyond a change of spec or data. */
 export function commonRoundsStatus(
@@ -41,12 +41,13 @@ export function commonRoundsStatus(
   const waits = isFinal || isSuspended(model) || isScaledToZero(world) ? {} : waitsOf(world, reports);
   const progress = progressOf(majority) ?? kept;
   if (progress === undefined && Object.keys(waits).length === 0) return undefined;
-  const { round = 0, members = [], best } = progress ?? {};
+  const { round = 0, members = [], best, optimizerBeganAgain } = progress ?? {};
   const shown = members.map((one) => ({ ...one, share: String(Number(Number(one.share).toPrecision(3))) }));
   return {
     round,
     members: shown,
     ...(best && { best }),
+    ...(optimizerBeganAgain && { optimizerBeganAgain }),
     ...waits,
     ...(says('plateau') && { plateau: true }),
     ...(isFinal && { final: true }),
@@ -55,7 +56,10 @@ export function commonRoundsStatus(
 
 /** Validators report at different moments. While their rounds differ, the report with the median round is shown. */
 function progressOf(majority: FindMajority): Progress | undefined {
-  const agreed = majority(({ commonRounds: one }) => one && { round: one.round, members: one.members, best: one.best });
+  const agreed = majority(
+    ({ commonRounds: one }) =>
+      one && { round: one.round, members: one.members, best: one.best, optimizerBeganAgain: one.optimizerBeganAgain },
+  );
   if (agreed !== undefined) return agreed.claim;
   const { reports = [] } = majority(({ commonRounds }) => commonRounds && true) ?? {};
   const median = medianOf(reports, ({ report }) => report.commonRounds?.round) ?? 0;

@@ -5,12 +5,11 @@ import { hasCommonRounds, REASONS, type TrainingSpec } from '../../api/index.ts'
 import { aborted, deepEqual, defined, errorMessage, systemClock } from '../../lib/base/index.ts';
 import { gauge } from '../../lib/metrics/index.ts';
 import type { OpenUpload } from '../../ml/data/index.ts';
-import { sha256OfJson } from '../../ml/learning/index.ts';
+import { sha256OfJson, validationSha256Of } from '../../ml/learning/index.ts';
 import { type CharterModel, hasData } from '../../network/membership/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
-import { validationSha256Of } from '../learn/run/training-run.ts';
 import type { Service } from '../service.ts';
 import type { Versions } from '../versions/versions.ts';
 import { Wakeup } from '../wakeup.ts';

@@ -1,13 +1,13 @@
 import type { CID } from 'multiformats/cid';
 import { leadOf, MAX_LISTED_VERSIONS } from '../../api/index.ts';
 import { dataSourceOf } from '../../ml/data/index.ts';
+import { validationSha256Of } from '../../ml/learning/index.ts';
 import { type Holdings, updatesOf } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import { MAX_DATA_NAME, type StoredVersionReport } from '../../network/overlay/index.ts';
 import { weightsOf } from '../learn/loops/common-rounds/certified.ts';
 import { figureOf } from '../learn/loops/common-rounds/rules/state.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
-import { validationSha256Of } from '../learn/run/training-run.ts';
 import type { StoredVersions } from '../replicas/stored-versions.ts';
 import type { VersionReports } from '../versions/version-reports.ts';
 import type { CertificateStore } from '../volume/certificates.ts';

@@ -1,11 +1,11 @@
 /** Changes of own code, as docs/guides/own-code.md describes them. */
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { numpyPython } from '../../code/python.ts';
 import { Home } from '../cluster.ts';
 
-/** Each round halves the distance to the goal. With the argument `stuck`, the loss is 1.5 whatever the weights are. */
+/** Each round halves the distance to the goal. The argument `worse` adds 3 to the loss. */
 const SCRIPT = `
 import sys
 import numpy as np
@@ -46,6 +46,23 @@ test('the gate holds back the version of worse code, until it is promoted as adv
 test('a rollback returns to the version of the earlier code', async () => {
   await home.done('rollback', 'mine');
   expect(await pulled('back')).toContain('version 5 ');
+});
+
+test('the gate does not overrule the metric of --best, and earlier versions keep no loss of another meaning', async () => {
+  await writeFile(script, SCRIPT.replace('{"loss":', '{"near": -float(weights["distance"][0]), "loss":'));
+  const { out, err } = await home.done('train', script, '--best', 'max:near', '--', 'worse');
+  expect(out + err).toContain('loses its gate');
+  await home.done('promote', 'mine');
+  const [, number = ''] = /version (\d+)/.exec(await pulled('near')) ?? [];
+  expect(Number(number)).toBeGreaterThan(10);
+
+  await home.done('train', script, '--best', 'min:loss', '--');
+  const lossOf = async (...version: string[]): Promise<number | undefined> => {
+    const folder = join(home.folder, `loss-${version.length}`);
+    await home.done('pull', 'mine', '--out', folder, ...version);
+    return JSON.parse(await readFile(join(folder, 'murmuration.json'), 'utf8')).version.validationLoss;
+  };
+  expect([await lossOf('--version', number), await lossOf()]).toEqual([undefined, expect.any(Number)]);
 });
 
 test('without common rounds, train names the site whose number of rows was limited', async () => {

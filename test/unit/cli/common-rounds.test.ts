@@ -89,6 +89,12 @@ describe('the end of common rounds', () => {
     ]);
   });
 
+  it('says that a server optimizer has lost its moments', () => {
+    expect(commonRoundsWarnings(modelWith({ optimizerBeganAgain: 6 }), undefined)).toEqual([
+      expect.stringContaining('new moments in round 6'),
+    ]);
+  });
+
   it('gives the loss by which the result was chosen, and names a member that its round lacked', () => {
     const model = modelWith({ best: { round: 3, loss: '0.25', without: ['north'] } });
     expect(commonResultLines(model)[1]).toMatch(/round 3, whose loss is 0.25 in the mean/);

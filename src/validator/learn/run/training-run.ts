@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { CID } from 'multiformats/cid';
-import { HeldOutHistory, hasOwnProbe, type TrainingSpec, viewOf } from '../../../api/index.ts';
+import { HeldOutHistory, hasOwnProbe, type TrainingSpec } from '../../../api/index.ts';
 import { deepEqual } from '../../../lib/base/index.ts';
 import {
   describeModel,
@@ -8,6 +8,7 @@ import {
   type ModelInput,
   sha256OfJson,
   specSha256Of,
+  validationSha256Of,
 } from '../../../ml/learning/index.ts';
 import type { Provenance } from '../../../network/chunks/index.ts';
 import type { LoadedData } from '../learner/start-learner.ts';
@@ -57,12 +58,6 @@ function runWith(
     },
     ...(base === undefined ? {} : { base: CID.parse(base) }),
   };
-}
-
-/** The digest of what defines the validation loss, if rows are split by position. */
-export function validationSha256Of(spec: TrainingSpec): string {
-  const { data: reading, learning, ...others } = viewOf(spec, 'validation');
-  return sha256OfJson({ reading, ...learning, ...others });
 }
 
 /** Adds the held-out rows. Unless they are those of release 0.3.0, they change the digest, so that no release compares losses on different rows. */

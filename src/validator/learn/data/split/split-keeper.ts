@@ -10,10 +10,11 @@ import {
 } from '../../../../api/index.ts';
 import { deepEqual } from '../../../../lib/base/index.ts';
 import type { SplitBasis, SplitSummary } from '../../../../ml/data/index.ts';
+import { validationSha256Of } from '../../../../ml/learning/index.ts';
 import type { Provenance } from '../../../../network/chunks/index.ts';
 import type { TrainingModel } from '../../../../network/membership/index.ts';
 import type { ModelReport } from '../../../../network/overlay/index.ts';
-import { type TrainingRun, validationSha256Of, withHeldOut } from '../../run/training-run.ts';
+import { type TrainingRun, withHeldOut } from '../../run/training-run.ts';
 import { basisOf, isWithin, leadsTo, leaksAfter, type SplitVoter } from './agree-split.ts';
 import type { HistoryFile, StoredHistory } from './history-file.ts';
 

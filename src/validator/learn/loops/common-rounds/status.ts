@@ -10,7 +10,7 @@ export function progressOf(
   state: State,
   rules: RunRules,
   group: Group,
-): Pick<CommonRoundsStatus, 'round' | 'members' | 'best'> {
+): Pick<CommonRoundsStatus, 'round' | 'members' | 'best' | 'optimizerBeganAgain'> {
   const names = new Set([...group.voters, ...state.members].map(({ name }) => name));
   const fullRounds = ({ rounds, shortened = 0 }: Participation): number => rounds - shortened;
   const members = [...names]
@@ -26,7 +26,14 @@ export function progressOf(
       .flatMap(({ name }) => (state.best?.members.includes(name) ? [] : name))
       .slice(0, MAX_LISTED_MEMBERS),
   };
-  return { round: trainedRounds(state, rules), members: members.slice(0, MAX_LISTED_MEMBERS), ...(best && { best }) };
+  const round = trainedRounds(state, rules);
+  const forgotten = round - (state.moments?.steps ?? round);
+  return {
+    round,
+    members: members.slice(0, MAX_LISTED_MEMBERS),
+    ...(best && { best }),
+    ...(forgotten > 0 && { optimizerBeganAgain: forgotten + 1 }),
+  };
 }
 
 export function waitOf(

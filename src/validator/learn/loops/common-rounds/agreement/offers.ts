@@ -92,7 +92,7 @@ export class Offers {
       return nextState(last, offers, rules, async (terms) => {
         const [base, { moments }] = [last.result.digest, last];
         const average = await addChanges(store, base, terms);
-        return rules.server ? serverStep(store, rules.server, { base, average, moments }) : average;
+        return rules.server ? serverStep(store, rules.server, { base, average, moments }) : { digest: average };
       });
     const starts = offers.flatMap(({ name, start, length }) => (start && length === 0 ? { name, state: start } : []));
     return openingState(starts, rules);

@@ -1,7 +1,9 @@
 /** Combines the validation losses of the members. Pure. */
+
+import { MAX_LOSS } from '../../../../../api/index.ts';
 import { betterThan } from '../../../measuring/better-loss.ts';
 import { meanOf, medianOf, type Weighed } from './shares.ts';
-import { MAX_LOSS, type RunRules, withinLimits } from './state.ts';
+import { type RunRules, withinLimits } from './state.ts';
 
 /** Two members are no majority against each other. */
 export const MIN_FOR_MAJORITY = 3;

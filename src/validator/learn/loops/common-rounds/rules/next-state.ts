@@ -1,5 +1,5 @@
 /** The result of a round. It depends only on the last state and on the parts, so all members get the same. */
-import { MAX_ROUND_VOTERS } from '../../../../../api/index.ts';
+import { MAX_LOSS, MAX_ROUND_VOTERS } from '../../../../../api/index.ts';
 import { keepsPlain, shorteningOf } from './defence.ts';
 import { commonLoss, type Figures, isBetter, isMeasured } from './figures.ts';
 import { type Average, type Part, type Pooled, pool } from './parts.ts';
@@ -9,7 +9,6 @@ import {
   isAtPlateau,
   isCompared,
   latestRowsAge,
-  MAX_LOSS,
   type Participation,
   type RunRules,
   reachesHeight,
@@ -96,14 +95,12 @@ function trainersOf(members: readonly Member[], { maxShare }: RunRules): readonl
 }
 
 async function averaged(state: State, trainers: readonly Trainer[], rules: RunRules, average: Average): Promise<State> {
-  const averageWith = async (scales: readonly number[]): Promise<Stepped> => {
-    const found = await average(
+  const averageWith = (scales: readonly number[]): Promise<Stepped> =>
+    average(
       trainers.flatMap(({ terms, share }, at) =>
         terms.map(({ digest, factor }) => ({ digest, factor: factor * share * (scales[at] ?? 1) })),
       ),
     );
-    return typeof found === 'string' ? { digest: found } : found;
-  };
   const scales = rules.shortens ? shorteningOf(trainers, rules.maxShare < 1) : [];
   const members = trainers.map(({ name }) => name);
   const far = members.filter((_, at) => (scales[at] ?? 1) < 1);

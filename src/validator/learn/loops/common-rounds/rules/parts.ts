@@ -28,8 +28,8 @@ export interface Term {
   readonly factor: number;
 }
 
-/** Adds changes to the last result. @returns the digest of the sum, or what the server optimizer makes of it */
-export type Average = (terms: readonly Term[]) => Promise<string | Stepped>;
+/** Adds changes to the last result. @returns the sum, or what the server optimizer makes of it */
+export type Average = (terms: readonly Term[]) => Promise<Stepped>;
 
 export interface Pooled {
   readonly terms: readonly Term[];

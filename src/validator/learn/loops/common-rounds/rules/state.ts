@@ -1,15 +1,13 @@
 /** What all members agree on after each round, and what follows from it. Pure. */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
-import { type CodeBest, MAX_ROUND_VOTERS, rankOf, type ServerOptimizer } from '../../../../../api/index.ts';
+import { type CodeBest, MAX_LOSS, MAX_ROUND_VOTERS, rankOf, type ServerOptimizer } from '../../../../../api/index.ts';
 import { encode } from '../../../../../lib/codec/index.ts';
 
 /** Sums of such numbers stay exact. */
 export const amount = z.int().min(0).max(1e15);
 export const digest = z.string().regex(/^[0-9a-f]{64}$/);
-/** It stands for a loss that cannot be measured, too. */
-export const MAX_LOSS = 1e12;
-/** Or any other figure of which less is better. */
+/** A loss, or any other figure of which less is better. */
 export const loss = z.number().min(-MAX_LOSS).max(MAX_LOSS);
 /** NaN counts as not measured. */
 export const withinLimits = (value: number): number => (value < MAX_LOSS ? Math.max(-MAX_LOSS, value) : MAX_LOSS);

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { MAX_LOSS } from '../../../../../../src/api/index.ts';
 import { keepsPlain } from '../../../../../../src/validator/learn/loops/common-rounds/rules/defence.ts';
 import { commonLoss, isBetter } from '../../../../../../src/validator/learn/loops/common-rounds/rules/figures.ts';
-import { MAX_LOSS } from '../../../../../../src/validator/learn/loops/common-rounds/rules/state.ts';
 
 const FLEET = { minDelta: undefined, distrusted: 0 };
 const JOINT = { ...FLEET, distrusted: 1 };

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { MAX_LOSS } from '../../../../../../src/api/index.ts';
 import { nextState, openingState } from '../../../../../../src/validator/learn/loops/common-rounds/rules/next-state.ts';
 import { MAX_ROWS, type Part } from '../../../../../../src/validator/learn/loops/common-rounds/rules/parts.ts';
 import { sum } from '../../../../../../src/validator/learn/loops/common-rounds/rules/shares.ts';
@@ -7,11 +8,11 @@ import {
   firstState,
   hasEnded,
   idOf,
-  MAX_LOSS,
   type RunRules,
   type State,
   stateSchema,
 } from '../../../../../../src/validator/learn/loops/common-rounds/rules/state.ts';
+import { progressOf } from '../../../../../../src/validator/learn/loops/common-rounds/status.ts';
 
 const FLEET: RunRules = {
   ...{ steps: 1, everyAge: 1, rounds: 100, comparesOften: false, keepsBest: false, patience: 2, minDelta: undefined },
@@ -26,9 +27,9 @@ const startAt = (age: number, weight = 0): State => firstState({ digest: digestO
 const FIRST = startAt(0);
 
 const next = (last: State, parts: readonly Part[], rules = FLEET): Promise<State> =>
-  nextState(last, parts, rules, async (terms) =>
-    digestOf(weightOf(last.result) + sum(terms.map((term) => term.factor * weightOf(term)))),
-  );
+  nextState(last, parts, rules, async (terms) => ({
+    digest: digestOf(weightOf(last.result) + sum(terms.map((term) => term.factor * weightOf(term)))),
+  }));
 const trained = (changes: readonly number[], rows: readonly number[] = [], names = 'abcd'): Part[] =>
   changes.map((change, at) => ({
     name: names[at]!,
@@ -209,4 +210,10 @@ test('the best weights have the loss that they had when they were last compared'
   const state = await stateAfter([0.5]);
   const parts = trained([1, 1]).map((part) => ({ ...part, losses: { result: 9, rival: 3 } }));
   expect((await next(state, parts)).best).toEqual({ ...state.best, loss: 3 });
+});
+
+test('the status names the round in which a server optimizer began with new moments', () => {
+  const afterSeven = (steps: number) =>
+    progressOf({ ...startAt(7), firstAge: 0, moments: { first: digestOf(1), steps } }, FLEET, { voters: [] } as never);
+  expect([7, 2].map((steps) => afterSeven(steps).optimizerBeganAgain)).toEqual([undefined, 6]);
 });
