@@ -56,7 +56,9 @@ test('two owners get from a file each to predictions of a joint model, with thre
   for (const { stdout } of [first, second]) expect(stdout).toContain('certified model outcome. On your test rows');
   const result = String(/The common result is version \d+, CID \w+/.exec(first.stdout));
   expect(second.stdout).toContain(result);
-  expect((await south.run('network status')).stdout).toMatch(new RegExp(`${result}\nMEMBER.*\n(north|south) +\\d+ of`));
+  expect((await south.run('network status')).stdout).toMatch(
+    new RegExp(`${result}\nIt has .*\nMEMBER.*\n(north|south) +\\d+ of`),
+  );
 
   const labels = readFileSync('samples/own-data/ward-c.csv', 'utf8').match(/home|admitted/g) ?? [];
   for (const { stdout } of await Promise.all([north.next(), south.next()])) {
