@@ -220,7 +220,8 @@ describe('a joint network, in which b and c only dial', () => {
       'flock-c',
       'test/default',
       a.birds[1]!.member.peerId,
-      'notes',
+      // As a key of CBOR, since the name of a protocol has the word too.
+      '\x65notes',
       'bitmap',
       'owners',
     ];
