@@ -73,7 +73,7 @@ test('two owners get from a file each to predictions of a joint model, with thre
       [north, south].map(async ({ run }) => /^north .*(accuracy .*)$/m.exec((await run('network status')).stdout)?.[1]),
     );
     expect(seen).toBe(own);
-    const [, accuracy, version] = /^accuracy ([\d.]+).*, AUC .*, version (\d+)$/.exec(String(seen)) ?? [];
+    const [, accuracy, version] = /^accuracy ([\d.]+).*, AUC .*, version (\d+) on \d+ rows$/.exec(String(seen)) ?? [];
     expect((await north.run('versions outcome')).stdout).toMatch(
       new RegExp(`^${version} +served, best.* ${accuracy} `, 'm'),
     );
