@@ -121,7 +121,9 @@ class Loop:
             return
         if resume.is_replaying:
             self._set_round_weights({**resume.weights, **resume.state["local"]})
-        self._may_repeat_epochs = self._ranks.is_alone and resume.has_time_to_replay and REPEATS_EPOCHS not in os.environ
+        self._may_repeat_epochs = (
+            self._ranks.is_alone and resume.has_time_to_replay and REPEATS_EPOCHS not in os.environ
+        )
         self._position, self._seconds = resume.state["position"], resume.state["seconds"]
         self._last_steps, self._missed_steps = resume.state["last_steps"], resume.state["missed_steps"]
         try:
