@@ -5849,6 +5849,11 @@ spec:
                             type: integer
                             minimum: 0
                             format: int64
+                          roundMilliseconds:
+                            description: "Once the run has ended: the median time for which its code has trained in its last rounds."
+                            type: integer
+                            minimum: 0
+                            format: int64
                           usesGpu:
                             description: Whether its code has computed on a GPU, if it has told that.
                             type: boolean

@@ -17,6 +17,9 @@ const count = z.int().min(0);
 export const SiteReport = z.object({
   rows: count.exactOptional().describe('Number of its training rows, if the code has told it.'),
   endedAfter: count.exactOptional().describe('The round after which its code had no further one.'),
+  roundMilliseconds: count
+    .exactOptional()
+    .describe('Once the run has ended: the median time for which its code has trained in its last rounds.'),
   usesGpu: z.boolean().exactOptional().describe('Whether its code has computed on a GPU, if it has told that.'),
   metrics: z
     .record(z.string().max(MAX_METRIC_NAME), z.number())
@@ -37,6 +40,7 @@ export const shownSite = z.object({
     .optional()
     .describe(SiteReport.shape.rows.description ?? ''),
   endedAfter: count.optional().describe(SiteReport.shape.endedAfter.description ?? ''),
+  roundMilliseconds: count.optional().describe(SiteReport.shape.roundMilliseconds.description ?? ''),
   usesGpu: z
     .boolean()
     .optional()

@@ -203,7 +203,7 @@ export function buildCode(components: CodeComponents): Code {
           init.model,
           code,
           rooms.of(task.model),
-          record && { name: options.name, record },
+          record && { name: options.name, record, monotonic: world.monotonic },
         );
         const agreed = agreedCode(linked, code.tensors, hasCommonRounds(task.model.spec));
         return next({ ...init, code: withFirstWeights(agreed, codeStart) });

@@ -18,7 +18,8 @@ import { inSharedMemory, type Place } from './weights-body.ts';
 /** The validator beside which the code runs. A command that only starts the code has none, and keeps no files. */
 export interface Site {
   readonly name: string;
-  readonly record: Pick<SiteRecord, 'warned' | 'trained' | 'evaluated'>;
+  readonly record: Pick<SiteRecord, 'warned' | 'trained' | 'took' | 'evaluated'>;
+  readonly monotonic: () => number;
 }
 
 /** Those for all validators, and then those for this one. */
@@ -93,12 +94,14 @@ export function codeOverLink(
         checkSameTensors(tensors, weights, `the weights of round ${round}`);
         return weights;
       };
+      const began = site?.monotonic() ?? 0;
       const answer = await ask({ fields: { do: 'train', round, ...slot }, body: safetensorsParts(weights), place });
       const tensors = weightsOf(answer, `in round ${round}`);
       const { result } = answer;
       // Only common rounds can weigh by zero rows.
       const rows = result.rows === 0 && isCommon ? 0 : result.rows || undefined;
       site?.record.trained(round, result, trainingMetricsOf(result));
+      if (!result.idle) site?.record.took(site.monotonic() - began);
       const end = { isFinished: result.finished === true, isIdle: isCommon && result.idle === true };
       return { tensors, rows, loss: result.loss ?? Number.NaN, ...end };
     },

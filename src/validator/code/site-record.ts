@@ -8,6 +8,8 @@ import type { Result } from './messages.ts';
 
 /** A metric may stay as it is for a round or two, for example if the model still predicts one class. */
 const BLIND_ROUNDS = 3;
+/** The times of so many rounds are remembered. */
+const TIMED_ROUNDS = 9;
 const BLIND =
   'The evaluation gives the same for the trained weights and for the first ones, so it says nothing about the pulled file. ' +
   'Let it measure the model that is exchanged. To exchange a moving average too, join a ModuleDict of both.';
@@ -28,6 +30,7 @@ export class SiteRecord {
   readonly #file: string;
   readonly #disk: Disk;
   readonly #inTurn = oneAtATime();
+  #times: readonly number[] = [];
   #record: Stored;
   #saved: Stored | undefined;
   /** Those of the last round, with `train_` before their names. */
@@ -88,6 +91,11 @@ export class SiteRecord {
     if (!idle) this.ofTraining = metrics;
   }
 
+  /** @param milliseconds for which the code has trained in a round */
+  took(milliseconds: number): void {
+    this.#times = [...this.#times, Math.round(milliseconds)].slice(-TIMED_ROUNDS);
+  }
+
   evaluated(round: number, { blind, error }: Result): void {
     if (round === 0 || error !== undefined || this.#record.seesWeights) return;
     const blindUntil = Math.max(round, this.#record.blindUntil ?? 0);
@@ -95,8 +103,10 @@ export class SiteRecord {
   }
 
   ended(version: string, metrics: Readonly<Record<string, number>>, warnings: readonly string[]): void {
+    const roundMilliseconds = this.#times.toSorted((a, b) => a - b)[(this.#times.length - 1) >> 1];
     this.#record = {
       ...this.#record,
+      ...(roundMilliseconds !== undefined && { roundMilliseconds }),
       metrics: { ...metrics, ...this.ofTraining },
       end: { version, warnings: [...warnings] },
     };

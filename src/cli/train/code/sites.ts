@@ -5,6 +5,8 @@ import { printable } from '../../../client/pod/exchange.ts';
 import { type Column, table } from '../../render/table.ts';
 
 const SHOWN_DIGITS = 4;
+/** A site holds up the rest if it trains this many times as long as the next slowest, and by this much longer. */
+const SLOW = { factor: 2, milliseconds: 1000 };
 
 export interface SiteResult {
   readonly name: string;
@@ -59,5 +61,21 @@ export function siteWarnings(model: Model): readonly string[] {
       ? 'To keep all sites until the end, loop with `for epoch in run.epochs(N)`, and leave early stopping to learning.earlyStopping.'
       : 'To take part until the end, let it train as many rounds as are agreed.';
   const shorter = `The loop has ended for ${ends}, of ${round} rounds. Later rounds lack those rows. ${advice}`;
-  return [...told, ...(early.length > 0 ? [shorter] : [])].map(printable);
+  return [...told, ...(early.length > 0 ? [shorter] : []), ...slowSiteWarnings(model)].map(printable);
+}
+
+/** Without common rounds, two validators and the owners of a joint network wait for each other too. */
+function slowSiteWarnings(model: Model): readonly string[] {
+  const { commonRounds, code } = model.status ?? {};
+  const timed = (code?.sites ?? []).flatMap(({ name, roundMilliseconds: ms }) =>
+    ms === undefined ? [] : { name, ms },
+  );
+  const [slowest, next, third] = timed.sort((a, b) => b.ms - a.ms);
+  if (commonRounds === undefined || agreedUidOf(model) !== undefined || !slowest || !next || !third) return [];
+  if (slowest.ms < Math.max(SLOW.factor * next.ms, next.ms + SLOW.milliseconds)) return [];
+  const [own, others] = [slowest, next].map(({ ms }) => (ms / 1000).toFixed(1));
+  return [
+    `Each round has waited for ${slowest.name}, which trains for ${own} s where the others need at most ${others} s. ` +
+      'A new Model with --no-common-rounds goes on without a slow site, but its result is not exactly that of FedAvg.',
+  ];
 }

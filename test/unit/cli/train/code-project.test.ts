@@ -158,6 +158,17 @@ describe('the sites', () => {
     expect(chooseFleet({ fleets, nodes: [] } as never, options)).toMatchObject({ network: 'trainers', validators: 2 });
   });
 
+  it.each([
+    [[900, 1200, 4000], ['waited for s2, which trains for 4.0 s where the others need at most 1.2 s']],
+    [[900, 3000, 4000], []],
+    [[10, 12, 400], []],
+    [[900, 4000], []],
+  ])('name one that holds up the rest, with rounds of %j ms', (times, said) => {
+    const sites = times.map((roundMilliseconds, at) => ({ name: `s${at}`, roundMilliseconds }));
+    const model = { metadata: {}, status: { commonRounds: {}, code: { sites } } } as unknown as Model;
+    expect(siteWarnings(model)).toEqual(said.map((words) => expect.stringContaining(words)));
+  });
+
   it('each have a line, and a warning that all have is said once', () => {
     const sites = [
       { name: 'north', rows: 4000, metrics: { train_loss: '0.2', dice: '0.812345' }, warnings: ['Both.'] },
