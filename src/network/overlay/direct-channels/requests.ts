@@ -1,4 +1,4 @@
-import { toError } from '../../../lib/base/index.ts';
+import { free, toError } from '../../../lib/base/index.ts';
 import { MalformedError } from '../../../lib/codec/index.ts';
 import type { Responder } from '../requests/answer.ts';
 import type { Transport } from '../requests/ask.ts';
@@ -89,8 +89,9 @@ export class DirectRequests {
     if (frame.byteLength < HEADER_BYTES || (kind !== request && kind !== reply))
       throw new MalformedError('a frame of a direct channel', 'it is neither a request nor a reply');
     const number = new DataView(frame.buffer, frame.byteOffset).getUint32(1, true);
-    // A copy, so that the rest of the received data is not kept in memory.
-    const body = new Uint8Array(frame.subarray(HEADER_BYTES));
+    const rest = new Uint8Array(frame.buffer, frame.byteOffset + HEADER_BYTES, frame.byteLength - HEADER_BYTES);
+    // A request must begin at the start of its memory. A frame that shares its memory would keep the rest of the received data.
+    const body = kind === reply && frame.byteLength === frame.buffer.byteLength ? rest : rest.slice();
     if (kind === request) void this.#answer(peer, number, body);
     // Nobody waits for a late reply any more, so it is dropped.
     else this.#pending.get(peer)?.get(number)?.resolve(body);
@@ -105,18 +106,18 @@ export class DirectRequests {
       gone: gone.signal,
       read: async () => body,
       answer: (bytes: Uint8Array, signal: AbortSignal) => handler(bytes, peer, signal),
-      send: (bytes: Uint8Array) => this.#send(peer, [headerOf(reply, number), bytes], gone.signal),
+      send: (bytes: Uint8Array) => this.#send(peer, [headerOf(reply, number), bytes], gone.signal, () => free(bytes)),
     };
     await answers.respond(inbound).catch(() => undefined); // the peer notices by its own deadline
   }
 
   /** Sends a frame, after waiting for room if needed. */
-  async #send(peer: string, parts: readonly Uint8Array[], signal: AbortSignal): Promise<void> {
+  async #send(peer: string, parts: readonly Uint8Array[], signal: AbortSignal, onWritten?: () => void): Promise<void> {
     for (let full = this.#full.get(peer); full !== undefined; full = this.#full.get(peer)) await full.promise;
     if (signal.aborted) return;
     // Set before sending, because the direct channel may close during `send`.
     this.#full.set(peer, Promise.withResolvers());
-    if (this.#channels.send(peer, parts)) this.#hasRoom(peer);
+    if (this.#channels.send(peer, parts, onWritten)) this.#hasRoom(peer);
   }
 
   #hasRoom(peer: string): void {
