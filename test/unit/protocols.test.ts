@@ -49,6 +49,7 @@ const REQUESTS: Readonly<Record<string, RequestRow>> = {
   result: [256, BLOCK_REPLY, 30, 30, 8],
   round: [2 * MIB + KIB, 256, 30, 30, 4],
   'round-notes': [2.75 * MIB, 2.75 * MIB, 30, 30, 32],
+  'round-sums': [2 * MIB + KIB, 2 * MIB + KIB, 30, 30, 8],
   'round-weights': [2 * MIB + KIB, 2 * MIB + KIB, 30, 30, 8],
   settlement: [257 * KIB, 4 * MIB, 20, 20, 2],
   stage: [192 * MIB, 192 * MIB, 3600, 300, 128],
@@ -76,7 +77,7 @@ const CALLERS = {
   'validator, server, operator': ['report', 'statements'],
   'validator, server, seat': ['accusations'],
   'validator, server': ['adapters', 'base-chunk', 'base-share', 'predict', 'predict-stream', 'stage'],
-  'validator, seat': ['audit', 'learn', 'round', 'round-notes', 'round-weights', 'settlement'],
+  'validator, seat': ['audit', 'learn', 'round', 'round-notes', 'round-sums', 'round-weights', 'settlement'],
   validator: ['data', 'embeddings', 'forgeries'],
   'operator, seat': ['agreements'],
   operator: ['payroll', 'piece'],
@@ -178,7 +179,7 @@ describe('the declared protocols', () => {
       failsOnMalformed: requests.filter(({ failsOnMalformed }) => failsOnMalformed).map(nameOf),
       isCheckedLast: declared.filter(({ callers }) => callers.isCheckedLast).map(nameOf),
     }).toEqual({
-      isFrequent: ['base-chunk', 'learn', 'predict', 'round', 'round-notes', 'round-weights', 'stage'],
+      isFrequent: ['base-chunk', 'learn', 'predict', 'round', 'round-notes', 'round-sums', 'round-weights', 'stage'],
       failsOnMalformed: ['line', 'stage', 'versions', 'voting-set'],
       isCheckedLast: ['accusations', 'adapters', 'agreements', 'forgeries'],
     });

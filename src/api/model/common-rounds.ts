@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { fraction } from '../quantity.ts';
 
-/** The most validators, or seats, that can train one Model in common rounds. Each of them gets the weights of all. */
+/** The most validators, or seats, that can train one Model in common rounds. Each of them may need the weights of all. */
 export const MAX_ROUND_VOTERS = 64;
 /** How many members and names `status.commonRounds` lists at most. */
 export const MAX_LISTED_MEMBERS = 16;

@@ -43,9 +43,11 @@ export const v128 = {
   load16x4_u: (address: Code): Code => [...address, ...simd(0x04), ...memarg(0)],
   load32_splat: (address: Code, offset: number): Code => [...address, ...simd(0x09), ...memarg(offset)],
   load32_zero: (address: Code): Code => [...address, ...simd(0x5c), ...memarg(0)],
+  load64_zero: (address: Code): Code => [...address, ...simd(0x5d), ...memarg(0)],
   store: (address: Code, offset: number, value: Code): Code => [...address, ...value, ...simd(0x0b), ...memarg(offset)],
-  /** Stores lane 0. */
+  /** These two store lane 0. */
   store32_lane: (address: Code, value: Code): Code => [...address, ...value, ...simd(0x5a), ...memarg(0), 0],
+  store64_lane: (address: Code, value: Code): Code => [...address, ...value, ...simd(0x5b), ...memarg(0), 0],
   and: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x4e)],
   andnot: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x4f)],
   or: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x50)],
@@ -75,6 +77,7 @@ export const f32x4 = {
   const: (value: number): Code => [...simd(0x0c), ...new Uint8Array(new Float32Array(4).fill(value).buffer)],
   /** `v128.const` with these four numbers. */
   lanes: (values: readonly number[]): Code => [...simd(0x0c), ...new Uint8Array(Float32Array.from(values).buffer)],
+  demote_f64x2_zero: (a: Code): Code => [...a, ...simd(0x5e)],
   nearest: (a: Code): Code => [...a, ...simd(0x6a)],
   eq: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x41)],
   gt: (a: Code, b: Code): Code => [...a, ...b, ...simd(0x44)],
@@ -90,6 +93,13 @@ export const f32x4 = {
   pmax: (a: Code, b: Code): Code => [...a, ...b, ...simd(0xeb)],
   /** a * b + c, fused or not, depending on the processor. */
   relaxed_madd: (a: Code, b: Code, c: Code): Code => [...a, ...b, ...c, ...simd(0x105)],
+};
+
+export const f64x2 = {
+  promote_low_f32x4: (a: Code): Code => [...a, ...simd(0x5f)],
+  add: (a: Code, b: Code): Code => [...a, ...b, ...simd(0xf0)],
+  sub: (a: Code, b: Code): Code => [...a, ...b, ...simd(0xf1)],
+  mul: (a: Code, b: Code): Code => [...a, ...b, ...simd(0xf2)],
 };
 
 /** a * b + c. */

@@ -50,6 +50,8 @@ export interface JudgeOptions {
 /** A version's manifest, and its weights when they are asked for. */
 export interface OpenedVersion {
   readonly manifest: Manifest;
+  /** Whether its chunks were cut from the weights of a common round that it names. */
+  readonly isOwnResult?: boolean;
   snapshot(): Promise<Snapshot>;
 }
 
@@ -137,10 +139,10 @@ function checkManifest(manifest: Manifest, context: VoterContext): Objection | u
 }
 
 async function checkResult(
-  { manifest, snapshot }: OpenedVersion,
+  { manifest, snapshot, isOwnResult }: OpenedVersion,
   context: VoterContext,
 ): Promise<Objection | undefined> {
-  const why = await checkRound(manifest, async () => (await snapshot()).tensors, context);
+  const why = await checkRound(manifest, isOwnResult ? undefined : async () => (await snapshot()).tensors, context);
   return why === undefined ? undefined : { why };
 }
 

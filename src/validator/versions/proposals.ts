@@ -11,7 +11,7 @@ import { BestOffers } from './best-offers.ts';
 import { JUDGE_MS, judge, type OpenedVersion, type VoterContext } from './judge-version.ts';
 import { contentOf } from './propose-version.ts';
 import { ProtectedBlocks } from './protected-blocks.ts';
-import { contentOfRound } from './round-versions.ts';
+import { contentOfRound, storeOwnChunks } from './round-versions.ts';
 import { type JointVersions, versionContext } from './version-context.ts';
 
 import type { VersionsOptions } from './versions-options.ts';
@@ -131,7 +131,7 @@ export class Proposals {
   /**
    * Fetches all of a version. Its blocks are protected from deletion until the vote on its age is decided.
    * @param maxBytes in a joint network, a larger version is refused before its chunks can fill the volume
-   * @throws MalformedError, FetchStalledError, VolumeFullError
+   * @throws MalformedError, WrongBytesError, FetchStalledError, VolumeFullError
    */
   async open(
     { model, age, version }: Pick<Proposal, 'model' | 'age' | 'version'>,
@@ -139,7 +139,7 @@ export class Proposals {
     signal: AbortSignal,
     maxBytes = Number.POSITIVE_INFINITY,
   ): Promise<OpenedVersion> {
-    const { charter, fetcher, store, peers } = this.#options;
+    const { charter, fetcher, store, peers, task } = this.#options;
     const cid = cidOfVersion(version);
     const sources = () => [...first, ...peers()];
     this.protected.protect(model, age, [version]);
@@ -147,9 +147,10 @@ export class Proposals {
     if (charter()?.joint !== undefined && manifest.bytes > maxBytes)
       throw new MalformedError(`version ${version}`, `it has ${manifest.bytes} bytes, more than this model can have`);
     this.protected.protect(model, age, blocksOf(cid, manifest));
+    const isOwnResult = manifest.model === model && (await storeOwnChunks(manifest, task(model)?.loop?.common, store));
     if (manifest.model === model) await fetcher.fetch(cid, { chunks: 'all', sources, signal });
     const snapshot = async () => ({ age, tensors: await assemble(manifest, (chunk) => store.get(chunk)) });
-    return { manifest, snapshot };
+    return { manifest, snapshot, isOwnResult };
   }
 }
 

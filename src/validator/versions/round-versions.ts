@@ -1,11 +1,14 @@
 /** The versions of a Model with `learning.commonRounds`. A vote says that a quorum has decided on these weights, and needs no loss. */
 import { deepEqual } from '../../lib/base/index.ts';
 import type { NamedTensor } from '../../lib/codec/index.ts';
-import type { Manifest, Provenance } from '../../network/chunks/index.ts';
-import { certifiedOf } from '../learn/loops/common-rounds/certified.ts';
+import type { StoredFile } from '../../lib/disk/index.ts';
+import type { Learner, Snapshot } from '../../ml/learning/index.ts';
+import type { Block, ChunkStore, Manifest, Provenance } from '../../network/chunks/index.ts';
+import { withFreedCopy } from '../learn/learner/one-copy.ts';
+import { certifiedOf, weightsOf } from '../learn/loops/common-rounds/certified.ts';
 import type { State } from '../learn/loops/common-rounds/rules/state.ts';
 import type { CommonRounds } from '../learn/loops/common-rounds/types.ts';
-import { digestOf } from '../learn/loops/common-rounds/weights/store.ts';
+import { digestOf, partOf } from '../learn/loops/common-rounds/weights/store.ts';
 import { piecesOfTensors, shapesOf } from '../learn/loops/common-rounds/weights/tensors.ts';
 import type { VersionContext } from './propose-version.ts';
 
@@ -37,10 +40,48 @@ export async function contentOfRound(
   return { tensors, provenance };
 }
 
-/** @returns why a proposed version is not what the rounds have decided, if it is not */
+/**
+ * Cuts the chunks of a version from the own copy of the weights that it claims to have, so that they need not be fetched.
+ * @returns whether it has them @throws WrongBytesError if its chunks are not those of these weights; VolumeFullError
+ */
+export async function storeOwnChunks(
+  manifest: Manifest,
+  rounds: CommonRounds | undefined,
+  store: Pick<ChunkStore, 'putAll'>,
+): Promise<boolean> {
+  using file = rounds?.open(weightsOf(manifest)?.digest ?? '');
+  if (file?.bytes !== manifest.bytes) return false;
+  await store.putAll(chunksIn(file, manifest));
+  return true;
+}
+
+/** Gives `use` the weights of a certified version, which it must move to the learner. Undefined if the rounds do not have them any more. */
+export async function withOwnResult<T>(
+  manifest: Manifest,
+  learner: Learner,
+  rounds: CommonRounds | undefined,
+  use: (weights: Snapshot) => Promise<T>,
+): Promise<T | undefined> {
+  const result = weightsOf(manifest);
+  if (rounds === undefined || result === undefined || !deepEqual(shapesOf(manifest.tensors), rounds.shapes))
+    return undefined;
+  return withFreedCopy(learner, async () => {
+    using file = rounds.open(result.digest);
+    return file && (await use(await rounds.read(result)));
+  });
+}
+
+function* chunksIn(file: StoredFile, { chunks, chunkBytes }: Manifest): Iterable<Block> {
+  for (const [at, cid] of chunks.entries()) yield { cid, bytes: partOf(file, at * chunkBytes, chunkBytes) };
+}
+
+/**
+ * @param tensors undefined if {@link storeOwnChunks} has compared them
+ * @returns why a proposed version is not what the rounds have decided, if it is not
+ */
 export async function checkRound(
   manifest: Manifest,
-  tensors: () => Promise<readonly NamedTensor[]>,
+  tensors: (() => Promise<readonly NamedTensor[]>) | undefined,
   context: RoundsContext,
 ): Promise<string | undefined> {
   const { rounds, run } = context;
@@ -58,7 +99,9 @@ export async function checkRound(
     (manifest.epochsFrom?.age ?? state.firstAge) !== state.firstAge
   )
     return 'it names other ages than its round';
-  const fits = deepEqual(shapesOf(manifest.tensors), rounds.shapes);
-  const isResult = fits && (await digestOf(piecesOfTensors(await tensors()))) === weights.digest;
+  const fits =
+    deepEqual(shapesOf(manifest.tensors), rounds.shapes) && manifest.tensors.every(({ dtype }) => dtype === 'float32');
+  const isResult =
+    fits && (tensors === undefined || (await digestOf(piecesOfTensors(await tensors()))) === weights.digest);
   return isResult ? undefined : 'its weights are not the result of its round';
 }

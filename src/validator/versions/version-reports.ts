@@ -10,6 +10,7 @@ import {
   weighsByRows,
 } from '../../api/index.ts';
 import { dropOldest } from '../../lib/base/index.ts';
+import type { Learner, Snapshot } from '../../ml/learning/index.ts';
 import { updatesOf } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { ModelReport, VersionReport } from '../../network/overlay/index.ts';
@@ -20,6 +21,7 @@ import { isComparable, type TrainingRun } from '../learn/run/training-run.ts';
 import type { Outcome } from '../learn/stopping/target-verdict.ts';
 import type { StoredVersions } from '../replicas/stored-versions.ts';
 import type { OwnBest } from './own-best.ts';
+import { withOwnResult } from './round-versions.ts';
 
 /** Metrics of this many versions are remembered. */
 const MAX_MEASURED = 1024;
@@ -34,7 +36,9 @@ export interface VersionReportsOptions {
     'best' | 'pinned' | 'candidate' | 'approved' | 'certified' | 'isLost' | 'manifest' | 'read'
   >;
   readonly ownBest?: Pick<OwnBest, 'losses' | 'update' | 'hasChosen'>;
-  readonly task: (uid: string) => Pick<ModelTask, 'learner' | 'run' | 'sharedEvaluation'> | undefined;
+  readonly task: (
+    uid: string,
+  ) => (Pick<ModelTask, 'learner' | 'run' | 'sharedEvaluation'> & Partial<Pick<ModelTask, 'loop'>>) | undefined;
   /** Whether a model has stopped training, so that measuring its other versions slows nothing down. */
   readonly hasStopped?: (uid: string) => boolean;
   /** Called when a version has got its metrics, or another one is chosen as the best. */
@@ -43,6 +47,7 @@ export interface VersionReportsOptions {
   readonly log: Logger;
 }
 
+type Measurement = 'metrics' | 'score' | 'certainty';
 type Certainty = NonNullable<VersionReport['certainty']>;
 
 interface Measured extends Pick<VersionReport, 'certainty'> {
@@ -168,35 +173,31 @@ export class VersionReports {
     return [stored.best(uid), stored.pinned(model), candidate, ...others].filter((version) => version !== undefined);
   }
 
-  async #measure(
-    uid: string,
-    cid: CID,
-    measurement: 'metrics' | 'score' | 'certainty',
-    signal: AbortSignal,
-  ): Promise<void> {
+  async #measure(uid: string, cid: CID, measurement: Measurement, signal: AbortSignal): Promise<void> {
     const { stored, task, onMeasured } = this.#options;
-    const { learner, run, sharedEvaluation } = task(uid) ?? {};
+    const { learner, run, sharedEvaluation, loop } = task(uid) ?? {};
     if (learner === undefined || run === undefined) return;
     const manifest = await stored.manifest(cid, signal);
     let measured: Measured = { run, metrics: undefined };
     if (manifest.v === 2 && isComparable(manifest, run)) {
-      const weights = { age: updatesOf(manifest), tensors: (await stored.read(cid, signal)).tensors };
-      if (measurement === 'certainty' || (measurement === 'score' && !this.#baselines.has(run))) {
-        const analysis = await learner.analyze(weights);
-        this.#baselines.set(run, analysis.baseline.metrics);
-        measured = {
-          run,
-          metrics: analysis.metrics,
-          ...(measurement === 'certainty' && { certainty: certaintyOf(analysis) }),
-        };
-      } else {
-        measured = { run, metrics: (await learner.evaluate(weights)).metrics };
-      }
+      const measure = ({ tensors }: Pick<Snapshot, 'tensors'>): Promise<Measured> =>
+        this.#measured(learner, run, { age: updatesOf(manifest), tensors }, measurement);
+      measured =
+        (await withOwnResult(manifest, learner, loop?.common, measure)) ??
+        (await measure(await stored.read(cid, signal)));
       if (this.#baselines.has(run)) sharedEvaluation?.scored();
     }
     this.#metrics.set(cid.toString(), measured);
     dropOldest(this.#metrics, MAX_MEASURED);
     onMeasured?.();
+  }
+
+  async #measured(learner: Learner, run: TrainingRun, weights: Snapshot, measurement: Measurement): Promise<Measured> {
+    if (measurement === 'metrics' || (measurement === 'score' && this.#baselines.has(run)))
+      return { run, metrics: (await learner.evaluate(weights)).metrics };
+    const analysis = await learner.analyze(weights);
+    this.#baselines.set(run, analysis.baseline.metrics);
+    return { run, metrics: analysis.metrics, ...(measurement === 'certainty' && { certainty: certaintyOf(analysis) }) };
   }
 
   #report(cid: CID, age: number, updates: number, shared?: SharedEvaluation): VersionReport {

@@ -40,6 +40,10 @@ export interface ParticipantOptions {
   readonly framing?: Framing;
   /** Set where `average` must stay as it was loaded until the next update, even if a merge replaces the weights. */
   readonly keepsAverage?: boolean;
+  /** Set where weights are loaded before each update, so that there is nothing to average. */
+  readonly isLoadedEachTime?: boolean;
+  /** Set where the trainee keeps what it has trained to itself. Then `own` and `average` are one array. */
+  readonly staysUntrained?: boolean;
   /** Judges received models. */
   readonly guard: Judge;
   /** Set with audits; see growth-limit.ts. */
@@ -79,8 +83,8 @@ export class Participant {
 
   constructor({ start, ...options }: ParticipantOptions) {
     this.#options = options;
-    this.own = { flat: start.slice(), age: 0 };
     this.#average = new RunningAverage(start, false);
+    this.own = { flat: options.staysUntrained ? this.#average.flat : start.slice(), age: 0 };
     options.strategy.reset(this.own);
     options.outliers?.reset(start);
   }
@@ -96,7 +100,7 @@ export class Participant {
 
   /** Replaces the weights. */
   load(flat: Float32Array, age: number): void {
-    this.own.flat.set(flat);
+    if (this.own.flat !== this.average) this.own.flat.set(flat);
     this.own.age = age;
     this.#average.reset(flat, age > 0);
     this.#merged = age > 0 ? 'earlier' : 'never';
@@ -112,7 +116,7 @@ export class Participant {
     const { strategy, trainee } = this.#options;
     this.#roundingError = undefined;
     if (strategy.prepare(this.own)) {
-      if (this.own.age > 0) this.#observe();
+      if (this.own.age > 0 && !this.#options.isLoadedEachTime) this.#observe();
       if (this.#merged === 'just') this.#merged = 'earlier';
       const { steps, loss } = trainee.train(this.own.flat, this.own.age);
       this.own.age += steps;

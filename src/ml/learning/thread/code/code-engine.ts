@@ -1,5 +1,6 @@
 /** Assembles a Model with `spec.code` in the training thread. It loads neither TensorFlow.js nor a feature. */
 import { hasCommonRounds, weighsByRows } from '../../../../api/index.ts';
+import { littleEndian } from '../../../../lib/codec/index.ts';
 import { ModelError } from '../../../data/index.ts';
 import type { Decoded } from '../../exchange/frame.ts';
 import { layoutOf, mergeInto } from '../../model/weight-layout.ts';
@@ -57,6 +58,7 @@ export function createCodeEngine(
     },
     load(snapshot) {
       if (model.isTraining) finishRound();
+      model.takeTrained();
       core.load(snapshot);
     },
     change: () => model.framing.encodeChange(core.participant.own.flat, core.age),
@@ -69,8 +71,13 @@ export function createCodeEngine(
       call('check');
       return snapshot === undefined ? core.evaluate() : scoreOf(snapshot);
     },
-    // Harmful weights can make the code raise an error. They lose their contest then, and the rounds go on.
     ...(hasCommonRounds(init.spec) && {
+      trainedWeights() {
+        const trained = model.takeTrained();
+        if (trained === undefined) throw new RangeError('The code has not trained a round.');
+        return littleEndian(trained);
+      },
+      // Harmful weights can make the code raise an error. They lose their contest then, and the rounds go on.
       validate: (snapshot) => orNaN(() => scoreOf(snapshot).rank),
       score(snapshot) {
         const harm = orNaN(() => scoreOf(snapshot).harm);

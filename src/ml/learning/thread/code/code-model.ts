@@ -1,7 +1,7 @@
-import { createHash } from 'node:crypto';
 import { hasCommonRounds } from '../../../../api/index.ts';
 import { dropOldest } from '../../../../lib/base/index.ts';
 import { allFinite, type NamedTensor } from '../../../../lib/codec/index.ts';
+import { Checksums } from '../../../../lib/disk/index.ts';
 import type { CodeFacts, CodeStarted, RunEnd } from '../../code-types.ts';
 import { CodeFailedError } from '../../errors.ts';
 import type { Trainee } from '../../exchange/trainee.ts';
@@ -57,11 +57,12 @@ export class CodeModel implements Trainable {
   isIdle = false;
   readonly #call: CallCode;
   readonly #hasLocal: boolean;
-  readonly #firstDigest: string;
+  readonly #firstChecksum: string;
   readonly #core: CoreOfCode;
   /** The memory that this thread shares with the main thread. All weights go to the code and come back through it. */
   readonly #shared: Float32Array;
-  /** By the digest of the weights. */
+  readonly #checksums = new Checksums();
+  /** By the checksum of the weights. */
   readonly #evaluations = new Map<string, CodeEvaluation>();
   #slot: TrainingSlot;
   /** The round after which the code has said that it has no further one. */
@@ -69,6 +70,8 @@ export class CodeModel implements Trainable {
   /** The round that the code is training. The shared memory belongs to the code meanwhile. */
   #begun: number | undefined;
   #hasTrained = false;
+  /** In common rounds, the result of the last training, until it is taken. */
+  #trained: Float32Array | undefined;
 
   /**
    * @param start the flat weights of `started`. Later calls overwrite them
@@ -84,7 +87,7 @@ export class CodeModel implements Trainable {
   ) {
     const { tensors, rounds, frozen, method } = started;
     this.#hasLocal = method?.hasLocal === true;
-    this.#firstDigest = digestOf(start);
+    this.#firstChecksum = this.#checksumOf(start);
     // Messages carry the uid, so those of a validator with other frozen tensors are refused.
     this.init =
       frozen === undefined ? init : { ...init, uid: `${init.uid} with frozen tensors ${frozen.slice(0, 16)}` };
@@ -146,7 +149,15 @@ export class CodeModel implements Trainable {
       referenceLoss: (weights) => this.score(weights).loss,
     };
     // The running average is replaced after each round, so it needs no evaluations to protect it from drift.
-    return { trainee, guard: this.guard, framing: this.framing, keepsAverage: true, isDrifting: () => false };
+    const average = { keepsAverage: true, staysUntrained: hasCommonRounds(this.init.spec), isDrifting: () => false };
+    return { trainee, guard: this.guard, framing: this.framing, ...average };
+  }
+
+  /** Undefined if nothing was trained since the last call. */
+  takeTrained(): Float32Array | undefined {
+    const trained = this.#trained;
+    this.#trained = undefined;
+    return trained;
   }
 
   /** The code has only one set of rows to evaluate on. */
@@ -156,7 +167,7 @@ export class CodeModel implements Trainable {
 
   /** @param age that of the weights, if they are not the present ones @throws EvaluationError, CodeFailedError, CodeGoneError */
   score(weights: Float32Array, age = this.settledAge): CodeEvaluation {
-    const key = digestOf(weights);
+    const key = this.#checksumOf(weights);
     const evaluation = this.#evaluations.get(key) ?? this.#evaluate(weights, age);
     this.#evaluations.delete(key);
     dropOldest(this.#evaluations.set(key, evaluation), MAX_EVALUATIONS);
@@ -179,7 +190,7 @@ export class CodeModel implements Trainable {
     const { metrics, otherMetrics, rank } = this.score(weights, isCommon ? age : undefined);
     // The newest result was measured a moment ago.
     const now = isCommon && age < this.settledAge && rank !== undefined ? this.#evaluate(weights, age).rank : rank;
-    const hasFirstWeights = digestOf(weights) === this.#firstDigest;
+    const hasFirstWeights = this.#checksumOf(weights) === this.#firstChecksum;
     const best = this.init.spec.code?.best;
     const warnings = warningsOfResult({ best, hasFirstWeights, first: this.baseline.rank, inItsRound: rank, now });
     if (isCommon) this.#call('finish', this.#tensorsOf(weights), this.#roundOf(age));
@@ -220,11 +231,18 @@ export class CodeModel implements Trainable {
     if (!this.#hasTrained || this.guard.evaluatesAll)
       this.checked(trained, what, hasCommonRounds(this.init.spec) ? age + 1 : undefined);
     this.#hasTrained = true;
-    weights.set(trained);
+    if (hasCommonRounds(this.init.spec)) this.#trained = trained.slice();
+    else weights.set(trained);
     this.rows = rows;
     this.isIdle = isIdle;
     if (isFinished) this.#finishedAfter = isIdle ? round - 1 : round;
     return { steps: 1, loss };
+  }
+
+  #checksumOf({ buffer, byteOffset, byteLength }: Float32Array): string {
+    const checksum = this.#checksums.begin('weights');
+    checksum.add(new Uint8Array(buffer, byteOffset, byteLength));
+    return checksum.end().toString('base64');
   }
 
   /** After a change of the code, ages go on and rounds count anew. */
@@ -248,8 +266,6 @@ export class CodeModel implements Trainable {
     }));
   }
 }
-
-const digestOf = (weights: Float32Array): string => createHash('sha256').update(weights).digest('base64');
 
 /** @throws CodeFailedError that names the first tensor that differs from the layout, or is not finite */
 export function flatWeightsOf(tensors: readonly NamedTensor[], layout: Layout, what: string): Float32Array {

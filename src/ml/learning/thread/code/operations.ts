@@ -16,7 +16,7 @@ export const codeOperations = {
    */
   mergeAgain: operation<(bytes: Uint8Array, share: number) => void>({ movesFirstArgument: true }),
   /** Measures and checks the result of the run. With `isCommon`, the code then gets it, and runs the lines after its last round. */
-  endRun: operation<(result: Snapshot, isCommon: boolean) => RunEnd>({ keepsWeights: true }),
+  endRun: operation<(result: Snapshot, isCommon: boolean) => RunEnd>({ movesFirstArgument: true, keepsWeights: true }),
 };
 
 /** The handlers of all other models. */

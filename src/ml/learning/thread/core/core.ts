@@ -42,8 +42,7 @@ export class Core implements Handlers<typeof coreOperations> {
       packing: packingOf(spec.learning.compression),
       ...ofFeatures,
       ...model.exchange((weights, age) => this.#steps.train(weights, age)),
-      // The result of each round replaces the running average, so that needs no protection.
-      ...(hasCommonRounds(spec) && { isDrifting: () => false }),
+      isLoadedEachTime: hasCommonRounds(spec),
     });
   }
 

@@ -44,7 +44,7 @@ export const coreOperations = {
 
   /** A copy of the local weights, and their age. */
   snapshot: operation<() => Snapshot>({ keepsWeights: true }),
-  /** A copy of the weights as the last update has left them, as little-endian numbers. */
+  /** A copy of the weights as the last update has left them, as little-endian numbers. Code gives them only once. */
   trainedWeights: operation<() => Uint8Array>({ keepsWeights: true }),
   /** The local weights with the lowest validation loss since the start, if it is below `limit`. */
   best: operation<(limit: number) => ValidatedSnapshot | undefined>({ keepsWeights: true }),

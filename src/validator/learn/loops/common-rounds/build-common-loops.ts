@@ -7,13 +7,14 @@ import type { Manifest } from '../../../../network/chunks/index.ts';
 import { firstHeightOf, wireName } from '../../../../network/membership/index.ts';
 import { ask } from '../../../../network/protocol/index.ts';
 import type { ValidatorContext } from '../../../context/context.ts';
+import { ROUND_PART_BYTES } from '../../../member-protocols.ts';
 import type { TrainingGate } from '../../../training-gate.ts';
 import type { CertifiedVersions } from '../../certified-versions.ts';
 import type { TrainingLoop } from '../training-loop.ts';
 import { certifiedOf } from './certified.ts';
 import { CommonLoop, type CommonLoopOptions } from './common-loop.ts';
 import { identityKeys } from './identity-keys.ts';
-import { ROUND_NOTES_PROTOCOL, ROUND_WEIGHTS_PROTOCOL } from './protocols.ts';
+import { ROUND_NOTES_PROTOCOL, ROUND_SUMS_PROTOCOL, ROUND_WEIGHTS_PROTOCOL } from './protocols.ts';
 import type { State } from './rules/state.ts';
 
 export interface CommonLoopComponents
@@ -56,6 +57,8 @@ export function buildCommonLoops(components: CommonLoopComponents): (task: Commo
       keys: identityKeys(state.identity),
       folder: path.join(state.checkpoints(uid), 'common-rounds'),
       rest: idleness.sleep,
+      maxBytesToAll: ROUND_PART_BYTES,
+      onCollectorsFailed: (why) => log.warn({ why }, 'collectors have failed, so this round needs the weights of all'),
       update: (leased) => metered.update(leased),
       isPaused: () => gate.state(uid) !== 'train',
       isSpent: () => gate.isSpent(uid),
@@ -82,7 +85,7 @@ export function buildCommonLoops(components: CommonLoopComponents): (task: Commo
 function overOverlay(
   { model: { uid, name } }: CommonTask,
   { overlay, charter, roster, topology, metrics }: CommonLoopComponents,
-): Pick<CommonLoopOptions, 'fleet' | 'isConnected' | 'send' | 'fetchPart'> {
+): Pick<CommonLoopOptions, 'fleet' | 'isConnected' | 'send' | 'fetchPart' | 'askCollector'> {
   /** A peer that passes on the weights of many would refuse all those requests at once. */
   const turns = new Map<string, ReturnType<typeof oneAtATime>>();
   return {
@@ -104,6 +107,11 @@ function overOverlay(
       const { part } = await inTurn(() => ask(overlay, peer, ROUND_WEIGHTS_PROTOCOL, request, { signal }));
       metrics.exchangeBytes.inc({ model: name, direction: 'in' }, part?.length ?? 0);
       return part;
+    },
+    async askCollector(peer, wanted, signal) {
+      const item = await ask(overlay, peer, ROUND_SUMS_PROTOCOL, { ...wanted, model: uid }, { signal });
+      metrics.exchangeBytes.inc({ model: name, direction: 'in' }, item.length);
+      return item;
     },
   };
 }

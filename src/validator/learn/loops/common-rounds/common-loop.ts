@@ -3,6 +3,7 @@
  * - rules/: the result of a round, the best weights and the end, as pure functions of what the members have signed.
  * - agreement/: how members come to use the same signed offers.
  * - weights/: the files, transfers and sums of the weights that offers name.
+ * - collectors/: a quicker way to the sums of large weights.
  * The files beside this one connect those with the learner, the charter and the versions.
  */
 import { randomBytes } from 'node:crypto';
@@ -35,7 +36,7 @@ import { bytesOfShapes, shapesOf } from './weights/tensors.ts';
 
 /** The options of a session that the loop works out itself. */
 type Derived =
-  | ('group' | 'rules' | 'heading' | 'nonce' | 'save' | 'isOutdated' | 'site' | 'store' | 'shapes')
+  | ('group' | 'rules' | 'heading' | 'nonce' | 'secret' | 'save' | 'isOutdated' | 'site' | 'store' | 'shapes')
   | ('absentMs' | 'overdueMs' | 'waitMilliseconds' | 'isAdaptive' | 'hasOwnRows');
 
 export interface CommonLoopOptions extends Omit<SessionOptions, Derived>, Pick<SiteOptions, 'learner' | 'update'> {
@@ -110,13 +111,15 @@ export class CommonLoop implements TrainingLoop {
         ...{ ...options, ...waitsOf(spec), group, rules, site, store, shapes },
         heading: { ...trains, group: group.id },
         nonce: randomBytes(8).toString('hex'),
+        secret: randomBytes(32),
         waitMilliseconds: spec.learning.waitMilliseconds,
         isAdaptive: hasAdaptivePace(spec.learning),
         hasOwnRows: spec.data.partition === 'own',
         save: (next) => this.#save({ ...next, run, group: group.id }),
         isOutdated: (state) => this.#hasMissedEnd(state) || !deepEqual(groupNow(), group),
         onTaken: (taken) => {
-          this.#settled = taken;
+          // The record has each result. Code needs a checkpoint only to begin another run, and gets one when it stops.
+          if (learner.code === undefined || this.#settled === undefined) this.#settled = taken;
           options.onTaken(taken);
         },
       };

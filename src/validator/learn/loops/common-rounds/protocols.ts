@@ -1,9 +1,10 @@
 import { z } from 'zod';
 import { bytesUpTo } from '../../../../lib/codec/index.ts';
 import { uidText } from '../../../../network/membership/index.ts';
-import { cborCodec, declareProtocol, only, versioned } from '../../../../network/protocol/index.ts';
+import { bytesCodec, cborCodec, declareProtocol, only, versioned } from '../../../../network/protocol/index.ts';
 import { ROUND_PART_BYTES } from '../../../member-protocols.ts';
 import { letterSchema, MAX_LETTER_BYTES } from './agreement/links.ts';
+import { wantedSchema } from './collectors/collection.ts';
 import { amount, digest } from './rules/state.ts';
 
 const callers = only(['validator', 'seat'], 'only validators take part in rounds');
@@ -36,6 +37,17 @@ export const ROUND_WEIGHTS_PROTOCOL = declareProtocol({
   callers,
   request: versioned(cborCodec(z.object({ v, model: uidText, digest, offset: amount }), PART)),
   reply: versioned(cborCodec(z.object({ v, part: bytesUpTo(ROUND_PART_BYTES).exactOptional() }), PART)),
+  timeoutMs: 30_000,
+  maxConcurrentPerPeer: 8,
+  isFrequent: true,
+});
+
+/** Asks another collector for an item, and waits until it has it. The reply is the bytes of the item, or empty if it will not come. */
+export const ROUND_SUMS_PROTOCOL = declareProtocol({
+  id: '/murmuration/round-sums/1.0.0',
+  callers,
+  request: versioned(cborCodec(wantedSchema.extend({ v, model: uidText }), PART)),
+  reply: bytesCodec(PART.maxBytes),
   timeoutMs: 30_000,
   maxConcurrentPerPeer: 8,
   isFrequent: true,

@@ -1,7 +1,7 @@
 import { serve } from '../../../../network/overlay/index.ts';
 import type { ValidatorContext } from '../../../context/context.ts';
 import type { Tasks } from '../../model-tasks.ts';
-import { ROUND_NOTES_PROTOCOL, ROUND_WEIGHTS_PROTOCOL } from './protocols.ts';
+import { ROUND_NOTES_PROTOCOL, ROUND_SUMS_PROTOCOL, ROUND_WEIGHTS_PROTOCOL } from './protocols.ts';
 
 /** Answers the protocols of common rounds. A model that is not loaded gives empty replies, since peers ask again anyway. */
 export function serveRounds({ overlay, metrics }: Pick<ValidatorContext, 'overlay' | 'metrics'>, tasks: Tasks): void {
@@ -12,6 +12,11 @@ export function serveRounds({ overlay, metrics }: Pick<ValidatorContext, 'overla
   serve(overlay, ROUND_NOTES_PROTOCOL, ({ model, ...mail }, from) => {
     for (const { attached } of mail.letter?.notes ?? []) count(model, 'in', attached);
     return { model, ...tasks.get(model)?.loop?.common?.answer(from, mail) };
+  });
+  serve(overlay, ROUND_SUMS_PROTOCOL, async ({ model, ...wanted }, from, signal) => {
+    const item = await tasks.get(model)?.loop?.common?.answerCollector(from, wanted, signal);
+    count(model, 'out', item);
+    return item ?? new Uint8Array();
   });
   // Only those who may have weights learn their digest.
   serve(overlay, ROUND_WEIGHTS_PROTOCOL, ({ model, digest, offset }) => {

@@ -1,4 +1,5 @@
 import type { CommonRoundsStatus } from '../../../../api/index.ts';
+import type { StoredFile } from '../../../../lib/disk/index.ts';
 import { CodeFailedError, type Snapshot } from '../../../../ml/learning/index.ts';
 import { Wakeup } from '../../../wakeup.ts';
 import { voterOf } from './agreement/group.ts';
@@ -6,6 +7,7 @@ import type { Letter } from './agreement/links.ts';
 import { Member, type MemberOptions } from './agreement/member.ts';
 import type { MemberRecord } from './agreement/record.ts';
 import { type Certified, type Claim, isComplete } from './certified.ts';
+import type { Wanted } from './collectors/collection.ts';
 import type { Heading, Mail } from './protocols.ts';
 import { hasEnded, isAtPlateau, type Result, type State } from './rules/state.ts';
 import type { Site } from './site.ts';
@@ -113,11 +115,18 @@ export class Session implements CommonRounds {
     return { heading: this.#options.heading, ...(letter && { letter }) };
   }
 
-  part(digest: string, offset: number): Uint8Array | undefined {
+  answerCollector(peer: string, wanted: Wanted, signal: AbortSignal): Promise<Uint8Array | undefined> {
+    return this.#member.answerCollector(peer, wanted, signal);
+  }
+
+  open(digest: string): StoredFile | undefined {
     const { store } = this.#options;
-    if (!store.has(digest)) return undefined;
-    using file = store.open(digest);
-    return partOf(file, offset);
+    return store.has(digest) ? store.open(digest) : undefined;
+  }
+
+  part(digest: string, offset: number): Uint8Array | undefined {
+    using file = this.open(digest);
+    return file && partOf(file, offset);
   }
 
   /** Runs until it is aborted or outdated. Rejects when the learner or the disk fails. */

@@ -1,6 +1,6 @@
-import { dropOldest } from '../../../../lib/base/index.ts';
+import { dropOldest, free } from '../../../../lib/base/index.ts';
 import type { Learner, Snapshot, Updated } from '../../../../ml/learning/index.ts';
-import { withOneCopy } from '../../learner/one-copy.ts';
+import { withFreedCopy } from '../../learner/one-copy.ts';
 import type { Losses } from './rules/figures.ts';
 import type { Contribution } from './rules/parts.ts';
 import { type Result, type State, withinLimits } from './rules/state.ts';
@@ -43,7 +43,7 @@ export class Site {
   /** Gives the learner a result. Code evaluates it, and tells whether it has further rounds. */
   async take(result: Result): Promise<Pick<Updated, 'rounds' | 'end'>> {
     const { learner, update } = this.#options;
-    await withOneCopy(learner, async () => learner.load(await this.read(result)));
+    await withFreedCopy(learner, async () => learner.load(await this.read(result)));
     return learner.code === undefined ? {} : update(0);
   }
 
@@ -54,10 +54,13 @@ export class Site {
       await learner.beginRound();
       await learner.untilTrained?.();
     }
-    const { rows, isEmpty } = await update(learner.code && 1);
-    if (isEmpty) return {};
-    const weights = await withOneCopy(learner, async () => store.put(piecesOf(await learner.trainedWeights())));
-    return { weights, ...(rows !== undefined && { rows }) };
+    return withFreedCopy(learner, async () => {
+      const { rows, isEmpty } = await update(learner.code && 1);
+      if (isEmpty) return {};
+      const trained = await learner.trainedWeights();
+      const weights = await store.put(piecesOf(trained)).finally(() => free(trained));
+      return { weights, ...(rows !== undefined && { rows }) };
+    });
   }
 
   async measure({ result, contest, best }: State): Promise<Losses> {
@@ -78,7 +81,7 @@ export class Site {
     const key = `${result.digest} ${isOfHarm}`;
     const measure = async (): Promise<number | undefined> =>
       isOfHarm ? (await learner.score(await this.read(result))).loss : learner.validate(await this.read(result));
-    const loss = this.#losses.get(key) ?? (await withOneCopy(learner, measure)) ?? Number.NaN;
+    const loss = this.#losses.get(key) ?? (await withFreedCopy(learner, measure)) ?? Number.NaN;
     this.#losses.delete(key);
     dropOldest(this.#losses.set(key, loss), MAX_LOSSES);
     return withinLimits(loss);

@@ -1,6 +1,8 @@
 import type { CommonRoundsStatus } from '../../../../api/index.ts';
+import type { StoredFile } from '../../../../lib/disk/index.ts';
 import type { Snapshot } from '../../../../ml/learning/index.ts';
 import type { Claim } from './certified.ts';
+import type { Wanted } from './collectors/collection.ts';
 import type { Mail } from './protocols.ts';
 import type { Result } from './rules/state.ts';
 import type { Shapes } from './weights/tensors.ts';
@@ -21,6 +23,9 @@ export interface CommonRounds {
   /** Weights that the last decision names. */
   read(result: Result): Promise<Snapshot>;
   answer(peer: string, mail: Mail): Mail;
-  /** Undefined if the weights are not here. */
+  /** Waits for what another collector wants. Undefined if this member will not have it. */
+  answerCollector(peer: string, wanted: Wanted, signal: AbortSignal): Promise<Uint8Array | undefined>;
+  /** These two are undefined if the weights are not here. */
+  open(digest: string): StoredFile | undefined;
   part(digest: string, offset: number): Uint8Array | undefined;
 }

@@ -62,6 +62,7 @@ const LIES: readonly Lie[] = [
   // It spoils all weights and decisions that it passes on.
   (node) => {
     node.forgePart = (part) => part?.map((byte) => byte ^ 1);
+    node.forgeItem = (item, _, to) => item.map((byte) => byte ^ Number(to));
     node.forge = (mail) => {
       if (mail.letter === undefined) return mail;
       const { notes, decision } = mail.letter;
@@ -101,6 +102,7 @@ export async function runSchedule(
   const size = [2, 3, 4, 4, 4, 4, 4, 4, 5, 7][seed % 10]!;
   const simulation = new Simulation(size, { seed, rounds: 3 });
   const { clock, random, nodes } = simulation;
+  if (Math.floor(seed / 10) % 2 === 0) simulation.maxBytesToAll = 0;
   const below = (limit: number): number => Math.floor(random() * limit);
   const liars = nodes
     .slice(1)

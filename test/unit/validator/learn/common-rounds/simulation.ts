@@ -7,6 +7,7 @@ import { seeded } from '../../../../../src/lib/base/index.ts';
 import type { Disk } from '../../../../../src/lib/disk/index.ts';
 import type { Snapshot } from '../../../../../src/ml/learning/index.ts';
 import type { Envelope, Keys } from '../../../../../src/validator/learn/loops/common-rounds/agreement/notes.ts';
+import type { Wanted } from '../../../../../src/validator/learn/loops/common-rounds/collectors/collection.ts';
 import {
   CommonLoop,
   type CommonLoopOptions,
@@ -18,6 +19,7 @@ import { VolatileDisk } from '../../../network/chunks/volatile-disk.ts';
 
 export const SITES = 8;
 export const ABSENT_MS = 20_000;
+const REQUEST_MS = 5_000;
 const DIGEST = '0'.repeat(64);
 
 const signatureOf = (author: string, bytes: Uint8Array): Buffer =>
@@ -49,6 +51,7 @@ export class Node {
   /** Changes what it sends. */
   forge: ((mail: Mail, to: string) => Mail) | undefined;
   forgePart: ((part: Uint8Array | undefined) => Uint8Array | undefined) | undefined;
+  forgeItem: ((item: Uint8Array, wanted: Wanted, to: string) => Uint8Array) | undefined;
   options: Partial<CommonLoopOptions> = {};
   stop = (): void => undefined;
 
@@ -78,6 +81,10 @@ export class Simulation {
   /** Whether a single note is lost. */
   drops = (_note: Envelope, _to: string): boolean => false;
   highestTurn = 0;
+  /** 0 lets collectors add up even the few weights of a site. */
+  maxBytesToAll = Number.POSITIVE_INFINITY;
+  /** Why members have given up collectors. */
+  readonly failures: string[] = [];
 
   constructor(size: number, { seed = 1, rounds = 4, learning = {} } = {}) {
     const code = { runtime: 'local', rounds, timeoutSeconds: ABSENT_MS / 1000 };
@@ -124,6 +131,8 @@ export class Simulation {
       ...{ isPaused: () => false, isSpent: () => false, isFailing: () => false, isConvicted: () => false },
       ...{ firstAge: () => 0, countFrom: async () => undefined, rowsAge: () => 0, pinsFirst: false },
       ...{ onTaken: nothing, onTrained: nothing, onFinal: nothing },
+      maxBytesToAll: this.maxBytesToAll,
+      onCollectorsFailed: (why) => void this.failures.push(why),
       onSettled: (state) => {
         const { group, turn } = loop.common!.claim!;
         const key = `${group} ${state.round}`;
@@ -165,7 +174,10 @@ export class Simulation {
     };
   }
 
-  #networkOf(node: Node, signal: AbortSignal): Pick<CommonLoopOptions, 'isConnected' | 'send' | 'fetchPart'> {
+  #networkOf(
+    node: Node,
+    signal: AbortSignal,
+  ): Pick<CommonLoopOptions, 'isConnected' | 'send' | 'fetchPart' | 'askCollector'> {
     const find = (peer: string): Node | undefined =>
       this.nodes.find(
         (other) => other.peerId === peer && peer !== node.peerId && other.loop && this.isLinked(node, other),
@@ -176,11 +188,11 @@ export class Simulation {
         const delay = this.delayMs();
         this.clock.at(this.clock.now + (delay ?? 1000), delay === undefined ? () => reject('lost') : resolve);
       });
-    const request = async <T>(peer: string, answer: (other: Node) => T): Promise<T> => {
+    const request = async <T>(peer: string, answer: (other: Node) => T | Promise<T>): Promise<T> => {
       const other = find(peer);
       if (other === undefined || signal.aborted) throw 'unreachable';
       await travel();
-      const reply = answer(other);
+      const reply = await answer(other);
       await travel();
       return reply;
     };
@@ -197,6 +209,18 @@ export class Simulation {
         request(peer, (other) =>
           sent(other, other.loop?.common?.answer(node.peerId, sent(node, mail, peer)) ?? {}, node.peerId),
         ),
+      askCollector: (peer, wanted, stop) =>
+        request(peer, async (other) => {
+          const late = new AbortController();
+          this.clock.at(this.clock.now + REQUEST_MS, () => late.abort('late'));
+          const item = await other.loop?.common?.answerCollector(
+            node.peerId,
+            wanted,
+            AbortSignal.any([stop, late.signal]),
+          );
+          if (other.loop === undefined) throw 'unreachable';
+          return item && (other.forgeItem?.(item.slice(), wanted, node.peerId) ?? item.slice());
+        }),
       fetchPart: (peer, digest, offset) =>
         request(peer, (other) => (other.forgePart ?? ((part) => part))(other.loop?.common?.part(digest, offset))),
     };

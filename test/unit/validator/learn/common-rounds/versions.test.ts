@@ -2,16 +2,20 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import {
   bestVersionOf,
   buildVersionInSteps,
+  ChunkStore,
   type Manifest,
   type Provenance,
   updatesOf,
+  WrongBytesError,
 } from '../../../../../src/network/chunks/index.ts';
 import { certifiedOf, isComplete } from '../../../../../src/validator/learn/loops/common-rounds/certified.ts';
 import {
   checkRound,
   contentOfRound,
   type RoundsContext,
+  storeOwnChunks,
 } from '../../../../../src/validator/versions/round-versions.ts';
+import { VolatileDisk } from '../../../network/chunks/volatile-disk.ts';
 import { Simulation } from './simulation.ts';
 
 const DIGEST = '0'.repeat(64);
@@ -55,6 +59,19 @@ describe('the versions of a run whose weights were best after round 5 of 7', () 
     expect([await check(10, best), await check(15, last, next)]).toEqual([undefined, undefined]);
     expect([isAll(first.manifest), isAll((await build(15, last)).manifest)]).toEqual([false, true]);
     expect(await check(15, last)).toMatch(/chosen as the best/);
+  });
+
+  it('get their chunks from the own result, unless they name others', async () => {
+    const best = (await contentOfRound(10, context))!;
+    const tensors = best.tensors.map((one) => ({ ...one, data: one.data.with(1, 7) }));
+    const [right, forged] = [await build(10, best), await build(10, { ...best, tensors })];
+    const store = await ChunkStore.open('/blocks', { fs: new VolatileDisk() });
+    expect(await storeOwnChunks(right.manifest, undefined, store)).toBe(false);
+    expect(await storeOwnChunks(right.manifest, context.rounds, store)).toBe(true);
+    expect(right.manifest.chunks.map((cid) => store.has(cid))).toEqual([true]);
+    await store.putAll(forged.chunks);
+    await expect(storeOwnChunks(forged.manifest, context.rounds, store)).rejects.toThrow(WrongBytesError);
+    await store.close();
   });
 
   it('tell the round of their weights if a late vote has given them a lower number', async () => {

@@ -1,16 +1,19 @@
+import { createHmac } from 'node:crypto';
 import { deepEqual } from '../../../../../lib/base/index.ts';
 import { Wakeup } from '../../../../wakeup.ts';
 import type { World } from '../../../../world.ts';
+import type { Wanted } from '../collectors/collection.ts';
 import type { Contribution } from '../rules/parts.ts';
-import { digestsOf, latestRowsAge, type RunRules, type State } from '../rules/state.ts';
+import { digestsOf, idOf, latestRowsAge, type RunRules, type State, sha256 } from '../rules/state.ts';
+import { distanceOf } from '../weights/arithmetic.ts';
 import { type DownloadsOptions, download } from '../weights/downloads.ts';
 import { type Group, haveQuorum, isFollower } from './group.ts';
 import { isAfter, type Letter, Links, placeOf, type Transport } from './links.ts';
 import { Newcomer } from './newcomer.ts';
-import { type Keys, MAX_ATTACHED_BYTES, Notary, type Proof, type Signed, tagOf } from './notes.ts';
+import { type Keys, MAX_ATTACHED_BYTES, Notary, type Note, type Proof, type Signed, tagOf } from './notes.ts';
 import { type Patience, Presence } from './presence.ts';
 import { digestsInRecord, type MemberRecord } from './record.ts';
-import { Round } from './round.ts';
+import { Round, type RoundOptions } from './round.ts';
 
 /** How soon a deadline is noticed. Messages are acted on at once. */
 const TICK_MS = 250;
@@ -18,17 +21,24 @@ const TICK_MS = 250;
 const SIGNS_OF_LIFE = 8;
 /** Members that form a new group can be this many rounds apart. */
 const ROUNDS_APART = 2;
+/** Two members send all their weights either way. */
+const MIN_COLLECTORS = 3;
 
 export interface MemberOptions
   extends Transport,
     Patience,
     Pick<DownloadsOptions, 'store' | 'fetchPart'>,
+    Pick<RoundOptions, 'askCollector' | 'onCollectorsFailed'>,
     Pick<World, 'sleep' | 'monotonic' | 'now'> {
   readonly group: Group;
   readonly keys: Keys;
   readonly rules: RunRules;
   /** Random, and new for each start. */
   readonly nonce: string;
+  /** The same, but it is shown to nobody. */
+  readonly secret: Uint8Array;
+  /** Up to this size, sending all weights to all costs less than the further messages of collectors. */
+  readonly maxBytesToAll: number;
   /** The pause between two ticks, which is longer while the validator is idle. */
   readonly rest: World['sleep'];
   readonly save: (record: MemberRecord) => Promise<void>;
@@ -68,6 +78,8 @@ export class Member {
   readonly #ahead = new Map<string, Proof>();
   #record: MemberRecord;
   #round: Round;
+  /** A slower member may still need its sketch. */
+  #lastRound: Round | undefined;
   #newcomer: Newcomer | undefined;
   #own: OwnPart | undefined;
   #isCatchingUp = false;
@@ -141,6 +153,11 @@ export class Member {
     return this.#links.answer(peer, letter);
   }
 
+  /** See Round.answer. */
+  async answerCollector(peer: string, wanted: Wanted, signal: AbortSignal): Promise<Uint8Array | undefined> {
+    return [this.#round, this.#lastRound].find((round) => round?.number === wanted.round)?.answer(peer, wanted, signal);
+  }
+
   /** Runs until aborted, and only once. @throws the disk's error */
   async run(signal: AbortSignal): Promise<void> {
     if (this.decision === undefined) this.contribute(this.state, {});
@@ -183,7 +200,7 @@ export class Member {
     void this.#round.close();
     // A member that is catching up may still be fetching the last result.
     void store.keepOnly([...digestsOf(state), before.result.digest]);
-    this.#round = this.#newRound();
+    [this.#lastRound, this.#round] = [this.#round, this.#newRound()];
     [this.#own, this.#caughtUp, this.#isCatchingUp] = [undefined, undefined, false];
     const early = [...this.#early.values()];
     this.#early.clear();
@@ -200,9 +217,10 @@ export class Member {
   }
 
   #newRound(): Round {
-    const { group, keys, rules, monotonic, isConvicted } = this.#options;
+    const { group, keys, rules, monotonic, isConvicted, askCollector, onCollectorsFailed, overdueMs } = this.#options;
     const options = {
       ...{ ...this.#downloads, group, rules, self: keys.self, notary: this.notary, last: this.decision?.state },
+      ...{ askCollector, onCollectorsFailed, overdueMs, coin: this.#coin },
       awaits: (peer: string, since: number) => !isConvicted(peer) && this.#presence.awaits(peer, since, monotonic()),
       onDelivered: (peer: string) => this.#presence.delivered(peer),
       onChange: () => this.#wakeup.wake(),
@@ -275,11 +293,31 @@ export class Member {
       const whole = await round.offers.withFollowers(own.contribution);
       const isSmall = whole.weights !== undefined && store.bytes <= MAX_ATTACHED_BYTES;
       const attached = isSmall ? await store.read(whole.weights ?? '') : undefined;
+      const forCollectors = after === undefined ? {} : await this.#forCollectors(whole.weights);
       signal.throwIfAborted();
-      const content = after === undefined ? { start: this.state } : { ...whole, after, rowsAge: this.rowsAge };
+      const content =
+        after === undefined ? { start: this.state } : { ...whole, ...forCollectors, after, rowsAge: this.rowsAge };
       const head = { kind: 'offer', round: round.number, at: this.#nextTime() } as const;
       this.#take(this.notary.sign({ ...head, ...content, ...(!this.#votes && { via: to }) }, attached));
     });
+  }
+
+  /** Empty unless this member can be a collector. For that it must reach all voters that are present. */
+  async #forCollectors(weights: string | undefined): Promise<Pick<Note<'offer'>, 'coin' | 'changed'>> {
+    const { group, keys, store, maxBytesToAll, isConnected, monotonic } = this.#options;
+    const others = group.voters
+      .map(({ peerId }) => peerId)
+      .filter((peer) => peer !== keys.self && this.#presence.isPresent(peer, monotonic()));
+    const isWorthIt = store.bytes > maxBytesToAll && others.length + 1 >= MIN_COLLECTORS;
+    if (!this.#votes || !isWorthIt || !others.every(isConnected)) return {};
+    const coin = sha256(this.#coin);
+    if (weights === undefined) return { coin };
+    const changed = await distanceOf(store, weights, this.state.result.digest);
+    return Number.isFinite(changed) ? { coin, changed } : {};
+  }
+
+  get #coin(): Uint8Array {
+    return createHmac('sha256', this.#options.secret).update(idOf(this.state)).digest();
   }
 
   #awaitedFollowers(): readonly string[] {

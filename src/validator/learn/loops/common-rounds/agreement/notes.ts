@@ -52,6 +52,9 @@ const noteSchema = z.discriminatedUnion('kind', [
     rows: z.int().min(0).max(MAX_ROWS).exactOptional(),
     losses: z.object({ result: loss, rival: loss }).exactOptional(),
     rowsAge: amount.exactOptional(),
+    /** Present if the author can be a collector: the digest of its coin, and the length of its change. See collection.ts. */
+    coin: digest.exactOptional(),
+    changed: z.number().min(0).exactOptional(),
     /** For a follower: the seat that is to count it. */
     via: peerText.exactOptional(),
   }),

@@ -1,5 +1,5 @@
 import { nextState, openingState } from '../rules/next-state.ts';
-import { type Contribution, type Part, pool } from '../rules/parts.ts';
+import { type Contribution, type Part, pool, type Term } from '../rules/parts.ts';
 import { digestsOf, idOf, type RunRules, type State } from '../rules/state.ts';
 import { addChanges, distanceOf } from '../weights/arithmetic.ts';
 import { type DownloadsOptions, obtain } from '../weights/downloads.ts';
@@ -8,7 +8,7 @@ import { type Group, voterOf } from './group.ts';
 import type { Signed } from './notes.ts';
 
 export type Offer = Signed<'offer'>;
-/** An offer whose weights are here. */
+/** An offer whose weights are here, or are left to collectors. */
 export type Delivered = Offer & Part;
 
 export interface OffersOptions extends DownloadsOptions {
@@ -29,10 +29,29 @@ export class Offers {
   readonly #options: OffersOptions;
   readonly #pending = new Map<string, { readonly offer: Offer; readonly cancel: () => void }>();
   readonly #delivered = new Map<string, Delivered>();
+  /** The offers that count without their weights. Undefined once each member adds up all weights itself. */
+  #deferred: Offer[] | undefined;
 
   constructor(options: OffersOptions) {
     this.#options = options;
     this.after = options.last && idOf(options.last);
+    this.#deferred = options.last && [];
+  }
+
+  get areDeferred(): boolean {
+    return this.#deferred !== undefined;
+  }
+
+  /** Whether it is an offer of this round that keeps the voters from using collectors. */
+  needsFetching(offer: Offer): boolean {
+    return offer.coin === undefined && this.fits(offer) && voterOf(this.#options.group, offer.author) !== undefined;
+  }
+
+  /** From now on, an offer counts only when its weights are here. */
+  fetchAll(): void {
+    const deferred = this.#deferred ?? [];
+    this.#deferred = undefined;
+    for (const offer of deferred) this.#beginFetch(offer);
   }
 
   get notes(): readonly Offer[] {
@@ -56,17 +75,28 @@ export class Offers {
   /** The first offer of an author whose weights arrive stays. A follower may turn to another seat. @returns whether it is kept */
   add(offer: Offer): boolean {
     const { author, at, via } = offer;
-    const { self, group, spawn } = this.#options;
+    const { self, group, onDelivered } = this.#options;
     const [pending, known] = [this.#pending.get(author), this.of(author)];
     const hasTurned = voterOf(group, author) === undefined && via !== known?.via && known?.via !== self;
     if (!this.fits(offer) || at <= ((pending?.offer ?? known)?.at ?? -1) || (known && !hasTurned)) return false;
     pending?.cancel();
-    this.#delivered.delete(author);
-    this.#pending.set(author, {
-      offer,
-      cancel: spawn(async (signal) => void (await this.fetch(offer, author, signal))),
-    });
+    const name = voterOf(group, author)?.name;
+    if (this.#deferred === undefined || offer.coin === undefined || name === undefined) {
+      this.#beginFetch(offer);
+      return true;
+    }
+    this.#deferred.push(offer);
+    this.#pending.delete(author);
+    this.#delivered.set(author, { ...offer, name, length: offer.weights === undefined ? 0 : (offer.changed ?? 0) });
+    onDelivered(author);
     return true;
+  }
+
+  #beginFetch(offer: Offer): void {
+    const { author } = offer;
+    this.#delivered.delete(author);
+    const cancel = this.#options.spawn(async (signal) => void (await this.fetch(offer, author, signal)));
+    this.#pending.set(author, { offer, cancel });
   }
 
   /** @throws the disk's error, or the signal's reason */
@@ -85,13 +115,20 @@ export class Offers {
     return delivered;
   }
 
-  /** The state after a round with these offers; undefined if none has a usable start. @throws the disk's error */
-  async resultOf(offers: readonly Delivered[]): Promise<State | undefined> {
+  /**
+   * The state after a round with these offers; undefined if none has a usable start.
+   * @param add adds changes to the last result, in the place of this member
+   * @throws the disk's error, or that of `add`
+   */
+  async resultOf(
+    offers: readonly Delivered[],
+    add?: (terms: readonly Term[]) => Promise<string>,
+  ): Promise<State | undefined> {
     const { last, rules, store } = this.#options;
     if (last !== undefined)
       return nextState(last, offers, rules, async (terms) => {
         const [base, { moments }] = [last.result.digest, last];
-        const average = await addChanges(store, base, terms);
+        const average = await (add?.(terms) ?? addChanges(store, base, terms));
         return rules.server ? serverStep(store, rules.server, { base, average, moments }) : { digest: average };
       });
     const starts = offers.flatMap(({ name, start, length }) => (start && length === 0 ? { name, state: start } : []));

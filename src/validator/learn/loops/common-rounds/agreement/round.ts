@@ -1,3 +1,5 @@
+import { untilAborted } from '../../../../../lib/base/index.ts';
+import { type AskCollector, Collection, CollectionError, type Wanted } from '../collectors/collection.ts';
 import { digestsOf, idOf, type State } from '../rules/state.ts';
 import { obtain } from '../weights/downloads.ts';
 import { haveQuorum } from './group.ts';
@@ -12,6 +14,12 @@ const ADDED_BYTES_PER_MS = 50_000;
 
 export interface RoundOptions extends Omit<OffersOptions, 'spawn'> {
   readonly notary: Notary;
+  /** A secret of this process and this round. See collection.ts. */
+  readonly coin: Uint8Array;
+  readonly askCollector: AskCollector;
+  /** How long collectors may take. */
+  readonly overdueMs: number;
+  readonly onCollectorsFailed: (why: string) => void;
   /** See Presence.awaits. */
   readonly awaits: (peer: string, since: number) => boolean;
   /** Work in the background has ended. */
@@ -31,6 +39,9 @@ export class Round {
   /** The offers that were here when the wait ended. No proposal may leave out their authors. */
   #gathered: readonly Delivered[] | undefined;
   #check: { readonly turn: number; cancel?: () => void; state?: State | undefined } | undefined;
+  /** Resolves with undefined if this member will be no collector. */
+  readonly #collection = Promise.withResolvers<Collection | undefined>();
+  #collectingSince: number | undefined;
 
   constructor(options: RoundOptions, promises?: Promises) {
     const { group, self, last, store } = options;
@@ -56,7 +67,10 @@ export class Round {
   /** @returns whether the note is new, and is kept */
   add(note: Exclude<Signed, { kind: 'presence' }>): boolean {
     if (note.round !== this.number) return false;
-    if (note.kind === 'offer') return this.offers.add(note);
+    if (note.kind === 'offer') {
+      if (this.#gathered === undefined && this.offers.needsFetching(note)) this.#fetchAll();
+      return this.offers.add(note);
+    }
     const lock = note.kind === 'proposal' ? note.lock : undefined;
     const isEarlier = lock?.state.round === this.number + 1 && lock.turn < note.turn;
     if (lock !== undefined && !(isEarlier && this.#options.notary.proves(lock, 'prepare'))) return false;
@@ -67,21 +81,29 @@ export class Round {
   next(now: number, newcomer: Newcomer | undefined): Note | undefined {
     const { voting, number: round } = this;
     const { turn, lock } = voting.promises;
+    if (turn > 0) this.#fetchAll();
+    if (now - (this.#collectingSince ?? now) >= this.#options.overdueMs) this.#fetchAll('They have taken too long.');
     this.#gather(now);
-    const hasOffers = this.#gathered !== undefined;
+    const state = this.#checked(turn, now);
+    // The time of a turn is not for transfers.
+    const hasOffers = this.#gathered !== undefined && this.#collectingSince === undefined;
     if (voting.owesProposal && lock !== undefined && lock.turn < turn)
       return { kind: 'proposal', round, turn, offers: [], lock };
     if (voting.owesProposal && hasOffers) {
       const offers = this.offers.delivered.map(({ envelope: { attached: _, ...signed } }) => signed);
       return { kind: 'proposal', round, turn, offers };
     }
-    const state = this.#checked(turn);
     const agrees = (peer: string): boolean => voting.voteOf(peer, 'prepare') === (state && idOf(state));
     return voting.next({
       now,
       hasOffers,
       checked: newcomer?.mayPrepare(round, turn, agrees) === false ? undefined : state,
     });
+  }
+
+  /** Answers another collector, also after the end of the round. Undefined if this member will not have the item. */
+  async answer(peer: string, wanted: Wanted, signal: AbortSignal): Promise<Uint8Array | undefined> {
+    return (await untilAborted(this.#collection.promise, signal))?.answer(peer, wanted, signal);
   }
 
   /** See OffersOptions. */
@@ -98,8 +120,39 @@ export class Round {
 
   /** Ends the work in the background. Never rejects. */
   async close(): Promise<void> {
+    this.#collection.resolve(undefined);
     for (const stop of this.#work.keys()) stop.abort('closed');
     await Promise.all(this.#work.values());
+  }
+
+  /** Gives up collectors, and waits anew for the offers, now with their weights. @param why if collectors have failed */
+  #fetchAll(why?: string): void {
+    if (!this.offers.areDeferred) return;
+    if (why !== undefined) this.#options.onCollectorsFailed(why);
+    this.#check?.cancel?.();
+    this.#collection.resolve(undefined);
+    [this.#gathered, this.#quorumAt, this.#check, this.#collectingSince] = [undefined, undefined, undefined, undefined];
+    this.offers.fetchAll();
+  }
+
+  /** Undefined if the collectors have failed. */
+  async #collect(members: readonly Delivered[], base: string, signal: AbortSignal): Promise<State | undefined> {
+    const collection = new Collection({ ...this.#options, round: this.number, base, members });
+    this.#collection.resolve(collection);
+    // Nobody has checked the digests, so a liar could name that of another member.
+    const byAuthor = members.map((one) => (one.weights === undefined ? one : { ...one, weights: one.author }));
+    try {
+      const state = await this.offers.resultOf(byAuthor, (terms) => collection.add(terms, signal));
+      await collection.verify(signal);
+      this.#collectingSince = undefined;
+      return state;
+    } catch (error) {
+      if (signal.aborted || !(error instanceof CollectionError)) throw error;
+      this.#fetchAll(error.message);
+      return undefined;
+    } finally {
+      collection.close();
+    }
   }
 
   #gather(now: number): void {
@@ -111,7 +164,7 @@ export class Round {
   }
 
   /** Begins to check the state of a turn as soon as it can. */
-  #checked(turn: number): State | undefined {
+  #checked(turn: number, now: number): State | undefined {
     if (this.#check?.turn === turn) return this.#check.state;
     const { proposal } = this.voting;
     const gathered = this.#gathered;
@@ -119,8 +172,12 @@ export class Round {
     this.#check?.cancel?.();
     this.#check = { turn };
     const check = this.#check;
+    const base = this.offers.areDeferred ? this.#options.last?.result.digest : undefined;
+    if (base !== undefined) this.#collectingSince = now;
     check.cancel = this.spawn(async (signal) => {
-      check.state = await (proposal ? this.#stateOf(proposal, signal) : this.offers.resultOf(gathered ?? []));
+      if (proposal !== undefined) check.state = await this.#stateOf(proposal, signal);
+      else if (base !== undefined) check.state = await this.#collect(gathered ?? [], base, signal);
+      else check.state = await this.offers.resultOf(gathered ?? []);
     });
     return undefined;
   }

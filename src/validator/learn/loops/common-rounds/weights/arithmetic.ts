@@ -1,48 +1,71 @@
-/** Computes with stored weights, a part at a time. IEEE 754 fixes each operation here, so all processors get the same bits. */
-import { littleEndian } from '../../../../../lib/codec/index.ts';
-import type { StoredFile } from '../../../../../lib/disk/index.ts';
+/** Computes with stored weights, a part at a time. All processors get the same bits. */
+import { ROUND_PART_BYTES } from '../../../../member-protocols.ts';
 import type { Term } from '../rules/parts.ts';
-import { offsetsOf, partOf, type WeightStore } from './store.ts';
-import { numbersOf } from './tensors.ts';
-
-const numbersAt = (file: StoredFile, offset: number): Float32Array => numbersOf(partOf(file, offset));
+import { blocksOf, kernels, type Readable } from './kernels.ts';
+import { offsetsOf, partBytesAt, type WeightStore } from './store.ts';
 
 /** The Euclidean distance. It is finite if all numbers are. */
 export async function distanceOf(store: WeightStore, a: string, b: string): Promise<number> {
   using first = store.open(a);
   using second = store.open(b);
+  const { sums, readBase, readOther, addSquares } = kernels();
+  const used = sums.subarray(0, store.bytes / 4);
   let squares = 0;
-  for await (const offset of offsetsOf(store.bytes))
-    squares += squaresBetween(numbersAt(first, offset), numbersAt(second, offset));
+  for await (const offset of offsetsOf(store.bytes)) {
+    used.fill(0);
+    for (const { at, size } of blocksOf(partBytesAt(offset, store.bytes))) {
+      readBase(first, offset + at, size);
+      readOther(second, offset + at, size);
+      addSquares();
+    }
+    squares += sumOf(used);
+  }
   return Math.sqrt(squares);
 }
 
-/** Adds the changes of the terms to a base. Sums have 64 bits, so a small number survives beside a large one. @returns the digest */
+/** Adds the changes of the terms to a base. @returns the digest */
 export async function addChanges(store: WeightStore, base: string, terms: readonly Term[]): Promise<string> {
   using opened = new DisposableStack();
   const start = opened.use(store.open(base));
   const files = terms.map(({ digest, factor }) => ({ file: opened.use(store.open(digest)), factor }));
+  const memory = new Uint8Array(Math.min(ROUND_PART_BYTES, store.bytes));
   async function* pieces(): AsyncIterable<Uint8Array> {
     for await (const offset of offsetsOf(store.bytes)) {
-      const before = numbersAt(start, offset);
-      const sums = new Float64Array(before);
-      for (const { file, factor } of files) addChange(sums, before, numbersAt(file, offset), factor);
-      yield littleEndian(new Float32Array(sums));
+      const changes = files.map((one) => ({ ...one, offset }));
+      yield addInto(memory.subarray(0, partBytesAt(offset, store.bytes)), { file: start, offset }, changes);
     }
   }
   return await store.put(pieces());
 }
 
-function squaresBetween(a: Float32Array, b: Float32Array): number {
-  let squares = 0;
-  for (let i = 0; i < a.length; i++) {
-    const difference = (a[i] as number) - (b[i] as number);
-    squares += difference * difference;
-  }
-  return squares;
+/** The weights that begin at this byte of a file. */
+interface Stretch {
+  readonly file: Readable;
+  readonly offset: number;
 }
 
-function addChange(sums: Float64Array, before: Float32Array, after: Float32Array, factor: number): void {
-  for (let i = 0; i < sums.length; i++)
-    sums[i] = (sums[i] as number) + factor * ((after[i] as number) - (before[i] as number));
+/** Fills an array with a base plus the changes from it to other weights. Sums have 64 bits, so a small number survives beside a large one. */
+export function addInto(
+  into: Uint8Array,
+  base: Stretch,
+  changes: readonly (Stretch & { readonly factor: number })[],
+): Uint8Array {
+  const { readBase, readOther, beginSums, addChange, rounded } = kernels();
+  for (const { at, size } of blocksOf(into.length)) {
+    readBase(base.file, base.offset + at, size);
+    beginSums();
+    for (const { file, offset, factor } of changes) {
+      readOther(file, offset + at, size);
+      addChange(factor);
+    }
+    into.set(rounded(), at);
+  }
+  return into;
+}
+
+function sumOf(values: Float64Array): number {
+  const { length } = values;
+  let sum = 0;
+  for (let i = 0; i < length; i++) sum += values[i] as number;
+  return sum;
 }

@@ -12,6 +12,7 @@ import {
 import { ROUND_PART_BYTES } from '../../../../member-protocols.ts';
 import { discardFrame, type Frame, openFrame, RoundFiles, readFrame } from '../../round-files.ts';
 
+/** Each need only last until the next one is asked for. */
 export type Pieces = Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
 
 /** Weights of one size, by their digests. Small ones stay in memory until a record needs them. */
@@ -142,15 +143,18 @@ export async function* offsetsOf(bytes: number): AsyncIterable<number> {
   }
 }
 
-export function partOf(file: StoredFile, offset: number): Uint8Array {
-  const part = new Uint8Array(Math.max(0, Math.min(ROUND_PART_BYTES, file.bytes - offset)));
+export const partBytesAt = (offset: number, bytes: number): number => Math.min(ROUND_PART_BYTES, bytes - offset);
+
+export function partOf(file: StoredFile, offset: number, maxBytes = ROUND_PART_BYTES): Uint8Array {
+  const part = new Uint8Array(Math.max(0, Math.min(maxBytes, file.bytes - offset)));
   file.read(offset, part);
   return part;
 }
 
 export async function* piecesOf(frame: Frame): AsyncIterable<Uint8Array> {
   using file = openFrame(frame);
-  for await (const offset of offsetsOf(file.bytes)) yield partOf(file, offset);
+  for await (const offset of offsetsOf(file.bytes))
+    yield 'file' in frame ? partOf(file, offset) : frame.subarray(offset, offset + ROUND_PART_BYTES);
 }
 
 export async function digestOf(pieces: Pieces): Promise<string> {

@@ -1,0 +1,231 @@
+/**
+ * A quicker way to the sums of a round, in which a member's traffic does not grow with the number of members. See ADR 139.
+ *
+ * 1. The weights are cut into *stripes*, and each stripe into one *slice* for each member. A member gets its slice from all others, adds
+ *    them up, and gives the *sum* to all.
+ * 2. Once a member has all sums, it shows the *coin* whose digest is in its offer. All coins together are a seed that nobody knew before.
+ * 3. Each member shows a *sketch* of its change, and checks that these add up to the sketch of the result.
+ */
+import { createHash } from 'node:crypto';
+import { z } from 'zod';
+import { free } from '../../../../../lib/base/index.ts';
+import { ROUND_PART_BYTES } from '../../../../member-protocols.ts';
+import { openFrame } from '../../round-files.ts';
+import type { Part, Term } from '../rules/parts.ts';
+import { amount, digest, sha256 } from '../rules/state.ts';
+import { addInto } from '../weights/arithmetic.ts';
+import { partOf, type WeightStore } from '../weights/store.ts';
+import { Board } from './board.ts';
+import { decodeSketch, encodeSketch, isSumOf, plus, SKETCH_BYTES, type Sketch, sketchOf } from './sketch.ts';
+
+const STRIPE_BYTES = 2 * ROUND_PART_BYTES;
+/** So many stripes are under way at once, which fills a link with a long delay. Each has one open request to a peer. */
+const STRIPES_AHEAD = 3;
+const COIN_BYTES = 32;
+const MIN_FREED_BYTES = 128 * 1024;
+const MAX_HEADER_BYTES = 16;
+
+const itemSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('slice'), stripe: amount }),
+  /** `of` counts the sums of the round. One with a shortened change has two. */
+  z.object({ kind: z.literal('sum'), of: amount, stripe: amount }),
+  z.object({ kind: z.literal('coin') }),
+  z.object({ kind: z.literal('sketch') }),
+]);
+type Item = z.output<typeof itemSchema>;
+
+/** `offers` is a digest of the offers that the sender adds up. */
+export const wantedSchema = z.object({ round: amount, offers: digest, item: itemSchema });
+export type Wanted = z.output<typeof wantedSchema>;
+
+/** Resolves with bytes that the caller owns, or with undefined if the peer will not have the item. */
+export type AskCollector = (peer: string, wanted: Wanted, signal: AbortSignal) => Promise<Uint8Array | undefined>;
+
+/** A peer has failed or lied, so each member must add up all weights itself. */
+export class CollectionError extends Error {
+  override readonly name = 'CollectionError';
+}
+
+/** An offer, with the length that its author has told. */
+export interface Collector extends Pick<Part, 'name' | 'weights' | 'length'> {
+  readonly author: string;
+  readonly coin?: string;
+  readonly envelope: { readonly signature: Uint8Array };
+}
+
+export interface CollectionOptions {
+  readonly store: WeightStore;
+  readonly self: string;
+  readonly round: number;
+  /** The digest of the last result. */
+  readonly base: string;
+  /** In an order that all share. */
+  readonly members: readonly Collector[];
+  readonly coin: Uint8Array;
+  readonly askCollector: AskCollector;
+}
+
+/** The part of one member. Its methods throw CollectionError, or the disk's error. */
+export class Collection {
+  readonly #options: CollectionOptions;
+  readonly #id: string;
+  readonly #others: readonly string[];
+  readonly #stripes: number;
+  readonly #sliceBytes: number;
+  readonly #board = new Board();
+  readonly #sums: { readonly digest: string; readonly terms: readonly Term[] }[] = [];
+
+  constructor(options: CollectionOptions) {
+    const { store, self, members } = options;
+    this.#options = options;
+    this.#id = sha256(Buffer.concat(members.map(({ envelope }) => envelope.signature)));
+    this.#others = members.map(({ author }) => author).filter((peer) => peer !== self);
+    this.#stripes = Math.ceil(store.bytes / STRIPE_BYTES);
+    this.#sliceBytes = 4 * Math.ceil(store.bytes / 4 / this.#stripes / members.length);
+  }
+
+  /** Adds changes to the base. The result must not be used before `verify`. @param terms named by their authors @returns its digest */
+  async add(terms: readonly Term[], signal: AbortSignal): Promise<string> {
+    const { store, base, coin } = this.#options;
+    const own = this.#member(this.#options.self);
+    if (own?.coin !== sha256(coin) || !store.has(own.weights ?? base))
+      throw new CollectionError('The offer of this member is missing, or is from before its restart.');
+    const sum = await store.put(this.#pieces(this.#sums.length, terms, own.weights ?? base, signal));
+    this.#sums.push({ digest: sum, terms });
+    return sum;
+  }
+
+  /** Checks all sums. No further one may follow, since the seed is known then. */
+  async verify(signal: AbortSignal): Promise<void> {
+    if (this.#sums.length === 0) return;
+    const { store, self, base } = this.#options;
+    const seed = await this.#drawSeed(signal);
+    const sketch = async (weights: string): Promise<Sketch> => {
+      using file = store.open(weights);
+      signal.throwIfAborted();
+      return await sketchOf(file, seed);
+    };
+    const ofBase = await sketch(base);
+    const own = encodeSketch(plus(await sketch(this.#member(self)?.weights ?? base), -1, ofBase));
+    const sketches = this.#exchange({ kind: 'sketch' }, own, SKETCH_BYTES, signal);
+    sketches.catch(() => undefined);
+    for (const { digest: sum, terms } of this.#sums) {
+      const [ofSum, told] = [await sketch(sum), await sketches];
+      const sketched = terms.map(({ digest: author, factor }) => ({
+        sketch: decodeSketch(told.get(author) ?? own),
+        length: this.#member(author)?.length ?? 0,
+        factor,
+      }));
+      if (!isSumOf(ofSum, ofBase, sketched))
+        throw new CollectionError('The sums do not fit the changes of the members.');
+    }
+  }
+
+  /** Lets the requests of peers fail for what is not there yet. */
+  close(): void {
+    this.#board.close();
+  }
+
+  /** Undefined if this member will not have the item. */
+  async answer(peer: string, { offers, item }: Wanted, signal: AbortSignal): Promise<Uint8Array | undefined> {
+    const { store, self } = this.#options;
+    if (offers !== this.#id || !this.#others.includes(peer)) return undefined;
+    if (item.kind !== 'slice') return this.#board.take(nameOf(item), peer, signal);
+    const weights = this.#member(self)?.weights;
+    if (weights === undefined || !store.has(weights)) return undefined;
+    using file = store.open(weights);
+    const { offset, bytes } = this.#sliceOf(peer, item.stripe);
+    return bytes === 0 ? undefined : partOf(file, offset, bytes);
+  }
+
+  async *#pieces(of: number, terms: readonly Term[], own: string, signal: AbortSignal): AsyncIterable<Uint8Array> {
+    const { store, self, base, members } = this.#options;
+    using baseFile = store.open(base);
+    using ownFile = store.open(own);
+    const ended = new AbortController();
+    const end = AbortSignal.any([signal, ended.signal]);
+    const ask = async (peer: string, item: Item, bytes: number): Promise<Uint8Array> =>
+      bytes === 0 ? new Uint8Array() : this.#ask(peer, item, bytes, end);
+    const stripeAt = async (stripe: number): Promise<readonly Uint8Array[]> => {
+      const { offset, bytes } = this.#sliceOf(self, stripe);
+      const slices = await Promise.all(
+        terms.map(({ digest: author }) =>
+          author === self ? undefined : ask(author, { kind: 'slice', stripe }, bytes),
+        ),
+      );
+      // The files are closed once the sum has failed.
+      end.throwIfAborted();
+      const changes = terms.map(({ factor }, at) => {
+        const slice = slices[at];
+        return { factor, ...(slice === undefined ? { file: ownFile, offset } : { file: openFrame(slice), offset: 0 }) };
+      });
+      const sum = addInto(new Uint8Array(bytes), { file: baseFile, offset }, changes);
+      for (const slice of slices) if (slice !== undefined) release(slice);
+      const item = { kind: 'sum', of, stripe } as const;
+      if (bytes > 0) this.#board.post(nameOf(item), sum, this.#others);
+      return Promise.all(
+        members.map(({ author }) => (author === self ? sum : ask(author, item, this.#sliceOf(author, stripe).bytes))),
+      );
+    };
+    const underWay: Promise<readonly Uint8Array[]>[] = [];
+    try {
+      for (let next = 0; next < this.#stripes || underWay.length > 0; ) {
+        while (next < this.#stripes && underWay.length < STRIPES_AHEAD) {
+          underWay.push(stripeAt(next++));
+          // Its error is thrown when its turn comes.
+          underWay.at(-1)?.catch(() => undefined);
+        }
+        for (const [at, sum] of ((await underWay.shift()) ?? []).entries()) {
+          yield sum;
+          if (members[at]?.author !== self) release(sum);
+        }
+      }
+    } finally {
+      ended.abort('ended');
+    }
+  }
+
+  async #drawSeed(signal: AbortSignal): Promise<Uint8Array> {
+    const { members, coin } = this.#options;
+    const coins = await this.#exchange({ kind: 'coin' }, coin, COIN_BYTES, signal);
+    const seed = createHash('sha256');
+    for (const { author, name, coin: promised } of members) {
+      const shown = coins.get(author) ?? coin;
+      if (sha256(shown) !== promised) throw new CollectionError(`${name} has shown another coin than it has offered.`);
+      seed.update(shown);
+    }
+    return seed.digest();
+  }
+
+  /** Shows an item to the others. @returns theirs */
+  async #exchange(item: Item, own: Uint8Array, bytes: number, signal: AbortSignal): Promise<Map<string, Uint8Array>> {
+    this.#board.post(nameOf(item), own, this.#others);
+    const asked = this.#others.map(async (peer) => [peer, await this.#ask(peer, item, bytes, signal)] as const);
+    return new Map(await Promise.all(asked));
+  }
+
+  async #ask(peer: string, item: Item, bytes: number, signal: AbortSignal): Promise<Uint8Array> {
+    const { askCollector, round } = this.#options;
+    const answer = await askCollector(peer, { round, offers: this.#id, item }, signal).catch(() => undefined);
+    if (answer?.length === bytes) return answer;
+    throw new CollectionError(`${this.#member(peer)?.name} has not sent its ${item.kind}.`);
+  }
+
+  #sliceOf(peer: string, stripe: number): { readonly offset: number; readonly bytes: number } {
+    const { store, members } = this.#options;
+    const index = stripe * members.length + members.findIndex(({ author }) => author === peer);
+    const offset = Math.min(store.bytes, index * this.#sliceBytes);
+    return { offset, bytes: Math.min(this.#sliceBytes, store.bytes - offset) };
+  }
+
+  #member(peer: string): Collector | undefined {
+    return this.#options.members.find(({ author }) => author === peer);
+  }
+}
+
+/** Frees a large reply at once. A small one may share its memory with other messages. */
+function release(reply: Uint8Array): void {
+  if (reply.length >= MIN_FREED_BYTES && reply.buffer.byteLength - reply.length < MAX_HEADER_BYTES) free(reply);
+}
+
+const nameOf = (item: Item): string => (item.kind === 'sum' ? `sum ${item.of} ${item.stripe}` : item.kind);
