@@ -35,6 +35,10 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     summary: 'Memory, files and metric series while Models come and go for an hour',
     command: script('churn/main.ts'),
   },
+  'code-rounds': {
+    summary: 'Time of a round with 11 and 110 million weights, compared with Flower and Gloo',
+    command: script('code-speed/sizes/main.ts'),
+  },
   'code-size': {
     summary: 'Memory of validators that train all of BERT-base with a PyTorch loop',
     command: script('code-size/main.ts'),

@@ -5,7 +5,8 @@ import { mean } from '../learning/mean.ts';
 import { SLOW_LINK } from '../models/slow-link.ts';
 import { commandLine, refuse, wholeNumber } from '../parts.ts';
 import { startNodes } from '../skewed/nodes.ts';
-import { configOf, type FleetResult, type Setting, type SpeedCalls, trainOnFleet, trainOnFlower } from './runs.ts';
+import { type FleetResult, type SpeedCalls, trainOnFleet, trainOnFlower } from './runs.ts';
+import { configOf, type Setting } from './setting.ts';
 import { timesOf } from './where-time-goes.ts';
 
 /** Versions come every five rounds, so five targets in a row meet them at every distance. */

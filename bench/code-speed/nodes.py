@@ -4,13 +4,12 @@
 import base64
 import json
 import logging
-import socket
 import time
 from functools import partial
 from pathlib import Path
 from typing import Any
 
-from calls import fork, serve, stop_forks, wait_for
+from calls import fork, serve, stop_forks, wait_for, wait_until_listening
 
 from murmuration.flower.components import load_components
 from murmuration.flower.grid import FIRST_NODE_ID, RUN_ID, SERVER_NODE_ID
@@ -34,7 +33,7 @@ def with_flower(nodes: int, config: dict[str, str], port: int, dialed_port: int)
     run = dict(open_project(APP, config).run_config)
     result = Path(run["log"]) / "rounds.json"
     server = fork(partial(_run_server, nodes, run, port, result))
-    _wait_until_listening(port)
+    wait_until_listening(port)
     for index in range(nodes):
         context = Context(
             RUN_ID, FIRST_NODE_ID + index, {"partition-id": index, "num-partitions": nodes}, RecordDict(), run
@@ -44,16 +43,6 @@ def with_flower(nodes: int, config: dict[str, str], port: int, dialed_port: int)
     wait_for(server)
     stop_forks()
     return json.loads(result.read_text())
-
-
-def _wait_until_listening(port: int) -> None:
-    """Flower's clients do not dial a second time."""
-    for _ in range(600):
-        with socket.socket() as probe:
-            if probe.connect_ex(("127.0.0.1", port)) == 0:
-                return
-        time.sleep(0.1)
-    raise TimeoutError("Flower's server has not started.")
 
 
 def _run_server(nodes: int, run: dict[str, Any], port: int, result: Path) -> None:

@@ -1,23 +1,18 @@
 /** Runs the app once, on Flower or on validators in processes of their own. */
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePort } from '../../test/free-port.ts';
-import { Fleet } from '../learning/processes/fleet.ts';
-import { type Link, slowRelay } from '../models/slow-link.ts';
+import type { Fleet } from '../learning/processes/fleet.ts';
+import { slowRelay } from '../models/slow-link.ts';
 import { samplesOf, sum } from '../operator/parse-metrics.ts';
-import { type CodeSpec, codeModel, podUrlOf, tensorsOfVersion } from '../skewed/code-model.ts';
+import { type CodeSpec, tensorsOfVersion } from '../skewed/code-model.ts';
 import type { Nodes } from '../skewed/nodes.ts';
+import { type Config, configOf, linesOf, type Setting, temporaryFolder, withFleet } from './setting.ts';
 import type { Span } from './where-time-goes.ts';
 
-const DELAYED_VALIDATOR = join(import.meta.dirname, '../pipeline/delayed-validator.ts');
-const LIMIT_MS = 600_000;
 /** Times come from the logs, so looking rarely distorts nothing. */
 const LOOK_MS = 1_000;
 const CERTIFIED = 'a version is certified';
-
-type Config = Readonly<Record<string, string>>;
 
 export interface FlowerRound {
   readonly loss: number;
@@ -32,15 +27,6 @@ export interface SpeedCalls {
   with_flower(nodes: number, config: Config, port: number, dialedPort: number): readonly FlowerRound[];
   computed_losses(nodes: number, config: Config, answering: number): readonly number[];
   true_loss(table: string, tokens: number, seed: number): number;
-}
-
-export interface Setting {
-  readonly members: number;
-  readonly seed: number;
-  readonly rounds: number;
-  /** Overrides the app's run config. */
-  readonly config: Config;
-  readonly link?: Link | undefined;
 }
 
 export interface Version {
@@ -59,12 +45,6 @@ export interface FleetResult {
   readonly sentBytes: number;
 }
 
-export const configOf = ({ seed, rounds, config }: Setting): Config => ({
-  ...config,
-  seed: String(seed),
-  'num-server-rounds': String(rounds),
-});
-
 export async function trainOnFlower(nodes: Nodes<SpeedCalls>, setting: Setting): Promise<readonly FlowerRound[]> {
   await using folder = await temporaryFolder();
   const port = await freePort();
@@ -80,39 +60,16 @@ export async function trainOnFleet(
   target: number,
   spec: CodeSpec,
 ): Promise<FleetResult> {
-  const { members, seed, rounds, link } = setting;
-  await using temporary = await temporaryFolder();
-  const folder = temporary.path;
-  const code = { ...spec.code, config: { ...configOf(setting), log: folder } };
-  const { model, tokenFile } = await codeModel('bigrams', seed, folder, { ...spec, code });
-  const ports: number[] = [];
-  while (ports.length < members) ports.push(await freePort());
-  const signal = AbortSignal.timeout(LIMIT_MS);
-  const listen = (at: number): string => `/ip4/127.0.0.1/tcp/${ports[at]}`;
-  const script = () => link && ([DELAYED_VALIDATOR, String(link.delayMs), String(link.megabits)] as const);
-  const prepare = async (starting: Fleet): Promise<void> => {
-    const all = starting.validators.map(({ member }) => member);
-    await starting.amend(model, [{ model: model.uid, index: 0, of: 1, holders: all.map(({ peerId }) => peerId) }]);
-    await nodes.call('start_pods', all.map(podUrlOf), tokenFile);
-    await starting.finished();
-  };
-  try {
-    await using fleet = await Fleet.start(
-      { validators: members, model, folder, mounts: folder, signal, listen, script },
-      prepare,
-    );
-    if (link !== undefined) for (const { process } of fleet.validators) process.kill('SIGUSR2');
-    fleet.go();
+  const { seed, rounds } = setting;
+  return withFleet(nodes, setting, spec, async (fleet, folder, signal) => {
     const isOver = ({ age, loss }: Certified): boolean => loss <= target || age >= rounds;
     const certified: Certified[] = [];
     while (!certified.some(isOver)) {
       await sleep(LOOK_MS, undefined, { signal });
       certified.push(...(await newVersions(nodes, fleet, seed, certified.at(-1)?.age ?? 0)));
     }
-    return await resultOf(fleet, folder, certified);
-  } finally {
-    await nodes.call('stop_pods');
-  }
+    return resultOf(fleet, folder, certified);
+  });
 }
 
 /** `time` is in unix seconds. */
@@ -147,15 +104,4 @@ async function resultOf(fleet: Fleet, folder: string, certified: readonly Certif
     mergeSeconds: sum(operations.filter(({ labels }) => labels.operation?.startsWith('merge'))),
     sentBytes: sum(exchanged.filter(({ labels }) => labels.direction === 'out')),
   };
-}
-
-/** The complete lines of JSON in a file that is being written. */
-async function linesOf<Line>(file: string): Promise<readonly Line[]> {
-  const lines = (await readFile(file, 'utf8')).split('\n').slice(0, -1);
-  return lines.filter((line) => line.startsWith('{')).map((line) => JSON.parse(line) as Line);
-}
-
-async function temporaryFolder(): Promise<AsyncDisposable & { readonly path: string }> {
-  const path = await mkdtemp(join(tmpdir(), 'code-speed-'));
-  return { path, [Symbol.asyncDispose]: () => rm(path, { recursive: true, force: true }) };
 }

@@ -63,17 +63,24 @@ export function slowDown(link: Link): void {
   Object.assign(Socket.prototype, { _writev: null });
 }
 
-/** For other programs: forwards to a port on loopback. Each connection has a link of its own in each direction. */
-export async function slowRelay(port: number, link: Link): Promise<Disposable & { readonly port: number }> {
-  const forward = (from: Socket, to: Socket): void => {
-    const uplink = uplinkOf(link);
+/**
+ * For other programs: forwards to a port on loopback. Each connection has a link of its own in each direction.
+ * @param isShared whether all connections share one instead, as the clients of one server do
+ */
+export async function slowRelay(
+  port: number,
+  link: Link,
+  isShared = false,
+): Promise<Disposable & { readonly port: number }> {
+  const shared = isShared ? { up: uplinkOf(link), down: uplinkOf(link) } : undefined;
+  const forward = (from: Socket, to: Socket, uplink = uplinkOf(link)): void => {
     from.on('data', (bytes) => later(to, uplink(bytes.length), (next) => to.write(bytes, () => next())));
     for (const event of ['error', 'close']) from.on(event, () => to.destroy());
   };
   const relay = createServer({ noDelay: true }, (client) => {
     const server = connect({ host: '127.0.0.1', port, noDelay: true });
-    forward(client, server);
-    forward(server, client);
+    forward(client, server, shared?.up);
+    forward(server, client, shared?.down);
   });
   await once(relay.listen(0, '127.0.0.1'), 'listening');
   return { port: (relay.address() as AddressInfo).port, [Symbol.dispose]: () => void relay.close() };

@@ -7,6 +7,7 @@ import contextlib
 import json
 import os
 import signal
+import socket
 import sys
 import time
 import traceback
@@ -42,6 +43,16 @@ def wait_for(pid: int) -> None:
         if any(end is not None and end.si_status != 0 for end in ends.values()):
             raise RuntimeError("A process has failed. Its error is above.")
         time.sleep(0.2)
+
+
+def wait_until_listening(port: int) -> None:
+    """Flower's clients do not dial a second time."""
+    for _ in range(600):
+        with socket.socket() as probe:
+            if probe.connect_ex(("127.0.0.1", port)) == 0:
+                return
+        time.sleep(0.1)
+    raise TimeoutError("Flower's server has not started.")
 
 
 def stop_forks() -> None:

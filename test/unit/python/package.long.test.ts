@@ -12,6 +12,7 @@ describe('the Python package', () => {
       '.',
       '../samples/code',
       '../test/code',
+      '../bench/code-speed',
       '../bench/flower',
       '../bench/quality',
       '../test/unit/ml/pretrained/families',

@@ -1,0 +1,1 @@
+"""A Flower app whose rounds cost little more than their exchange."""

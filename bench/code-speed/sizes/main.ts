@@ -1,0 +1,83 @@
+import { join } from 'node:path';
+import { flowerPython } from '../../../test/code/python.ts';
+import { grid } from '../../figures.ts';
+import type { Link } from '../../models/slow-link.ts';
+import { commandLine, refuse, wholeNumber } from '../../parts.ts';
+import { startNodes } from '../../skewed/nodes.ts';
+import { type SizeCalls, type Timed, timeFleet, timeFlower, timeGloo } from './runs.ts';
+
+const LIMITED: Link = { delayMs: 50, megabits: 100 };
+const TENSORS_IN_MILLION = 4;
+const PEERS = ['flower', 'gloo'];
+/** Flower makes no versions, so its rounds are alike, and fewer will do. */
+const FLOWER_ROUNDS = { loopback: 7, limited: 3 };
+
+const HELP = `Times the rounds of a Flower app that has many weights and hardly computes: on validators with common rounds, on Flower over gRPC,
+and as a bare all-reduce with Gloo. Each member has processes of its own. Needs Linux and python3.
+
+    npm run bench -- code-rounds [--millions A,B] [--members A,B] [--limited] [--peers A,B] [--rounds N] [--seed N]
+
+  --millions A,B  numbers of weights, in millions (default 11)
+  --members A,B   numbers of members (default 2,4,8)
+  --limited       each member, and Flower's server, has ${LIMITED.megabits} Mbit/s with ${LIMITED.delayMs} ms each way. Gloo is left out
+  --peers A,B     ${PEERS.join(', ')} or none (default: all)
+  --rounds N      timed rounds of the validators. Every fifth makes a version (default 10)
+  --seed N        seed of the weights (default 101)
+  --help          show this help`;
+
+const { values } = commandLine(HELP, {
+  options: {
+    millions: { type: 'string', default: '11' },
+    members: { type: 'string', default: '2,4,8' },
+    limited: { type: 'boolean', default: false },
+    peers: { type: 'string', default: PEERS.join(',') },
+    rounds: { type: 'string', default: '10' },
+    seed: { type: 'string', default: '101' },
+  },
+});
+const numbersOf = (flag: 'millions' | 'members'): readonly number[] =>
+  values[flag].split(',').map((one) => wholeNumber(flag, one));
+const peers = values.peers
+  .split(',')
+  .map((one) => ([...PEERS, 'none'].includes(one) ? one : refuse(`--peers ${one}: see --help.`)));
+const [sizes, fleets] = [numbersOf('millions'), numbersOf('members')];
+const [seed, rounds] = [wholeNumber('seed', values.seed), wholeNumber('rounds', values.rounds) + 2];
+const link = values.limited ? LIMITED : undefined;
+
+await using nodes = startNodes<SizeCalls>(await flowerPython(), join(import.meta.dirname, 'nodes.py'));
+const rows: string[][] = [];
+for (const millions of sizes) for (const members of fleets) rows.push(await compare(millions, members));
+const TIMES = ['here', 'Flower', 'ratio', 'Gloo'];
+const COSTS = ['CPU: code', 'training thread', 'rest of validator', 'sent', 'memory'];
+console.log(grid(['weights', 'members', ...TIMES, ...COSTS], rows));
+
+async function compare(millions: number, members: number): Promise<string[]> {
+  const tensors = TENSORS_IN_MILLION * millions;
+  const setting = { members, seed, rounds, link, config: { tensors: String(tensors) }, isLikeImage: true };
+  const here = await timeFleet(nodes, setting, { code: {}, learning: { commonRounds: {} } });
+  const ofFlower = { ...setting, rounds: Math.min(rounds, FLOWER_ROUNDS[link ? 'limited' : 'loopback']) };
+  const flower = peers.includes('flower') ? await timeFlower(nodes, ofFlower) : undefined;
+  const gloo = peers.includes('gloo') && link === undefined ? await timeGloo(members, tensors) : undefined;
+  if (flower !== undefined) checkSameWeights(here, flower);
+  const { code, trainingThread, restOfValidator, sentBytes } = here.costs;
+  const row = [
+    ...[`${millions} M`, String(members), shown(here.seconds), shown(flower?.seconds)],
+    ...[flower ? (here.seconds / flower.seconds).toFixed(2) : '', shown(gloo)],
+    ...[code, trainingThread, restOfValidator].map(shown),
+    ...[sentBytes, here.peakBytes].map((bytes) => `${Math.round(bytes / 1e6)} MB`),
+  ];
+  console.error(row.join(', '));
+  return row;
+}
+
+/** Flower adds in float32, so the last digits differ. */
+function checkSameWeights(here: Timed, flower: Timed): void {
+  const errors = flower.samples.flatMap((sample, round) =>
+    sample.map((weight, at) => Math.abs(weight - (here.samples[round]?.[at] ?? Number.NaN))),
+  );
+  if (!(Math.max(...errors) < 1e-5)) throw new Error(`The weights differ from Flower's by ${Math.max(...errors)}.`);
+}
+
+function shown(seconds: number | undefined): string {
+  return seconds === undefined ? '' : `${seconds.toFixed(2)} s`;
+}

@@ -1,0 +1,116 @@
+/** Times the rounds of the app, on Flower, with Gloo, or on validators in processes of their own. Needs Linux. */
+import { execFile } from 'node:child_process';
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import { torchPython } from '../../../test/code/python.ts';
+import { freePort } from '../../../test/free-port.ts';
+import type { Fleet, RunningValidator } from '../../learning/processes/fleet.ts';
+import { slowRelay } from '../../models/slow-link.ts';
+import { samplesOf, sum } from '../../operator/parse-metrics.ts';
+import type { CodeSpec } from '../../skewed/code-model.ts';
+import type { Nodes } from '../../skewed/nodes.ts';
+import { type Config, configOf, linesOf, type Setting, temporaryFolder, withFleet } from '../setting.ts';
+
+const LOOK_MS = 50;
+/** The first round opens connections, and is not timed. */
+const FIRST_TIMED = 2;
+
+/** The functions of nodes.py. */
+export interface SizeCalls {
+  with_flower(nodes: number, config: Config, port: number, dialedPort: number): null;
+}
+
+/** What the app notes when a round begins. */
+interface Begun {
+  readonly time: number;
+  readonly cpu: number;
+  /** One weight of each tensor. */
+  readonly sample: readonly number[];
+}
+
+export interface Timed {
+  readonly seconds: number;
+  /** For each round. */
+  readonly samples: readonly (readonly number[])[];
+}
+
+/** The means of the members, for one round. Times are CPU seconds. */
+export interface Costs {
+  readonly code: number;
+  readonly trainingThread: number;
+  readonly restOfValidator: number;
+  /** Of weights and of chunks. */
+  readonly sentBytes: number;
+}
+
+const roundsOf = (folder: string, node = 0): Promise<readonly Begun[]> =>
+  linesOf<Begun>(join(folder, `node-${node}.jsonl`)).catch(() => []);
+
+/** From the start of the first timed round to that of the last one. */
+const perRound = (begun: readonly Begun[], rounds: number, of: 'time' | 'cpu'): number =>
+  ((begun[rounds - 1]?.[of] ?? Number.NaN) - (begun[FIRST_TIMED - 1]?.[of] ?? Number.NaN)) / (rounds - FIRST_TIMED);
+
+async function timedIn(folder: string, rounds: number): Promise<Timed> {
+  const begun = await roundsOf(folder);
+  return { seconds: perRound(begun, rounds, 'time'), samples: begun.map(({ sample }) => sample) };
+}
+
+export async function timeFlower(nodes: Nodes<SizeCalls>, setting: Setting): Promise<Timed> {
+  await using folder = await temporaryFolder();
+  const port = await freePort();
+  using relay = setting.link && (await slowRelay(port, setting.link, true));
+  const config = { ...configOf(setting), log: folder.path };
+  await nodes.call('with_flower', setting.members, config, port, relay?.port ?? port);
+  return await timedIn(folder.path, setting.rounds);
+}
+
+export async function timeGloo(members: number, tensors: number): Promise<number> {
+  const given = [join(import.meta.dirname, 'gloo.py'), String(members), String(tensors)];
+  return Number.parseFloat((await promisify(execFile)(await torchPython(), given)).stdout);
+}
+
+/** @returns also the most memory that a validator has had, in bytes */
+export function timeFleet(
+  nodes: Nodes<SizeCalls>,
+  setting: Setting,
+  spec: CodeSpec,
+): Promise<Timed & { readonly costs: Costs; readonly peakBytes: number }> {
+  const { rounds, members } = setting;
+  return withFleet(nodes, setting, spec, async (fleet, folder, signal) => {
+    const countersAt = async (round: number): Promise<Counters> => {
+      while ((await roundsOf(folder)).length < round) await sleep(LOOK_MS, undefined, { signal });
+      return countersOf(fleet);
+    };
+    const [first, last] = [await countersAt(FIRST_TIMED), await countersAt(rounds)];
+    const each = (name: keyof Counters): number => (last[name] - first[name]) / members / (rounds - FIRST_TIMED);
+    const costs = {
+      code: perRound(await roundsOf(folder), rounds, 'cpu'),
+      trainingThread: each('thread'),
+      restOfValidator: each('process') - each('thread'),
+      sentBytes: each('sent'),
+    };
+    const peakBytes = Math.max(...(await Promise.all(fleet.validators.map(peakOf))));
+    return { ...(await timedIn(folder, rounds)), costs, peakBytes };
+  });
+}
+
+type Counters = Readonly<Record<'process' | 'thread' | 'sent', number>>;
+
+/** The sums of all validators. */
+async function countersOf({ validators }: Fleet): Promise<Counters> {
+  const texts = await Promise.all(validators.map(async ({ url }) => (await fetch(`${url}/metrics`)).text()));
+  const all = (name: string) => texts.flatMap((text) => samplesOf(text, name));
+  const weights = all('murmuration_exchange_bytes_total').filter(({ labels }) => labels.direction === 'out');
+  const chunks = all('murmuration_swarm_bytes_total').filter(({ labels }) => labels.kind === 'sent');
+  return {
+    process: sum(all('process_cpu_seconds_total')),
+    thread: sum(all('murmuration_learner_cpu_seconds_total')),
+    sent: sum([...weights, ...chunks]),
+  };
+}
+
+async function peakOf({ process }: RunningValidator): Promise<number> {
+  return 1024 * Number(/VmHWM:\s+(\d+)/.exec(await readFile(`/proc/${process.pid}/status`, 'utf8'))?.[1]);
+}
