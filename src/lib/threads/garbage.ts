@@ -2,8 +2,8 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
 const COLLECT_BYTES = 2 * 1024 * 1024;
-/** The heap gets its usual limit back after this long without a call. */
-const QUIET_MS = 5_000;
+/** The heap gets its usual limit back after this long without a call. A round of large weights can take that long. */
+const QUIET_MS = 30_000;
 
 let collect: ((options?: { readonly type: 'minor' }) => void) | undefined;
 let waitingBytes = 0;

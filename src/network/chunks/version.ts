@@ -1,6 +1,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { CID } from 'multiformats/cid';
 import { elementsOf, fromLittleEndian, littleEndian, MalformedError, type NamedTensor } from '../../lib/codec/index.ts';
+import type { StoredFile } from '../../lib/disk/index.ts';
 import { cidOf, matches } from './cid.ts';
 import { WrongBytesError } from './errors.ts';
 import {
@@ -36,25 +37,57 @@ export interface VersionInput {
   readonly provenance?: Provenance;
 }
 
-export interface BuiltVersion {
+/** The same without the numbers. */
+export interface VersionOutline extends Omit<VersionInput, 'tensors'> {
+  readonly tensors: readonly Pick<NamedTensor, 'name' | 'shape'>[];
+}
+
+export interface BuiltVersion<Chunks = readonly Block[]> {
   /** CID of the manifest, which names the version. */
   readonly cid: CID;
   readonly manifest: Manifest;
   readonly manifestBlock: Uint8Array;
-  readonly chunks: readonly Block[];
+  readonly chunks: Chunks;
 }
 
 /** Splits weights into chunks. The same weights give the same CIDs on every machine. Throws MalformedError when a limit is exceeded. */
 export function buildVersion(input: VersionInput): BuiltVersion {
-  return versionOf(input, [...chunksOf(input)]);
+  return withChunks(input, [...chunksOf(input)]);
 }
 
 /** Like {@link buildVersion}, but large weights do not block the event loop. They must not change meanwhile. */
 export async function buildVersionInSteps(input: VersionInput): Promise<BuiltVersion> {
-  const chunks: Block[] = [];
-  const atOnce = Math.ceil(HASHED_AT_ONCE / (input.chunkBytes ?? DEFAULT_CHUNK_BYTES));
-  for (const chunk of chunksOf(input)) if (chunks.push(chunk) % atOnce === 0) await nextTurn();
-  return versionOf(input, chunks);
+  return withChunks(input, await inSteps(chunksOf(input), input));
+}
+
+/** The same for weights in a file, of which it holds no copy. The file must stay open until the chunks have been read. */
+export async function buildVersionOfFile(
+  outline: VersionOutline,
+  file: StoredFile,
+): Promise<BuiltVersion<Iterable<Block>>> {
+  const memory = new Uint8Array(outline.chunkBytes ?? DEFAULT_CHUNK_BYTES);
+  function* cids(): Iterable<CID> {
+    for (let at = 0, { bytes } = file; at < bytes; at += memory.length)
+      yield cidOf(memory.subarray(0, file.read(at, memory)));
+  }
+  const version = versionOf(outline, await inSteps(cids(), outline));
+  return { ...version, chunks: chunksIn(file, version.manifest) };
+}
+
+/** Cuts a file as the manifest says. The chunks are not checked against their CIDs. */
+export function* chunksIn(file: StoredFile, manifest: Manifest): Iterable<Block> {
+  for (const [index, cid] of manifest.chunks.entries()) {
+    const bytes = new Uint8Array(chunkLength(manifest, index));
+    file.read(index * manifest.chunkBytes, bytes);
+    yield { cid, bytes };
+  }
+}
+
+async function inSteps<T>(ofChunks: Iterable<T>, { chunkBytes = DEFAULT_CHUNK_BYTES }: VersionOutline): Promise<T[]> {
+  const all: T[] = [];
+  const atOnce = Math.ceil(HASHED_AT_ONCE / chunkBytes);
+  for (const one of ofChunks) if (all.push(one) % atOnce === 0) await nextTurn();
+  return all;
 }
 
 function* chunksOf(input: VersionInput): Iterable<Block> {
@@ -67,27 +100,32 @@ function* chunksOf(input: VersionInput): Iterable<Block> {
   for (const bytes of cut(stream, input.chunkBytes ?? DEFAULT_CHUNK_BYTES)) yield { cid: cidOf(bytes), bytes };
 }
 
-function versionOf(input: VersionInput, chunks: readonly Block[]): BuiltVersion {
-  const chunkBytes = input.chunkBytes ?? DEFAULT_CHUNK_BYTES;
+function withChunks(input: VersionInput, chunks: readonly Block[]): BuiltVersion {
   const cids = chunks.map((chunk) => chunk.cid);
+  return { ...versionOf(input, cids), chunks };
+}
+
+function versionOf(input: VersionOutline, cids: CID[]): Omit<BuiltVersion, 'chunks'> {
+  const chunkBytes = input.chunkBytes ?? DEFAULT_CHUNK_BYTES;
+  const bytesOf = (shape: readonly number[]): number => Float32Array.BYTES_PER_ELEMENT * elementsOf(shape);
   const { provenance } = input;
   const manifestBlock = encodeManifest({
     ...(provenance === undefined ? { v: 1 } : { v: 2, ...provenance, merkleRoot: merkleRoot(cids) }),
     model: input.model,
     network: input.network,
     age: input.age,
-    tensors: input.tensors.map(({ name, shape, data }) => ({
+    tensors: input.tensors.map(({ name, shape }) => ({
       name,
       shape: [...shape],
       dtype: 'float32',
-      bytes: data.byteLength,
+      bytes: bytesOf(shape),
     })),
     chunkBytes,
-    bytes: input.tensors.reduce((sum, { data }) => sum + data.byteLength, 0),
+    bytes: input.tensors.reduce((sum, { shape }) => sum + bytesOf(shape), 0),
     chunks: cids,
     ...(input.parent === undefined ? {} : { parent: input.parent }),
   });
-  return { cid: manifestCid(manifestBlock), manifest: decodeManifest(manifestBlock), manifestBlock, chunks };
+  return { cid: manifestCid(manifestBlock), manifest: decodeManifest(manifestBlock), manifestBlock };
 }
 
 /** Gives {@link assemble} a chunk; `undefined` when there is none. */

@@ -81,7 +81,7 @@ export async function judge(proposal: Proposal, options: JudgeOptions): Promise<
     if (manifest.v === 2 && (manifest.best?.age ?? 0) > context.certifiedAge) return 'later';
     if (hasCommonRounds(model.spec) && context.rounds === undefined) return 'later';
     const objection = context.rounds
-      ? (checkManifest(manifest, context) ?? (await withOneCopy(learner, () => checkResult(opened, context))))
+      ? (checkManifest(manifest, context) ?? (await checkResult(opened, learner, context)))
       : (checkClaims(manifest, model.spec) ??
         checkManifest(manifest, context) ??
         checkEpochsStart(manifest, context, model.spec) ??
@@ -140,9 +140,12 @@ function checkManifest(manifest: Manifest, context: VoterContext): Objection | u
 
 async function checkResult(
   { manifest, snapshot, isOwnResult }: OpenedVersion,
+  learner: Judged,
   context: VoterContext,
 ): Promise<Objection | undefined> {
-  const why = await checkRound(manifest, isOwnResult ? undefined : async () => (await snapshot()).tensors, context);
+  const why = isOwnResult
+    ? await checkRound(manifest, undefined, context)
+    : await withOneCopy(learner, () => checkRound(manifest, async () => (await snapshot()).tensors, context));
   return why === undefined ? undefined : { why };
 }
 

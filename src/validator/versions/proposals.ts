@@ -2,7 +2,16 @@ import type { CID } from 'multiformats/cid';
 import { hasCommonRounds, hasOwnProbe } from '../../api/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
 import type { Learner } from '../../ml/learning/index.ts';
-import { assemble, buildVersionInSteps, type Manifest, parseBlockCid } from '../../network/chunks/index.ts';
+import {
+  assemble,
+  type Block,
+  type BuiltVersion,
+  buildVersionInSteps,
+  buildVersionOfFile,
+  type Manifest,
+  parseBlockCid,
+  type VersionOutline,
+} from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { Certificate, Proposal, Verdict, VotingSet } from '../../network/trust/index.ts';
 import { withOneCopy } from '../learn/learner/one-copy.ts';
@@ -37,6 +46,8 @@ export class Proposals {
   readonly #options: VersionsOptions;
   readonly #links: ProposalsLinks;
   readonly #offers = new BestOffers();
+  /** By Model, the last version whose chunks were cut from an own result. A further vote need not hash them again. */
+  readonly #cutFromResult = new Map<string, string>();
 
   constructor(options: VersionsOptions, links: ProposalsLinks) {
     this.#options = options;
@@ -51,38 +62,55 @@ export class Proposals {
     const learner = this.#options.task(uid)?.learner;
     if (model === undefined || context === undefined || learner === undefined) return undefined;
     if (this.#options.task(uid)?.loop?.hasReached?.(height) === false) return undefined;
-    return withOneCopy(learner, () => this.#build(model, height, learner, context));
+    if (hasCommonRounds(model.spec)) return this.#ofRound(model, height, context);
+    return withOneCopy(learner, () => this.#ofLearner(model, height, learner, context));
   }
 
-  async #build(
+  /** It needs neither the learner nor a copy of the weights, so the next round goes on meanwhile. */
+  async #ofRound(model: CharterModel, height: number, context: VoterContext): Promise<string | undefined> {
+    const { rounds } = context;
+    const content = contentOfRound(height, context);
+    using file = content && rounds?.open(content.weights.digest);
+    if (rounds === undefined || content === undefined || file === undefined) return undefined;
+    const outline = { ...this.#headOf(model, height), tensors: rounds.shapes, provenance: content.provenance };
+    const built = await buildVersionOfFile(outline, file);
+    if (this.#options.task(model.uid)?.run !== context.run) return undefined;
+    const version = await this.#store(model, height, built);
+    if (version !== undefined) this.#cutFromResult.set(model.uid, version);
+    return version;
+  }
+
+  async #ofLearner(
     model: CharterModel,
     height: number,
     learner: Learner,
     context: VoterContext,
   ): Promise<string | undefined> {
-    const { store, holdings, problems, network, metrics, world, log } = this.#options;
-    const { uid } = model;
-    const offer = () => this.#offers.next(learner, this.#links.lossOfBest(uid));
+    const offer = () => this.#offers.next(learner, this.#links.lossOfBest(model.uid));
     const rules = { ...context, minDelta: model.spec.learning.earlyStopping?.minDelta };
-    const content = hasCommonRounds(model.spec)
-      ? await contentOfRound(height, context)
-      : await contentOf(height, learner, rules, hasOwnProbe(model.spec.data) ? offer : undefined);
+    const content = await contentOf(height, learner, rules, hasOwnProbe(model.spec.data) ? offer : undefined);
     // The data may have been read again meanwhile.
-    if (content === undefined || this.#options.task(uid)?.run !== context.run) return undefined;
+    if (content === undefined || this.#options.task(model.uid)?.run !== context.run) return undefined;
+    return this.#store(model, height, await buildVersionInSteps({ ...this.#headOf(model, height), ...content }));
+  }
+
+  #headOf({ uid, spec }: CharterModel, height: number): Omit<VersionOutline, 'tensors'> {
     const parent = parseBlockCid((this.#links.unproven(uid) ?? this.#links.latest(uid))?.version ?? '');
-    const built = await buildVersionInSteps({
+    return {
       model: uid,
-      network,
+      network: this.#options.network,
       age: height,
-      ...content,
       // A spec may name any size, but a manifest only whole float32 numbers.
-      chunkBytes: 4 * Math.floor(model.spec.shards.chunkBytes / 4),
+      chunkBytes: 4 * Math.floor(spec.shards.chunkBytes / 4),
       ...(parent === undefined ? {} : { parent }),
-    });
+    };
+  }
+
+  async #store(model: CharterModel, height: number, built: BuiltVersion<Iterable<Block>>): Promise<string | undefined> {
+    const { store, holdings, problems, metrics, world, log } = this.#options;
+    const { uid } = model;
     this.protected.protect(uid, height, blocksOf(built.cid, built.manifest));
-    const written = await problems.writing('proposal', async () => {
-      await store.putAll([{ cid: built.cid, bytes: built.manifestBlock }, ...built.chunks]);
-    });
+    const written = await problems.writing('proposal', () => store.putAll(withManifest(built)));
     if (!written) return undefined;
     holdings.follow(built.cid, built.manifest);
     metrics.certification.proposed(uid, height, world.monotonic());
@@ -147,11 +175,19 @@ export class Proposals {
     if (charter()?.joint !== undefined && manifest.bytes > maxBytes)
       throw new MalformedError(`version ${version}`, `it has ${manifest.bytes} bytes, more than this model can have`);
     this.protected.protect(model, age, blocksOf(cid, manifest));
-    const isOwnResult = manifest.model === model && (await storeOwnChunks(manifest, task(model)?.loop?.common, store));
+    const isOwnResult =
+      this.#cutFromResult.get(model) === version ||
+      (manifest.model === model && (await storeOwnChunks(manifest, task(model)?.loop?.common, store)));
+    if (isOwnResult) this.#cutFromResult.set(model, version);
     if (manifest.model === model) await fetcher.fetch(cid, { chunks: 'all', sources, signal });
     const snapshot = async () => ({ age, tensors: await assemble(manifest, (chunk) => store.get(chunk)) });
     return { manifest, snapshot, isOwnResult };
   }
+}
+
+function* withManifest({ cid, manifestBlock, chunks }: BuiltVersion<Iterable<Block>>): Iterable<Block> {
+  yield { cid, bytes: manifestBlock };
+  yield* chunks;
 }
 
 const blocksOf = (cid: CID, manifest: Manifest): readonly string[] => [cid, ...manifest.chunks].map(String);

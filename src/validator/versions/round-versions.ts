@@ -1,14 +1,13 @@
 /** The versions of a Model with `learning.commonRounds`. A vote says that a quorum has decided on these weights, and needs no loss. */
 import { deepEqual } from '../../lib/base/index.ts';
 import type { NamedTensor } from '../../lib/codec/index.ts';
-import type { StoredFile } from '../../lib/disk/index.ts';
 import type { Learner, Snapshot } from '../../ml/learning/index.ts';
-import type { Block, ChunkStore, Manifest, Provenance } from '../../network/chunks/index.ts';
+import { type ChunkStore, chunksIn, type Manifest, type Provenance } from '../../network/chunks/index.ts';
 import { withFreedCopy } from '../learn/learner/one-copy.ts';
 import { certifiedOf, weightsOf } from '../learn/loops/common-rounds/certified.ts';
-import type { State } from '../learn/loops/common-rounds/rules/state.ts';
+import type { Measured, State } from '../learn/loops/common-rounds/rules/state.ts';
 import type { CommonRounds } from '../learn/loops/common-rounds/types.ts';
-import { digestOf, partOf } from '../learn/loops/common-rounds/weights/store.ts';
+import { digestOf } from '../learn/loops/common-rounds/weights/store.ts';
 import { piecesOfTensors, shapesOf } from '../learn/loops/common-rounds/weights/tensors.ts';
 import type { VersionContext } from './propose-version.ts';
 
@@ -23,21 +22,21 @@ const isBestCertified = ({ best }: State, { newest, run }: RoundsContext): boole
   certifiedOf(newest, run)?.state.best?.digest === best?.digest;
 
 /** The best weights unless a version has them, and otherwise the due ones with a link to that version. */
-export async function contentOfRound(
+export function contentOfRound(
   height: number,
   context: RoundsContext,
-): Promise<{ readonly tensors: readonly NamedTensor[]; readonly provenance: Provenance } | undefined> {
+): { readonly weights: Measured; readonly provenance: Provenance } | undefined {
   const { run, epochsFrom, incumbent, rounds } = context;
   const claim = rounds?.claim;
   const { best, due } = claim?.state ?? {};
   if (rounds === undefined || claim === undefined || best === undefined || due === undefined) return undefined;
   const isLinked = incumbent !== undefined && isBestCertified(claim.state, context);
-  const { tensors, age } = await rounds.read(isLinked ? due : best);
+  const weights = isLinked ? due : best;
   const provenance = {
-    ...{ ...run, ...(epochsFrom && { epochsFrom }), updates: Math.min(age, height), commonRound: claim },
+    ...{ ...run, ...(epochsFrom && { epochsFrom }), updates: Math.min(weights.age, height), commonRound: claim },
     ...(isLinked ? { best: incumbent } : { validationLoss: best.loss }),
   };
-  return { tensors, provenance };
+  return { weights, provenance };
 }
 
 /**
@@ -69,10 +68,6 @@ export async function withOwnResult<T>(
     using file = rounds.open(result.digest);
     return file && (await use(await rounds.read(result)));
   });
-}
-
-function* chunksIn(file: StoredFile, { chunks, chunkBytes }: Manifest): Iterable<Block> {
-  for (const [at, cid] of chunks.entries()) yield { cid, bytes: partOf(file, at * chunkBytes, chunkBytes) };
 }
 
 /**

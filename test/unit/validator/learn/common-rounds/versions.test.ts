@@ -21,7 +21,12 @@ import { Simulation } from './simulation.ts';
 const DIGEST = '0'.repeat(64);
 const run = { description: {}, sha256: { spec: DIGEST, data: DIGEST, validation: DIGEST } };
 
-type Content = NonNullable<Awaited<ReturnType<typeof contentOfRound>>>;
+async function readContent(height: number, context: RoundsContext) {
+  const { weights, provenance } = contentOfRound(height, context)!;
+  return { tensors: (await context.rounds!.read(weights)).tensors, provenance };
+}
+
+type Content = Awaited<ReturnType<typeof readContent>>;
 const build = (age: number, content: Content) =>
   buildVersionInSteps({ model: 'model', network: 'test', age, chunkBytes: 1024, ...content });
 
@@ -37,7 +42,7 @@ describe('the versions of a run whose weights were best after round 5 of 7', () 
     node.step = -1;
     await simulation.until(() => node.state?.due !== undefined);
     context = { run, rounds: node.loop!.common, incumbent: undefined, needsFormat1: false };
-    early = (await contentOfRound(5, context))!;
+    early = await readContent(5, context);
     await simulation.until(simulation.isOver);
   });
 
@@ -47,10 +52,10 @@ describe('the versions of a run whose weights were best after round 5 of 7', () 
   const isAll = (manifest: Manifest): boolean => isComplete(context.rounds!.claim!.state, certifiedOf(manifest, run));
 
   it('have the best weights first, and then the last ones with a link to them', async () => {
-    const best = (await contentOfRound(10, context))!;
+    const best = await readContent(10, context);
     const first = await build(10, best);
     const next = { ...context, newest: first.manifest, incumbent: bestVersionOf(first.cid, first.manifest) };
-    const last = (await contentOfRound(15, next))!;
+    const last = await readContent(15, next);
     expect([best, last].map(({ tensors, provenance }) => [tensors[0]!.data[0], provenance.updates])).toEqual([
       [5, 5],
       [3, 7],
@@ -62,7 +67,7 @@ describe('the versions of a run whose weights were best after round 5 of 7', () 
   });
 
   it('get their chunks from the own result, unless they name others', async () => {
-    const best = (await contentOfRound(10, context))!;
+    const best = await readContent(10, context);
     const tensors = best.tensors.map((one) => ({ ...one, data: one.data.with(1, 7) }));
     const [right, forged] = [await build(10, best), await build(10, { ...best, tensors })];
     const store = await ChunkStore.open('/blocks', { fs: new VolatileDisk() });
@@ -75,9 +80,9 @@ describe('the versions of a run whose weights were best after round 5 of 7', () 
   });
 
   it('tell the round of their weights if a late vote has given them a lower number', async () => {
-    const first = await build(4, (await contentOfRound(4, context))!);
+    const first = await build(4, await readContent(4, context));
     const incumbent = { ...bestVersionOf(first.cid, first.manifest)!, updates: 4 };
-    const last = await build(6, (await contentOfRound(6, { ...context, newest: first.manifest, incumbent }))!);
+    const last = await build(6, await readContent(6, { ...context, newest: first.manifest, incumbent }));
     const ages = [first, last].map(({ cid, manifest }) => [updatesOf(manifest), bestVersionOf(cid, manifest)?.updates]);
     expect(ages).toEqual([
       [5, 5],
