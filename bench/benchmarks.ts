@@ -36,7 +36,7 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     command: script('churn/main.ts'),
   },
   'code-rounds': {
-    summary: 'Time of a round with 11 and 110 million weights, compared with Flower and Gloo',
+    summary: 'Time of a round with 11 and 110 million weights, compared with Flower, NVFlare and Gloo',
     command: script('code-speed/sizes/main.ts'),
   },
   'code-size': {

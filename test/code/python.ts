@@ -33,6 +33,9 @@ export const opacusPython = (): Promise<string> => installed('python.sh', 'opacu
 /** The path of a Python that also has Lightning, peft, timm, torchao and loralib. */
 export const lightningPython = (): Promise<string> => installed('python.sh', 'lightning');
 
+/** The path of a Python with NVFlare. */
+export const nvflarePython = (): Promise<string> => installed('python.sh', 'nvflare');
+
 /** The path of a Python with Keras and JAX. */
 export const kerasPython = (): Promise<string> => installed('python-runtimes.sh');
 

@@ -4,22 +4,22 @@ import { grid } from '../../figures.ts';
 import type { Link } from '../../models/slow-link.ts';
 import { commandLine, refuse, wholeNumber } from '../../parts.ts';
 import { startNodes } from '../../skewed/nodes.ts';
-import { type SizeCalls, type Timed, timeFleet, timeFlower, timeGloo } from './runs.ts';
+import { type SizeCalls, type Timed, timeFlare, timeFleet, timeFlower, timeGloo } from './runs.ts';
 
 const LIMITED: Link = { delayMs: 50, megabits: 100 };
 const TENSORS_IN_MILLION = 4;
-const PEERS = ['flower', 'gloo'];
-/** Flower makes no versions, so its rounds are alike, and fewer will do. */
-const FLOWER_ROUNDS = { loopback: 7, limited: 3 };
+const PEERS = ['flower', 'nvflare', 'gloo'];
+/** The peers make no versions, so their rounds are alike, and fewer will do. */
+const PEER_ROUNDS = { loopback: 7, limited: 3 };
 
 const HELP = `Times the rounds of a Flower app that has many weights and hardly computes: on validators with common rounds, on Flower over gRPC,
-and as a bare all-reduce with Gloo. Each member has processes of its own. Needs Linux and python3.
+in NVFlare's simulator, and as a bare all-reduce with Gloo. Each member has processes of its own. Needs Linux and python3.
 
     npm run bench -- code-rounds [--millions A,B] [--members A,B] [--limited] [--peers A,B] [--rounds N] [--seed N]
 
   --millions A,B  numbers of weights, in millions (default 11)
   --members A,B   numbers of members (default 2,4,8)
-  --limited       each member, and Flower's server, has ${LIMITED.megabits} Mbit/s with ${LIMITED.delayMs} ms each way. Gloo is left out
+  --limited       each member, and Flower's server, has ${LIMITED.megabits} Mbit/s with ${LIMITED.delayMs} ms each way. NVFlare and Gloo are left out
   --peers A,B     ${PEERS.join(', ')} or none (default: all)
   --rounds N      timed rounds of the validators. Every fifth makes a version (default 10)
   --seed N        seed of the weights (default 101)
@@ -47,7 +47,7 @@ const link = values.limited ? LIMITED : undefined;
 await using nodes = startNodes<SizeCalls>(await flowerPython(), join(import.meta.dirname, 'nodes.py'));
 const rows: string[][] = [];
 for (const millions of sizes) for (const members of fleets) rows.push(await compare(millions, members));
-const TIMES = ['here', 'Flower', 'ratio', 'Gloo'];
+const TIMES = ['here', 'Flower', 'ratio', 'NVFlare', 'ratio', 'Gloo'];
 const COSTS = ['CPU: code', 'training thread', 'rest of validator', 'sent', 'memory'];
 console.log(grid(['weights', 'members', ...TIMES, ...COSTS], rows));
 
@@ -55,14 +55,14 @@ async function compare(millions: number, members: number): Promise<string[]> {
   const tensors = TENSORS_IN_MILLION * millions;
   const setting = { members, seed, rounds, link, config: { tensors: String(tensors) }, isLikeImage: true };
   const here = await timeFleet(nodes, setting, { code: {}, learning: { commonRounds: {} } });
-  const ofFlower = { ...setting, rounds: Math.min(rounds, FLOWER_ROUNDS[link ? 'limited' : 'loopback']) };
-  const flower = peers.includes('flower') ? await timeFlower(nodes, ofFlower) : undefined;
+  const ofPeers = { ...setting, rounds: Math.min(rounds, PEER_ROUNDS[link ? 'limited' : 'loopback']) };
+  const flower = peers.includes('flower') ? await timeFlower(nodes, ofPeers) : undefined;
+  const flare = peers.includes('nvflare') && link === undefined ? await timeFlare(ofPeers) : undefined;
   const gloo = peers.includes('gloo') && link === undefined ? await timeGloo(members, tensors) : undefined;
-  if (flower !== undefined) checkSameWeights(here, flower);
   const { code, trainingThread, restOfValidator, sentBytes } = here.costs;
   const row = [
-    ...[`${millions} M`, String(members), shown(here.seconds), shown(flower?.seconds)],
-    ...[flower ? (here.seconds / flower.seconds).toFixed(2) : '', shown(gloo)],
+    ...[`${millions} M`, String(members), shown(here.seconds)],
+    ...[...against(here, flower, 'Flower'), ...against(here, flare, 'NVFlare'), shown(gloo)],
     ...[code, trainingThread, restOfValidator].map(shown),
     ...[sentBytes, here.peakBytes].map((bytes) => `${Math.round(bytes / 1e6)} MB`),
   ];
@@ -70,12 +70,15 @@ async function compare(millions: number, members: number): Promise<string[]> {
   return row;
 }
 
-/** Flower adds in float32, so the last digits differ. */
-function checkSameWeights(here: Timed, flower: Timed): void {
-  const errors = flower.samples.flatMap((sample, round) =>
+/** The time of a peer, and ours as a share of it. @throws unless both have the same weights, but for their rounding */
+function against(here: Timed, peer: Timed | undefined, name: string): readonly string[] {
+  if (peer === undefined) return ['', ''];
+  const errors = peer.samples.flatMap((sample, round) =>
     sample.map((weight, at) => Math.abs(weight - (here.samples[round]?.[at] ?? Number.NaN))),
   );
-  if (!(Math.max(...errors) < 1e-5)) throw new Error(`The weights differ from Flower's by ${Math.max(...errors)}.`);
+  if (errors.length === 0) throw new Error(`${name} has noted no round.`);
+  if (!(Math.max(...errors) < 1e-5)) throw new Error(`The weights differ from ${name}'s by ${Math.max(...errors)}.`);
+  return [shown(peer.seconds), (here.seconds / peer.seconds).toFixed(2)];
 }
 
 function shown(seconds: number | undefined): string {

@@ -1,10 +1,10 @@
-/** Times the rounds of the app, on Flower, with Gloo, or on validators in processes of their own. Needs Linux. */
+/** Times the rounds of the app, on Flower, on NVFlare, with Gloo, or on validators in processes of their own. Needs Linux. */
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { torchPython } from '../../../test/code/python.ts';
+import { nvflarePython, torchPython } from '../../../test/code/python.ts';
 import { freePort } from '../../../test/free-port.ts';
 import type { Fleet, RunningValidator } from '../../learning/processes/fleet.ts';
 import { slowRelay } from '../../models/slow-link.ts';
@@ -14,6 +14,7 @@ import type { Nodes } from '../../skewed/nodes.ts';
 import { type Config, configOf, linesOf, type Setting, temporaryFolder, withFleet } from '../setting.ts';
 
 const LOOK_MS = 50;
+const MAX_LOG_BYTES = 64 * 1024 * 1024;
 /** The first round opens connections, and is not timed. */
 const FIRST_TIMED = 2;
 
@@ -64,6 +65,14 @@ export async function timeFlower(nodes: Nodes<SizeCalls>, setting: Setting): Pro
   const config = { ...configOf(setting), log: folder.path };
   await nodes.call('with_flower', setting.members, config, port, relay?.port ?? port);
   return await timedIn(folder.path, setting.rounds);
+}
+
+export async function timeFlare({ members, config, rounds, seed }: Setting): Promise<Timed> {
+  await using folder = await temporaryFolder();
+  const given = [join(import.meta.dirname, 'flare_job.py'), members, config.tensors, rounds, seed, folder.path];
+  const env = { ...process.env, PYTHONPATH: join(import.meta.dirname, 'app'), PYTHONDONTWRITEBYTECODE: '1' };
+  await promisify(execFile)(await nvflarePython(), given.map(String), { env, maxBuffer: MAX_LOG_BYTES });
+  return await timedIn(folder.path, rounds);
 }
 
 export async function timeGloo(members: number, tensors: number): Promise<number> {
