@@ -47,12 +47,19 @@ export function pullSteps(options: PullOptions, context: PullContext, isCode = f
   const outcome = once(async () =>
     finishPull(options, { ...(await chosen()), ...(await known()), ...(await chunks.promise) }, context),
   );
-  const written = Promise.withResolvers<void>();
+  /** Resolves with whether the folder had the version already. */
+  const written = once(async () => {
+    const { description } = await known();
+    const { folder } = await chunks.promise;
+    const isUnchanged = folder === undefined && (await hasFormat(options.out, options.format, description));
+    await outcome();
+    return isUnchanged;
+  });
   const outputs = once(async () => pullOutputs(options.out, await chosen(), context));
   const outputsStep: Step = {
     name: 'outputs',
     run: async (report) => {
-      await written.promise;
+      await written();
       report.begin();
       const { files } = await outputs();
       const logs = files.filter((path) => path.startsWith('logs/')).length;
@@ -88,13 +95,10 @@ export function pullSteps(options: PullOptions, context: PullContext, isCode = f
     {
       name: 'folder',
       run: async (report) => {
-        const { description } = await known();
-        const { folder } = await chunks.promise;
+        await known();
+        await chunks.promise;
         report.begin();
-        const isUnchanged = folder === undefined && (await hasFormat(options.out, options.format, description));
-        await outcome();
-        written.resolve();
-        return `${options.shown}, ${isUnchanged ? 'unchanged' : 'checked and complete'}`;
+        return `${options.shown}, ${(await written()) ? 'unchanged' : 'checked and complete'}`;
       },
     },
     ...(isCode ? [outputsStep] : []),
