@@ -55,8 +55,8 @@ async function startOfRun(options: StartOptions): Promise<State> {
   const goesOn = earlier?.result.digest === first.digest && earlier.firstAge === state.firstAge;
   const moments =
     goesOn && digestsOfMoments(earlier.moments).every((one) => store.has(one)) ? earlier.moments : undefined;
-  if (best !== undefined)
-    return { ...state, best, members: goesOn ? earlier.members : members, ...(moments && { moments }) };
-  if (!isRestored || first.age > 0) return state;
+  const kept = goesOn && { members: earlier.members, ...(moments && { moments }) };
+  if (best !== undefined) return { ...state, best, members, ...kept };
+  if (!isRestored || first.age > 0) return { ...state, ...kept };
   return { ...state, best: { ...state.result, loss: (await site.measure(state)).result } };
 }

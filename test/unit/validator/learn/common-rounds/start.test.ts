@@ -8,7 +8,7 @@ const counted = (rounds: number) => [{ name: 'north', rounds, share: 1 }];
 const ofVersion: State = { ...firstState(weights, 0), steps: 10, best: weights, members: counted(50) };
 
 /** The learner has trained three rounds since the newest version, and the spec has changed. */
-const startWith = (options: Pick<StartOptions, 'steps' | 'earlier'>): Promise<State> =>
+const startWith = (options: Partial<StartOptions>): Promise<State> =>
   startOf({
     learner: { snapshot: async () => ({ age: 530, tensors: [] }), maxMessageBytes: 0 },
     store: { put: async () => PRESENT, has: () => true },
@@ -19,6 +19,12 @@ const startWith = (options: Pick<StartOptions, 'steps' | 'earlier'>): Promise<St
 test('a change of the spec keeps the rounds that no version has counted yet', async () => {
   const earlier = { ...ofVersion, result: { ...weights, digest: PRESENT, age: 530 }, members: counted(53) };
   expect(await startWith({ steps: 10, earlier })).toMatchObject({ firstAge: 0, members: counted(53) });
+});
+
+test('a change of the spec before the first version keeps the counts, and the moments of a server optimizer', async () => {
+  const kept = { members: counted(3), moments: { first: 'c'.repeat(64), steps: 3 } };
+  const earlier = { ...firstState({ digest: PRESENT, age: 530 }, 527), ...kept };
+  expect(await startWith({ steps: 1, earlier, newest: undefined, firstAge: 527 })).toMatchObject(kept);
 });
 
 test('rounds of another length are counted anew, and the best weights stay', async () => {
