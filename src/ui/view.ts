@@ -226,8 +226,8 @@ function codeOf(model: Model): ShownModel['code'] {
     round: code?.round,
     rounds: code?.rounds,
     roundsOfVersions: Object.fromEntries(
-      versions.flatMap(({ age }) => {
-        const round = roundOfVersion(code, age);
+      versions.flatMap(({ age, updates }) => {
+        const round = roundOfVersion(code, age, updates);
         return round === undefined ? [] : [[age, round] as const];
       }),
     ),

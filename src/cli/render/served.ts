@@ -55,12 +55,14 @@ function answeringText(model: ModelLine): string | undefined {
 
 /** `best version 500: accuracy 0.975, loss 0.102  (bafy…lju, 450 updates)` */
 function figuresText(
-  { code, classes }: ModelLine,
+  { code, classes, commonRounds }: ModelLine,
   { age, short, updates, metrics }: VersionFigures,
   name: string,
 ): string {
   const measured = metricsText(metrics, classes);
-  const round = roundOfVersion(code, age);
+  const round = roundOfVersion(code, age, updates);
   const trained = code === undefined ? plural(updates, 'update') : round && `after round ${round}`;
-  return `${name} ${age}${measured === '' ? '' : `: ${measured}`}  (${[short, trained].filter(Boolean).join(', ')})`;
+  // The common loss, by which versions are chosen, weighs the sites by their rows, and can be far from this one.
+  const kind = code && commonRounds && measured && 'medians of your validators';
+  return `${name} ${age}${measured === '' ? '' : `: ${measured}`}  (${[short, trained, kind].filter(Boolean).join(', ')})`;
 }

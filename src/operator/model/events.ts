@@ -41,15 +41,15 @@ function stored(before: ModelStatus | undefined, { pretrained }: ModelStatus): r
 }
 
 /** `800 updates`, or `6 rounds` for a Model with code. */
-function trainingText({ code }: ModelStatus, age: number, updates: number): string {
-  const round = roundOfVersion(code, age);
-  return round === undefined ? `${updates} updates` : `${round} rounds`;
+function trainingText(status: ModelStatus, { age, cid }: { readonly age: number; readonly cid: string }): string {
+  const round = roundOfVersion(status.code, age, findVersion(status, cid)?.updates);
+  return round === undefined ? `${age} updates` : `${round} rounds`;
 }
 
 function certified(before: ModelStatus | undefined, next: ModelStatus): readonly EventNote[] {
   const { version } = next;
   if (version === undefined || before?.version?.cid === version.cid) return [];
-  const note = `Version ${version.short} with ${trainingText(next, version.age, version.age)} was certified by ${version.certifiedBy ?? 'a quorum of'} validators.`;
+  const note = `Version ${version.short} with ${trainingText(next, version)} was certified by ${version.certifiedBy ?? 'a quorum of'} validators.`;
   return [{ type: 'Normal', reason: 'Certified', action: 'Certify', note }];
 }
 
