@@ -213,7 +213,7 @@ export class Kubelet {
   #uses({ namespace, name }: Ref): boolean {
     return this.#pods({ namespace }).some((pod) => {
       const isNamed = pod.spec.volumes?.some(({ persistentVolumeClaim: claim }) => claim?.claimName === name) === true;
-      return isNamed && (this.#workers.has(pod.metadata.uid ?? '') || !isTerminal(pod));
+      return isNamed && Boolean(pod.spec.nodeName) && (this.#workers.has(pod.metadata.uid ?? '') || !isTerminal(pod));
     });
   }
 

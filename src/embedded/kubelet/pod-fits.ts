@@ -15,7 +15,7 @@ export interface NodeInfo {
   readonly node: KubeNode;
   /** Pods that run on the node. */
   readonly pods: readonly Pod[];
-  /** Phase of a claim, undefined if it does not exist. */
+  /** Phase of a claim, `Terminating` while it is being deleted, and undefined if it does not exist. */
   readonly claimPhase: (name: string) => string | undefined;
 }
 
@@ -46,6 +46,7 @@ export function unschedulableReason(pod: Pod, { node, pods, claimPhase }: NodeIn
     if (claim === undefined) continue;
     const phase = claimPhase(claim.claimName);
     if (phase === undefined) return `${all(`persistentvolumeclaim "${claim.claimName}" not found`)} ${none}`;
+    if (phase === 'Terminating') return `${all(`persistentvolumeclaim "${claim.claimName}" is being deleted`)} ${none}`;
     if (phase !== 'Bound') return `${all('pod has unbound immediate PersistentVolumeClaims')} ${none}`;
   }
   const [device] = resourceClaims;

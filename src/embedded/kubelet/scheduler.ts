@@ -41,6 +41,7 @@ export class Scheduler {
     const { name, namespace = '' } = pod.metadata;
     const claimPhase = (claim: string): string | undefined => {
       const found = objects.find(kinds.claims, { namespace, name: claim });
+      if (found?.metadata.deletionTimestamp !== undefined) return 'Terminating';
       return found && ((found.status as { readonly phase?: string } | undefined)?.phase ?? 'Pending');
     };
     const why = unschedulableReason(pod, { node, pods, claimPhase });

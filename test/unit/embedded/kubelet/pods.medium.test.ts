@@ -219,6 +219,9 @@ describe('a pod on the kubelet', () => {
     await expect.poll(() => cluster.logs('keeping')).toBe('kept\n');
     const claims = cluster.kind('persistentvolumeclaims');
     expect(cluster.objects.delete(claims, claim).gone).toBe(false);
+    // A pod that comes after the deletion must neither get the old files, nor keep them alive.
+    run('late', 'setInterval(() => {}, 1000);');
+    await cluster.until('late', (pod) => pod?.status?.conditions?.[0]?.message?.includes('is being deleted') === true);
     for (const name of ['writing', 'keeping']) {
       expect(cluster.objects.find(claims, claim)).toBeDefined();
       cluster.objects.delete(cluster.kind('pods'), { namespace: 'default', name }, { gracePeriodSeconds: 0 });
