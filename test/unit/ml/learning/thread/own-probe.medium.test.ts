@@ -4,6 +4,7 @@ import { readTable, tableSpecOf } from '../../../../../src/ml/data/index.ts';
 import type { EmbeddingKeeper, EmbeddingPlan } from '../../../../../src/ml/learning/index.ts';
 import { createEngine, type Engine, type EngineOptions } from '../../../../../src/ml/learning/thread/engine.ts';
 import { heldOutRows } from '../../../../../src/ml/learning/thread/held-out-rows.ts';
+import { tensorsOf } from '../../../../../src/validator/learn/loops/common-rounds/weights/tensors.ts';
 import { trainingRunOf } from '../../../../../src/validator/learn/run/training-run.ts';
 import { png, zip } from '../../data/data-files.ts';
 import { scratch } from '../../data/read-data.ts';
@@ -171,6 +172,16 @@ describe('learning.baseline', () => {
   });
 });
 
+/** With one member, the result of each round is what that member has trained. */
+function afterRounds(engine: Engine, rounds = 20): Engine {
+  const { tensors } = engine.snapshot();
+  for (let i = 0; i < rounds; i++) {
+    const { age } = engine.update();
+    engine.load({ age, tensors: tensorsOf(engine.trainedWeights(), tensors) });
+  }
+  return engine;
+}
+
 describe('a site in common rounds', () => {
   const learning = { commonRounds: {}, classWeights: { balanced: true } };
   const base = { cid: 'bert', folder: tinyModel('bert'), cache: scratch };
@@ -216,13 +227,13 @@ describe('a site in common rounds', () => {
       const [large, small] = [await learner(files[0]!, spec, options), await learner(files[1]!, spec, options)];
       expect(trainingRunOf(spec, small.input, '')).toEqual(trainingRunOf(spec, large.input, ''));
       expect(small.snapshot()).toEqual(large.snapshot());
-      expect(trained(small, 2).snapshot().tensors).not.toEqual(large.snapshot().tensors);
+      expect(afterRounds(small, 2).snapshot().tensors).not.toEqual(large.snapshot().tensors);
       expect([small.validate(), small.evaluate().loss].every(Number.isFinite)).toBe(true);
     },
   );
 
   it('has no AUC with one class', async () => {
-    const { metrics } = trained(await learner(healthy(50), specOf({}, { learning }))).evaluate();
+    const { metrics } = afterRounds(await learner(healthy(50), specOf({}, { learning }))).evaluate();
     expect(metrics).toMatchObject({ accuracy: 1 });
     expect(metrics?.auc ?? Number.NaN).toBeNaN();
   });
