@@ -62,7 +62,8 @@ function figuresText(
   const measured = metricsText(metrics, classes);
   const round = roundOfVersion(code, age, updates);
   const trained = code === undefined ? plural(updates, 'update') : round && `after round ${round}`;
-  // The common loss, by which versions are chosen, weighs the sites by their rows, and can be far from this one.
+  // Versions are chosen by the common loss, which weighs the sites by their rows. These figures count all sites alike.
+  // For example, if the largest site has a loss of 0.03 and three small ones 0.4, the common loss can be 0.1, and the median is 0.4.
   const kind = code && commonRounds && measured && 'medians of your validators';
   return `${name} ${age}${measured === '' ? '' : `: ${measured}`}  (${[short, trained, kind].filter(Boolean).join(', ')})`;
 }
