@@ -14,10 +14,13 @@ from pathlib import Path
 from typing import Any, TypeVar
 from urllib.parse import urlsplit
 
+import numpy as np
+
 from .errors import CodeError, log
 from .presence import Presence
 
 T = TypeVar("T")
+Body = TypeVar("Body", bytearray, memoryview)
 
 URL_VARIABLE = "MURMURATION_URL"
 TOKEN_VARIABLE = "MURMURATION_TOKEN_FILE"
@@ -48,7 +51,7 @@ class Answer:
     """A task as it has arrived."""
 
     fields: dict[str, Any]
-    body: bytearray
+    body: memoryview
 
 
 def is_in_pod() -> bool:
@@ -99,7 +102,7 @@ class Connection:
                     _check_available(response)
                 if response.status >= 400 and (response.status, method) != (404, "GET"):
                     raise RefusedError(_refusal_of(response))
-                return _body_of(response) if response.status == 200 else None
+                return _filled(bytearray(response.length or 0), response) if response.status == 200 else None
 
         return self._until_accepted(send, is_quiet)
 
@@ -167,7 +170,8 @@ def _read(response: http.client.HTTPResponse) -> Answer | None:
     if response.status != 200 or task is None:
         text = response.read(300).decode(errors="replace")
         raise RefusedError(f"The validator answered with the status {response.status} instead of a task: {text}")
-    return Answer(json.loads(task), _body_of(response))
+    # NumPy asks for huge pages, which are much quicker to fill than those of a bytearray.
+    return Answer(json.loads(task), _filled(np.empty(response.length or 0, np.uint8).data, response))
 
 
 def _check_available(response: http.client.HTTPResponse) -> None:
@@ -184,8 +188,7 @@ def _refusal_of(response: http.client.HTTPResponse) -> str:
         return f"The validator answered with the status {response.status}."
 
 
-def _body_of(response: http.client.HTTPResponse) -> bytearray:
-    body = bytearray(response.length or 0)
+def _filled(body: Body, response: http.client.HTTPResponse) -> Body:
     rest = memoryview(body)
     while rest:
         filled = response.readinto(rest)

@@ -6,6 +6,8 @@ from collections.abc import Callable, Generator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, Literal
 
+import numpy as np
+
 from .connection import Connection, RefusedError
 from .dependence import Dependence, Result
 from .devices import uses_gpu
@@ -269,7 +271,10 @@ def read_state(data: bytearray | None) -> Any:
 
 
 def _copied(pieces: Sequence[memoryview]) -> list[memoryview]:
-    return [piece if isinstance(piece.obj, bytes) else memoryview(bytes(piece)) for piece in pieces]
+    """Joins the pieces into one that cannot change, unless they are such a piece."""
+    if len(pieces) == 1 and pieces[0].readonly:
+        return list(pieces)
+    return [np.concatenate([np.frombuffer(piece, np.uint8) for piece in pieces]).data.toreadonly()]
 
 
 def _start_of(fields: Mapping[str, Any]) -> Start:

@@ -54,14 +54,14 @@ def encode(weights: Mapping[str, Any], metadata: Mapping[str, str] | None = None
     return [memoryview(len(text).to_bytes(_LENGTH_BYTES, "little") + text), *pieces]
 
 
-def decode(data: bytearray) -> Weights:
+def decode(data: bytearray | memoryview) -> Weights:
     """Returns writable tensors that share their memory with `data`. Raises ValueError if it is malformed."""
     start = _LENGTH_BYTES + int.from_bytes(data[:_LENGTH_BYTES], "little")
     if start > len(data):
         raise ValueError("the header is longer than the file")
     weights: Weights = {}
     try:
-        for name, entry in json.loads(data[_LENGTH_BYTES:start]).items():
+        for name, entry in json.loads(bytes(data[_LENGTH_BYTES:start])).items():
             if name == "__metadata__":
                 continue
             if entry["dtype"] != "F32":
