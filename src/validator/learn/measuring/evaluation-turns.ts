@@ -44,6 +44,8 @@ export interface VersionMeasurementFacts extends Turn {
   readonly needsOwn: boolean;
   /** Whether the Model has a gate. Each validator then needs a recent score of its own, to compare later runs with. */
   readonly hasGate: boolean;
+  /** Whether the others would wait for the pass, as they do in common rounds. */
+  readonly holdsUpOthers: boolean;
   /** Whether a validator with a lower rank has reported its metrics. */
   readonly isReported: boolean;
   /** For how long it has been the best one. */
@@ -103,12 +105,14 @@ export const lacksLastFigures = ({ age, scoredAtAge, evaluatedAge }: EvaluatedAg
 
 /**
  * What a validator does now about a best version that it has not scored. The first in turn waits for as long as a pass takes, so a version
- * that is replaced at once is measured by nobody.
+ * that is replaced at once is measured by nobody. A pass that holds up the others costs the fleet as much as if all made it, so it waits
+ * for as long as between two evaluations of the weights in training.
  */
 export function versionMeasurementOf(facts: VersionMeasurementFacts): VersionMeasurement {
-  const { rank, costMs, needsOwn, hasGate, isReported, bestForMs, sinceScoreMs, trainedMs } = facts;
+  const { rank, costMs, needsOwn, hasGate, holdsUpOthers, isReported, bestForMs, sinceScoreMs, trainedMs } = facts;
   if (needsOwn || !isWorthSharing(costMs) || sinceScoreMs >= OWN_SCORE_FACTOR * costMs) return 'score';
   // A model gains most of its lead early, so a score from half of the training is good enough until it stops.
   if (hasGate && bestForMs >= costMs && 2 * sinceScoreMs >= trainedMs) return 'score';
-  return !isReported && bestForMs >= costMs + rank * turnMs(costMs) ? 'metrics' : 'wait';
+  const firstTurnMs = holdsUpOthers ? pauseAfter(costMs) : costMs;
+  return !isReported && bestForMs >= firstTurnMs + rank * turnMs(costMs) ? 'metrics' : 'wait';
 }

@@ -1,4 +1,12 @@
-import { everyAgeOf, hasOwnProbe, type Measurements, type Metrics, meets, metricOf } from '../../../api/index.ts';
+import {
+  everyAgeOf,
+  hasCommonRounds,
+  hasOwnProbe,
+  type Measurements,
+  type Metrics,
+  meets,
+  metricOf,
+} from '../../../api/index.ts';
 import type { TrainingModel } from '../../../network/membership/index.ts';
 import type { ModelReport } from '../../../network/overlay/index.ts';
 import { proposerOrder } from '../../../network/trust/index.ts';
@@ -104,6 +112,7 @@ export class SharedEvaluation {
       costMs: this.#costMs(),
       needsOwn: isAwaited || this.#needsOwn() || this.#meetsTarget({ metrics }),
       hasGate: this.#options.model().spec.serving?.gate !== undefined,
+      holdsUpOthers: hasCommonRounds(this.#options.model().spec) && this.#options.members().length > 1,
       isReported: metrics !== undefined,
       bestForMs,
       sinceScoreMs: this.#nowMs() - this.#scoredAtMs,

@@ -203,6 +203,15 @@ describe('the best version', () => {
     expect(fleet.passes.metrics).toHaveLength(1);
   });
 
+  it('is measured only once it has lasted for 19 passes if the pass holds up common rounds', async () => {
+    const fleet = new Fleet({ spec: { learning: { commonRounds: {} } } });
+    fleet.best = FIRST;
+    await fleet.run(150);
+    expect(fleet.passes.metrics).toEqual([]);
+    await fleet.run(5);
+    expect(fleet.passes.metrics).toEqual([forFirst[0]]);
+  });
+
   it('is measured by the next validator if the first is silent', async () => {
     const fleet = new Fleet();
     fleet.best = FIRST;
