@@ -5,7 +5,7 @@
  */
 
 export type { ClaimedUpdate, Repeated } from './audit/types.ts';
-export type { CodeEvaluated, TrainingCode } from './code-types.ts';
+export type { CodeEvaluated, RunEnd, TrainingCode } from './code-types.ts';
 export {
   BackendUnavailableError,
   CheckpointsUnusableError,

@@ -17,6 +17,8 @@ export const LEARNING_ERRORS: ExpectedErrors = {
     CodeFailedError,
     CodeGoneError,
     DataError,
+    // The code of a disk's error tells of a full volume.
+    Error,
     LearnerStoppedError,
     ModelError,
     PretrainedError,

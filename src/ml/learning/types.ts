@@ -37,6 +37,8 @@ export interface Snapshot {
   /** Number of updates (mini-batches) that the model has seen. */
   readonly age: number;
   readonly tensors: readonly NamedTensor[];
+  /** Only a learner with `code` can be given this in place of tensors: a file with their little-endian numbers. That spares it a copy. */
+  readonly file?: string | undefined;
 }
 
 /** Mean loss of the task, and accuracy, 0..1; NaN for regression. */

@@ -2,10 +2,11 @@
 import type { Logger } from 'pino';
 import { hasCommonRounds } from '../../api/index.ts';
 import { errorMessage } from '../../lib/base/index.ts';
-import { updatesOf } from '../../network/chunks/index.ts';
+import type { RunEnd, Snapshot } from '../../ml/learning/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { StoredVersions } from '../replicas/stored-versions.ts';
+import { withWeightsOf } from '../versions/round-versions.ts';
 import type { SiteRecord } from './site-record.ts';
 
 /** Lines that crash or hang after the last round must not keep the run from ending. */
@@ -54,18 +55,18 @@ export class EndRuns {
     const { tasks, stored, recordOf, onEnded } = this.#options;
     const [learner, record, cid] = [tasks.get(uid)?.learner, recordOf(uid), stored.candidate(uid)?.cid];
     if (learner === undefined || record === undefined || cid === undefined) return;
-    const age = updatesOf(await stored.manifest(cid, signal));
-    const { tensors } = await stored.read(cid, signal);
-    try {
-      const { metrics, warnings } = await learner.endRun({ age, tensors }, hasCommonRounds(spec));
-      record.ended(cid.toString(), metrics, warnings);
-    } catch (error) {
-      const failures = (this.#failures.get(record) ?? 0) + 1;
-      this.#failures.set(record, failures % MAX_ATTEMPTS);
-      if (failures < MAX_ATTEMPTS || signal.aborted) throw error;
-      const warning = `The code has not ended after its last round, so it may not have saved its files. ${errorMessage(error)}`;
-      record.ended(cid.toString(), {}, [warning]);
-    }
+    const end = (weights: Snapshot): Promise<RunEnd> =>
+      learner.endRun(weights, hasCommonRounds(spec)).catch((error: unknown) => {
+        const failures = (this.#failures.get(record) ?? 0) + 1;
+        this.#failures.set(record, failures % MAX_ATTEMPTS);
+        if (failures < MAX_ATTEMPTS || signal.aborted) throw error;
+        const warning = `The code has not ended after its last round, so it may not have saved its files. ${errorMessage(error)}`;
+        return { metrics: {}, warnings: [warning] };
+      });
+    const manifest = await stored.manifest(cid, signal);
+    const read = () => stored.read(cid, signal);
+    const { metrics, warnings } = await withWeightsOf(manifest, tasks.get(uid)?.loop?.common, read, end);
+    record.ended(cid.toString(), metrics, warnings);
     onEnded();
     await record.save();
   }

@@ -1,9 +1,8 @@
 /** The versions of a Model with `learning.commonRounds`. A vote says that a quorum has decided on these weights, and needs no loss. */
 import { deepEqual } from '../../lib/base/index.ts';
 import type { NamedTensor } from '../../lib/codec/index.ts';
-import type { Learner, Snapshot } from '../../ml/learning/index.ts';
-import { type ChunkStore, chunksIn, type Manifest, type Provenance } from '../../network/chunks/index.ts';
-import { withFreedCopy } from '../learn/learner/one-copy.ts';
+import type { Snapshot } from '../../ml/learning/index.ts';
+import { type ChunkStore, chunksIn, type Manifest, type Provenance, updatesOf } from '../../network/chunks/index.ts';
 import { certifiedOf, weightsOf } from '../learn/loops/common-rounds/certified.ts';
 import type { Measured, State } from '../learn/loops/common-rounds/rules/state.ts';
 import type { CommonRounds } from '../learn/loops/common-rounds/types.ts';
@@ -54,20 +53,20 @@ export async function storeOwnChunks(
   return true;
 }
 
-/** Gives `use` the weights of a certified version, which it must move to the learner. Undefined if the rounds do not have them any more. */
-export async function withOwnResult<T>(
+/**
+ * Gives `use` the weights of a certified version, which it must move to the learner. They come from the rounds, if those still have them.
+ * @param read reads its chunks
+ */
+export async function withWeightsOf<T extends object>(
   manifest: Manifest,
-  learner: Learner,
   rounds: CommonRounds | undefined,
+  read: () => Promise<Pick<Snapshot, 'tensors'>>,
   use: (weights: Snapshot) => Promise<T>,
-): Promise<T | undefined> {
-  const result = weightsOf(manifest);
-  if (rounds === undefined || result === undefined || !deepEqual(shapesOf(manifest.tensors), rounds.shapes))
-    return undefined;
-  return withFreedCopy(learner, async () => {
-    using file = rounds.open(result.digest);
-    return file && (await use(await rounds.read(result)));
-  });
+): Promise<T> {
+  const [result, age] = [weightsOf(manifest), updatesOf(manifest)];
+  const fits = result !== undefined && deepEqual(shapesOf(manifest.tensors), rounds?.shapes);
+  const used = fits ? await rounds?.lend({ ...result, age }, use) : undefined;
+  return used ?? use({ age, tensors: (await read()).tensors });
 }
 
 /**

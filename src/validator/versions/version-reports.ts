@@ -21,7 +21,7 @@ import { isComparable, type TrainingRun } from '../learn/run/training-run.ts';
 import type { Outcome } from '../learn/stopping/target-verdict.ts';
 import type { StoredVersions } from '../replicas/stored-versions.ts';
 import type { OwnBest } from './own-best.ts';
-import { withOwnResult } from './round-versions.ts';
+import { withWeightsOf } from './round-versions.ts';
 
 /** Metrics of this many versions are remembered. */
 const MAX_MEASURED = 1024;
@@ -180,11 +180,8 @@ export class VersionReports {
     const manifest = await stored.manifest(cid, signal);
     let measured: Measured = { run, metrics: undefined };
     if (manifest.v === 2 && isComparable(manifest, run)) {
-      const measure = ({ tensors }: Pick<Snapshot, 'tensors'>): Promise<Measured> =>
-        this.#measured(learner, run, { age: updatesOf(manifest), tensors }, measurement);
-      measured =
-        (await withOwnResult(manifest, learner, loop?.common, measure)) ??
-        (await measure(await stored.read(cid, signal)));
+      const measure = (weights: Snapshot): Promise<Measured> => this.#measured(learner, run, weights, measurement);
+      measured = await withWeightsOf(manifest, loop?.common, () => stored.read(cid, signal), measure);
       if (this.#baselines.has(run)) sharedEvaluation?.scored();
     }
     this.#metrics.set(cid.toString(), measured);

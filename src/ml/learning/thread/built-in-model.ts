@@ -1,6 +1,6 @@
 import { trainsInRounds } from '../../../api/index.ts';
 import { seeded, seedOf } from '../../../lib/base/index.ts';
-import type { Sample, Tables } from '../../data/index.ts';
+import type { PartitionSlot, Sample, Tables } from '../../data/index.ts';
 import type { Trainee } from '../exchange/trainee.ts';
 import type { Layout } from '../model/weight-layout.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
@@ -103,6 +103,11 @@ export class BuiltInModel implements Trainable {
 
   score(weights: Float32Array): Evaluation {
     return this.evaluator.evaluate(weights, this.#reference);
+  }
+
+  validatePart(weights: Float32Array, part: PartitionSlot): number | undefined {
+    const rows = this.rows.validationPart(part);
+    return rows && this.evaluator.evaluate(weights, rows).loss;
   }
 
   repartition({ trained, epochsFrom, ...slot }: TrainingSlot): void {

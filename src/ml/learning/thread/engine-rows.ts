@@ -6,6 +6,7 @@ import {
   type Dataset,
   givenScaling,
   originsOf,
+  type PartitionSlot,
   type Rows,
   Sample,
   type Scaling,
@@ -36,6 +37,8 @@ export interface EngineRows {
   readonly testRows: Rows;
   /** Absent if no rows are held out for validation. */
   readonly validation: Sample | undefined;
+  /** One of so many parts of `validation`. With fewer rows than parts, several parts have the same row. */
+  readonly validationPart: (part: PartitionSlot) => Sample | undefined;
   /** See Learner.validationRow. */
   readonly validationRow: (at: number) => Float32Array | undefined;
   readonly sampleOf: (rows: Rows) => Sample;
@@ -88,6 +91,10 @@ export function engineRowsOf({ options, tables, split, compiled, input, lengthOf
       return row === undefined || own !== undefined || input !== undefined
         ? undefined
         : shared.read(Int32Array.of(row));
+    },
+    validationPart(part) {
+      const parts = Math.min(part.of, validation.length);
+      return parts === 0 ? undefined : sampleOf(validation.filter((_, at) => at % parts === part.index % parts));
     },
     trainingRows: (seed) => new TrainingRows({ ...trained, random: seeded(seedOf(`${uid}/${seed}`)) }, { index, of }),
     scaling,

@@ -12,13 +12,7 @@ const turns = new WeakMap<Holder, ReturnType<typeof oneAtATime>>();
  */
 export function withOneCopy<T>(learner: Holder, work: () => Promise<T>): Promise<T> {
   if (learner.code === undefined) return work();
-  return withFreedCopy(learner, () => work().finally(() => collectGarbage(learner.maxMessageBytes ?? 0)));
-}
-
-/** The same for work that frees its copy, or moves it to the learner. That spares a collection of garbage. */
-export function withFreedCopy<T>(learner: Holder, work: () => Promise<T>): Promise<T> {
-  if (learner.code === undefined) return work();
   const inTurn = turns.get(learner) ?? oneAtATime();
   turns.set(learner, inTurn);
-  return inTurn(work);
+  return inTurn(() => work().finally(() => collectGarbage(learner.maxMessageBytes ?? 0)));
 }

@@ -65,12 +65,17 @@ export class RoundFiles {
     this.#disk = disk;
   }
 
+  /** A frame whose file does not exist yet. @throws the disk's error */
+  async reserve(byteLength: number): Promise<FrameFile> {
+    const disk = this.#disk;
+    await disk.mkdir(this.#folder, { recursive: true });
+    return { byteLength, file: path.join(this.#folder, randomBytes(8).toString('hex')), disk, holders: 1 };
+  }
+
   /** @throws the disk's error */
   async begin(): Promise<GrowingFrame> {
-    const disk = this.#disk;
-    const frame = { byteLength: 0, file: path.join(this.#folder, randomBytes(8).toString('hex')), disk, holders: 1 };
-    await disk.mkdir(this.#folder, { recursive: true });
-    const opened: DiskFile = await disk.open(frame.file, 'wx');
+    const frame = { ...(await this.reserve(0)) };
+    const opened: DiskFile = await this.#disk.open(frame.file, 'wx');
     return {
       async append(part) {
         await opened.writeFile(part);

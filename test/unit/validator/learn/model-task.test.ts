@@ -50,6 +50,7 @@ function fakeLearner(init: LearnerInit, size: number, done: string[]): Learner {
     maxStateBytes: 0,
     taskSetup: () => Promise.reject(new ModelError('it has no mathematics')),
     beginRound: async () => undefined,
+    saveTrained: () => Promise.reject(new ModelError('it has no code')),
     change: () => Promise.reject(new ModelError('it has no code')),
     endRun: () => Promise.reject(new ModelError('it has no code')),
     mergeAgain: async () => undefined,

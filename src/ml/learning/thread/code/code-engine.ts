@@ -1,5 +1,6 @@
 /** Assembles a Model with `spec.code` in the training thread. It loads neither TensorFlow.js nor a feature. */
 import { hasCommonRounds, weighsByRows } from '../../../../api/index.ts';
+import { free } from '../../../../lib/base/index.ts';
 import { littleEndian } from '../../../../lib/codec/index.ts';
 import { ModelError } from '../../../data/index.ts';
 import type { Decoded } from '../../exchange/frame.ts';
@@ -11,6 +12,7 @@ import { coreOperations } from '../core/operations.ts';
 import { OPERATIONS, type Operations } from '../protocol.ts';
 import { type CodeEvaluation, CodeModel, EvaluationError, flatWeightsOf } from './code-model.ts';
 import type { CallCode } from './remote-code.ts';
+import { writeWeights } from './weights-file.ts';
 
 export type CodeEngine = Handlers<Operations> & LearnerFacts;
 
@@ -46,9 +48,12 @@ export function createCodeEngine(
   ]);
   if (resume !== undefined) core.load(resume);
 
+  const weightsOf = (snapshot: Snapshot | undefined): Float32Array =>
+    core.weightsOf(snapshot && model.opened(snapshot));
   // In common rounds, ages are exact, so the code is told the round of the weights that it measures.
   const scoreOf = (snapshot: Snapshot | undefined): CodeEvaluation =>
-    model.score(core.weightsOf(snapshot), hasCommonRounds(init.spec) ? snapshot?.age : undefined);
+    (snapshot?.file === undefined ? undefined : model.knownScoreOf(snapshot.file)) ??
+    model.score(weightsOf(snapshot), hasCommonRounds(init.spec) ? snapshot?.age : undefined);
   const own: Partial<Handlers<Operations>> = {
     beginRound: () => void model.begin(core.participant.own.flat, core.age),
     update(leased) {
@@ -59,7 +64,7 @@ export function createCodeEngine(
     load(snapshot) {
       if (model.isTraining) finishRound();
       model.takeTrained();
-      core.load(snapshot);
+      core.load(model.opened(snapshot));
     },
     change: () => model.framing.encodeChange(core.participant.own.flat, core.age),
     merge: (bytes, sender) => merge(core, bytes, sender),
@@ -72,11 +77,8 @@ export function createCodeEngine(
       return snapshot === undefined ? core.evaluate() : scoreOf(snapshot);
     },
     ...(hasCommonRounds(init.spec) && {
-      trainedWeights() {
-        const trained = model.takeTrained();
-        if (trained === undefined) throw new RangeError('The code has not trained a round.');
-        return littleEndian(trained);
-      },
+      trainedWeights: () => withTrained(model, (trained) => littleEndian(trained.slice())),
+      saveTrained: (file) => withTrained(model, (trained) => writeWeights(file, trained)),
       // Harmful weights can make the code raise an error. They lose their contest then, and the rounds go on.
       validate: (snapshot) => orNaN(() => scoreOf(snapshot).rank),
       score(snapshot) {
@@ -84,7 +86,7 @@ export function createCodeEngine(
         return { loss: harm, accuracy: Number.NaN };
       },
     }),
-    endRun: (result, isCommon) => model.endRun(core.weightsOf(result), result.age, isCommon),
+    endRun: (result, isCommon) => model.endRun(weightsOf(result), result.age, isCommon),
     snapshot: () => ({ ...core.snapshot(), age: model.settledAge }),
     // The last version must have the last round.
     best: (limit) => (model.hasEnded ? undefined : core.best(limit)),
@@ -110,6 +112,16 @@ const described = (trained: Updated, model: CodeModel, isWeighed: boolean): Upda
   ...(model.isIdle && (model.endsBy(trained.age - 1) ? { isEmpty: true } : { rows: 0 })),
   ...(model.endsBy(trained.age) && { isLast: true }),
 });
+
+function withTrained<Result>(model: CodeModel, use: (trained: Float32Array) => Result): Result {
+  const trained = model.takeTrained();
+  if (trained === undefined) throw new RangeError('The code has not trained a round.');
+  try {
+    return use(trained);
+  } finally {
+    if (trained.buffer instanceof ArrayBuffer) free(new Uint8Array(trained.buffer));
+  }
+}
 
 function settle(core: Core, model: CodeModel): Updated {
   const { flat, age } = core.participant.own;

@@ -6,7 +6,7 @@ import type { CodeFacts, CodeStarted, RunEnd } from '../../code-types.ts';
 import { CodeFailedError } from '../../errors.ts';
 import type { Trainee } from '../../exchange/trainee.ts';
 import { describe, fromTensors, type Layout, layoutOf, mergeInto } from '../../model/weight-layout.ts';
-import type { Evaluation, ModelInit, TrainingSlot } from '../../types.ts';
+import type { Evaluation, ModelInit, Snapshot, TrainingSlot } from '../../types.ts';
 import { BestWeights } from '../core/best-weights.ts';
 import type { Exchange, StepPolicy, Trainable } from '../core/trainable.ts';
 import type { CallCode } from './remote-code.ts';
@@ -14,6 +14,7 @@ import { warningsOfResult } from './result-checks.ts';
 import { type RoundFraming, roundFraming } from './round-frame.ts';
 import { RoundGuard } from './round-guard.ts';
 import { checkSameTensors } from './same-tensors.ts';
+import { partsOfFile, readWeights } from './weights-file.ts';
 
 /** The evaluations of this many weights are remembered. */
 const MAX_EVALUATIONS = 128;
@@ -70,7 +71,7 @@ export class CodeModel implements Trainable {
   /** The round that the code is training. The shared memory belongs to the code meanwhile. */
   #begun: number | undefined;
   #hasTrained = false;
-  /** In common rounds, the result of the last training, until it is taken. */
+  /** In common rounds, the result of the last training, until it is taken. It stays in the shared memory until something else needs that. */
   #trained: Float32Array | undefined;
 
   /**
@@ -153,7 +154,14 @@ export class CodeModel implements Trainable {
     return { trainee, guard: this.guard, framing: this.framing, ...average };
   }
 
-  /** Undefined if nothing was trained since the last call. */
+  /** The same weights with their tensors. Those of a file last only until the next call. @throws ModelError, or the disk's error */
+  opened(snapshot: Snapshot): Snapshot {
+    if (snapshot.file === undefined) return snapshot;
+    readWeights(snapshot.file, this.#vacated());
+    return { age: snapshot.age, tensors: this.#tensorsOf(this.#shared) };
+  }
+
+  /** Undefined if nothing was trained since the last call. They last only until the next call of any method. */
   takeTrained(): Float32Array | undefined {
     const trained = this.#trained;
     this.#trained = undefined;
@@ -172,6 +180,11 @@ export class CodeModel implements Trainable {
     this.#evaluations.delete(key);
     dropOldest(this.#evaluations.set(key, evaluation), MAX_EVALUATIONS);
     return evaluation;
+  }
+
+  /** What `score` has given for the weights of a file. That needs no shared memory, so it does not wait for a round of the code. */
+  knownScoreOf(file: string): CodeEvaluation | undefined {
+    return this.#evaluations.get(this.#checksumOfParts(partsOfFile(file)));
   }
 
   /** Evaluates weights of this validator, which must not be broken. @throws CodeFailedError, CodeGoneError */
@@ -231,7 +244,7 @@ export class CodeModel implements Trainable {
     if (!this.#hasTrained || this.guard.evaluatesAll)
       this.checked(trained, what, hasCommonRounds(this.init.spec) ? age + 1 : undefined);
     this.#hasTrained = true;
-    if (hasCommonRounds(this.init.spec)) this.#trained = trained.slice();
+    if (hasCommonRounds(this.init.spec)) this.#trained = trained;
     else weights.set(trained);
     this.rows = rows;
     this.isIdle = isIdle;
@@ -240,8 +253,12 @@ export class CodeModel implements Trainable {
   }
 
   #checksumOf({ buffer, byteOffset, byteLength }: Float32Array): string {
+    return this.#checksumOfParts([new Uint8Array(buffer, byteOffset, byteLength)]);
+  }
+
+  #checksumOfParts(parts: Iterable<Uint8Array>): string {
     const checksum = this.#checksums.begin('weights');
-    checksum.add(new Uint8Array(buffer, byteOffset, byteLength));
+    for (const part of parts) checksum.add(part);
     return checksum.end().toString('base64');
   }
 
@@ -252,8 +269,14 @@ export class CodeModel implements Trainable {
 
   /** Copies weights into the shared memory, unless they are there. */
   #share(weights: Float32Array): Float32Array {
+    if (weights.buffer !== this.#shared.buffer) this.#vacated().set(weights);
+    return this.#shared;
+  }
+
+  /** The shared memory, once it may be overwritten. */
+  #vacated(): Float32Array {
     if (this.isTraining) this.#core.finishRound();
-    if (weights.buffer !== this.#shared.buffer) this.#shared.set(weights);
+    if (this.#trained?.buffer === this.#shared.buffer) this.#trained = this.#trained.slice();
     return this.#shared;
   }
 
@@ -270,11 +293,13 @@ export class CodeModel implements Trainable {
 /** @throws CodeFailedError that names the first tensor that differs from the layout, or is not finite */
 export function flatWeightsOf(tensors: readonly NamedTensor[], layout: Layout, what: string): Float32Array {
   checkSameTensors(tensors, layout.slots, what);
-  for (const tensor of tensors) {
-    if (!allFinite(tensor.data))
-      throw new CodeFailedError(
-        `In ${what}, tensor ${describe(tensor)} has a number that is NaN or infinite, so they are discarded. Lower the learning rate.`,
-      );
+  try {
+    return fromTensors(tensors, layout);
+  } catch (error) {
+    const broken = tensors.find(({ data }) => !allFinite(data));
+    if (broken === undefined) throw error;
+    throw new CodeFailedError(
+      `In ${what}, tensor ${describe(broken)} has a number that is NaN or infinite, so they are discarded. Lower the learning rate.`,
+    );
   }
-  return fromTensors(tensors, layout);
 }

@@ -8,6 +8,8 @@ import { operation } from '../core/operation.ts';
 export const codeOperations = {
   /** Gives the code its next round without waiting for it, so that the thread can answer votes meanwhile. `update(1)` takes the result. */
   beginRound: operation<() => void>(),
+  /** In common rounds, writes what `trainedWeights` would give to a new file, and returns its SHA-256 in hex. */
+  saveTrained: operation<(file: string) => string>({ keepsWeights: true }),
   /** A frame with what the round has changed in the settled weights. A receiver adds that to its own settled weights. */
   change: operation<() => Uint8Array>(),
   /**
@@ -21,7 +23,7 @@ export const codeOperations = {
 
 /** The handlers of all other models. */
 export const withoutCode = (): ExtensionFor<typeof codeOperations> => ({
-  handlers: () => ({ beginRound: refuse, change: refuse, mergeAgain: refuse, endRun: refuse }),
+  handlers: () => ({ beginRound: refuse, saveTrained: refuse, change: refuse, mergeAgain: refuse, endRun: refuse }),
 });
 
 function refuse(): never {

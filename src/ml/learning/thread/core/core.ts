@@ -1,6 +1,6 @@
 import { hasCommonRounds, hasOwnProbe } from '../../../../api/index.ts';
 import { littleEndian } from '../../../../lib/codec/index.ts';
-import { ModelError } from '../../../data/index.ts';
+import { ModelError, type PartitionSlot } from '../../../data/index.ts';
 import { Participant } from '../../exchange/participant.ts';
 import { createStrategy, packingOf } from '../../exchange/strategies.ts';
 import type { Way } from '../../exchange/strategy.ts';
@@ -87,9 +87,9 @@ export class Core implements Handlers<typeof coreOperations> {
     return this.#hooks.reduce((evaluation, feature) => feature.describe?.(evaluation) ?? evaluation, this.#evaluation);
   }
 
-  validate(snapshot?: Snapshot): number | undefined {
+  validate(snapshot?: Snapshot, part?: PartitionSlot): number | undefined {
     const weights = this.weightsOf(snapshot);
-    return this.#model.validation?.lossOf(weights);
+    return part === undefined ? this.#model.validation?.lossOf(weights) : this.#model.validatePart?.(weights, part);
   }
 
   score(snapshot?: Snapshot): Evaluation {

@@ -1,3 +1,4 @@
+import type { PartitionSlot } from '../../../data/index.ts';
 import type { Way } from '../../exchange/strategy.ts';
 import type {
   Evaluation,
@@ -37,8 +38,11 @@ export const coreOperations = {
       keepsWeights: true,
     }),
   ),
-  /** Loss of other weights, or of the local ones, on the validation rows; undefined if no rows are held out for validation. */
-  validate: operation<(snapshot?: Snapshot) => number | undefined>({ movesFirstArgument: true, keepsWeights: true }),
+  /** Loss of other weights, or of the local ones, on the validation rows or on a part of them; undefined if no rows are held out for validation. */
+  validate: operation<(snapshot?: Snapshot, part?: PartitionSlot) => number | undefined>({
+    movesFirstArgument: true,
+    keepsWeights: true,
+  }),
   /** Loss and accuracy of other weights, or of the local ones, on the reference set. The local model does not change. */
   score: operation<(snapshot?: Snapshot) => Evaluation>({ movesFirstArgument: true, keepsWeights: true }),
 

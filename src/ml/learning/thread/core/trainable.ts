@@ -1,3 +1,4 @@
+import type { PartitionSlot } from '../../../data/index.ts';
 import type { ParticipantOptions } from '../../exchange/participant.ts';
 import type { Trainee } from '../../exchange/trainee.ts';
 import type { Layout } from '../../model/weight-layout.ts';
@@ -34,6 +35,8 @@ export interface Trainable {
   test(weights: Float32Array): Evaluation;
   /** Loss and accuracy on the reference set. */
   score(weights: Float32Array): Evaluation;
+  /** The loss on a part of the validation rows. Absent where the model does not know its rows. */
+  validatePart?(weights: Float32Array, part: PartitionSlot): number | undefined;
   /** See Learner.repartition. */
   repartition(slot: TrainingSlot): void;
 }

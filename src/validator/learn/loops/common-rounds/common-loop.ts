@@ -27,7 +27,7 @@ import {
 import { stateOfVersion } from './certified.ts';
 import { digestsOfMoments, type State } from './rules/state.ts';
 import { Session, type SessionOptions } from './session.ts';
-import { type Fleet, groupOf, rulesOf, waitsOf } from './settings.ts';
+import { type Fleet, groupOf, rulesOf, validationPartOf, waitsOf } from './settings.ts';
 import { Site, type SiteOptions } from './site.ts';
 import { type StartOptions, startOf } from './start.ts';
 import type { CommonRounds } from './types.ts';
@@ -95,7 +95,6 @@ export class CommonLoop implements TrainingLoop {
     const { spec } = model;
     const shapes = await withOneCopy(learner, async () => shapesOf((await learner.snapshot()).tensors));
     const store = new WeightStore(path.join(folder, 'weights'), disk, bytesOfShapes(shapes));
-    const site = new Site({ ...options, store, shapes });
     const trains = {
       spec: sha256OfJson(options.run.sha256),
       tensors: sha256OfJson([shapes, learner.code?.frozen ?? '', learner.code?.method ?? {}]),
@@ -106,6 +105,8 @@ export class CommonLoop implements TrainingLoop {
     while (!signal.aborted) {
       const group = groupNow();
       const rules = { ...rulesOf(spec, fleet(), options.pinsFirst), server: learner.code?.method?.server };
+      const part = validationPartOf(spec, fleet(), group, options.keys.self);
+      const site = new Site({ ...options, store, shapes, part });
       const record = await this.#recordFor(group, { site, store, steps: rules.steps }, signal);
       const ofSession: SessionOptions = {
         ...{ ...options, ...waitsOf(spec), group, rules, site, store, shapes },

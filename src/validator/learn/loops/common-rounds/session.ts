@@ -105,8 +105,9 @@ export class Session implements CommonRounds {
     return claim.group === this.#options.group.id && this.#member.notary.proves(claim, 'commit');
   }
 
-  read(result: Result): Promise<Snapshot> {
-    return this.#options.site.read(result);
+  async lend<T>(result: Result, use: (weights: Snapshot) => Promise<T>): Promise<T | undefined> {
+    const { site, store } = this.#options;
+    return store.has(result.digest) ? site.lend(result, use) : undefined;
   }
 
   answer(peer: string, mail: Mail): Mail {

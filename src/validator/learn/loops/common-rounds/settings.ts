@@ -2,13 +2,14 @@
 import {
   DEFAULT_CODE_TIMEOUT_SECONDS,
   everyAgeOf,
+  hasOwnProbe,
   loraSettingsOf,
   MAX_ROUND_VOTERS,
   maxShareOf,
   patienceOf,
   type TrainingSpec,
 } from '../../../../api/index.ts';
-import { ModelError } from '../../../../ml/data/index.ts';
+import { ModelError, type PartitionSlot } from '../../../../ml/data/index.ts';
 import { sha256OfJson } from '../../../../ml/learning/index.ts';
 import type { Member } from '../../../../network/membership/index.ts';
 import type { Group } from './agreement/group.ts';
@@ -67,6 +68,21 @@ export function rulesOf(spec: TrainingSpec, { seats }: Fleet, pinsFirst = false)
     maxShare: seats === undefined ? 1 : maxShareOf(learning.commonRounds, owners),
     distrusted: owners < MIN_FOR_MAJORITY ? 0 : Math.max(1, Math.floor((owners - 1) / 3)),
   };
+}
+
+/**
+ * The validators of a fleet divide the validation rows of an adapter if all have the same ones, since a pass over them takes seconds.
+ * Undefined where each measures all its rows.
+ */
+export function validationPartOf(
+  spec: TrainingSpec,
+  { seats }: Fleet,
+  { voters }: Group,
+  self: string,
+): PartitionSlot | undefined {
+  const index = voters.findIndex(({ peerId }) => peerId === self);
+  const isDivided = spec.architecture.pretrained?.lora !== undefined && !hasOwnProbe(spec.data) && seats === undefined;
+  return isDivided && index >= 0 ? { index, of: voters.length } : undefined;
 }
 
 /** A round and its evaluation may each take `code.timeoutSeconds`. */

@@ -1,6 +1,6 @@
 import { dropOldest, free } from '../../../../lib/base/index.ts';
+import type { PartitionSlot } from '../../../../ml/data/index.ts';
 import type { Learner, Snapshot, Updated } from '../../../../ml/learning/index.ts';
-import { withFreedCopy } from '../../learner/one-copy.ts';
 import type { Losses } from './rules/figures.ts';
 import type { Contribution } from './rules/parts.ts';
 import { type Result, type State, withinLimits } from './rules/state.ts';
@@ -21,6 +21,7 @@ export type SiteLearner = Pick<
   | 'beginRound'
   | 'untilTrained'
   | 'trainedWeights'
+  | 'saveTrained'
 >;
 
 export interface SiteOptions {
@@ -29,6 +30,8 @@ export interface SiteOptions {
   readonly update: Learner['update'];
   readonly store: WeightStore;
   readonly shapes: Shapes;
+  /** The validation rows that this member measures. Undefined for all that it has. */
+  readonly part: PartitionSlot | undefined;
 }
 
 /** The own rows in common rounds: trains and measures stored weights with the learner. Each method rejects if that fails. */
@@ -43,24 +46,19 @@ export class Site {
   /** Gives the learner a result. Code evaluates it, and tells whether it has further rounds. */
   async take(result: Result): Promise<Pick<Updated, 'rounds' | 'end'>> {
     const { learner, update } = this.#options;
-    await withFreedCopy(learner, async () => learner.load(await this.read(result)));
+    await this.lend(result, (weights) => learner.load(weights));
     return learner.code === undefined ? {} : update(0);
   }
 
   /** Trains a round from the result that it has just taken. Code that turns out to have nothing left gives no weights. */
   async train(): Promise<Contribution> {
-    const { learner, update, store } = this.#options;
+    const { learner, update } = this.#options;
     if (learner.code !== undefined) {
       await learner.beginRound();
       await learner.untilTrained?.();
     }
-    return withFreedCopy(learner, async () => {
-      const { rows, isEmpty } = await update(learner.code && 1);
-      if (isEmpty) return {};
-      const trained = await learner.trainedWeights();
-      const weights = await store.put(piecesOf(trained)).finally(() => free(trained));
-      return { weights, ...(rows !== undefined && { rows }) };
-    });
+    const { rows, isEmpty } = await update(learner.code && 1);
+    return isEmpty ? {} : { weights: await this.#storeTrained(), ...(rows !== undefined && { rows }) };
   }
 
   async measure({ result, contest, best }: State): Promise<Losses> {
@@ -70,18 +68,29 @@ export class Site {
     return { rival, result: await this.#lossOf(result, isOfHarm) };
   }
 
-  async read({ digest, age }: Result): Promise<Snapshot> {
-    const { store, shapes } = this.#options;
-    return { age, tensors: tensorsOf(await store.read(digest), shapes) };
+  /** @param use must give the weights to the learner, which takes over their memory. Large weights of code stay in their file */
+  lend<T>({ digest, age }: Result, use: (weights: Snapshot) => Promise<T>): Promise<T> {
+    const { learner, store, shapes } = this.#options;
+    return store.holding([digest], async () => {
+      const file = learner.code && store.fileOf(digest);
+      return use({ age, file, tensors: file === undefined ? tensorsOf(await store.read(digest), shapes) : [] });
+    });
+  }
+
+  async #storeTrained(): Promise<string> {
+    const { learner, store } = this.#options;
+    if (learner.code !== undefined && !store.isSmall) return store.putFile((file) => learner.saveTrained(file));
+    const trained = await learner.trainedWeights();
+    return store.put(piecesOf(trained)).finally(() => free(trained));
   }
 
   /** @param isOfHarm code may choose versions by another metric than its loss, or by none */
   async #lossOf(result: Result, isOfHarm: boolean): Promise<number> {
-    const { learner } = this.#options;
+    const { learner, part } = this.#options;
     const key = `${result.digest} ${isOfHarm}`;
-    const measure = async (): Promise<number | undefined> =>
-      isOfHarm ? (await learner.score(await this.read(result))).loss : learner.validate(await this.read(result));
-    const loss = this.#losses.get(key) ?? (await withFreedCopy(learner, measure)) ?? Number.NaN;
+    const measure = async (weights: Snapshot): Promise<number | undefined> =>
+      isOfHarm ? (await learner.score(weights)).loss : learner.validate(weights, part);
+    const loss = this.#losses.get(key) ?? (await this.lend(result, measure)) ?? Number.NaN;
     this.#losses.delete(key);
     dropOldest(this.#losses.set(key, loss), MAX_LOSSES);
     return withinLimits(loss);

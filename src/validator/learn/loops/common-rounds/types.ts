@@ -20,8 +20,8 @@ export interface CommonRounds {
   isDue(height: number): boolean;
   /** Whether a quorum of the present voters has made a decision. */
   proves(claim: Claim): boolean;
-  /** Weights that the last decision names. */
-  read(result: Result): Promise<Snapshot>;
+  /** Gives `use` weights for the learner. Undefined if they are not here. */
+  lend<T>(result: Result, use: (weights: Snapshot) => Promise<T>): Promise<T | undefined>;
   answer(peer: string, mail: Mail): Mail;
   /** Waits for what another collector wants. Undefined if this member will not have it. */
   answerCollector(peer: string, wanted: Wanted, signal: AbortSignal): Promise<Uint8Array | undefined>;

@@ -161,6 +161,7 @@ export class Simulation {
         validate: async (given) => lossOf(given),
         score: async (given) => ({ loss: lossOf(given), accuracy: Number.NaN }),
         beginRound: async () => undefined,
+        saveTrained: () => Promise.reject(new Error('it has no code')),
         trainedWeights: async () =>
           new Uint8Array(
             node.weights.map((weight, at) => (`${at}` === node.peerId ? weight + node.step : weight)).buffer,

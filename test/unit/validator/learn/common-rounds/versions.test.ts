@@ -23,7 +23,7 @@ const run = { description: {}, sha256: { spec: DIGEST, data: DIGEST, validation:
 
 async function readContent(height: number, context: RoundsContext) {
   const { weights, provenance } = contentOfRound(height, context)!;
-  return { tensors: (await context.rounds!.read(weights)).tensors, provenance };
+  return { tensors: (await context.rounds!.lend(weights, async ({ tensors }) => tensors))!, provenance };
 }
 
 type Content = Awaited<ReturnType<typeof readContent>>;

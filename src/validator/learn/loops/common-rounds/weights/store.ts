@@ -35,6 +35,10 @@ export class WeightStore {
     this.#files = new RoundFiles(folder, disk);
   }
 
+  get isSmall(): boolean {
+    return this.bytes <= ROUND_PART_BYTES;
+  }
+
   /** Finds these weights in the files of an earlier process, and deletes all others. @throws the disk's error */
   async restore(digests: readonly string[]): Promise<void> {
     const disk = this.#disk;
@@ -42,7 +46,7 @@ export class WeightStore {
       const file = path.join(this.#folder, name);
       const stored = { byteLength: this.bytes, file, disk, holders: 1 };
       const fits = digests.length > 0 && (await disk.size(file)) === this.bytes;
-      const frame = fits && this.#isSmall ? await readFrame(stored) : stored;
+      const frame = fits && this.isSmall ? await readFrame(stored) : stored;
       const digest = fits ? await digestOf(piecesOf(frame)) : '';
       if (!digests.includes(digest) || this.has(digest)) await removeIfThere(disk, file);
       else {
@@ -68,10 +72,24 @@ export class WeightStore {
         }
       })(),
     );
-    const digest = hash.digest('hex');
-    if (this.has(digest) || digest !== (wanted ?? digest) || frame.byteLength !== this.bytes) discardFrame(frame);
-    else this.#frames.set(digest, frame);
-    return digest;
+    return this.#add(frame, hash.digest('hex'), wanted);
+  }
+
+  /** @param write creates a file with weights that are not small, and returns their digest @throws the disk's error, or that of `write` */
+  async putFile(write: (file: string) => Promise<string>): Promise<string> {
+    const frame = await this.#files.reserve(this.bytes);
+    try {
+      return this.#add(frame, await write(frame.file));
+    } catch (error) {
+      discardFrame(frame);
+      throw error;
+    }
+  }
+
+  /** Undefined for small weights. */
+  fileOf(digest: string): string | undefined {
+    const frame = this.#frameOf(digest);
+    return 'file' in frame ? frame.file : undefined;
   }
 
   /** They stay readable if they are dropped meanwhile. */
@@ -124,8 +142,10 @@ export class WeightStore {
     await this.#inTurn(() => Promise.allSettled(files.map((file) => this.#disk.unlink(file))));
   }
 
-  get #isSmall(): boolean {
-    return this.bytes <= ROUND_PART_BYTES;
+  #add(frame: Frame, digest: string, wanted = digest): string {
+    if (this.has(digest) || digest !== wanted || frame.byteLength !== this.bytes) discardFrame(frame);
+    else this.#frames.set(digest, frame);
+    return digest;
   }
 
   #frameOf(digest: string): Frame {
