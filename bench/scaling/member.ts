@@ -1,8 +1,10 @@
 /** One simulated validator: the product's loop, engine, reputation and certifier on a simulated machine. */
+import { hasCommonRounds } from '../../src/api/index.ts';
 import { seeded, seedOf } from '../../src/lib/base/index.ts';
 import { createRouting, STEADY } from '../../src/ml/learning/index.ts';
 import type { ModelReport } from '../../src/network/overlay/index.ts';
 import { ReputationBook, trustInModels } from '../../src/network/trust/index.ts';
+import type { CommonLoop } from '../../src/validator/learn/loops/common-rounds/common-loop.ts';
 import {
   DeadlineLoop,
   type DeadlineLoopOptions,
@@ -10,6 +12,7 @@ import {
 import { ExchangeLoop } from '../../src/validator/learn/loops/gossip/exchange-loop.ts';
 import { EVALUATE_MS } from '../../src/validator/learn/measuring/evaluation-turns.ts';
 import type { Exchanging } from '../../src/validator/training-gate.ts';
+import { commonLoopOf } from './common-rounds.ts';
 import type { Machine, Use } from './machine.ts';
 import type { Network } from './network.ts';
 import { NETWORK_PRICES } from './prices.ts';
@@ -21,7 +24,7 @@ const TICK_MS = 1000;
 /** The background work is charged in slices of this length, as timers would cause it. */
 const BACKGROUND_MS = 50;
 
-export interface MemberOptions extends Omit<VoterOptions, 'publish' | 'download'> {
+export interface MemberOptions extends Omit<VoterOptions, 'publish' | 'download' | 'rounds'> {
   readonly network: Network;
   /** All of the fleet, by peer id. */
   readonly fleet: ReadonlyMap<string, Member>;
@@ -35,6 +38,8 @@ export class Member {
   steps = 0;
   readonly #options: MemberOptions;
   readonly #loop: ExchangeLoop | DeadlineLoop;
+  /** If present, it runs in place of the other. */
+  readonly #commonLoop: CommonLoop | undefined;
   readonly #passes: TestPasses;
   readonly #peers: readonly string[];
 
@@ -47,6 +52,7 @@ export class Member {
     this.voter = new Voter({
       ...options,
       publish: (bytes) => this.#publish(bytes),
+      rounds: () => this.#commonLoop?.common,
       download: async (peer, bytes) => {
         await network.delay();
         await network.carry(this.#member(peer).machine, machine, bytes, 'votes', NETWORK_PRICES.request);
@@ -65,6 +71,17 @@ export class Member {
     });
     const loop = this.#loopOptions(all);
     this.#loop = model.spec.learning.inRounds === true ? new DeadlineLoop(loop) : new ExchangeLoop(loop);
+    this.#commonLoop = hasCommonRounds(model.spec)
+      ? commonLoopOf({
+          ...options,
+          voter: this.voter,
+          machineOf: (peer) => this.#member(peer).machine,
+          roundsOf: (peer) => this.#member(peer).#commonLoop?.common,
+          onTrained: () => {
+            this.steps += model.spec.learning.localSteps;
+          },
+        })
+      : undefined;
   }
 
   /** Runs until aborted. */
@@ -83,7 +100,7 @@ export class Member {
     };
     report();
     await Promise.all([
-      this.#loop.run(signal),
+      (this.#commonLoop ?? this.#loop).run(signal),
       every(EVALUATE_MS, report),
       every(TICK_MS, () => this.voter.certifier.tick()),
       every(TICK_MS, () => this.#passes.look()),

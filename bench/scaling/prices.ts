@@ -29,6 +29,10 @@ export const NETWORK_PRICES = {
   gossip: 2,
   sign: 1.8,
   verify: 2.8,
+  /** Signing or checking a note of common rounds with the identity key, and coding it. */
+  note: 0.3,
+  /** Syncing a file or a folder. */
+  sync: 0.5,
   /** Storing a version, and the reports and deletions that follow from it. */
   version: 50,
   /** Reports, checkpoints and timers, in each second. */

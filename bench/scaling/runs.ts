@@ -15,21 +15,28 @@ export interface Conditions {
 
 const CLUSTER: Conditions = { delayMs: 0.1, megabits: 10_000, slowest: 1 };
 
+/** The ways to train, and their fields of `learning`. Gossip has the settings that suit it best. */
+const WAYS = {
+  common: { commonRounds: {} },
+  rounds: { inRounds: true, fanout: 3, merge: 'pooled' },
+  gossip: { inRounds: false, fanout: 3, merge: 'pooled' },
+} as const;
+
 export interface Run extends Conditions {
   readonly size: number;
-  readonly inRounds: boolean;
+  readonly way: keyof typeof WAYS;
 }
 
 const fleets = (size: number): Readonly<Record<string, Run>> =>
   Object.fromEntries(
-    Object.entries({ rounds: true, gossip: false }).flatMap(([name, inRounds]) => [
-      [`${name}-${size}`, { ...CLUSTER, size, inRounds }],
-      [`${name}-${size}-straggler`, { ...CLUSTER, size, inRounds, slowest: 4 }],
-      [`${name}-${size}-far`, { ...CLUSTER, size, inRounds, ...SLOW_LINK }],
+    (Object.keys(WAYS) as readonly Run['way'][]).flatMap((way) => [
+      [`${way}-${size}`, { ...CLUSTER, size, way }],
+      [`${way}-${size}-straggler`, { ...CLUSTER, size, way, slowest: 4 }],
+      [`${way}-${size}-far`, { ...CLUSTER, size, way, ...SLOW_LINK }],
     ]),
   );
 
-export const ALONE: Run = { ...CLUSTER, size: 1, inRounds: false };
+export const ALONE: Run = { ...CLUSTER, size: 1, way: 'gossip' };
 export const RUNS: Readonly<Record<string, Run>> = { ...fleets(2), ...fleets(4), ...fleets(8) };
 
 /** What is tuned for each run. */
@@ -67,13 +74,11 @@ export const TASKS: Readonly<Record<TaskName, TaskSettings>> = {
   },
 };
 
-/** The fields of a Model that never pauses, and serves its best version. Gossip has the settings that suit it best. */
-export function fieldsOf({ inRounds }: Run, { rate, momentum, batchSize, localSteps, everyAge }: Tuning) {
+/** The fields of a Model that never pauses, and serves its best version. */
+export function fieldsOf({ way }: Run, { rate, momentum, batchSize, localSteps, everyAge }: Tuning) {
   return {
     learning: {
-      inRounds,
-      fanout: 3,
-      merge: 'pooled',
+      ...WAYS[way],
       waitMilliseconds: 10,
       batchSize,
       localSteps,

@@ -10,16 +10,18 @@ import {
   type Proposal,
   votingSetOf,
 } from '../../src/network/trust/index.ts';
-import { trainingRunOf } from '../../src/validator/learn/run/training-run.ts';
+import type { CommonRounds } from '../../src/validator/learn/loops/common-rounds/types.ts';
+import { type TrainingRun, trainingRunOf } from '../../src/validator/learn/run/training-run.ts';
 import { judge, type VoterContext } from '../../src/validator/versions/judge-version.ts';
 import { contentOf } from '../../src/validator/versions/propose-version.ts';
+import { contentOfRound } from '../../src/validator/versions/round-versions.ts';
 import { votingRulesOf } from '../../src/validator/versions/voting-rules.ts';
 import type { VirtualClock } from '../learning/clock.ts';
 import type { Machine, Priced } from './machine.ts';
 import { NETWORK_PRICES, type Prices } from './prices.ts';
 import { BASE_CID, priced, type Trainer } from './trainer.ts';
 
-const NETWORK = 'bench/default';
+export const NETWORK = 'bench/default';
 const SILENT = pino({ enabled: false });
 
 export interface Version extends BuiltVersion, Pick<Snapshot, 'tensors'> {
@@ -40,12 +42,15 @@ export interface VoterOptions {
   readonly publish: (bytes: Uint8Array) => void;
   /** Takes the time of getting this many bytes from a peer. */
   readonly download: (peer: string, bytes: number) => Promise<void>;
+  /** Undefined without common rounds. */
+  readonly rounds: () => CommonRounds | undefined;
   readonly onCertified: (certificate: Certificate) => void;
   readonly onFailure: (error: unknown) => void;
 }
 
 export class Voter {
   readonly certifier: Certifier;
+  readonly run: TrainingRun;
   readonly #options: VoterOptions;
 
   constructor(options: VoterOptions) {
@@ -53,6 +58,7 @@ export class Voter {
     const set = votingSetOf(members);
     if (set === undefined) throw new RangeError('A fleet needs at least one validator.');
     this.#options = options;
+    this.run = trainingRunOf(model.spec, options.trainer.engine.input, '0'.repeat(64), BASE_CID);
     this.certifier = new Certifier({
       network: NETWORK,
       self,
@@ -75,19 +81,26 @@ export class Voter {
     });
   }
 
+  /** Of the certified versions. */
+  get newest(): Version | undefined {
+    const { model, versions } = this.#options;
+    return versions.get(this.certifier.latest(model.uid)?.version ?? '');
+  }
+
   /** The best of the certified versions. */
   get best(): BestVersion | undefined {
-    const { model, versions } = this.#options;
-    const { cid, manifest } = versions.get(this.certifier.latest(model.uid)?.version ?? '') ?? {};
+    const { cid, manifest } = this.newest ?? {};
     if (cid === undefined || manifest?.v !== 2) return undefined;
     const { age, updates, validationLoss, best } = manifest;
     return validationLoss === undefined ? best : { cid, age, updates, validationLoss };
   }
 
   #context(): VoterContext {
-    const { model, trainer } = this.#options;
+    const { model, rounds } = this.#options;
     return {
-      run: trainingRunOf(model.spec, trainer.engine.input, '0'.repeat(64), BASE_CID),
+      run: this.run,
+      rounds: rounds(),
+      newest: this.newest?.manifest,
       incumbent: this.best,
       needsFormat1: false,
       hasFormat2: true,
@@ -95,13 +108,27 @@ export class Voter {
     };
   }
 
-  async #propose(height: number): Promise<string> {
-    const { model, trainer, machine, versions } = this.#options;
-    const learner = {
-      best: (limit: number) => this.#compute(() => trainer.engine.best(limit)),
-      snapshot: () => this.#compute(() => trainer.engine.snapshot()),
-    };
-    const content = await contentOf(height, learner, this.#context());
+  async #contentOf(height: number): Promise<Awaited<ReturnType<typeof contentOf>> | undefined> {
+    const { engine } = this.#options.trainer;
+    const context = this.#context();
+    const { rounds } = context;
+    if (rounds === undefined) {
+      const learner = {
+        best: (limit: number) => this.#compute(() => engine.best(limit)),
+        snapshot: () => this.#compute(() => engine.snapshot()),
+      };
+      return contentOf(height, learner, context);
+    }
+    const content = rounds.isDue(height) ? contentOfRound(height, context) : undefined;
+    return (
+      content && rounds.lend(content.weights, async ({ tensors }) => ({ tensors, provenance: content.provenance }))
+    );
+  }
+
+  async #propose(height: number): Promise<string | undefined> {
+    const { model, machine, versions } = this.#options;
+    const content = await this.#contentOf(height);
+    if (content === undefined) return undefined;
     const built = buildVersion({ model: model.uid, network: NETWORK, age: height, ...content });
     versions.set(built.cid.toString(), { ...built, tensors: content.tensors, evaluations: new Map() });
     await machine.onMain('votes', NETWORK_PRICES.version);
@@ -109,13 +136,13 @@ export class Voter {
   }
 
   async #judge(proposal: Proposal, isVouchedFor: boolean): ReturnType<typeof judge> {
-    const { self, model, trainer, prices, machine, versions, download } = this.#options;
+    const { self, model, trainer, prices, machine, versions, download, rounds } = this.#options;
     const { engine } = trainer;
     const version = versions.get(proposal.version) as Version;
     const isOwn = proposal.proposer === self.peerId;
     if (!isOwn) {
       await download(proposal.proposer, version.manifestBlock.byteLength);
-      await download(proposal.proposer, version.manifest.bytes);
+      if (rounds() === undefined) await download(proposal.proposer, version.manifest.bytes);
       await machine.onMain('votes', NETWORK_PRICES.version);
     }
     const evaluation =
