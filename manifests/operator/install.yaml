@@ -4279,7 +4279,7 @@ spec:
                       format: int32
                     chunkBytes:
                       default: 131072
-                      description: Size of a chunk, in bytes.
+                      description: Size of a chunk, in bytes. It is rounded down to a multiple of 4.
                       type: integer
                       minimum: 1024
                       maximum: 1048576
