@@ -276,7 +276,8 @@ export class CodeModel implements Trainable {
   /** The shared memory, once it may be overwritten. */
   #vacated(): Float32Array {
     if (this.isTraining) this.#core.finishRound();
-    if (this.#trained?.buffer === this.#shared.buffer) this.#trained = this.#trained.slice();
+    // Each answer of the main thread has a new object for the same memory, so they cannot be compared.
+    if (this.#trained?.buffer instanceof SharedArrayBuffer) this.#trained = this.#trained.slice();
     return this.#shared;
   }
 

@@ -28,7 +28,8 @@ async function started() {
   const call = (method: string) => {
     if (method !== 'check') calls.push(method === 'evaluate' ? `evaluate ${data.at(-1)}` : method);
     if (method === 'trained') data.set(data.map((weight) => weight + 1));
-    return { tensors, loss: data.at(-1), metrics: {}, otherMetrics: {} };
+    // As between threads, each answer has a new object for the same memory.
+    return structuredClone({ tensors, loss: data.at(-1), metrics: {}, otherMetrics: {} });
   };
   const model = { uid: 'uid', name: 'model', spec, probeSeed: 1 };
   const engine = createCodeEngine(call as CallCode, { model, partition: { index: 0, of: 2 } });
