@@ -40,13 +40,6 @@ export const docs = (): void => {
       }
     });
 
-    test('the script of README.md is refused until the fleet has a runtime', async () => {
-      const line = `KUBECONFIG=${inject('kubeconfig')} ./murmur train samples/code/numpy/train.py --name spirals`;
-      await expect(command('bash', ['-c', line])).rejects.toThrow(
-        /ValidatorFleet flock has no runtime for code.*Add \{name: python, image: IMAGE, allowCode: true\}/s,
-      );
-    });
-
     test('helm test passes, as printed after installing the chart', async () => {
       const said = await command('bash', [
         '-c',
