@@ -71,7 +71,9 @@ const versions = z.object({
 const shards = z.object({
   count: integer(1, 256).default(2).describe('Number of ModelShards that a version is divided into.'),
   replicas: integer(1, 100).default(3).describe('Number of validators that hold a copy of each shard.'),
-  chunkBytes: integer(1024, 1_048_576).default(131_072).describe('Size of a chunk, in bytes. It is rounded down to a multiple of 4.'),
+  chunkBytes: integer(1024, 1_048_576)
+    .default(131_072)
+    .describe('Size of a chunk, in bytes. It is rounded down to a multiple of 4.'),
 });
 
 /** Rules about changes of a model's spec. */
