@@ -15,7 +15,7 @@ const PEER_ROUNDS = { loopback: 7, limited: 3 };
 const HELP = `Times the rounds of a Flower app that has many weights and hardly computes: on validators with common rounds, on Flower over gRPC,
 in NVFlare's simulator, and as a bare all-reduce with Gloo. Each member has processes of its own. Needs Linux and python3.
 
-    npm run bench -- code-rounds [--millions A,B] [--members A,B] [--limited] [--peers A,B] [--rounds N] [--seed N]
+    npm run bench -- code-rounds [--millions A,B] [--members A,B] [--limited] [--peers A,B] [--rounds N] [--seed N] [--account]
 
   --millions A,B  numbers of weights, in millions (default 11)
   --members A,B   numbers of members (default 2,4,8)
@@ -23,6 +23,7 @@ in NVFlare's simulator, and as a bare all-reduce with Gloo. Each member has proc
   --peers A,B     ${PEERS.join(', ')} or none (default: all)
   --rounds N      timed rounds of the validators. Every fifth makes a version (default 10)
   --seed N        seed of the weights (default 101)
+  --account       also tell what the validators' rounds are spent on. Needs perf and root, and slows them down a little
   --help          show this help`;
 
 const { values } = commandLine(HELP, {
@@ -33,6 +34,7 @@ const { values } = commandLine(HELP, {
     peers: { type: 'string', default: PEERS.join(',') },
     rounds: { type: 'string', default: '10' },
     seed: { type: 'string', default: '101' },
+    account: { type: 'boolean', default: false },
   },
 });
 const numbersOf = (flag: 'millions' | 'members'): readonly number[] =>
@@ -44,6 +46,8 @@ const [sizes, fleets] = [numbersOf('millions'), numbersOf('members')];
 const [seed, rounds] = [wholeNumber('seed', values.seed), wholeNumber('rounds', values.rounds) + 2];
 const link = values.limited ? LIMITED : undefined;
 
+// The validators inherit it, and name their compiled functions for perf.
+if (values.account) process.env.NODE_OPTIONS = '--perf-basic-prof';
 await using nodes = startNodes<SizeCalls>(await flowerPython(), join(import.meta.dirname, 'nodes.py'));
 const rows: string[][] = [];
 for (const millions of sizes) for (const members of fleets) rows.push(await compare(millions, members));
@@ -54,7 +58,8 @@ console.log(grid(['weights', 'members', ...TIMES, ...COSTS], rows));
 async function compare(millions: number, members: number): Promise<string[]> {
   const tensors = TENSORS_IN_MILLION * millions;
   const setting = { members, seed, rounds, link, config: { tensors: String(tensors) }, isLikeImage: true };
-  const here = await timeFleet(nodes, setting, { code: {}, learning: { commonRounds: {} } });
+  const here = await timeFleet(nodes, setting, { code: {}, learning: { commonRounds: {} } }, values.account);
+  if (here.account !== undefined) console.log(`${here.account}\n`);
   const ofPeers = { ...setting, rounds: Math.min(rounds, PEER_ROUNDS[link ? 'limited' : 'loopback']) };
   const flower = peers.includes('flower') ? await timeFlower(nodes, ofPeers) : undefined;
   const flare = peers.includes('nvflare') && link === undefined ? await timeFlare(ofPeers) : undefined;

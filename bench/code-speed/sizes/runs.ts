@@ -12,6 +12,7 @@ import { samplesOf, sum } from '../../operator/parse-metrics.ts';
 import type { CodeSpec } from '../../skewed/code-model.ts';
 import type { Nodes } from '../../skewed/nodes.ts';
 import { type Config, configOf, linesOf, type Setting, temporaryFolder, withFleet } from '../setting.ts';
+import { accountOf, accountTable } from './account.ts';
 
 const LOOK_MS = 50;
 const MAX_LOG_BYTES = 64 * 1024 * 1024;
@@ -80,20 +81,32 @@ export async function timeGloo(members: number, tensors: number): Promise<number
   return Number.parseFloat((await promisify(execFile)(await torchPython(), given)).stdout);
 }
 
-/** @returns also the most memory that a validator has had, in bytes */
+export interface TimedFleet extends Timed {
+  readonly costs: Costs;
+  /** The most memory that a validator has had. */
+  readonly peakBytes: number;
+  /** The table of account.ts, if it was asked for. */
+  readonly account: string | undefined;
+}
+
 export function timeFleet(
   nodes: Nodes<SizeCalls>,
   setting: Setting,
   spec: CodeSpec,
-): Promise<Timed & { readonly costs: Costs; readonly peakBytes: number }> {
+  hasAccount: boolean,
+): Promise<TimedFleet> {
   const { rounds, members } = setting;
   return withFleet(nodes, setting, spec, async (fleet, folder, signal) => {
     const countersAt = async (round: number): Promise<Counters> => {
       while ((await roundsOf(folder)).length < round) await sleep(LOOK_MS, undefined, { signal });
       return countersOf(fleet);
     };
-    const [first, last] = [await countersAt(FIRST_TIMED), await countersAt(rounds)];
-    const each = (name: keyof Counters): number => (last[name] - first[name]) / members / (rounds - FIRST_TIMED);
+    const [first, timed] = [await countersAt(FIRST_TIMED), countersAt(rounds)];
+    const pids = fleet.validators.flatMap(({ process }) => process.pid ?? []);
+    const turns = members * (rounds - FIRST_TIMED);
+    const account = hasAccount ? accountTable(await accountOf(folder, pids, timed), turns) : undefined;
+    const last = await timed;
+    const each = (name: keyof Counters): number => (last[name] - first[name]) / turns;
     const costs = {
       code: perRound(await roundsOf(folder), rounds, 'cpu'),
       trainingThread: each('thread'),
@@ -101,7 +114,7 @@ export function timeFleet(
       sentBytes: each('sent'),
     };
     const peakBytes = Math.max(...(await Promise.all(fleet.validators.map(peakOf))));
-    return { ...(await timedIn(folder, rounds)), costs, peakBytes };
+    return { ...(await timedIn(folder, rounds)), costs, peakBytes, account };
   });
 }
 

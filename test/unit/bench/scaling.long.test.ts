@@ -28,7 +28,7 @@ async function untilAge(age: number, name: string, changes: Partial<SimulationOp
   });
 }
 
-it.each(['rounds-4', 'gossip-4'])('%s gives the same time and weights twice', async (run) => {
+it.each(['common-4', 'rounds-4', 'gossip-4'])('%s gives the same time and weights twice', async (run) => {
   const first = await untilAge(16, run);
   expect(first).toMatchObject({ age: 16 });
   expect(first?.best.some(({ name, data }) => name.includes('lora_B') && data.some((weight) => weight !== 0))).toBe(
