@@ -10,7 +10,8 @@ const LIMITED: Link = { delayMs: 50, megabits: 100 };
 const TENSORS_IN_MILLION = 4;
 const PEERS = ['flower', 'nvflare', 'gloo'];
 /** The peers make no versions, so their rounds are alike, and fewer will do. */
-const PEER_ROUNDS = { loopback: 7, limited: 3 };
+const PEER_ROUNDS = { loopback: 7, large: 4, limited: 3 };
+const LARGE_MILLIONS = 50;
 
 const HELP = `Times the rounds of a Flower app that has many weights and hardly computes: on validators with common rounds, on Flower over gRPC,
 in NVFlare's simulator, and as a bare all-reduce with Gloo. Each member has processes of its own. Needs Linux and python3.
@@ -60,7 +61,8 @@ async function compare(millions: number, members: number): Promise<string[]> {
   const setting = { members, seed, rounds, link, config: { tensors: String(tensors) }, isLikeImage: true };
   const here = await timeFleet(nodes, setting, { code: {}, learning: { commonRounds: {} } }, values.account);
   if (here.account !== undefined) console.log(`${here.account}\n`);
-  const ofPeers = { ...setting, rounds: Math.min(rounds, PEER_ROUNDS[link ? 'limited' : 'loopback']) };
+  const onLoopback = millions < LARGE_MILLIONS ? PEER_ROUNDS.loopback : PEER_ROUNDS.large;
+  const ofPeers = { ...setting, rounds: Math.min(rounds, link ? PEER_ROUNDS.limited : onLoopback) };
   const flower = peers.includes('flower') ? await timeFlower(nodes, ofPeers) : undefined;
   const flare = peers.includes('nvflare') && link === undefined ? await timeFlare(ofPeers) : undefined;
   const gloo = peers.includes('gloo') && link === undefined ? await timeGloo(members, tensors) : undefined;

@@ -1,5 +1,5 @@
 import { oneAtATime } from '../../../lib/base/index.ts';
-import { collectGarbage, type Learner } from '../../../ml/learning/index.ts';
+import { collectGarbage, freeSnapshot, type Learner, type Snapshot } from '../../../ml/learning/index.ts';
 
 type Holder = Pick<Learner, 'code'> & Partial<Pick<Learner, 'maxMessageBytes'>>;
 
@@ -15,4 +15,19 @@ export function withOneCopy<T>(learner: Holder, work: () => Promise<T>): Promise
   const inTurn = turns.get(learner) ?? oneAtATime();
   turns.set(learner, inTurn);
   return inTurn(() => work().finally(() => collectGarbage(learner.maxMessageBytes ?? 0)));
+}
+
+/** Gives `use` a snapshot in its turn, and frees that. The collector would still find it in the message that has brought it. */
+export function withSnapshot<T>(
+  learner: Holder & Pick<Learner, 'snapshot'>,
+  use: (snapshot: Snapshot) => T | Promise<T>,
+): Promise<T> {
+  return withOneCopy(learner, async () => {
+    const snapshot = await learner.snapshot();
+    try {
+      return await use(snapshot);
+    } finally {
+      freeSnapshot(snapshot);
+    }
+  });
 }

@@ -13,7 +13,7 @@ import { deepEqual } from '../../../../lib/base/index.ts';
 import { type Disk, readIfThere, replaceFile } from '../../../../lib/disk/index.ts';
 import { sha256OfJson } from '../../../../ml/learning/index.ts';
 import type { TrainingModel } from '../../../../network/membership/index.ts';
-import { withOneCopy } from '../../learner/one-copy.ts';
+import { withSnapshot } from '../../learner/one-copy.ts';
 import type { TrainingRun } from '../../run/training-run.ts';
 import type { TrainingLoop } from '../training-loop.ts';
 import type { Group } from './agreement/group.ts';
@@ -93,7 +93,7 @@ export class CommonLoop implements TrainingLoop {
     const options = this.#options;
     const { learner, model, folder, disk, fleet } = options;
     const { spec } = model;
-    const shapes = await withOneCopy(learner, async () => shapesOf((await learner.snapshot()).tensors));
+    const shapes = await withSnapshot(learner, ({ tensors }) => shapesOf(tensors));
     const store = new WeightStore(path.join(folder, 'weights'), disk, bytesOfShapes(shapes));
     const trains = {
       spec: sha256OfJson(options.run.sha256),

@@ -1,6 +1,6 @@
 /** Where a member without a record begins. */
 import type { Snapshot } from '../../../../ml/learning/index.ts';
-import { withOneCopy } from '../../learner/one-copy.ts';
+import { withSnapshot } from '../../learner/one-copy.ts';
 import { type Certified, stateOfVersion } from './certified.ts';
 import { digestsOf, digestsOfMoments, firstState, type State } from './rules/state.ts';
 import type { Site, SiteLearner } from './site.ts';
@@ -39,10 +39,10 @@ export async function startOf(options: StartOptions): Promise<State> {
 
 async function startOfRun(options: StartOptions): Promise<State> {
   const { learner, site, store, newest, earlier, steps, firstAge, isRestored } = options;
-  const first = await withOneCopy(learner, async () => {
-    const { age, tensors } = await learner.snapshot();
-    return { age, digest: await store.put(piecesOfTensors(tensors)) };
-  });
+  const first = await withSnapshot(learner, async ({ age, tensors }) => ({
+    age,
+    digest: await store.put(piecesOfTensors(tensors)),
+  }));
   // A learner takes the number of a version as its age. That of a finished run is above its rounds, and would use up further ones.
   const isOfVersion = firstAge !== undefined && first.digest === newest?.weights.digest;
   const age = isOfVersion ? Math.min(first.age, Math.max(firstAge, newest.weights.age)) : first.age;

@@ -156,7 +156,10 @@ export class Simulation {
     return {
       learner: {
         maxMessageBytes: 0,
-        snapshot: async () => ({ age: 0, tensors: [{ name: 'w', shape: [node.weights.length], data: node.weights }] }),
+        snapshot: async () => ({
+          age: 0,
+          tensors: [{ name: 'w', shape: [node.weights.length], data: node.weights.slice() }],
+        }),
         load: async ({ tensors }) => node.weights.set(tensors[0]!.data),
         validate: async (given) => lossOf(given),
         score: async (given) => ({ loss: lossOf(given), accuracy: Number.NaN }),
