@@ -92,8 +92,10 @@ export class RoundFiles {
 
   /** Joins pieces that have at least this many bytes in all. Each may change once the next is asked for. @throws the disk's error, or that of `pieces` */
   async collect(minBytes: number, pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<Frame> {
-    if (minBytes <= ROUND_PART_BYTES)
-      return Buffer.concat(await Array.fromAsync(pieces, (piece) => new Uint8Array(piece)));
+    if (minBytes <= ROUND_PART_BYTES) {
+      const [first = new Uint8Array(), ...rest] = await Array.fromAsync(pieces, (piece) => new Uint8Array(piece));
+      return rest.length === 0 ? first : Buffer.concat([first, ...rest]);
+    }
     const growing = await this.begin();
     try {
       for await (const piece of pieces) await growing.append(piece);
