@@ -35,11 +35,13 @@ def fork(work: Callable[[], object]) -> int:
 
 
 def wait_for(pid: int) -> None:
-    """Returns when a fork has ended. Raises an error if any fork fails before that."""
+    """Returns when a fork has ended. Raises an error if it fails, or another one before it."""
     while True:
         ends = {one: os.waitid(os.P_PID, one, os.WEXITED | os.WNOHANG | os.WNOWAIT) for one in _forks}
-        if ends[pid] is not None:
+        if (own := ends[pid]) is not None and own.si_status == 0:
             return
+        if any(end is not None and end.si_code == os.CLD_KILLED for end in ends.values()):
+            raise RuntimeError("A process was killed. The machine may have too little memory for it.")
         if any(end is not None and end.si_status != 0 for end in ends.values()):
             raise RuntimeError("A process has failed. Its error is above.")
         time.sleep(0.2)
