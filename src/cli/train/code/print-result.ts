@@ -1,6 +1,6 @@
 /** Prints the end of `train` for code: the version to pull, and what to do next. */
 import { join, relative } from 'node:path';
-import { type Model, parseMetrics, roundOfVersion } from '../../../api/index.ts';
+import { hasCommonRounds, type Model, parseMetrics, roundOfVersion } from '../../../api/index.ts';
 import { isCheckout } from '../../../client/folders.ts';
 import { quoted } from '../../../client/repeated-flags.ts';
 import type { Owners } from '../../common-rounds/owners.ts';
@@ -69,6 +69,7 @@ export function printCodeResult({ settings, source, cluster, earlier, owners }: 
   const from = round === undefined ? '' : `, certified after round ${round}`;
   const lines = [
     ...(best === undefined ? [] : [`The best version is ${best.age}${from}${figures === '' ? '.' : `: ${figures}`}`]),
+    ...(mayBeEarlier(model, round) ? ['It may have the weights of an earlier round, if those were better.'] : []),
     ...commonResultLines(model),
     ...sitesTable(model),
     ...warnings.map((warning) => `! ${warning}`),
@@ -76,6 +77,10 @@ export function printCodeResult({ settings, source, cluster, earlier, owners }: 
   ];
   io.out.write(`${lines.join('\n')}\n`);
 }
+
+/** Without common rounds, a version before the last has the best weights of its proposer, and does not tell their round. */
+const mayBeEarlier = ({ spec, status }: Model, round: number | undefined): boolean =>
+  !hasCommonRounds(spec) && round !== undefined && round < (status?.code?.round ?? 0);
 
 /** Fewer rounds than were trained are another spec, whose last version has the same weights. */
 function hasSameRounds(earlier: Model | undefined, model: Model): boolean {

@@ -76,6 +76,7 @@ function slowSiteWarnings(model: Model): readonly string[] {
   const [own, others] = [slowest, next].map(({ ms }) => (ms / 1000).toFixed(1));
   return [
     `Each round has waited for ${slowest.name}, which trains for ${own} s where the others need at most ${others} s. ` +
-      'A new Model with --no-common-rounds goes on without a slow site, but its result is not exactly that of FedAvg.',
+      'A new Model with --no-common-rounds stops waiting for a site that has cost it two rounds and ten seconds, except in its last two rounds. ' +
+      'Its result differs from that of FedAvg, and a site with far more rows than the others counts less.',
   ];
 }

@@ -354,6 +354,21 @@ describe('murmur train with code, on a cluster with images', () => {
     );
   });
 
+  it.each([
+    [10, undefined, true],
+    [15, undefined, false],
+    [10, {}, false],
+  ])('tells if version %i, with the common rounds %j, may have earlier weights', async (age, commonRounds, isSaid) => {
+    const best = { cid: 'best', short: 'best', age, updates: age };
+    const { spec, ...model } = modelWith({ ...trained, bestVersion: best, conditions: [ready, ended] });
+    const { io } = await clusterWith([completed]);
+    const run = { settings: {}, source: script, cluster: { flags: {}, isNew: false }, earlier: undefined };
+    const learning = { ...spec.learning, ...(commonRounds && { commonRounds }) };
+    printCodeResult(run, { ...model, spec: { ...spec, learning } }, io);
+    expect(io.written.out()).toContain(`The best version is ${age}, certified after round ${age}`);
+    expect(io.written.out().includes('weights of an earlier round')).toBe(isSaid);
+  });
+
   it('waits longer than a round may take', async () => {
     const model = modelWith();
     const hurried = { ...model, spec: { ...model.spec, code: { ...model.spec.code, timeoutSeconds: 60 } } };
