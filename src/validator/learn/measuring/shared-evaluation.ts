@@ -105,14 +105,15 @@ export class SharedEvaluation {
    * @param isAwaited whether the gate waits for a verdict on it
    */
   measurementOf(cid: string, bestForMs: number, isAwaited: boolean): VersionMeasurement {
+    const { spec } = this.#options.model();
     const earlier = this.#earlierInTurn(cid);
     const metrics = reportedMetrics(cid, earlier);
     return versionMeasurementOf({
       rank: earlier.length,
       costMs: this.#costMs(),
       needsOwn: isAwaited || this.#needsOwn() || this.#meetsTarget({ metrics }),
-      hasGate: this.#options.model().spec.serving?.gate !== undefined,
-      holdsUpOthers: hasCommonRounds(this.#options.model().spec) && this.#options.members().length > 1,
+      hasGate: spec.serving?.gate !== undefined,
+      holdsUpOthers: (hasCommonRounds(spec) || spec.learning.inRounds === true) && this.#options.members().length > 1,
       isReported: metrics !== undefined,
       bestForMs,
       sinceScoreMs: this.#nowMs() - this.#scoredAtMs,
