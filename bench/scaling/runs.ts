@@ -70,7 +70,7 @@ export const TASKS: Readonly<Record<TaskName, TaskSettings>> = {
   },
   'code-gpt2': {
     rows: 1024,
-    tuning: (run) => ({ ...shared(8, run), momentum: 0.85, rate: run.size === 1 ? 0.006 : 0.008 }),
+    tuning: (run) => ({ ...shared(8, run), momentum: 0.85, rate: run.size === 1 ? 0.005 : 0.008 }),
   },
 };
 
