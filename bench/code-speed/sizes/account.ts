@@ -78,6 +78,6 @@ const kindOf = (stack: readonly string[]): string =>
 export function accountTable(account: Account, turns: number): string {
   const shown = (seconds: number): string => ((1000 * seconds) / turns).toFixed(0);
   const rows = [...account].map(([kind, row]) => [kind, ...SPENDERS.map((spender) => shown(row[spender]))]);
-  const sums = SPENDERS.map((spender) => shown(account.values().reduce((sum, row) => sum + row[spender], 0)));
+  const sums = SPENDERS.map((spender) => shown([...account.values()].reduce((sum, row) => sum + row[spender], 0)));
   return grid(['ms of a member in a round', ...SPENDERS], [...rows, ['all', ...sums]]);
 }
