@@ -43,7 +43,10 @@ export async function accountOf(
   const script = spawn('perf', ['script', '--input', file, '--fields', 'comm,pid,ip,sym,dso'], {
     stdio: ['ignore', 'pipe', 'ignore'],
   });
-  return await accountOfSamples(createInterface({ input: script.stdout }), validators);
+  const samples = createInterface({ input: script.stdout });
+  const [account, [status]] = await Promise.all([accountOfSamples(samples, validators), once(script, 'exit')]);
+  if (status !== 0) throw new Error('perf could not read its samples.');
+  return account;
 }
 
 /** Each sample is a line with its process, a line for each function from the innermost one, and an empty line. */
