@@ -10,7 +10,8 @@ import {
   withPolicyFlags,
   withWalletFlags,
 } from './chain-flags.ts';
-import { withSeatFlags, withTimeout } from './network-commands.ts';
+import { withTimeout } from './network-commands.ts';
+import { withSeatFlags } from './seat-flags.ts';
 import { addTrialChain } from './trial-chain-commands.ts';
 
 const NETWORK_HELP = 'network of your validators, as in their spec.network (default: the only one)';

@@ -1,10 +1,11 @@
 /** `murmur network`: the commands for networks of several owners. */
-import { type Command, InvalidArgumentError, Option } from 'commander';
-import { readDuration, readNames, withCluster, withExamples, withOutput } from '../flags.ts';
+import { type Command, Option } from 'commander';
+import { readDuration, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { RPC_HELP, withPolicyFlags } from './chain-flags.ts';
 import { checkFlagsFitPath, withAgreedCode } from './joint-code-flags.ts';
-import { addTwoOwners } from './two-owner-commands.ts';
+import { readPair, withSeatFlags } from './seat-flags.ts';
+import { addStudy } from './study-commands.ts';
 
 const TIMEOUT_MS = 120_000;
 
@@ -20,42 +21,19 @@ const withSigning = (command: Command): Command => withTimeout(command.option('-
 const inCluster = (command: Command): Command => withOutput(withCluster(command));
 
 const collect = (value: string, earlier: readonly string[] = []): readonly string[] => [...earlier, value];
-const readPair =
-  (pattern: RegExp, example: string) =>
-  (text: string, earlier: ReadonlyMap<string, string> | undefined): ReadonlyMap<string, string> => {
-    const [, name, value] = pattern.exec(text) ?? [];
-    if (name === undefined || value === undefined) throw new InvalidArgumentError(`Write it like ${example}.`);
-    return new Map([...(earlier ?? []), [name, value]]);
-  };
-
-/** @param purpose completes "validators that ..." */
-export const withSeatFlags = (command: Command, purpose: string): Command =>
-  command
-    .option('--seats <names>', `up to three validators that ${purpose} (default: the first three)`, readNames)
-    .option(
-      '--address <seat=host:port>',
-      'where others reach a seat; can be repeated',
-      readPair(/^([^=]+)=(.+)$/, 'flock-0=seat.example.org:4003'),
-    )
-    .addOption(
-      new Option(
-        '--expose <type>',
-        'create Services: NodePort for seats with an address, LoadBalancer for all',
-      ).choices(['NodePort', 'LoadBalancer']),
-    );
 
 export function addNetwork(program: Command, io: Io): void {
   const network = program
     .command('network')
     .description('Train models together with other owners, each in its own cluster.');
   withExamples(network, [
-    ['murmur network invite a.csv --owner a --address a.example.org:30401', 'the short way for two owners'],
+    ['murmur network invite a.csv --owner a --partners b,c --address a.example.org:30401', 'the short way'],
     ['murmur network init ward --owner clinic-a --out a.json', 'each owner writes its card'],
     ['murmur network propose a.json b.json --model sepsis.yaml --out ward.json', 'one of them makes the agreement'],
     ['murmur network sign ward.json', 'each owner signs it'],
     ['murmur network join ward.json', 'each owner joins, with all signatures'],
   ]);
-  addTwoOwners(network, io);
+  addStudy(network, io);
   addFounding(network, io);
   addRunning(network, io);
 }

@@ -5,6 +5,7 @@ import type { Io } from '../io.ts';
 import { givenTimeoutOf } from './code-flags.ts';
 import { checkFlagsFitPath, withAgreedCode, withOwnCode } from './joint-code-flags.ts';
 import { withGroupAndTime, withReading } from './reading-flags.ts';
+import { withSingleSeat } from './seat-flags.ts';
 
 const TIMEOUT_MS = 600_000;
 /** Flags that only shape the suggested Model. */
@@ -34,27 +35,13 @@ const inCluster = (command: Command): Command =>
         .default(TIMEOUT_MS, '10m'),
     );
 
-const withSeat = (command: Command): Command =>
-  command
-    .requiredOption('--owner <name>', 'your name among the owners')
-    .option('--address <host:port>', 'where the other owner reaches you; one of you needs this, or a load balancer')
-    .addOption(
-      new Option('--expose <type>', 'type of your Service (default with --address: NodePort)').choices([
-        'NodePort',
-        'LoadBalancer',
-      ]),
-    )
-    .addOption(
-      new Option('--embedded', 'use this machine, and not the current cluster').conflicts(['kubeconfig', 'context']),
-    );
-
 const withOwnFile = (command: Command): Command =>
   command
     .argument('<file>', OWN)
     .option('--label <column>', 'label column of your file (default: that of the Model)')
     .option('--dialect <field=value...>', 'how your file is written, such as decimal=comma');
 
-export function addTwoOwners(network: Command, io: Io): void {
+export function addStudy(network: Command, io: Io): void {
   const invite = network
     .command('invite')
     .description(
@@ -70,7 +57,7 @@ export function addTwoOwners(network: Command, io: Io): void {
       ]),
     )
     .option('--out <file>', 'file for the invitation (default: <name>-invitation.json)');
-  withGroupAndTime(withReading(withSeat(invite), 'fill; drop if labels are missing'))
+  withGroupAndTime(withReading(withSingleSeat(invite), 'fill; drop if labels are missing'))
     .addOption(
       new Option('--task <task>', 'what is learned (default: guessed)').choices(['classification', 'regression']),
     )
@@ -92,7 +79,7 @@ export function addTwoOwners(network: Command, io: Io): void {
     .argument('<invitation>', 'file of `invite`')
     .option('--add-classes <names>', 'classes that only your file has, separated by commas', readNames)
     .option('--out <file>', 'file for the agreement (default: <name>-agreement.json)');
-  withExamples(withOwnCode(inCluster(withOwnFile(withSeat(accept)))), [
+  withExamples(withOwnCode(inCluster(withOwnFile(withSingleSeat(accept)))), [
     ['murmur network accept sepsis-invitation.json b.csv --owner b', 'check your file, review and sign'],
     ['murmur network accept sepsis-invitation.json b.csv --owner b --label result', 'your label has another name'],
   ]).action(async (invitation, file, flags) => {
