@@ -50,6 +50,10 @@ export { misfitsOf } from './own/misfits.ts';
 export { newCategories } from './own/new-categories.ts';
 export { ownFingerprint } from './own/own-fingerprint.ts';
 export { Refusal } from './problems.ts';
+export { type Difference, differencesOf } from './profile/differences.ts';
+export { withPooledScaling } from './profile/pooled-scaling.ts';
+export { type ColumnProfile, MIN_PROFILED_ROWS, type Profile, profileSchema } from './profile/profile.ts';
+export { profileOf } from './profile/profile-table.ts';
 export { hasGivenSets } from './read-file.ts';
 export { rowsWhere } from './row-arrays.ts';
 export { allRows, keyOfText, keysOf } from './row-keys.ts';
@@ -79,7 +83,7 @@ export {
   splitRows,
 } from './split.ts';
 export { isInheritedSplit, type SplitBasis, type SplitSummary, stableSplit } from './stable-split.ts';
-export { suggestSchema } from './suggest-schema.ts';
+export { MIN_ROWS, suggestSchema } from './suggest-schema.ts';
 export { asOwn, type DataSpec, ownSpec, type TableSpec, tableSpecOf } from './table-spec.ts';
 export { noOwnData, OWN_DATA, prepareData, readTable, type Tables } from './tables.ts';
 export { splitValuesOf } from './text/split-values.ts';

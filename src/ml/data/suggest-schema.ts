@@ -124,11 +124,11 @@ const deviationOf = (factor = 0): number => (factor === 0 ? 0 : 1 / factor);
 const oneDigit = (value: number): number => Number(value.toPrecision(1));
 
 /** Without an exponent. */
-const plain = (value: number): string =>
+export const plain = (value: number): string =>
   (value || 0).toLocaleString('en', { useGrouping: false, maximumFractionDigits: MAX_DECIMALS });
 
 /** The factor has one digit, and the offset has none below the first one of the deviation. */
-function rounded(mean: number, deviation: number): { readonly offset: string; readonly factor: string } {
+export function rounded(mean: number, deviation: number): { readonly offset: string; readonly factor: string } {
   const spread = deviation || Math.abs(mean) || 1;
   const step = 10 ** Math.floor(Math.log10(spread));
   return {

@@ -1,0 +1,92 @@
+/** Computes the profile of a table. A group of fewer than MIN_ROWS rows is treated as if it were not there, so no share reveals its size. Pure. */
+import { columnsOf, momentsOf, sampledRows, withoutOutliers } from '../bins/column-statistics.ts';
+import { suggestBins } from '../bins/suggest-bins.ts';
+import type { Dataset } from '../dataset.ts';
+import { startsOf, valueWidthOf } from '../features.ts';
+import type { SourceColumn } from '../schema.ts';
+import { MIN_ROWS } from '../suggest-schema.ts';
+import { type ColumnProfile, MAX_SHARES, MIN_PROFILED_ROWS, type NumberProfile, type Profile } from './profile.ts';
+
+/** A value lies apart if it has this share of the cells, and is this many deviations from the others, which take this many values. */
+const APART = { share: 0.02, deviations: 3.5, values: 8 } as const;
+
+type Statistics = Omit<ColumnProfile, 'name'>;
+
+/** @param table read by a declared schema */
+export function profileOf(table: Dataset): Profile {
+  if (table.rows < MIN_PROFILED_ROWS) return { columns: [] };
+  const { columns = [], classes, label = 'label' } = table.schema ?? {};
+  const all = Int32Array.from({ length: table.rows }, (_, row) => row);
+  const rows = sampledRows(all, table.columns);
+  const features = columnsOf(table, rows);
+  const starts = startsOf(columns);
+  const quantities = columns.filter(({ kind }) => kind === 'number' || kind === 'date').length;
+  const labels = Float32Array.from(rows, (row) => table.labels[row] ?? 0);
+  const ofClasses = classes?.map((name, at) => ({ name, count: countOf(labels, at) }));
+  return {
+    rows: Number(table.rows.toPrecision(2)),
+    columns: columns.map((column, at) => ({
+      name: column.name ?? String(at + 1),
+      ...statisticsOf(column, features.slice(starts[at], starts[at + 1]), quantities),
+    })),
+    label: { name: label, ...(ofClasses ? sharesOf(ofClasses, rows.length) : { numbers: numbersOf(labels, 0) }) },
+  };
+}
+
+const countOf = (values: Float32Array, wanted: number): number =>
+  values.reduce((count, value) => count + Number(value === wanted), 0);
+
+/** Only all rows are 100 %, and only none are 0 %. */
+const percentOf = (count: number, all: number): number =>
+  count === all ? 100 : Math.min(99, Math.max(1, Math.round((100 * count) / all)));
+
+function statisticsOf(column: SourceColumn, features: readonly Float32Array[], quantities: number): Statistics {
+  const [first = new Float32Array()] = features;
+  const isEmpty = features[valueWidthOf(column)];
+  const values = first.filter((_, row) => isEmpty?.[row] !== 1);
+  if (values.length < MIN_ROWS) return { empty: 100 };
+  const missing = first.length - values.length;
+  const empty = missing < MIN_ROWS ? {} : { empty: percentOf(missing, first.length) };
+  const groups =
+    column.kind === 'boolean'
+      ? ['false', 'true'].map((name, value) => ({ name, count: countOf(values, value) }))
+      : column.categories?.map((name, at) => ({ name, count: countOf(features[at] ?? first, 1) }));
+  if (groups !== undefined) return { ...empty, ...sharesOf(groups, values.length) };
+  const { origin = 0 } = column;
+  const numbers = numbersOf(values, origin);
+  const quantiles = numbers.deviation > 0 ? suggestBins(values, origin, quantities) : undefined;
+  return { ...empty, numbers: { ...numbers, ...(quantiles && quantiles.length > 1 && { quantiles }) } };
+}
+
+function sharesOf(groups: readonly { readonly name: string; readonly count: number }[], cells: number): Statistics {
+  const listed = groups
+    .filter(({ count }) => count >= MIN_ROWS)
+    .sort((a, b) => b.count - a.count)
+    .slice(0, MAX_SHARES);
+  const counted = listed.reduce((sum, { count }) => sum + count, 0);
+  const all = cells - counted < MIN_ROWS ? counted : cells;
+  return { shares: listed.map(({ name, count }) => ({ name, percent: percentOf(count, all) })) };
+}
+
+/** Mean and deviation are rounded to the second digit of the deviation. @param origin what was subtracted from the values */
+function numbersOf(values: Float32Array, origin: number): NumberProfile {
+  const counts = new Map<number, number>();
+  for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1);
+  const [commonest, count] = [...counts].reduce((most, one) => (one[1] > most[1] ? one : most));
+  const value = Number(commonest.toPrecision(7)) + origin;
+  const others = values.filter((one) => one !== commonest);
+  if (count >= MIN_ROWS && others.length < MIN_ROWS) return { mean: value, deviation: 0 };
+  const { mean, deviation } = momentsOf(withoutOutliers(values));
+  const step = 10 ** (Math.floor(Math.log10(deviation)) - 1);
+  const rounded = (number: number): number => Number((Math.round(number / step) * step).toPrecision(15)) || 0;
+  const rest = momentsOf(withoutOutliers(others));
+  const isApart =
+    count >= Math.max(MIN_ROWS, APART.share * values.length) &&
+    counts.size > APART.values &&
+    Math.abs(commonest - rest.mean) > APART.deviations * rest.deviation;
+  return {
+    mean: rounded(mean + origin),
+    deviation: rounded(deviation),
+    ...(isApart && { apart: { value, percent: percentOf(count, values.length) } }),
+  };
+}
