@@ -7303,6 +7303,9 @@ spec:
                     x-kubernetes-validations:
                       - rule: self.matches(r'^[0-9a-f]{64}$')
                         message: "approved must be digests of agreements: 64 lower-case hex digits."
+                collectSignatures:
+                  description: "Whether our seats connect to those of a first agreement as soon as we have signed it, to exchange the other signatures. Nothing else is exchanged until it has all. It has no effect while the network has Models. Default: false."
+                  type: boolean
                 blocked:
                   description: Owners that our seats do not connect to. They keep their weight.
                   maxItems: 16
@@ -7346,6 +7349,8 @@ spec:
                   message: A Network must have owner and seats, or chain. A network of one owner without a chain needs no Network.
                 - rule: has(self.owner) || !(has(self.agreements) || has(self.approved) || has(self.blocked) || has(self.addresses))
                   message: "agreements, approved, blocked and addresses are about other owners: remove them, or set owner."
+                - rule: has(self.owner) || !has(self.collectSignatures)
+                  message: "collectSignatures is about other owners: remove it, or set owner."
                 - rule: "!has(self.owner) || !has(self.chain) || !has(self.chain.accepts)"
                   message: "chain.accepts is not allowed with owner: propose the policy in an agreement with murmur network propose --chain."
                   fieldPath: .chain

@@ -59,8 +59,10 @@ export const ANNOTATIONS = {
   wake: 'murmuration.dev/wake',
   /** On a Model: each new value wakes the fleets that a request would wake. */
   wakeServing: 'murmuration.dev/wake-serving',
-  /** On a Network: what `murmur network invite` has written. */
+  /** On a Network: the invitation that `murmur network invite` has written, or that `accept` has answered. */
   invitation: 'murmuration.dev/invitation',
+  /** On a Network: how these commands were told to read the owner's file. */
+  reading: 'murmuration.dev/reading',
   /** On a Model that the operator has created for a job. It names job and deployment. */
   job: 'murmuration.dev/job',
 } as const;

@@ -52,6 +52,13 @@ export const NetworkSpec = withRules(
       .max(256)
       .optional()
       .describe('Digests of the agreements that the operator signs. A signature cannot be taken back.'),
+    collectSignatures: z
+      .boolean()
+      .optional()
+      .describe(
+        'Whether our seats connect to those of a first agreement as soon as we have signed it, to exchange the other signatures. ' +
+          'Nothing else is exchanged until it has all. It has no effect while the network has Models. Default: false.',
+      ),
     blocked: z
       .array(label('blocked'))
       .max(MAX_OWNERS)
@@ -80,6 +87,10 @@ export const NetworkSpec = withRules(
     {
       cel: 'has(self.owner) || !(has(self.agreements) || has(self.approved) || has(self.blocked) || has(self.addresses))',
       says: 'agreements, approved, blocked and addresses are about other owners: remove them, or set owner.',
+    },
+    {
+      cel: 'has(self.owner) || !has(self.collectSignatures)',
+      says: 'collectSignatures is about other owners: remove it, or set owner.',
     },
     {
       cel: '!has(self.owner) || !has(self.chain) || !has(self.chain.accepts)',

@@ -4,6 +4,7 @@ import {
   type AgreedModel,
   type AgreedSeat,
   type Agreement,
+  agreementDigest,
   quorumOf,
   seatsOf,
   spentSeats,
@@ -66,6 +67,25 @@ export function ourAgreement({
 }
 
 /**
+ * The first agreement for which our seats collect signatures: we have approved and signed it, so we have reviewed whom they admit. A joint
+ * charter has no other Models than agreed ones, so a network with Models collects none.
+ */
+export function awaitedAgreement({
+  spec,
+  record: { resolved },
+  authority,
+  models,
+}: Pick<TermsWorld, 'spec' | 'record' | 'authority' | 'models'>): Agreement | undefined {
+  if (spec?.collectSignatures !== true || resolved.current !== undefined || models.length > 0) return undefined;
+  return resolved.pending.find(
+    ({ digest, agreement, signedBy }) =>
+      spec.approved?.includes(digest) &&
+      signedBy.includes(spec.owner) &&
+      agreement.owners.some((one) => one.authority === authority && one.owner === spec.owner),
+  )?.agreement;
+}
+
+/**
  * The terms of a network; undefined if it has one owner. Validators drop the versions of a model that leaves the charter, so a network keeps
  * its last terms without a Network, a record or a place in the agreement, until a user has deleted their Models.
  */
@@ -73,6 +93,9 @@ export function termsOf(world: TermsWorld): Terms | undefined {
   const { spec, record, charter } = world;
   const agreement = ourAgreement(world);
   const { id } = record.resolved;
+  const awaited = awaitedAgreement(world);
+  if (awaited !== undefined && spec !== undefined)
+    return { ...agreedTerms(awaited, agreementDigest(awaited), spec), models: [] };
   if (agreement === undefined || spec === undefined || id === undefined) return lastTerms(world);
   const earlier = record.resolved.chain.map((one) => one.agreement).filter(({ number }) => number < agreement.number);
   const spentKeys = spentSeats(agreement, earlier).map(({ stakeKey }) => stakeKey);

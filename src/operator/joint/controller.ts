@@ -34,7 +34,7 @@ import { observe, observeSeats } from './observe.ts';
 import { oneOwnerStatus } from './one-owner.ts';
 import { ownersOf } from './owners.ts';
 import { labelled, planJoint, planSeats } from './plan.ts';
-import { agreementOf } from './seats.ts';
+import { connectedAgreementOf } from './seats.ts';
 import { jointStatus } from './status.ts';
 import { updateRecord } from './update-record.ts';
 
@@ -157,7 +157,7 @@ async function reconcileJoint(context: ReconcileContext, deps: JointDependencies
     events.record(network, { type: 'Normal', reason: 'ModelUpdated', action: 'Apply', note });
   };
   const refused = [...unrecorded, ...(await perform(context, planJoint(world), { onDone })), ...unguarded];
-  const agreement = agreementOf(world);
+  const agreement = connectedAgreementOf(world);
   const owners = agreement === undefined ? [] : ownersOf(world, agreement);
   const status = jointStatus(world, { approvals, owners, refused, chain });
   series.observeJoint(network, status, owners);

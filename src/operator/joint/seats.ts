@@ -1,7 +1,7 @@
 import { PORTS, REASONS, seatServiceName } from '../../api/index.ts';
 import type { Agreement, Card, Seat } from '../../network/joint/index.ts';
 import { multiaddrOf, multiaddrsOf } from '../../network/membership/index.ts';
-import { ourAgreement } from '../agreements/terms.ts';
+import { awaitedAgreement, ourAgreement } from '../agreements/terms.ts';
 import type { ValidatorNode } from '../kinds.ts';
 import { mustStop } from '../objects/stopped.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
@@ -16,9 +16,16 @@ export const holds = ({ status }: ValidatorNode, { peerId, stakeKey }: Seat): bo
 export const agreementOf = ({ network, record, authority }: JointWorld): Agreement | undefined =>
   ourAgreement({ spec: network.spec, record, authority });
 
-/** The validators that are our seats in the agreement in force. `spec.seats` may already name others for the next one. */
+/** The agreement to whose seats ours connect: that in force, or the one for which they collect signatures. */
+export function connectedAgreementOf(world: JointWorld): Agreement | undefined {
+  const { network, record, authority } = world;
+  const models = world.models.filter(({ spec }) => spec.network === network.metadata.name);
+  return agreementOf(world) ?? awaitedAgreement({ spec: network.spec, record, authority, models });
+}
+
+/** The validators that are our seats in that agreement. `spec.seats` may already name others for the next one. */
 export function seatedOf(world: JointWorld): JointWorld['validators'] {
-  const seats = agreementOf(world)?.owners.find(({ authority }) => authority === world.authority)?.seats ?? [];
+  const seats = connectedAgreementOf(world)?.owners.find(({ authority }) => authority === world.authority)?.seats ?? [];
   return world.validators.filter(({ node }) => seats.some((seat) => holds(node, seat)));
 }
 

@@ -13,7 +13,7 @@ import type { Refusal } from '../reconcile/refusal.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import { type OwnerState, ownerConditions } from './owners.ts';
 import { modelsCondition } from './plan.ts';
-import { agreementOf, cardOf, seatsCondition } from './seats.ts';
+import { agreementOf, cardOf, connectedAgreementOf, seatsCondition } from './seats.ts';
 import { type Approval, cardIn, NOT_OURS, whyJoiningWaits } from './signing.ts';
 import type { JointWorld, SeatsWorld } from './world.ts';
 
@@ -74,11 +74,11 @@ export function jointStatus(
     pendingCount: pending.length,
     ...(agreement === undefined || id === undefined
       ? {}
-      : {
-          agreement: { id, number: agreement.number, digest: agreementDigest(agreement) },
-          owners: owners.map(({ status }) => status),
-          connected: `${owners.filter(({ isHeard }) => isHeard).length}/${owners.length}`,
-        }),
+      : { agreement: { id, number: agreement.number, digest: agreementDigest(agreement) } }),
+    ...(owners.length > 0 && {
+      owners: owners.map(({ status }) => status),
+      connected: `${owners.filter(({ isHeard }) => isHeard).length}/${owners.length}`,
+    }),
   };
 }
 
@@ -120,7 +120,11 @@ function agreedCondition(world: JointWorld, approvals: readonly Approval[]): Des
     const names = others.map(({ name }) => name).join(', ');
     const loss =
       names === '' ? '' : ` These Models are in the way: ${names}. Save them with murmur pull, and delete them.`;
-    const message = `${waitingText(offer, world, approvals)} Pass the file with all signatures to murmur network join.${loss}`;
+    const next =
+      connectedAgreementOf(world) === undefined
+        ? 'Pass the file with all signatures to murmur network join.'
+        : 'Our seats collect them once they are connected.';
+    const message = `${waitingText(offer, world, approvals)} ${next}${loss}`;
     return falseCondition('Agreed', REASONS.WaitingForSignatures, message);
   }
   if (current !== undefined) {
