@@ -83,6 +83,7 @@ export {
   WITNESS_DEFAULTS,
 } from './model/learning.ts';
 export { everyAgeOf, type LoraSettings, loraSettingsOf } from './model/lora-defaults.ts';
+export { type MappedColumn, Mapping } from './model/mapping.ts';
 export * from './model/metric-labels.ts';
 export * from './model/metrics.ts';
 export * from './model/model.ts';

@@ -6,6 +6,7 @@ import { atMostOne, fieldAt, integer, text, withRules } from '../rules.ts';
 import { UNSTORED_DEFAULT } from '../structural.ts';
 import { chosen, explicit, GENERAL_DEFAULTS } from './explicit.ts';
 import { fieldsWhere } from './fields.ts';
+import { Mapping } from './mapping.ts';
 import { dataSchema } from './schema.ts';
 import { users } from './users.ts';
 
@@ -127,6 +128,7 @@ const ownFile = z.object({
   ),
   label: columnName.optional().describe('Label column of this file. Default: data.label.'),
   dialect: dialect.optional().describe('How this file is written, where that differs from data.dialect.'),
+  mapping: Mapping.optional().describe('Names, spellings and units of this file that differ from those of the Model.'),
 });
 export type OwnFile = z.output<typeof ownFile>;
 
@@ -395,5 +397,6 @@ export const OwnReading = z.object({
   dialect: dialect
     .optional()
     .describe('How this file is written. Each field that is set replaces the one in data.dialect of the Model.'),
+  mapping: Mapping.optional().describe('Names, spellings and units of this file that differ from those of the Models.'),
 });
 export type OwnReading = z.output<typeof OwnReading>;

@@ -141,6 +141,9 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'data.partition': agreed('0.1.0', { views: STEPS }),
   'data.ownFiles': local('0.4.0', { views: [], fields: ['node', 'cid', 'label'] }),
   'data.ownFiles.dialect': local('0.4.0', { fields: ['separator', 'decimal', 'header', 'dates', 'encoding', 'sheet'] }),
+  'data.ownFiles.mapping': local('0.6.0', { fields: ['header'] }),
+  'data.ownFiles.mapping.columns': local('0.6.0', { fields: ['name', 'from', 'unknown', 'factor', 'absent'] }),
+  'data.ownFiles.mapping.columns.values': local('0.6.0', { fields: ['from', 'to'] }),
   'data.schema': agreed('0.3.0', { fields: ['classes'] }),
   'data.schema.columns': agreed('0.3.0', {
     fields: ['name', 'kind', 'categories', 'unit', 'fill', 'offset', 'factor'],

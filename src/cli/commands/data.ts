@@ -3,6 +3,7 @@ import { basename, resolve } from 'node:path';
 import { OwnReading, TrainingSpec } from '../../api/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { printable } from '../../client/pod/exchange.ts';
+import { isRecord } from '../../lib/base/index.ts';
 import {
   asOwn,
   conversationFormOf,
@@ -30,6 +31,7 @@ import {
 } from '../data/conversations.ts';
 import { type DataSummary, specFor, storedName, summarize } from '../data/describe.ts';
 import { summarizeTexts, type TextSummary, type TextsWithBase, withBase } from '../data/describe-texts.ts';
+import { type MappingFlags, mappingOf } from '../data/mapping.ts';
 import { dialectOf, notExtended, type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
 import { onlyForTables, type SplitFlags, withSplit, withSplitFlags } from '../data/split-flags.ts';
 import type { OutputFlags } from '../flags.ts';
@@ -40,7 +42,7 @@ import { yamlText } from '../render/yaml.ts';
 import { splitFieldsOf } from '../train/held-out.ts';
 
 /** Flags of `murmur data`. */
-export interface DataFlags extends ReadingFlags, SplitFlags, OutputFlags {
+export interface DataFlags extends ReadingFlags, MappingFlags, SplitFlags, OutputFlags {
   readonly own?: string;
   readonly ownLabel?: string;
   readonly ownDialect?: readonly string[];
@@ -58,7 +60,9 @@ const summaryOf = async (table: Table, spec: TableSpec): Promise<Summary> =>
   'digests' in table ? summarizeTexts(table, spec) : summarize(table, spec);
 
 /** Shows how validators will read a file, and what to write into the Model. */
-export async function data(flags: DataFlags, io: Io): Promise<void> {
+export async function data(given: DataFlags, io: Io): Promise<void> {
+  // The mapping describes the owner's file, which is the only one unless there is --own.
+  const flags = given.own === undefined ? { ...given, ownMapping: mappingOf(given) } : given;
   if (await isForGeneration(flags, io)) return showConversations({ ...flags, task: 'generation' }, io);
   if (flags.base !== undefined)
     throw usageError('--base names a language model.', 'Set --task generation, or leave it out.');
@@ -80,7 +84,8 @@ export async function data(flags: DataFlags, io: Io): Promise<void> {
     };
     const own =
       flags.own === undefined ? undefined : await readOwn(flags.own, { ...spec, own: ownReading }, shared, io);
-    print({ reading, own, model, ownReading }, readingText, flags, io);
+    // A shared file has no mapping, so no Model with this one as its source would read it like this.
+    print({ reading, own, model: spec.mapping ? undefined : model, ownReading }, readingText, flags, io);
   } finally {
     shared.close();
   }
@@ -131,7 +136,7 @@ async function showConversations(flags: DataFlags, io: Io): Promise<void> {
 interface Shown<S> {
   readonly reading: S;
   readonly own: S | undefined;
-  readonly model: object;
+  readonly model: object | undefined;
   readonly ownReading: OwnReading | undefined;
 }
 
@@ -149,7 +154,7 @@ function print<S extends object>(
   const lines = [
     ...textOf(flags.file, reading),
     ...(own === undefined ? [] : ['', ...textOf(flags.own ?? '', own)]),
-    ...section('For the Model:', model),
+    ...(model === undefined ? [] : section('For the Model:', model)),
     ...(validatorNode === undefined ? [] : section('For the ValidatorNode:', validatorNode)),
   ];
   io.out.write(`${lines.join('\n')}\n`);
@@ -158,7 +163,9 @@ function print<S extends object>(
 const section = (title: string, fields: object): readonly string[] => [
   '',
   title,
-  yamlText(fields).trimEnd().replaceAll(/^/gm, '  '),
+  yamlText(fields, { isCompact: 'data' in fields && isRecord(fields.data) && fields.data.mapping !== undefined })
+    .trimEnd()
+    .replaceAll(/^/gm, '  '),
 ];
 
 /** Prints the fields of a Model without shared data. Warnings can quote rows, so they stay out of the YAML. */
@@ -196,7 +203,8 @@ function printSchema(table: Table, spec: TableSpec, { output }: DataFlags, io: I
     );
   }
   // The files of other owners may be written differently.
-  const validatorNode = spec.dialect && { data: { dialect: spec.dialect } };
+  const { dialect, mapping } = spec;
+  const validatorNode = (dialect ?? mapping) && { data: { dialect, mapping } };
   if (output === 'json') {
     printJson(io.out, 'DataSchema', { ...model, validatorNode, warnings });
     return;
@@ -234,11 +242,13 @@ async function readOwn(file: string, spec: TableSpec, shared: Table, io: Io): Pr
   }
 }
 
-function ownReadingOf({ own, ownLabel, ownDialect }: DataFlags): OwnReading | undefined {
-  if ((ownLabel ?? ownDialect) === undefined) return undefined;
+function ownReadingOf(flags: DataFlags): OwnReading | undefined {
+  const { own, ownLabel, ownDialect } = flags;
+  const mapping = mappingOf(flags);
+  if ((ownLabel ?? ownDialect) === undefined) return mapping && { mapping };
   if (own === undefined)
     throw usageError('--own-label and --own-dialect describe a second file.', 'Give it with --own.');
-  const parsed = OwnReading.safeParse({ label: ownLabel, dialect: dialectOf(ownDialect) });
+  const parsed = OwnReading.safeParse({ label: ownLabel, dialect: dialectOf(ownDialect), mapping });
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;
   throw usageError(`--own-${issue?.path.join(' ')}: ${issue?.message}.`, 'See kubectl explain validatornode.spec.data');

@@ -1,10 +1,11 @@
-import { type Model, OwnReading } from '../../api/index.ts';
+import { type Model, OwnReading, ownFileOf } from '../../api/index.ts';
 import { chooseModel } from '../../client/cluster/choose.ts';
 import { type Connection, withConnection } from '../../client/cluster/connection.ts';
 import { type Listed, listFleets } from '../../client/cluster/list.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { bytes } from '../../client/numbers.ts';
 import { giveOwnData, specWithOwnData } from '../../client/upload/own-data.ts';
+import { type MappingFlags, mappingOf } from '../data/mapping.ts';
 import { dialectOf, type ReadingFlags } from '../data/read-file.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
@@ -12,7 +13,7 @@ import { confirmSending, findCluster } from '../train/cluster.ts';
 import { byteProgress, runStep } from '../train/steps.ts';
 
 /** Flags of `murmur own-data`. */
-export interface OwnDataFlags extends ClusterFlags, Pick<ReadingFlags, 'file' | 'label' | 'dialect'> {
+export interface OwnDataFlags extends ClusterFlags, MappingFlags, Pick<ReadingFlags, 'file' | 'label' | 'dialect'> {
   readonly model: string;
   readonly validator?: string;
   readonly yes?: boolean;
@@ -20,14 +21,19 @@ export interface OwnDataFlags extends ClusterFlags, Pick<ReadingFlags, 'file' | 
 
 /** Sends a file to one validator, as its own data for one Model. */
 export async function ownData(flags: OwnDataFlags, io: Io): Promise<void> {
-  const { data: reading, error } = OwnReading.safeParse({ label: flags.label, dialect: dialectOf(flags.dialect) });
+  const { data: written, error } = OwnReading.safeParse({ label: flags.label, dialect: dialectOf(flags.dialect) });
   const [issue] = error?.issues ?? [];
   if (issue)
     throw usageError(`--${issue.path.join(' ')}: ${issue.message}.`, 'See kubectl explain model.spec.data.ownFiles');
+  // Malformed flags are refused before a cluster is looked for.
+  mappingOf(flags);
   const give = async (connection: Connection): Promise<void> => {
     const { client, namespace, where } = connection;
     const listed = await listFleets(client, namespace, io.signal);
-    const node = chooseNode(listed, chooseModel(listed, flags.model, connection), flags.validator);
+    const model = chooseModel(listed, flags.model, connection);
+    const node = chooseNode(listed, model, flags.validator);
+    const mapping = mappingOf(flags, ownFileOf(model.spec.data, node)?.mapping);
+    const reading = { ...written, mapping: mapping ?? {} };
     await confirmSending(await findCluster(flags, io), { ...flags, namespace }, io);
     await runStep(
       'upload',

@@ -1,4 +1,4 @@
-import { OwnReading } from '../../api/index.ts';
+import { Mapping, OwnReading } from '../../api/index.ts';
 import { usageError } from '../../client/errors.ts';
 import { releaseVersion } from '../../client/folders.ts';
 import type { ValidatorOptions } from '../../validator/index.ts';
@@ -10,17 +10,34 @@ export interface ValidatorFlags
   extends Omit<ValidatorOptions, 'ownReading' | 'env' | 'release' | 'dataDir' | 'log' | 'world' | 'signal'> {
   /** JSON. */
   readonly ownReading?: string;
+  /** `Mapping` as JSON. */
+  readonly ownMapping?: string;
   readonly debug?: boolean;
 }
 
 /** Runs one validator until it is stopped. */
 export async function validator(flags: ValidatorFlags, io: Io): Promise<void> {
-  const { debug, ownReading, ...rest } = flags;
-  const options = { ...rest, ownReading: ownReading === undefined ? undefined : readingOf(ownReading) };
+  const { debug, ownReading, ownMapping, ...rest } = flags;
+  const reading = ownReading === undefined ? undefined : readingOf(ownReading);
+  const options = {
+    ...rest,
+    ownReading: ownMapping === undefined ? reading : { ...reading, mapping: mappingIn(ownMapping) },
+  };
   const log = podLogger('validator', debug, io).child({ node: flags.name, network: flags.network });
   const { startValidator } = await import('../../validator/index.ts');
   const running = await startValidator({ ...options, release: releaseVersion(), env: io.env, log, signal: io.signal });
   await running.stopped;
+}
+
+function mappingIn(json: string): Mapping {
+  try {
+    return Mapping.parse(JSON.parse(json));
+  } catch {
+    throw usageError(
+      `--own-mapping cannot be ${json}.`,
+      'Give JSON such as {"columns":[{"name":"weight","factor":"0.45"}]}.',
+    );
+  }
 }
 
 function readingOf(json: string): OwnReading {

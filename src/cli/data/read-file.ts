@@ -35,6 +35,8 @@ export interface ReadingFlags {
   readonly missingValues?: readonly string[];
   /** `decimal=comma` and the like. */
   readonly dialect?: readonly string[];
+  /** What `mappingOf` has made of the flags. `specOf` passes it on as `mapping`. */
+  readonly ownMapping?: OwnReading['mapping'];
 }
 
 /** A spec with `data.text` is valid only with an encoder. */
@@ -87,7 +89,7 @@ export function specOf(flags: ReadingFlags): TableSpec {
     );
   }
   const { source: _, split: __, partition: ___, schema: ____, ...spec } = parsed.data.data;
-  return { ...spec, task };
+  return { ...spec, task, ...(flags.ownMapping && { mapping: flags.ownMapping }) };
 }
 
 /** For data that cannot get the encoding that --column-encoding or --words asks for. */

@@ -4,6 +4,7 @@ import { releaseVersion } from '../../client/folders.ts';
 import { readCount, readNames, withApiKey, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { plotFormats } from '../plot/formats.ts';
+import { withMapping } from './mapping-flags.ts';
 import { withGroupAndTime, withReading, withWords } from './reading-flags.ts';
 
 const THRESHOLD_HELP =
@@ -126,7 +127,7 @@ export function addData(program: Command, io: Io): void {
     .addOption(
       new Option('--schema', 'suggest data.schema as YAML, for validators that share no data').conflicts('own'),
     );
-  withExamples(withOutput(data), [
+  withExamples(withOutput(withMapping(data)), [
     ['murmur data iris.csv', 'columns, classes, first rows, and the section for the Model'],
     ['murmur data wine.data --label first -o json', 'labels in the first column; as JSON'],
     ['murmur data houses.csv --task regression --label price', 'a label that is a quantity'],

@@ -76,7 +76,8 @@ export function addValidator(program: Command, io: Io): void {
     .option('--mounts <folder>', 'folder in which training data is mounted', MOUNTS.data)
     .option('--vllm <folder>', 'folder that is shared with a vLLM sidecar, which then generates text')
     .option('--own-data <file>', "this validator's own data, for models with partition: own")
-    .option('--own-reading <json>', 'label and dialect of that file, as in spec.data of a ValidatorNode');
+    .option('--own-reading <json>', 'label and dialect of that file, as in spec.data of a ValidatorNode')
+    .option('--own-mapping <json>', 'mapping of that file, as in spec.data of a ValidatorNode');
   withExamples(validator, [
     ['murmur validator --name flock-0 --network default/default --authority 12D3Koo...', 'as the operator runs it'],
     [

@@ -3,6 +3,7 @@ import { readCount, readDuration, readNames, withCluster, withExamples, withOutp
 import type { Io } from '../io.ts';
 import { givenTimeoutOf, withCode } from './code-flags.ts';
 import { withLora } from './lora-flags.ts';
+import { withMapping } from './mapping-flags.ts';
 import { withGroupAndTime, withReading, withWords } from './reading-flags.ts';
 
 const minute = 60_000;
@@ -95,9 +96,10 @@ export function addOwnData(program: Command, io: Io): void {
     .option('--label <column>', 'label column, if it is not that of the Model (default: as for the last file)')
     .option('--dialect <field=value...>', 'how this table is written, where it differs (default: as for the last file)')
     .option('--yes', 'send the file to a cluster that murmur has not created, without asking');
-  withExamples(withCluster(ownData), [
+  withExamples(withCluster(withMapping(ownData)), [
     ['murmur own-data visits west.csv --validator west', 'the first file, or a new export'],
     ['murmur own-data visits west.csv --label discharge', 'its label column has another name'],
+    ['murmur own-data visits west.csv --map sex:M=male', 'it spells a category differently'],
   ]).action(async (model, file, flags) =>
     (await import('../commands/own-data.ts')).ownData({ ...flags, model, file }, io),
   );

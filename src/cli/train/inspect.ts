@@ -30,7 +30,7 @@ export interface InspectFlags extends ReadingFlags, HeldOutFlags {
   readonly classLabels?: 'numbers';
 }
 
-/** Its `data` also has the fields that flags have set. */
+/** Its `data` also has the fields that flags have set, but not `mapping`: to read the file again, add `flags.ownMapping`. */
 export type FileInspection = Omit<Inspection, 'data'> & {
   readonly data: Partial<TableSpec>;
   readonly splitWay?: SplitWay | undefined;
@@ -50,7 +50,7 @@ export async function inspectFile(
   io: Io,
   { earlier, onProgress, isForInvitation }: InspectFileOptions = {},
 ): Promise<FileInspection> {
-  const { task, format, columnEncoding = 'extended', ...fields } = specOf(flags);
+  const { task, format, columnEncoding = 'extended', mapping, ...fields } = specOf(flags);
   const ignore = fields.ignore && [...new Set([...(earlier?.data.ignore ?? []), ...fields.ignore])];
   const given = defined({ ...fields, ignore, format: format === 'auto' ? undefined : format });
   const spec = {
@@ -58,6 +58,7 @@ export async function inspectFile(
       ? tableSpecOf(earlier.data, earlier.task ?? 'classification')
       : { task, format, columnEncoding, classLabels: flags.classLabels }),
     ...given,
+    mapping,
   };
   const options = {
     spec,

@@ -33,7 +33,7 @@ export interface OwnDataOptions extends Pick<SendOptions, 'connection' | 'onProg
   readonly model: string;
   readonly node: string;
   readonly file: string;
-  /** Fields that are not set stay as they were for the validator's last file. */
+  /** Fields that are not set stay as they were for the validator's last file. The mapping `{}` removes the earlier one. */
   readonly reading?: OwnReading | undefined;
 }
 
@@ -47,7 +47,8 @@ export async function giveOwnData(options: OwnDataOptions, io: ClientIo): Promis
   const salt = await saltOf(`${namespace}/${options.model}/${node}`, io);
   const packed = await packUpload(file, { salt, labels: spec.data.labels?.file, signal: io.signal });
   const before = ownFileOf(spec.data, node);
-  const entry = { ...before, ...defined(options.reading ?? {}), node, cid: packed.source.cid };
+  const { mapping, ...plain } = { ...before, ...defined(options.reading ?? {}), node, cid: packed.source.cid };
+  const entry = (mapping?.header ?? mapping?.columns) === undefined ? plain : { ...plain, mapping };
   if (hasOwnProbe(spec.data)) await check(file, { name: options.model, spec }, entry, io.signal);
   await writeEntry(client, model, node, () => entry);
   try {
@@ -101,7 +102,7 @@ async function saltOf(receiver: string, { env }: ClientIo): Promise<Uint8Array> 
 async function check(
   file: string,
   { name, spec }: { readonly name: string; readonly spec: TrainingSpec },
-  { label, dialect }: OwnReading,
+  { label, dialect, mapping }: OwnReading,
   signal: AbortSignal,
 ): Promise<void> {
   const { checkData } = await import('../../ml/learning/index.ts');
@@ -114,14 +115,14 @@ async function check(
     });
     const model = { uid: name, name, spec, probeSeed: 0 };
     await checkData(
-      { model, data: loaded.file, dataName: path.basename(file), ownReading: { label, dialect } },
+      { model, data: loaded.file, dataName: path.basename(file), ownReading: { label, dialect, mapping } },
       signal,
     );
   } catch (error) {
     if (!(error instanceof DataError)) throw error;
     throw failed(
       error.message,
-      'Nothing was sent. If only this file is written differently, use --label or --dialect.',
+      'Nothing was sent. If only this file is written differently, use --label, --dialect, --rename or --map.',
     );
   } finally {
     await loaded?.release();
@@ -144,6 +145,15 @@ async function writeEntry(
     const patch = { metadata: { uid: model.metadata.uid }, spec: { data: { ownFiles: all.length > 0 ? all : null } } };
     try {
       const options = { fieldManager: 'murmur-own-data', resourceVersion: metadata.resourceVersion };
+      // CRDs that drop the mapping would have the validator read its file without it.
+      if (entry?.mapping !== undefined) {
+        const tried = await client.patch(listedKinds.models, keyOf(model), patch, { ...options, dryRun: true });
+        if (ownFileOf(tried.spec.data, node)?.mapping === undefined)
+          throw failed(
+            'This cluster does not know data.ownFiles.mapping.',
+            'Upgrade Murmuration and its CRDs to 0.6.0 or later.',
+          );
+      }
       const written = await client.patch(listedKinds.models, keyOf(model), patch, options);
       if (deepEqual(ownFileOf(written.spec.data, node), entry)) return;
       throw failed('This cluster does not know data.ownFiles.', 'Upgrade Murmuration and its CRDs to 0.4.0 or later.');

@@ -29,3 +29,7 @@ export function cut(line: string, width: number): string {
   if (characters.length <= width) return line;
   return width < 1 ? '' : `${characters.slice(0, width - 1).join('')}…`;
 }
+
+/** Quotes a word for a shell where needed. */
+export const quoted = (word: string): string =>
+  /^[\w@%+=:,./~-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;

@@ -45,6 +45,7 @@ export {
 } from './instances.ts';
 export { concatTables, memoryTable } from './joined-tables.ts';
 export { concatLabels, labelsAt } from './label-arrays.ts';
+export { flagsOfMapping, mappingFlags } from './mapping/flags.ts';
 export { classNames, indexOfName, listed, listedUpTo } from './names.ts';
 export { misfitsOf } from './own/misfits.ts';
 export { newCategories } from './own/new-categories.ts';

@@ -10,6 +10,7 @@ import { formatOf, isTable, type TableFormat, tableFormatOf } from './files/file
 import { withEmbeddedImages } from './images/embedded-images.ts';
 import { hasGivenFolders } from './images/given-folders.ts';
 import type { ImageSource } from './images/image-files.ts';
+import { inModelNames, mappedTable, onlyForTables } from './mapping/mapped-table.ts';
 import { givenPartsIn, noGivenSets } from './parts/given-parts.ts';
 import { joinParts } from './parts/join-parts.ts';
 import { type TableParts, tablePartsIn } from './parts/table-parts.ts';
@@ -36,8 +37,9 @@ export async function readFile<T extends Pick<Dataset, 'notes'>>(
   name: string,
   spec: TableSpec,
   context: ReadContext,
-  readers: FileReaders<T>,
+  given: FileReaders<T>,
 ): Promise<T> {
+  const readers = withMapping(given, name, spec);
   try {
     return await readByFormat(file, name, spec, context, readers);
   } catch (error) {
@@ -49,6 +51,20 @@ export async function readFile<T extends Pick<Dataset, 'notes'>>(
     if (images === undefined) throw error;
     return readers.images(images, undefined);
   }
+}
+
+/** Readers that get the cells of a table as the owner's mapping makes them. */
+function withMapping<T>(readers: FileReaders<T>, name: string, { mapping, own }: TableSpec): FileReaders<T> {
+  const refuse = (): Promise<T> => Promise.reject(onlyForTables(name));
+  return {
+    ...readers,
+    ...(mapping && { images: refuse, arrays: refuse }),
+    table(stored, wanted) {
+      const { table, storedWidth } = mappedTable(stored, { ...wanted, mapping, own });
+      const isMoved = storedWidth !== undefined && wanted.label === 'last';
+      return readers.table(table, isMoved ? { ...wanted, label: String(storedWidth) } : wanted);
+    },
+  };
 }
 
 async function readByFormat<T extends Pick<Dataset, 'notes'>>(
@@ -63,7 +79,10 @@ async function readByFormat<T extends Pick<Dataset, 'notes'>>(
   const isUnused = readers.isIgnored ?? ignoring(spec.ignore);
   const isSplitColumn = ignoring([spec.splitWay?.column ?? []].flat());
   const isIgnored = (column: string): boolean => isUnused(column) && !isSplitColumn(column);
-  const options = { format: spec.format, dialect: spec.dialect, isIgnored, namesClasses: namesClassesBy(spec) };
+  const options = inModelNames(
+    { format: spec.format, dialect: spec.dialect, isIgnored, namesClasses: namesClassesBy(spec) },
+    spec.mapping,
+  );
   const readParts = async (parts: TableParts): Promise<T> =>
     readers.table(await joinParts(parts, options), await tableSpec(spec, labelFile, context));
   if (spec.splitWay?.kind === 'given') {

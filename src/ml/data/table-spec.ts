@@ -1,8 +1,17 @@
 /** What a Model's spec says about reading a file, be it the shared one or an owner's. Pure. */
-import { type ModelData, type OwnReading, type SplitWay, splitWayOf, type TaskName } from '../../api/index.ts';
+import {
+  type Mapping,
+  type ModelData,
+  type OwnReading,
+  type SplitWay,
+  splitWayOf,
+  type TaskName,
+} from '../../api/index.ts';
 import type { Dataset } from './dataset.ts';
 import { declaredSchema } from './declared-schema.ts';
+import { modelNameOf } from './mapping/mapped-names.ts';
 import type { TableSchema, TimeUnits } from './schema.ts';
+import { isPlace } from './text/text-columns.ts';
 
 /** How the data of a model are read and split. `source` is absent for a file that is given directly, such as a user's. */
 export type DataSpec = Omit<ModelData, 'source'> & Partial<Pick<ModelData, 'source'>>;
@@ -42,6 +51,8 @@ export interface TableSpec
   readonly splitWay?: SplitWay | undefined;
   /** Present for a validator's own file. */
   readonly own?: OwnReading | undefined;
+  /** How the cells of this file become those that all other fields describe. It is never a field of the Model's `data`. */
+  readonly mapping?: Mapping | undefined;
   /** Whether the Model has `learning.privacy`. */
   readonly isPrivate?: boolean | undefined;
 }
@@ -74,7 +85,20 @@ export const asDeclared = <T extends Pick<Dataset, 'schema'>>(table: T, { isDecl
 
 /** A spec with what an owner says about its own file. The schema stays, since versions describe it and voters compare that. */
 export function asOwn<S extends Pick<TableSpec, 'label' | 'dialect'>>(spec: S, own: OwnReading = {}): S {
-  return { ...spec, own, label: own.label ?? spec.label, dialect: { ...spec.dialect, ...own.dialect } };
+  const mapping = withOwnLabel(own, spec.label);
+  const label = own.label === undefined ? spec.label : modelNameOf(mapping, own.label);
+  // That the files of others have a header says nothing against --header.
+  const agreed = mapping?.header === undefined ? spec.dialect : { ...spec.dialect, header: undefined };
+  return { ...spec, own, mapping, label, dialect: { ...agreed, ...own.dialect } };
+}
+
+/** A mapping knows the label by the Model's name, also if `label` gives it another. */
+function withOwnLabel({ mapping, label }: OwnReading, agreed: string | undefined): Mapping | undefined {
+  if (mapping?.columns === undefined || label === undefined || isPlace(label)) return mapping;
+  const columns = mapping.columns.map((column) =>
+    column.name === agreed ? { ...column, from: column.from ?? label } : column,
+  );
+  return { ...mapping, columns };
 }
 
 /** How the validator's own table is read: its columns and classes are matched with those of the shared table. */
@@ -82,7 +106,8 @@ export function ownSpec(shared: TableSpec, schema: TableSchema | undefined, own?
   // It has no held-out rows. Its groups are needed, so that those which the shared table holds out are not trained on.
   const spec = { ...shared, splitWay: shared.splitWay?.kind === 'group' ? shared.splitWay : undefined };
   if (schema === undefined) return asOwn(spec, own);
-  const { label, ...rest } = spec;
+  if (schema.label === undefined) return asOwn<TableSpec>({ ...spec, schema }, own);
   // `label` may be a position, which is valid for the shared table only.
-  return asOwn<TableSpec>({ ...(schema.label === undefined ? spec : rest), schema }, own);
+  const { label, ...rest } = asOwn<TableSpec>({ ...spec, label: schema.label, schema }, own);
+  return own?.label === undefined ? rest : { ...rest, label };
 }

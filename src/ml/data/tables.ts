@@ -135,7 +135,10 @@ export async function readTable(
   const isListed = spec.isDeclared === true && columns.length > 0;
   const table = await readFile(file, name, spec, context, {
     isIgnored: isListed
-      ? allBut([...columns.flatMap((column) => column.name ?? []), spec.own?.label ?? label])
+      ? allBut([
+          ...columns.flatMap((column) => column.name ?? []),
+          spec.own?.label === undefined ? label : (spec.label ?? label),
+        ])
       : undefined,
     table: (table, wanted) => (spec.own ? readOwnCells : readCells)(table, { ...wanted, text: undefined }, context),
     images: (source, labels) => readImages(source, labels, spec, context),

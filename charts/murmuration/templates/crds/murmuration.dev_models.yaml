@@ -873,6 +873,79 @@ spec:
                                 type: string
                                 minLength: 1
                                 maxLength: 253
+                          mapping:
+                            description: Names, spellings and units of this file that differ from those of the Model.
+                            type: object
+                            properties:
+                              header:
+                                description: Names of the columns, for a file without a header.
+                                minItems: 1
+                                maxItems: 4096
+                                type: array
+                                items:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                              columns:
+                                description: The columns that differ from those of the Model.
+                                minItems: 1
+                                maxItems: 1000
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    name:
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 253
+                                      description: Name of the column in the Model. The label is a column like the others.
+                                    from:
+                                      description: "Name of the column in this file. Default: the same."
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 253
+                                    unknown:
+                                      description: Values that mean a missing cell in this column. "0" also stands for 0.0.
+                                      minItems: 1
+                                      maxItems: 1000
+                                      type: array
+                                      items:
+                                        type: string
+                                        maxLength: 253
+                                    values:
+                                      description: Other spellings of categories or classes.
+                                      minItems: 1
+                                      maxItems: 1000
+                                      type: array
+                                      items:
+                                        type: object
+                                        properties:
+                                          from:
+                                            minItems: 1
+                                            maxItems: 1000
+                                            type: array
+                                            items:
+                                              type: string
+                                              maxLength: 253
+                                            description: Values in this file.
+                                          to:
+                                            type: string
+                                            minLength: 1
+                                            maxLength: 253
+                                            description: The category or class of the Model that they stand for.
+                                        required:
+                                          - from
+                                          - to
+                                    factor:
+                                      description: 'Numbers are multiplied by it to get the unit of the Model: "0.45359" for pounds in place of kilograms.'
+                                      type: string
+                                      maxLength: 32
+                                      pattern: ^(0\.0*[1-9][0-9]*|[1-9][0-9]*(\.[0-9]+)?)$
+                                    absent:
+                                      description: "true: the file lacks this column, and all its cells count as missing. Requires data.missing: fill."
+                                      type: boolean
+                                  required:
+                                    - name
                         required:
                           - node
                           - cid

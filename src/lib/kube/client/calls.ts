@@ -38,6 +38,8 @@ export interface PatchOptions extends CallOptions {
   readonly fieldManager?: string | undefined;
   /** Optimistic lock, for merge patches only: Conflict if the object has another version. */
   readonly resourceVersion?: string | undefined;
+  /** Returns what would be stored, and stores nothing. */
+  readonly dryRun?: boolean | undefined;
 }
 
 export interface DeleteOptions extends CallOptions {

@@ -217,7 +217,7 @@ export class Client {
     patch: unknown,
     options: PatchOptions = {},
   ): Promise<Existing<T>> {
-    const { type = 'merge', subresource, fieldManager, resourceVersion, ...rest } = options;
+    const { type = 'merge', subresource, fieldManager, resourceVersion, dryRun, ...rest } = options;
     let body = patch;
     if (resourceVersion !== undefined) {
       if (type !== 'merge') throw new TypeError('the option resourceVersion works only with a merge patch');
@@ -228,7 +228,7 @@ export class Client {
       ...rest,
       attempt: `patch ${subresource === undefined ? '' : `${subresource} of `}${kind.kind} ${keyText(key)}`,
       method: 'PATCH',
-      path: objectPath(kind, key, subresource) + query({ fieldManager }),
+      path: objectPath(kind, key, subresource) + query({ fieldManager, dryRun: dryRun ? 'All' : undefined }),
       body,
       contentType: patchTypes[type],
       // With a lock, repeating a patch that succeeded gives a Conflict, which callers have to handle anyway.

@@ -6,6 +6,7 @@ import { forTraining, METADATA, mayBeData } from '../files/archived-table.ts';
 import { watchedSource } from '../files/byte-source.ts';
 import type { DataFile } from '../files/data-file.ts';
 import { isArchive } from '../files/file-format.ts';
+import { onlyForTables } from '../mapping/mapped-table.ts';
 import { listed } from '../names.ts';
 import { type PartsOptions, tablePartsIn } from '../parts/table-parts.ts';
 import { sourceOf } from '../read-file.ts';
@@ -45,6 +46,7 @@ export async function* readConversations(
   spec: ConversationSpec,
   context: ReadContext,
 ): AsyncGenerator<Conversation> {
+  if (spec.mapping !== undefined) throw onlyForTables(name);
   const ofSplits: string[] = [];
   const choose = (all: readonly string[]): readonly string[] => {
     const paths = PARTS.choose(all);

@@ -4,7 +4,7 @@ import { DataError } from '../errors.ts';
 import type { ByteSource } from '../files/byte-source.ts';
 import { type TableFormat, tableFormatOf } from '../files/file-format.ts';
 import { jsonTexts, parseRecord } from '../json/json-values.ts';
-import type { DataSpec } from '../table-spec.ts';
+import type { DataSpec, TableSpec } from '../table-spec.ts';
 import { type Head, headOf, linesOf } from '../text/records.ts';
 import { openTable } from '../typed/open-table.ts';
 import { shownName } from '../typed/typed-table.ts';
@@ -13,7 +13,8 @@ import { FORMS, formOf, isField } from './forms.ts';
 import { comparisonIn } from './judgements.ts';
 
 /** The default of `tokenization` is the current one. */
-export type ConversationSpec = Pick<DataSpec, 'format' | 'text' | 'dialect' | 'tokenization'>;
+export type ConversationSpec = Pick<DataSpec, 'format' | 'text' | 'dialect' | 'tokenization'> &
+  Pick<TableSpec, 'mapping'>;
 
 export interface FileRecord {
   readonly row: number;

@@ -278,10 +278,14 @@ function validator(source: PodSource, setting: PodSetting, data: readonly DataVo
 /** Kubernetes expands $(NAME) and $$ in arguments and variables. */
 const literalJson = (value: object): string => canonical(value).replaceAll('$', '\\u0024');
 
-/** `--own-reading` only if it says something, so that other pods stay as they are. */
+/** Flags only if they say something, so that other pods stay as they are. Older images would drop a mapping in `--own-reading`. */
 function ownDataArgs(data: PodSource['spec']['data']): readonly string[] {
   if (data === undefined) return [];
-  const { file, label, dialect } = data;
+  const { file, label, dialect, mapping } = data;
   const reading = literalJson({ label, dialect });
-  return ['--own-data', `${MOUNTS.data}/own/${file}`, ...((label ?? dialect) ? ['--own-reading', reading] : [])];
+  return [
+    ...['--own-data', `${MOUNTS.data}/own/${file}`],
+    ...((label ?? dialect) ? ['--own-reading', reading] : []),
+    ...(mapping ? ['--own-mapping', literalJson(mapping)] : []),
+  ];
 }

@@ -30,10 +30,10 @@ export function ownSourceOf(
   const labels = data.labels?.file;
   const given = ownFileOf(data, name);
   if (given !== undefined) {
-    const { cid, label, dialect } = given;
+    const { cid, label, dialect, mapping } = given;
     const fix = `Send it: murmur own-data ${model.name} FILE --validator ${name}`;
     return {
-      reading: defined({ label, dialect }),
+      reading: defined({ label, dialect, mapping }),
       mark: async () => cid,
       load: (context) => loadOwnUpload(cid, labels, fix, context),
     };

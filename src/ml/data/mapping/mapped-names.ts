@@ -1,0 +1,77 @@
+/** Gives the columns of an owner's table the names that they have in the Model. Pure. */
+import type { MappedColumn, Mapping } from '../../../api/index.ts';
+import { DataError } from '../errors.ts';
+import { folded, listed } from '../names.ts';
+import { indexOfColumn } from '../text/column-names.ts';
+import { usualWidth } from '../text/dialect.ts';
+import type { HeaderSplit } from '../text/header.ts';
+import { shownName } from '../typed/typed-table.ts';
+import { mappingFlags } from './flags.ts';
+
+const refused = (message: string): DataError => new DataError('DataShapeMismatch', message);
+
+const FORGET = 'To start again without the earlier flags, add --no-mapping.';
+
+/** The name in the Model of a column of the file. */
+export const modelNameOf = (mapping: Mapping | undefined, name: string): string =>
+  mapping?.columns?.find(({ from }) => from !== undefined && folded(from) === folded(name))?.name ?? name;
+
+/** The names that `--header` gives. @throws DataError if the file has a header, or another number of columns */
+export function givenNames(file: string, header: readonly string[], { names, below }: HeaderSplit): readonly string[] {
+  if (names !== undefined) {
+    throw refused(
+      `The mapping has --header, but ${file} has a header: ${listed(names.map(shownName))}. If that row is a record, use ` +
+        `--dialect header=absent. Otherwise, use --rename in place of --header. ${FORGET}`,
+    );
+  }
+  const width = usualWidth(below);
+  const endsEmpty = below.every(({ cells }) => cells.slice(header.length, width).every((cell) => cell === ''));
+  if (header.length <= width && endsEmpty) return header;
+  throw refused(`${file} has ${width} columns, but --header has ${header.length} names. Give one for each column.`);
+}
+
+/** Where each column of a mapping is among `names`; -1 for those that are absent. @throws DataError */
+export function placesOf(
+  file: string,
+  names: readonly string[],
+  columns: readonly MappedColumn[],
+  mayLack: (name: string) => boolean,
+): readonly number[] {
+  const renamed = new Set(columns.flatMap(({ from }) => (from === undefined ? [] : indexOfColumn(names, from))));
+  const others = names.map((name, at) => (renamed.has(at) ? '' : name));
+  const places = columns.map((column) => {
+    const { name, from, absent } = column;
+    const same = indexOfColumn(others, name);
+    if (absent === true) return checkAbsent(file, column, same);
+    const at = from === undefined ? same : indexOfColumn(names, from);
+    if (at < 0 && mayLack(name)) return at;
+    if (at < 0) {
+      throw refused(
+        `The mapping names the column "${shownName(from ?? name)}", but ${file} has only ${listed(names.map(shownName))}. ` +
+          `If it has another name there, use ${mappingFlags.rename('NAME', name)}. ${FORGET}`,
+      );
+    }
+    if (same < 0 || same === at) return at;
+    throw refused(
+      `The mapping has ${mappingFlags.rename(from ?? '', name)}, but ${file} also has a column "${shownName(name)}". ` +
+        `To set that one aside, use ${mappingFlags.rename(name, `${name}_unused`)}.`,
+    );
+  });
+  const twice = columns.find(
+    ({ name }, i) =>
+      columns.findIndex((other) => other.name === name) < i ||
+      ((places[i] ?? -1) >= 0 && places.indexOf(places[i] ?? -1) < i),
+  );
+  if (twice === undefined) return places;
+  throw refused(`The mapping has the column "${shownName(twice.from ?? twice.name)}" twice. ${FORGET}`);
+}
+
+function checkAbsent(file: string, { name, from, unknown, values, factor }: MappedColumn, at: number): number {
+  const flag = mappingFlags.absent(name);
+  if ((from ?? unknown ?? values ?? factor) !== undefined)
+    throw refused(`The mapping has ${flag}, and also says how that column is written. Remove one of both.`);
+  if (at < 0) return at;
+  throw refused(
+    `The mapping has ${flag}, but ${file} has that column. To read it, use ${mappingFlags.rename(name, name)}.`,
+  );
+}
