@@ -63,6 +63,8 @@ export const ANNOTATIONS = {
   invitation: 'murmuration.dev/invitation',
   /** On a Network: how these commands were told to read the owner's file. */
   reading: 'murmuration.dev/reading',
+  /** On a Network: the files that they have written for other owners. */
+  mailed: 'murmuration.dev/mailed',
   /** On a Model that the operator has created for a job. It names job and deployment. */
   job: 'murmuration.dev/job',
 } as const;

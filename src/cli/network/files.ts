@@ -7,18 +7,18 @@ import { failed, fileReason, usageError } from '../../client/errors.ts';
 import { decodeText } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
 import { errorCode } from '../../lib/disk/index.ts';
-import {
-  type Card,
-  decodeAgreements,
-  decodeCard,
-  decodeInvitation,
-  type Invitation,
-  type SignedAgreement,
-} from '../../network/joint/index.ts';
+import { type Card, decodeCard, type SignedAgreement } from '../../network/joint/index.ts';
 import type { Io } from '../io.ts';
 import { type ManifestObject, parseManifest } from '../up/manifest.ts';
-
-const MAX_FILE_BYTES = 4 * 1024 * 1024;
+import {
+  type AgreementFile,
+  type Answer,
+  decodeAgreementFile,
+  decodeAnswerOrAgreements,
+  decodeInvitation,
+  type Invitation,
+  MAX_FILE_BYTES,
+} from './study/formats.ts';
 
 /** The text of a file of limited size. @throws CommandError */
 export async function readText(file: string, { folder }: Pick<Io, 'folder'>): Promise<string> {
@@ -50,8 +50,17 @@ export const readInvitation = (file: string, io: Io): Promise<Invitation> =>
 /** The agreements of some files. Their signatures are not checked yet. */
 export async function readAgreements(files: readonly string[], io: Io): Promise<SignedAgreement[]> {
   const fix = 'Use a file that `murmur network propose` or `murmur network accept` has written.';
-  return (await Promise.all(files.map((file) => readAs(decodeAgreements, file, io, fix)))).flat();
+  const all = await Promise.all(files.map((file) => readAs(decodeAgreementFile, file, io, fix)));
+  return all.flatMap(({ agreements }) => agreements);
 }
+
+export const readAnswerOrAgreements = (file: string, io: Io): Promise<Answer | AgreementFile> =>
+  readAs(
+    decodeAnswerOrAgreements,
+    file,
+    io,
+    'Use the answers of `murmur network accept`, or the agreement that you were sent.',
+  );
 
 export async function readModels(file: string, io: Io): Promise<readonly ManifestObject[]> {
   const models = parseManifest(await readText(file, io), file).filter(({ kind }) => kind === 'Model');

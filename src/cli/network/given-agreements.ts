@@ -4,7 +4,6 @@ import { failed } from '../../client/errors.ts';
 import {
   type Agreement,
   agreementDigest,
-  decodeAgreements,
   encodeAgreements,
   mergeAgreements,
   resolveAgreements,
@@ -22,18 +21,20 @@ import {
   readNetwork,
   waitFor,
 } from './joint-network.ts';
+import { decodeAgreementFile, encodeAgreementFile, type OwnerProfiles } from './study/formats.ts';
 
 /** Has the operator sign the pending one of some agreements, and writes them to `out` with all signatures. @throws CommandError */
 export async function signGiven(
   connection: Connection,
   given: readonly SignedAgreement[],
-  flags: ApprovalFlags & { readonly digest?: string; readonly out: string },
+  flags: ApprovalFlags & { readonly digest?: string; readonly out: string; readonly profiles?: OwnerProfiles },
   io: Io,
 ): Promise<Progress & { readonly file: string }> {
   const write = async (list: readonly SignedAgreement[], signed: Agreement) => {
     const { chain } = resolveAgreements(list);
     const isShared = ({ agreement }: SignedAgreement) => entryOf([...given, ...chain], agreementDigest(agreement));
-    const file = await writeOwnFile(flags.out, encodeAgreements(list.filter(isShared)), decodeAgreements, io);
+    const text = encodeAgreementFile({ agreements: list.filter(isShared), profiles: flags.profiles ?? [] });
+    const file = await writeOwnFile(flags.out, text, decodeAgreementFile, io);
     return { ...progressOf(list, signed), file };
   };
   const { network, list, pending, current } = await withRecord(connection, given, flags);

@@ -1,27 +1,24 @@
 /** Derives a joint Model from an owner's table, and checks a table against one. Nothing leaves this machine. */
-import {
-  hasCommonRounds,
-  hasOwnProbe,
-  isJudgedLocally,
-  type OwnReading,
-  TrainingSpec,
-  withValue,
-} from '../../api/index.ts';
+import { hasCommonRounds, hasOwnProbe, isJudgedLocally, type OwnReading, TrainingSpec } from '../../api/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { plural } from '../../client/numbers.ts';
 import { defined } from '../../lib/base/index.ts';
 import {
   asOwn,
   DataError,
+  MIN_PROFILED_ROWS,
   misfitsOf,
   newCategories,
   ownSpec,
+  type Profile,
+  profileOf,
   readTable,
   splitNotes,
   suggestSchema,
   tableSpecOf,
 } from '../../ml/data/index.ts';
 import { type AgreedModel, printable } from '../../network/joint/index.ts';
+import { type MappingFlags, mappingOf } from '../data/mapping.ts';
 import { type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
 import type { Io } from '../io.ts';
 import { splitFieldsOf } from '../train/held-out.ts';
@@ -29,16 +26,25 @@ import { type InspectFlags, inspectFile, taskText } from '../train/inspect.ts';
 import { earlyStoppingOf } from '../train/new-model.ts';
 
 /** An owner's file, and how it is written. */
-export type OwnFileFlags = Pick<ReadingFlags, 'file' | 'label' | 'dialect'>;
+export type OwnFileFlags = Pick<ReadingFlags, 'file' | 'label' | 'dialect'> & MappingFlags;
 
-/** @throws CommandError if the flags are not valid */
-export function readingOf(own: OwnFileFlags): OwnReading {
-  const { label, dialect } = specOf(own);
-  return defined({ label, dialect });
+export interface OwnFile {
+  readonly file: string;
+  readonly reading: OwnReading;
+}
+
+/** @param earlier what an earlier command was told. Flags add to it. @throws CommandError if they are not valid */
+export function ownFileOf(flags: OwnFileFlags, earlier: OwnReading = {}): OwnFile {
+  const { label = earlier.label, dialect: given } = specOf({
+    file: flags.file,
+    ...defined({ label: flags.label, dialect: flags.dialect }),
+  });
+  const dialect = (given ?? earlier.dialect) && { ...earlier.dialect, ...given };
+  return { file: flags.file, reading: defined({ label, dialect, mapping: mappingOf(flags, earlier.mapping) }) };
 }
 
 /** The spec of a Model for tables like this one. @throws CommandError */
-export async function suggestSpec(flags: InspectFlags, io: Io) {
+export async function suggestSpec(flags: InspectFlags & { readonly minRows?: number }, io: Io) {
   const found = await inspectFile({ ...flags, givenSets: false }, io, { isForInvitation: true });
   if (found.kind !== 'table') {
     throw usageError(
@@ -47,7 +53,7 @@ export async function suggestSpec(flags: InspectFlags, io: Io) {
     );
   }
   const { task, data, splitWay } = found;
-  const spec = { format: 'auto', ...data, task, splitWay } as const;
+  const spec = { format: 'auto', ...data, task, splitWay, mapping: flags.ownMapping } as const;
   const table = await withFile({ file: flags.file, spec }, io, readTable);
   try {
     // Codes can be those of customers or patients, so an invitation lists them only if its Model does.
@@ -58,7 +64,17 @@ export async function suggestSpec(flags: InspectFlags, io: Io) {
     const split = splitWay && splitFieldsOf(splitWay);
     return {
       ...defined({ task, architecture }),
-      data: defined({ partition: 'own', label, missing, missingValues, columnEncoding, classLabels, split, schema }),
+      data: defined({
+        partition: 'own',
+        minRows: flags.minRows,
+        label,
+        missing,
+        missingValues,
+        columnEncoding,
+        classLabels,
+        split,
+        schema,
+      }),
       learning: { pace: 'adaptive', earlyStopping: earlyStoppingOf(found) },
     };
   } finally {
@@ -66,25 +82,28 @@ export async function suggestSpec(flags: InspectFlags, io: Io) {
   }
 }
 
-/** Adds the frequent categories that only our table has. The schema of a private Model must not depend on private rows. */
-export async function withOwnCategories(model: AgreedModel, own: OwnFileFlags, io: Io): Promise<AgreedModel> {
+/** The schema of a private Model must not depend on private rows. */
+export function canAddCategories(model: AgreedModel): boolean {
   const { data, architecture, learning } = TrainingSpec.parse(model.spec);
-  const columns = data.schema?.columns;
   const hasFixedInput = (architecture.layers ?? architecture.keras ?? architecture.from) !== undefined;
-  if (columns === undefined || learning.privacy !== undefined || hasFixedInput) return model;
-  const added = await readAs(model, own, newCategories, io);
-  const wider = columns.map((column, at) => {
-    const more = added[at] ?? [];
-    if (more.length === 0) return column;
-    io.note(printable(`! ${own.file} adds these categories to ${column.name}: ${more.join(', ')}.`));
-    return { ...column, categories: [...(column.categories ?? []), ...more] };
-  });
-  return { ...model, spec: withValue(model.spec, 'data.schema.columns', wider) };
+  return data.schema?.columns !== undefined && learning.privacy === undefined && !hasFixedInput;
 }
 
-/** Adds the classes that only our table has. They must be named, since a label in another spelling is no further class. @throws CommandError */
-export function withOwnClasses(model: AgreedModel, added: readonly string[] | undefined, io: Io): AgreedModel {
-  if (added === undefined) return model;
+/** For each column, the frequent categories that only our table has. */
+export async function ownCategories(model: AgreedModel, own: OwnFile, io: Io): Promise<string[][]> {
+  if (!canAddCategories(model)) return [];
+  const added = await readAs(model, own, newCategories, io);
+  return (TrainingSpec.parse(model.spec).data.schema?.columns ?? []).map((column, at) => {
+    const more = [...(added[at] ?? [])];
+    if (more.length > 0)
+      io.note(printable(`! ${own.file} adds these categories to ${column.name}: ${more.join(', ')}.`));
+    return more;
+  });
+}
+
+/** The classes that only our table has. They must be named, since a label in another spelling is no further class. @throws CommandError */
+export function ownClasses(model: AgreedModel, added: readonly string[] | undefined, io: Io): string[] {
+  if (added === undefined) return [];
   if (!canAddClasses(model))
     throw usageError(
       `Model ${model.name} cannot get further classes: that needs a list of classes, a preset and common rounds.`,
@@ -93,11 +112,11 @@ export function withOwnClasses(model: AgreedModel, added: readonly string[] | un
   const { classes = [] } = TrainingSpec.parse(model.spec).data.schema ?? {};
   const more = [...new Set(added)].filter((name) => !classes.some((one) => one.toLowerCase() === name.toLowerCase()));
   if (more.length > 0)
-    io.note(printable(`! You add these classes, and the other owner will see them: ${more.join(', ')}.`));
-  return { ...model, spec: withValue(model.spec, 'data.schema.classes', [...classes, ...more]) };
+    io.note(printable(`! You add these classes, and the other owners will see them: ${more.join(', ')}.`));
+  return more;
 }
 
-function canAddClasses(model: AgreedModel): boolean {
+export function canAddClasses(model: AgreedModel): boolean {
   const spec = TrainingSpec.parse(model.spec);
   const { layers, keras, from } = spec.architecture;
   const isFixed = (layers ?? keras ?? from ?? spec.data?.classes) !== undefined;
@@ -105,7 +124,11 @@ function canAddClasses(model: AgreedModel): boolean {
 }
 
 /** Reads a table as our validator will. Of other files, it only checks that they can be opened. @throws CommandError */
-export async function checkOwnFile(model: AgreedModel, own: OwnFileFlags, io: Io): Promise<void> {
+export async function checkOwnFile(
+  model: AgreedModel,
+  own: OwnFile,
+  io: Io,
+): Promise<{ readonly profile?: Profile; readonly misfits: readonly string[] }> {
   const spec = TrainingSpec.parse(model.spec);
   const { data, task } = spec;
   const { schema } = data;
@@ -115,7 +138,7 @@ export async function checkOwnFile(model: AgreedModel, own: OwnFileFlags, io: Io
       'Set its data.partition to own. For shared data, use `murmur network propose`, `sign` and `join`.',
     );
   }
-  if (schema?.columns === undefined) return readAs(model, own, async () => undefined, io);
+  if (schema?.columns === undefined) return readAs(model, own, async () => ({ misfits: [] }), io);
   const table = await readAs(model, own, hasOwnProbe(data) ? readToSplit : readTable, io);
   try {
     const absent = (schema.classes ?? []).filter((_, label) => !table.labels.includes(label));
@@ -126,11 +149,19 @@ export async function checkOwnFile(model: AgreedModel, own: OwnFileFlags, io: Io
         'Add some, or agree on a Model with learning.commonRounds, in which an owner may lack classes.',
       );
     }
-    io.note(`${own.file} has ${plural(table.rows, 'row')} for model ${model.name}.`);
+    const rows = `${own.file} has ${plural(table.rows, 'row')} for model ${model.name}`;
+    if (table.rows < (data.minRows ?? 0))
+      throw failed(
+        `${rows}, which needs at least ${data.minRows}.`,
+        'Add rows, or agree on a Model with a lower data.minRows.',
+      );
+    io.note(`${rows}.`);
+    if (table.rows < MIN_PROFILED_ROWS && spec.learning.privacy === undefined)
+      io.note('! With so few rows, the weights and figures that other owners get in training describe single people.');
     if (absent.length > 0 && hasOwnProbe(data))
       io.note(`! ${lack} The model learns them from other owners, and your figures say nothing about them.`);
     const misfits = misfitsOf({ own: table, schema, hasQuantities: true, isRegression: task === 'regression' });
-    for (const misfit of misfits) io.note(`! ${printable(misfit)}`);
+    return { profile: profileOf(table), misfits: misfits.map(printable) };
   } finally {
     table.close();
   }
@@ -148,12 +179,12 @@ async function readToSplit(...opened: Parameters<typeof readTable>): ReturnType<
   }
 }
 
-function readAs<T>(model: AgreedModel, own: OwnFileFlags, read: Parameters<typeof withFile<T>>[2], io: Io): Promise<T> {
+function readAs<T>(model: AgreedModel, own: OwnFile, read: Parameters<typeof withFile<T>>[2], io: Io): Promise<T> {
   const { data, task, learning } = TrainingSpec.parse(model.spec);
   return withFile({ file: own.file, spec: { format: data.format } }, io, async (file, name, _, context) => {
     try {
       const spec = { ...tableSpecOf(data, task), isPrivate: learning.privacy !== undefined };
-      const reading = readingOf(own);
+      const { reading } = own;
       return await read(
         file,
         name,

@@ -97,6 +97,8 @@ function quorumLines(agreement: Agreement): string[] {
         ),
     )
     .map(({ owner }) => owner);
+  const [hub, ...exposed] = owners.filter(({ seats }) => seats.some(({ addresses }) => addresses.length > 0));
+  const isHub = hub !== undefined && exposed.length === 0 && vetoes.length < owners.length;
   return [
     `A version or a successor needs ${quorum} of the weight.`,
     ...(hasFactors(agreement) ? ['A version also needs more than half of weight times factor.'] : []),
@@ -104,6 +106,7 @@ function quorumLines(agreement: Agreement): string[] {
     vetoes.length === 0
       ? `The others can ${blocking.length === 0 ? 'go on without any one owner, and can remove it' : 'remove any one owner'}.`
       : `Each of these can stop both, and cannot be removed against its will: ${vetoes.join(', ')}.`,
+    ...(isHub ? [`But only ${hub.owner} has an address, so nothing goes on while it is down.`] : []),
   ];
 }
 

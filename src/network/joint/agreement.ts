@@ -70,12 +70,6 @@ export interface Agreement {
   readonly chain?: AgreedChain;
 }
 
-/** What one owner sends to a second, who makes their first agreement from it. It binds nobody. */
-export interface Invitation {
-  readonly card: Card;
-  readonly model: AgreedModel;
-}
-
 export interface SignedAgreement {
   readonly agreement: Agreement;
   /** Signatures in hex, by authority. */
@@ -100,7 +94,8 @@ const seat = z.strictObject({
   addresses: z.array(addressText.regex(TCP_ADDRESS, 'must be a host and a TCP port')).max(8),
 });
 
-const cardFields = { owner: label(63), authority: peerIdText, seats: z.array(seat).min(1).max(MAX_SEATS) };
+export const ownerNameSchema = label(63);
+const cardFields = { owner: ownerNameSchema, authority: peerIdText, seats: z.array(seat).min(1).max(MAX_SEATS) };
 export const cardSchema: z.ZodType<Card> = z.strictObject(cardFields);
 
 export const agreedSpecSchema = z.custom<AgreedModel['spec']>(
@@ -108,7 +103,7 @@ export const agreedSpecSchema = z.custom<AgreedModel['spec']>(
   { error: `must be a JSON object of at most ${MAX_SPEC_DEPTH} levels`, abort: true },
 );
 
-const model = z.strictObject({
+export const agreedModelSchema: z.ZodType<AgreedModel> = z.strictObject({
   // Validators use it in file names.
   uid: z
     .string()
@@ -117,8 +112,6 @@ const model = z.strictObject({
   name: label(NAME_MAX),
   spec: agreedSpecSchema,
 });
-
-export const invitationSchema: z.ZodType<Invitation> = z.strictObject({ card: cardSchema, model });
 
 const chain = z.strictObject({
   chainId: z.int().min(1),
@@ -147,7 +140,7 @@ export const agreementSchema: z.ZodType<Agreement> = z
       )
       .min(1)
       .max(MAX_OWNERS),
-    models: z.array(model).max(MAX_AGREED_MODELS),
+    models: z.array(agreedModelSchema).max(MAX_AGREED_MODELS),
     chain: chain.exactOptional(),
   })
   .superRefine((agreement, context) => {

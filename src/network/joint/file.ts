@@ -9,8 +9,6 @@ import {
   type Card,
   canonicalJson,
   cardSchema,
-  type Invitation,
-  invitationSchema,
   type SignedAgreement,
 } from './agreement.ts';
 
@@ -27,7 +25,8 @@ const signatures = z
   .record(peerIdText, z.string().regex(/^[0-9a-f]{128}$/, 'is not a signature of 128 hex digits'))
   .refine((all) => Object.keys(all).length <= 2 * MAX_OWNERS, 'has too many signatures');
 const entry = z.strictObject({ agreement: agreementSchema, signatures });
-const file = z.object({ agreements: z.array(z.unknown()).max(2048) });
+/** A file of agreements can have further fields. Pass its entries to `checkEntries`. */
+export const agreementsFileSchema = z.object({ agreements: z.array(z.unknown()).max(2048) });
 
 /**
  * Reads a file of agreements; an empty text has none. Signatures are not checked: `mergeAgreements` does that.
@@ -36,9 +35,12 @@ const file = z.object({ agreements: z.array(z.unknown()).max(2048) });
 export function decodeAgreements(text: string): SignedAgreement[] {
   const what = 'a file of agreements';
   if (text.trim() === '') return [];
-  const { agreements } = checked(jsonOf(text, what, MAX_AGREEMENTS_BYTES), file, what);
-  return agreements.map((one) => checked(one, entry, 'an agreement'));
+  return checkEntries(decodeJson(text, agreementsFileSchema, what, MAX_AGREEMENTS_BYTES).agreements);
 }
+
+/** @throws MalformedError */
+export const checkEntries = (entries: readonly unknown[]): SignedAgreement[] =>
+  entries.map((one) => checked(one, entry, 'an agreement'));
 
 /**
  * Writes agreements as JSON, one in each line. Equal lists give equal texts.
@@ -61,11 +63,11 @@ export function roomFor(agreement: Agreement, predecessor: Agreement | undefined
 export const checkAgreement = (agreement: unknown): Agreement => checked(agreement, agreementSchema, 'an agreement');
 
 /** @throws MalformedError */
-export const decodeCard = (text: string): Card => checked(jsonOf(text, 'a card', MAX_CARD_BYTES), cardSchema, 'a card');
+export const decodeCard = (text: string): Card => decodeJson(text, cardSchema, 'a card', MAX_CARD_BYTES);
 
-/** @throws MalformedError */
-export const decodeInvitation = (text: string): Invitation =>
-  checked(jsonOf(text, 'an invitation', MAX_AGREEMENTS_BYTES), invitationSchema, 'an invitation');
+/** Reads a file of another owner. The message quotes nothing that is not safe to print. @throws MalformedError */
+export const decodeJson = <T>(text: string, schema: z.ZodType<T>, what: string, maxBytes: number): T =>
+  checked(jsonOf(text, what, maxBytes), schema, what);
 
 function assertFits(text: string, what: string, maxBytes: number): void {
   const bytes = Buffer.byteLength(text);

@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { Model, TrainingSpec } from '../../../src/api/index.ts';
 import { type DataFlags, data } from '../../../src/cli/commands/data.ts';
-import { printResult } from '../../../src/cli/commands/network/train.ts';
-import { checkOwnFile } from '../../../src/cli/network/own-table.ts';
+import { compareOwnFile } from '../../../src/cli/network/study/own-check.ts';
+import { printResult } from '../../../src/cli/network/study/print-result.ts';
 import { fakeIo } from './fake-io.ts';
 import { type Columns, csv, homeWith } from './train/files.ts';
 
@@ -59,7 +59,7 @@ describe("an owner's file for a joint Model", () => {
       data: { partition: 'own', label: 'y', columnEncoding: 'extended', schema, ...fields },
     };
     const io = await homeWith({ 'rows.csv': csv(columns) });
-    await checkOwnFile({ name: 'rows', uid: 'uid', spec }, { file: 'rows.csv' }, io);
+    await compareOwnFile({ name: 'rows', uid: 'uid', spec }, { file: 'rows.csv', reading: {} }, [], io);
     return io.written.err();
   }
 

@@ -1,27 +1,39 @@
-/** The first two steps of two owners: one invites, and the other accepts. See docs/adr/0066. */
+/** The first steps of a study: one owner invites, and the others accept. See docs/adr/0066 and 0140. */
 import { randomUUID } from 'node:crypto';
-import { API_VERSION } from '../../../api/index.ts';
+import { hasCommonRounds, ModelSpec } from '../../../api/index.ts';
 import type { Connection } from '../../../client/cluster/connection.ts';
 import { usageError } from '../../../client/errors.ts';
 import { given, quoted } from '../../../client/repeated-flags.ts';
-import { type AgreedModel, decodeInvitation, fromAgreed, printable } from '../../../network/joint/index.ts';
+import { deepEqual } from '../../../lib/base/index.ts';
+import type { Profile } from '../../../ml/data/index.ts';
+import { type AgreedModel, type Card, fromAgreed, printable } from '../../../network/joint/index.ts';
 import { roundsBetweenOwners } from '../../common-rounds/choice.ts';
 import type { Io } from '../../io.ts';
 import { checkedCosts, progressText } from '../../network/approval.ts';
 import { readInvitation, readModels, writeOwnFile } from '../../network/files.ts';
 import { signGiven } from '../../network/given-agreements.ts';
-import { recordInvitation } from '../../network/invited-model.ts';
+import { readNetwork } from '../../network/joint-network.ts';
 import { checkOwnCode, codeFor, modelOfCode, type OwnCodeFlags } from '../../network/own-code.ts';
-import {
-  checkOwnFile,
-  type OwnFileFlags,
-  suggestSpec,
-  withOwnCategories,
-  withOwnClasses,
-} from '../../network/own-table.ts';
-import { firstAgreement, modelOf } from '../../network/proposal.ts';
+import { type OwnFileFlags, ownCategories, ownClasses, ownFileOf, suggestSpec } from '../../network/own-table.ts';
+import { modelOf } from '../../network/proposal.ts';
 import { modelLines } from '../../network/review.ts';
 import { type SingleSeatFlags, withSeat } from '../../network/single-seat.ts';
+import { agreementFrom, modelObject, schemaOf, widened } from '../../network/study/common-model.ts';
+import { profileLines } from '../../network/study/comparison.ts';
+import {
+  type Answer,
+  agreementFile,
+  answerFile,
+  decodeAnswer,
+  decodeInvitation,
+  type Invitation,
+  type OwnerProfiles,
+  subjectOf,
+} from '../../network/study/formats.ts';
+import { agreementContent, recordMailed, STATISTICS } from '../../network/study/mailed.ts';
+import { noteOf, writeNotes } from '../../network/study/notes.ts';
+import { type CheckedTable, compareOwnFile } from '../../network/study/own-check.ts';
+import { checkInvited, checkPartners } from '../../network/study/partners.ts';
 import { printJson } from '../../render/json.ts';
 import { nodeConfigWords } from '../../train/code/node-config.ts';
 import { findCode } from '../../train/code/source.ts';
@@ -29,91 +41,209 @@ import type { InspectFlags } from '../../train/inspect.ts';
 import { modelNameOf } from '../../train/new-model.ts';
 import type { ManifestObject } from '../../up/manifest.ts';
 
-type OwnFlags = OwnFileFlags & OwnCodeFlags;
+type OwnFlags = OwnFileFlags &
+  OwnCodeFlags & {
+    /** False with --no-statistics. */
+    readonly statistics?: boolean;
+  };
 
-interface InviteFlags extends SingleSeatFlags, InspectFlags, OwnCodeFlags {
+interface InviteFlags extends SingleSeatFlags, InspectFlags, OwnFlags {
   readonly name?: string;
   readonly model?: string;
+  readonly partners?: readonly string[];
+  readonly minRows?: number;
 }
 
-/** Writes our card and a Model for our file to an invitation, and shows what that reveals. */
+type AcceptFlags = SingleSeatFlags & OwnFlags & { readonly addClasses?: readonly string[] };
+
+const NO_TABLE: CheckedTable = { profile: undefined, warnings: [] };
+
+/** Writes our card, a Model for our file and the statistics of that file to an invitation, and shows what these reveal. */
 export async function networkInvite(flags: InviteFlags, io: Io): Promise<void> {
+  const partners = checkPartners(flags);
   const { manifest, notes: ofRounds } = roundsBetweenOwners(await manifestOf(flags, io), flags);
   const { name = manifest.metadata.name, out = `${name}-invitation.json` } = flags;
-  const { model, notes } = modelOf({ ...manifest, metadata: { name } }, undefined, randomUUID);
+  const { model: made, notes } = modelOf({ ...manifest, metadata: { name } }, undefined, randomUUID);
   for (const note of [...notes, ...ofRounds]) io.note(note);
-  const costs = await checkedCosts({ models: [model] }, async () => 'not asked');
+  const costs = await checkedCosts({ models: [made] }, async () => 'not asked');
   // A Model that was made from the code fits it.
-  if (model.spec.code === undefined || flags.model !== undefined) await checkOwn(model, flags, io);
-  await withSeat(model, flags, io, async (connection, card) => {
-    const invitation = await recordInvitation(connection, { card, model });
+  const checked =
+    made.spec.code === undefined || flags.model !== undefined ? await checkOwn(made, flags, [], io) : NO_TABLE;
+  // The one other owner of a Model without common rounds may run release 0.5.0, which refuses further fields.
+  const isReadable = partners !== undefined || hasCommonRounds(ModelSpec.parse(fromAgreed(made.spec)));
+  const profile = isReadable ? sharedProfile(made, checked, flags) : undefined;
+  await withSeat(made, flags, io, async (connection, card) => {
+    const earlier = noteOf(await readNetwork(connection, name), 'invitation')?.model;
+    const invitation: Invitation = {
+      card,
+      // An unchanged model keeps its uid, since another owner may have signed it.
+      model: earlier !== undefined && deepEqual(earlier.spec, made.spec) ? earlier : made,
+      ...(partners && { partners }),
+      ...(profile && { profile, ...(flags.model === undefined && { poolsScaling: true as const }) }),
+    };
+    await writeNotes(connection, name, { invitation, reading: ownFileOf(flags).reading });
     const file = await writeOwnFile(out, `${JSON.stringify(invitation, null, 2)}\n`, decodeInvitation, io);
-    io.note(['', ...modelLines(model, costs.get(model.uid), 2), ''].map(printable).join('\n'));
+    const contains = `your public keys and address, and the Model${schemaOf(made) ? ' with its schema' : ''}${profile ? STATISTICS : ''}`;
+    await recordMailed(connection, name, { file, contains, to: partners ?? ['the invited owner'] });
+    io.note(['', ...modelLines(made, costs.get(made.uid), 1 + (partners?.length ?? 1)), ''].map(printable).join('\n'));
+    showProfile(made, profile, io);
     const { namespace } = connection;
     if (flags.output === 'json')
-      return printJson(io.out, 'NetworkInvitation', { namespace, network: name, ...invitation, file });
-    const address = (flags.address ?? flags.expose) === undefined ? ' --address HOST:30401' : '';
-    io.out.write(
-      `Your authority is ${card.authority}. The other owner should see this key when it signs.\n` +
-        `Wrote ${out}. It has no rows, but the Model above. If the other owner may see that, send it the file. It runs:\n` +
-        `  murmur network accept ${quoted(out)} ${model.spec.code === undefined ? 'FILE' : 'CODE'} --owner NAME${address}\n` +
-        `When its answer has arrived, run:\n  ${trainCommand(agreementFile(name), flags, connection)}\n`,
-    );
+      return printJson(io.out, 'NetworkInvitation', {
+        namespace,
+        network: name,
+        ...invitation,
+        warnings: checked.warnings,
+        file,
+      });
+    io.out.write(invitedText(invitation, out, flags, connection));
   });
 }
 
-/** Makes the first agreement from an invitation and our card, and signs it after the review. */
-export async function networkAccept(
-  invitation: string,
-  flags: SingleSeatFlags & OwnFlags & { readonly addClasses?: readonly string[] },
-  io: Io,
-): Promise<void> {
-  const { card: theirs, model: offered } = await readInvitation(invitation, io);
-  if (theirs.owner === flags.owner)
-    throw usageError(`The invitation is from ${theirs.owner}.`, 'Set --owner to your own name.');
-  if ((flags.address ?? flags.expose) === undefined && theirs.seats.every(({ addresses }) => addresses.length === 0)) {
+function invitedText(
+  { card, model, partners, profile }: Invitation,
+  out: string,
+  flags: OwnFlags,
+  connection: Connection,
+): string {
+  const address = hasAddress(card) ? '' : ' --address HOST:30401';
+  const accept = `  murmur network accept ${quoted(out)} ${model.spec.code === undefined ? 'FILE' : 'CODE'} --owner NAME${address}\n`;
+  const wrote = `Wrote ${out}. It has no rows, but the Model${profile ? ' and the statistics' : ''} above.`;
+  if (partners === undefined) {
+    return (
+      `Your authority is ${card.authority}. The other owner should see this key when it signs.\n` +
+      `${wrote} If the other owner may see that, send it the file. It runs:\n${accept}` +
+      `When its answer has arrived, run:\n  ${trainCommand([agreementFile(model.name)], flags, connection)}\n` +
+      'This invitation is for one other owner. For more, run this again with --partners and their names.\n'
+    );
+  }
+  const answers = partners.map((owner) => answerFile(model.name, owner));
+  return (
+    `Your authority is ${card.authority}. The other owners should see this key when they sign.\n` +
+    `${wrote} If ${partners.join(', ')} may see that, send them the file. Each runs${address && ', at least one of them with an address'}:\n${accept}` +
+    `When their answers have arrived, run:\n  ${trainCommand(answers, flags, connection)}\n`
+  );
+}
+
+/** Answers an invitation. The only invited owner knows all cards by then, so it makes the agreement, and signs it after the review. */
+export async function networkAccept(path: string, flags: AcceptFlags, io: Io): Promise<void> {
+  const invitation = await readInvitation(path, io);
+  const { card: theirs, model: offered, partners } = invitation;
+  checkInvited(invitation, flags.owner);
+  if ((partners?.length ?? 1) === 1 && (flags.address ?? flags.expose) === undefined && !hasAddress(theirs)) {
     throw usageError(
       `${theirs.owner} has no address, so it has to reach you.`,
       'Add --address HOST:30401 or --expose LoadBalancer, or ask for an invitation with one of them.',
     );
   }
-  await checkedCosts({ models: [offered] }, async () => 'not asked');
+  const costs = await checkedCosts({ models: [offered] }, async () => 'not asked');
+  const own = ownFileOf(flags);
   const isCode = (await codeFor(offered, flags.file, io)) !== undefined;
-  const model = isCode ? offered : await withOwnCategories(withOwnClasses(offered, flags.addClasses, io), flags, io);
-  await checkOwn(model, flags, io);
-  const { name, spec, uid } = model;
-  const { out = agreementFile(name) } = flags;
-  await withSeat(model, flags, io, async (connection, ours) => {
-    if (ours.authority === theirs.authority)
+  const classes = isCode ? [] : ownClasses(offered, flags.addClasses, io);
+  const categories = isCode ? [] : await ownCategories(widened(offered, [{ categories: [], classes }]), own, io);
+  const model = widened(offered, [{ categories, classes }]);
+  const others = invitation.profile === undefined ? [] : [{ owner: theirs.owner, profile: invitation.profile }];
+  const checked = await checkOwn(model, flags, others, io);
+  const profile = invitation.profile && sharedProfile(model, checked, flags);
+  if (partners !== undefined)
+    io.note(['', ...modelLines(model, costs.get(model.uid), 1 + partners.length), ''].map(printable).join('\n'));
+  showProfile(model, profile, io);
+  await withSeat(model, flags, io, async (connection, card) => {
+    if (card.authority === theirs.authority)
       throw usageError(
         'The invitation comes from this cluster.',
         'Each owner needs its own: set --kubeconfig or --context.',
       );
-    // With the uid of the invitation, a second run gives the same agreement. An owner signs only one first agreement.
-    const { agreement } = firstAgreement(
-      name,
-      { cards: [theirs, ours], models: [modelObject(name, fromAgreed(spec))] },
-      () => uid,
-    );
-    const progress = await signGiven(connection, [{ agreement, signatures: {} }], { ...flags, network: name, out }, io);
-    if (flags.output === 'json') return printJson(io.out, 'AgreementSigned', progress);
-    io.out.write(
-      `${progressText(progress)}\nWrote ${out}. Send it to ${theirs.owner}, who signs it and sends it back. Then run:\n` +
-        `  ${trainCommand(out, flags, connection)}\n`,
-    );
+    await writeNotes(connection, model.name, { invitation, reading: own.reading });
+    const answer = { answers: subjectOf(offered), card, categories, classes, ...(profile && { profile }) };
+    const reply = { invitation, answer, warnings: checked.warnings };
+    await (partners === undefined ? signAgreement : writeAnswer)(connection, reply, flags, io);
   });
 }
 
-async function checkOwn(model: AgreedModel, flags: OwnFlags, io: Io): Promise<void> {
+interface Reply {
+  readonly invitation: Invitation;
+  readonly answer: Answer;
+  readonly warnings: readonly string[];
+}
+
+async function signAgreement(
+  connection: Connection,
+  { invitation, answer, warnings }: Reply,
+  flags: AcceptFlags,
+  io: Io,
+): Promise<void> {
+  const { card, model } = invitation;
+  const { out = agreementFile(model.name) } = flags;
+  const { agreements, profiles } = agreementFrom(invitation, [answer]);
+  const progress = await signGiven(connection, agreements, { ...flags, network: model.name, out, profiles }, io);
+  await recordMailed(connection, model.name, {
+    file: progress.file,
+    contains: agreementContent(profiles),
+    to: [card.owner],
+  });
+  if (flags.output === 'json') return printJson(io.out, 'AgreementSigned', { ...progress, warnings });
+  io.out.write(
+    `${progressText(progress)}\nWrote ${out}. Send it to ${card.owner}. Then run this, which waits for its signature:\n` +
+      `  ${trainCommand([out], flags, connection)}\n`,
+  );
+}
+
+async function writeAnswer(
+  connection: Connection,
+  { invitation, answer, warnings }: Reply,
+  flags: AcceptFlags,
+  io: Io,
+): Promise<void> {
+  const { card, model, partners = [] } = invitation;
+  const { out = answerFile(model.name, flags.owner) } = flags;
+  const file = await writeOwnFile(out, `${JSON.stringify(answer, null, 2)}\n`, decodeAnswer, io);
+  const to = [card.owner, ...partners.filter((owner) => owner !== flags.owner)];
+  const added =
+    [...answer.categories.flat(), ...answer.classes].length === 0 ? '' : ', the categories and classes that you add';
+  const contains = `your public keys and address${added}${answer.profile ? STATISTICS : ''}`;
+  await recordMailed(connection, model.name, { file, contains, to });
+  if (flags.output === 'json')
+    return printJson(io.out, 'InvitationAnswer', {
+      namespace: connection.namespace,
+      network: model.name,
+      ...answer,
+      warnings,
+      file,
+    });
+  io.out.write(
+    `Your authority is ${answer.card.authority}. The other owners should see this key when they sign.\n` +
+      `Wrote ${out}. It binds you to nothing, and has no rows, but ${contains}.\n` +
+      (warnings.length === 0 ? '' : 'To follow one of the warnings above, first run this again with its flag.\n') +
+      `If ${to.join(', ')} may see that, send the file to ${card.owner}. When its agreement has arrived, run:\n` +
+      `  ${trainCommand([agreementFile(model.name)], flags, connection)}\n`,
+  );
+}
+
+const hasAddress = ({ seats }: Card): boolean => seats.some(({ addresses }) => addresses.length > 0);
+
+/** No statistic of private rows leaves. */
+const sharedProfile = (model: AgreedModel, { profile }: CheckedTable, flags: OwnFlags): Profile | undefined =>
+  flags.statistics === false || ModelSpec.parse(fromAgreed(model.spec)).learning.privacy !== undefined
+    ? undefined
+    : profile;
+
+function showProfile(model: AgreedModel, profile: Profile | undefined, io: Io): void {
+  if (profile !== undefined) io.note([...profileLines(profile, schemaOf(model) ?? {}), ''].join('\n'));
+}
+
+async function checkOwn(model: AgreedModel, flags: OwnFlags, others: OwnerProfiles, io: Io): Promise<CheckedTable> {
   const source = await codeFor(model, flags.file, io);
-  return source === undefined ? checkOwnFile(model, flags, io) : checkOwnCode(model, source, flags, io);
+  if (source === undefined) return compareOwnFile(model, ownFileOf(flags), others, io);
+  await checkOwnCode(model, source, flags, io);
+  return NO_TABLE;
 }
 
 async function manifestOf(flags: InviteFlags, io: Io): Promise<ManifestObject> {
   if (flags.model === undefined) {
     const source = await findCode(flags.file, io.folder);
     if (source !== undefined) return modelOfCode(source, flags, io);
-    const spec = await suggestSpec(flags, io);
+    const spec = await suggestSpec({ ...flags, ownMapping: ownFileOf(flags).reading.mapping }, io);
     return modelObject(modelNameOf(spec.data.label ?? ''), spec);
   }
   const [manifest, ...others] = await readModels(flags.model, io);
@@ -124,26 +254,15 @@ async function manifestOf(flags: InviteFlags, io: Io): Promise<ManifestObject> {
   );
 }
 
-const modelObject = (name: string, spec: object): ManifestObject => ({
-  apiVersion: API_VERSION,
-  kind: 'Model',
-  metadata: { name },
-  spec,
-});
-
-const agreementFile = (name: string): string => `${name}-agreement.json`;
-
+/** How a file is read is remembered, so only the flags of code are repeated. */
 const trainCommand = (
-  agreement: string,
-  { file, label, dialect = [], config = {}, nodeConfig, root, loss, ignoreStrategy, python }: OwnFlags,
+  received: readonly string[],
+  { file, config = {}, nodeConfig, root, loss, ignoreStrategy, python }: OwnFlags,
   { where }: Connection,
 ): string =>
   [
     'murmur network train',
-    quoted(agreement),
-    quoted(file),
-    ...given('--label', label),
-    ...dialect.flatMap((field) => given('--dialect', field)),
+    ...[...received, file].map(quoted),
     ...Object.entries(config).flatMap(([name, value]) => given('--config', `${name}=${value}`)),
     ...nodeConfigWords(nodeConfig).flatMap((word) => given('--node-config', word)),
     ...given('--root', root),

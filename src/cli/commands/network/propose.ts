@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { basename, extname } from 'node:path';
-import { type Connection, withConnection } from '../../../client/cluster/connection.ts';
+import { withConnection } from '../../../client/cluster/connection.ts';
 import { failed, usageError } from '../../../client/errors.ts';
 import { FULL_FACTOR, isRecord } from '../../../lib/base/index.ts';
 import {
@@ -8,8 +8,6 @@ import {
   decodeAgreements,
   encodeAgreements,
   maySign,
-  mergeAgreements,
-  nextNumber,
   resolveAgreements,
   type SignedAgreement,
 } from '../../../network/joint/index.ts';
@@ -17,11 +15,12 @@ import { wishedChain } from '../../chain/agreed-chain.ts';
 import type { ChainFlags } from '../../chain/connect.ts';
 import { hasPolicy, type PolicyFlags } from '../../chain/policy.ts';
 import type { Io } from '../../io.ts';
-import { type ApprovalFlags, approve, checkedCosts, progressOf, progressText } from '../../network/approval.ts';
+import { type ApprovalFlags, checkedCosts, progressOf, progressText } from '../../network/approval.ts';
 import { checkAddresses } from '../../network/check-addresses.ts';
 import { readCard, readModels, writeOwnFile } from '../../network/files.ts';
-import { authorityOf, type JointNetwork, readNetwork } from '../../network/joint-network.ts';
-import { firstAgreement, type Proposal, successorOf, type Wishes } from '../../network/proposal.ts';
+import { readNetwork } from '../../network/joint-network.ts';
+import { firstAgreement, type Proposal, type Wishes } from '../../network/proposal.ts';
+import { nextAgreement, submit } from '../../network/successor.ts';
 import { printJson } from '../../render/json.ts';
 
 export interface ProposeFlags extends ApprovalFlags, ChainFlags, PolicyFlags {
@@ -93,30 +92,6 @@ export function networkLeave(name: string | undefined, flags: ApprovalFlags, io:
         'Your Models keep their versions until you delete them too.\n',
     );
   });
-}
-
-function nextAgreement(network: JointNetwork, wishes: Wishes): Proposal {
-  const { current } = resolveAgreements(network.record);
-  const authority = authorityOf(network, current);
-  if (!current?.owners.some((one) => one.authority === authority)) {
-    throw failed(
-      `The agreement in force in Network ${network.name} does not list you.`,
-      'Ask one of its owners to propose.',
-    );
-  }
-  return successorOf(current, nextNumber(network.record, authority), wishes, randomUUID);
-}
-
-/** Signs a successor. Only signed ones travel to the other owners. */
-async function submit(connection: Connection, network: JointNetwork, proposal: Proposal, flags: ApprovalFlags, io: Io) {
-  const { agreement, notes } = proposal;
-  for (const note of notes) io.err.write(`${note}\n`);
-  const list = await mergeAgreements(network.record, [{ agreement, signatures: {} }]);
-  const { digest } = progressOf(list, agreement);
-  const pending = resolveAgreements(list).pending.find((one) => one.digest === digest);
-  if (pending === undefined)
-    throw failed('The record has no room for this agreement.', 'Make it smaller, or start a new network.');
-  return progressOf(await approve({ connection, network, list, pending, flags }, io), agreement);
 }
 
 function proposeFirst(name: string | undefined, wishes: Wishes, flags: ProposeFlags, io: Io): Promise<void> {

@@ -23,7 +23,7 @@ import type { CodeSource } from './source.ts';
 
 interface CodeRun {
   readonly settings: ClusterFlags & OutputFlags;
-  readonly source: CodeSource;
+  readonly source: Pick<CodeSource, 'folder' | 'entry'>;
   readonly cluster: Pick<Cluster, 'flags' | 'isNew'>;
   /** The Model before this command has changed it. */
   readonly earlier: Model | undefined;

@@ -15,7 +15,8 @@ const OTHER_SHARE = 25;
 
 export type Difference = { readonly column: string } & (
   | { readonly is: 'empty' }
-  | { readonly is: 'constant'; readonly value: number | string }
+  /** `isUsual` if others have such values too, so that it is no code for "unknown". */
+  | { readonly is: 'constant'; readonly value: number | string; readonly isUsual: boolean }
   | { readonly is: 'apart'; readonly value: number; readonly percent: number }
   /** `factor` turns these numbers into those of the others, if one does. */
   | { readonly is: 'range'; readonly own: NumberProfile; readonly theirs: NumberProfile; readonly factor?: number }
@@ -39,33 +40,40 @@ export function differencesOf(own: Profile, others: readonly Profile[]): readonl
   const { label } = own;
   if (label === undefined) return ofColumns;
   const labels = others.flatMap((other) => other.label ?? []);
-  return [...ofColumns, ...(label.shares ? classShare(label, labels) : columnDifferences(label, labels))];
+  return [...ofColumns, ...(label.shares ? classShare(label, others) : columnDifferences(label, labels))];
 }
 
 function columnDifferences(own: ColumnProfile, others: readonly ColumnProfile[]): readonly Difference[] {
   const { name: column, empty, shares, numbers } = own;
   if (empty === 100) return [{ column, is: 'empty' }];
-  if (numbers?.deviation === 0) return [{ column, is: 'constant', value: numbers.mean }];
+  if (numbers?.deviation === 0) {
+    const isUsual = comparableIn(others).some(
+      ({ mean, deviation }) => Math.abs(numbers.mean - mean) <= MAX_DISTANCE * deviation,
+    );
+    return [{ column, is: 'constant', value: numbers.mean, isUsual }];
+  }
   if (numbers?.apart !== undefined) return [{ column, is: 'apart', ...numbers.apart }];
   if (numbers !== undefined) return otherRange(column, numbers, others);
   const unshared = unsharedCategories(own, others);
   const only = shares?.find(({ percent }) => percent === 100);
-  return unshared.length > 0 || only === undefined ? unshared : [{ column, is: 'constant', value: only.name }];
+  return unshared.length > 0 || only === undefined
+    ? unshared
+    : [{ column, is: 'constant', value: only.name, isUsual: true }];
 }
-
-const middleOf = <T>(all: readonly T[], by: (one: T) => number): T | undefined =>
-  all.toSorted((a, b) => by(a) - by(b))[Math.floor(all.length / 2)];
 
 const distance = (a: NumberProfile, b: NumberProfile): number =>
   Math.hypot(a.mean - b.mean, a.deviation - b.deviation) / Math.min(a.deviation, b.deviation);
 
 const isWithin = (factor: number, a: number, b: number): boolean => Math.abs(Math.log(a / b)) < Math.log(factor);
 
+const comparableIn = (others: readonly ColumnProfile[]): readonly NumberProfile[] =>
+  others.flatMap(({ numbers }) => (numbers?.deviation && !numbers.apart ? numbers : []));
+
 /** The odd one is who differs from most others. */
 function otherRange(column: string, own: NumberProfile, others: readonly ColumnProfile[]): readonly Difference[] {
-  const comparable = others.flatMap(({ numbers }) => (numbers?.deviation && !numbers.apart ? numbers : []));
+  const comparable = comparableIn(others);
   const far = comparable.filter((other) => distance(own, other) > MAX_DISTANCE);
-  const theirs = middleOf(far, ({ mean }) => mean);
+  const theirs = far.toSorted((a, b) => a.mean - b.mean)[Math.floor(far.length / 2)];
   if (theirs === undefined || 2 * far.length <= comparable.length) return [];
   const ofDeviations = theirs.deviation / own.deviation;
   const ratio = Math.abs(own.mean) > own.deviation ? theirs.mean / own.mean : ofDeviations;
@@ -99,15 +107,16 @@ function unsharedCategories(column: ColumnProfile, others: readonly ColumnProfil
 const isShortFor = (short: string, long: string): boolean =>
   /^\p{L}/u.test(short) && folded(long).startsWith(folded(short));
 
-/** The class whose share differs most from that at the middle one of the others. */
-function classShare(label: ColumnProfile, others: readonly ColumnProfile[]): readonly Difference[] {
-  const listing = others.filter((other) => namesOf(other).length > 0);
-  const shareAt = ({ shares }: ColumnProfile, wanted: string): number =>
-    shares?.find(({ name }) => name === wanted)?.percent ?? 0;
-  const [largest] = namesOf(label)
-    .flatMap((name) => {
-      const middle = middleOf(listing, (other) => shareAt(other, name));
-      return middle === undefined ? [] : { name, own: shareAt(label, name), theirs: shareAt(middle, name) };
+/** The class whose share differs most from that in the rows of all others. */
+function classShare(label: ColumnProfile, others: readonly Profile[]): readonly Difference[] {
+  const listing = others.filter((other) => other.label?.shares?.length);
+  const total = listing.reduce((sum, { rows = 0 }) => sum + rows, 0);
+  const shareIn = (column: ColumnProfile | undefined, wanted: string): number =>
+    column?.shares?.find(({ name }) => name === wanted)?.percent ?? 0;
+  const [largest] = (total === 0 ? [] : namesOf(label))
+    .map((name) => {
+      const theirs = listing.reduce((sum, other) => sum + (other.rows ?? 0) * shareIn(other.label, name), 0) / total;
+      return { name, own: shareIn(label, name), theirs: Math.round(theirs) };
     })
     .filter(({ own, theirs }) => Math.abs(own - theirs) >= OTHER_SHARE)
     .sort((a, b) => Math.abs(b.own - b.theirs) - Math.abs(a.own - a.theirs));

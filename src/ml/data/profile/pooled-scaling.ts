@@ -38,14 +38,21 @@ function scalingOf(parts: readonly Part[]): ReturnType<typeof rounded> | undefin
   return isConstant ? undefined : rounded(mean, deviation);
 }
 
-/** Quantiles of the owners' quantiles, as many as the largest table has. An owner without any is represented by its mean and deviation. */
+/**
+ * Quantiles of the owners' quantiles, as many as the largest table has. An owner without any counts only if its values lie outside, where
+ * they would all fall into one bin.
+ */
 function pooledEdges(parts: readonly Part[]): readonly number[] {
   const length = Math.max(...parts.map(({ quantiles = [] }) => quantiles.length));
+  const given = parts.flatMap(({ quantiles = [] }) => quantiles);
   const points = parts
+    .filter(({ mean, quantiles }) => quantiles !== undefined || mean < Math.min(...given) || mean > Math.max(...given))
     .flatMap(({ mean, deviation, cells, quantiles = [mean - deviation, mean, mean + deviation] }) =>
       quantiles.map((value) => ({ value: Number(value.toPrecision(12)), weight: cells / quantiles.length })),
     )
     .sort((a, b) => a.value - b.value);
+  const values = new Set(points.map(({ value }) => value));
+  if (values.size <= length) return [...values];
   let total = 0;
   const reached = points.map(({ weight }) => {
     total += weight;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { Model } from '../../../../src/api/index.ts';
-import { checkOwnFile, suggestSpec } from '../../../../src/cli/network/own-table.ts';
+import { checkOwnFile, ownFileOf, suggestSpec } from '../../../../src/cli/network/own-table.ts';
 import { specToContinue } from '../../../../src/cli/train/earlier-model.ts';
 import { seeded } from '../../../../src/lib/base/index.ts';
 import { webp } from '../../ml/data/images/webp-files.ts';
@@ -200,7 +200,7 @@ describe('the Model of an invitation', () => {
     const spec = await suggestSpec({ ...flags, [field]: column }, io);
     expect(spec.data.split).toEqual({ [field]: column });
     expect(JSON.stringify(spec)).not.toContain('M12');
-    await checkOwnFile({ name: 'rows', uid: 'uid', spec }, flags, io);
+    await checkOwnFile({ name: 'rows', uid: 'uid', spec }, ownFileOf(flags), io);
   });
 });
 
