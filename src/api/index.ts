@@ -6,7 +6,7 @@
 export * from './chain.ts';
 export * from './conditions.ts';
 export { customResourceDefinition } from './crd.ts';
-export { HOST_PORT } from './exposure.ts';
+export { HOST_PORT, HTTPS_PORT } from './exposure.ts';
 export * from './grants.ts';
 export { KINDS, type Kind, type KindName } from './kinds.ts';
 export { type ListenAddress, listenHost, parseListenAddress } from './listen-address.ts';
@@ -152,6 +152,8 @@ export {
   KEY_FILE,
   MOUNTS,
   PORTS,
+  PROXY_FILES,
+  PROXY_FOLDER,
   ROTATION_FILE,
   SET_FILE,
   SIGNER_VARIABLES,
@@ -163,6 +165,7 @@ export { TRUNCATED_HEADER } from './serving-headers.ts';
 export * from './stake-key-reservation.ts';
 export { MODEL_PHASES, type ModelPhase, type ModelState, modelStateOf, whyUnready } from './state/model-state.ts';
 export { GRACE_PERIOD_MS, modelReasons, type Problem, problemsOf } from './state/problems.ts';
+export * from './traffic.ts';
 export * from './user-entry.ts';
 export * from './validator-fleet.ts';
 export * from './validator-node.ts';

@@ -29,6 +29,11 @@ export const MOUNTS = {
   vllm: '/srv/vllm',
 } as const;
 
+/** The folder below `MOUNTS.data` with the Secret that `spec.proxy` of a Network names. Only seats have it. */
+export const PROXY_FOLDER = 'proxy';
+/** Keys of the data of that Secret. */
+export const PROXY_FILES = { proxy: 'HTTPS_PROXY', exceptions: 'NO_PROXY', authorities: 'ca.crt' } as const;
+
 /** Paths below `MOUNTS.vllm`. The validator writes `models`, and the sidecar `run`. */
 export const VLLM_FILES = {
   launch: 'models/launch.json',

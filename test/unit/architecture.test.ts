@@ -71,6 +71,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'user',
     'evidence',
     'results',
+    'joint',
   ],
   pretrained: ['checkpoint', 'hub', 'encoder', 'decoder', 'lora', 'peft', 'stages'],
   learning: [

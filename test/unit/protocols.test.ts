@@ -2,6 +2,8 @@
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { isRecord } from '../../src/lib/base/index.ts';
+import { topicName, topics } from '../../src/network/overlay/gossip/gossip.ts';
+import { kindOfProtocol, kindOfTopic } from '../../src/network/overlay/joint/traffic/kinds.ts';
 import {
   type ChannelProtocol,
   MAX_FRAME_BYTES,
@@ -183,6 +185,12 @@ describe('the declared protocols', () => {
       failsOnMalformed: ['line', 'stage', 'versions', 'voting-set'],
       isCheckedLast: ['accusations', 'adapters', 'agreements', 'forgeries'],
     });
+  });
+
+  it('have a kind of traffic if the joint node offers them', () => {
+    const joint = declared.filter((protocol) => /seat|buyer/.test(rolesOf(protocol)));
+    expect(joint.filter(({ id }) => kindOfProtocol(id) === undefined).map(nameOf)).toEqual([]);
+    expect(topics.filter((topic) => kindOfTopic(topicName('id', topic)) === undefined)).toEqual([]);
   });
 
   it('are all in the reference, with their callers', () => {

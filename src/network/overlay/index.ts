@@ -12,6 +12,7 @@ export type { DisputeReport, RefusedPeer } from './gossip/refusal-reports.ts';
 export * from './gossip/version-reports.ts';
 export * from './joint/buyer-node.ts';
 export { jointAddress } from './joint/seats.ts';
+export { TrafficMeter, type WeightsIn } from './joint/traffic/meter.ts';
 export * from './overlay.ts';
 export * from './peers/raters.ts';
 export * from './requests/request-error.ts';

@@ -132,6 +132,8 @@ class Peer implements Overlay {
       self,
       privateKey: this.#identity.privateKey,
       listen: init.jointListen,
+      proxyFolder: init.proxyFolder,
+      traffic: init.traffic,
       onVotes: (bytes, from) => this.#gossip.deliver('votes', bytes, from),
       onReport: (report, from) => this.#gossip.deliver('reports', report, from),
       onInteraction,

@@ -2,6 +2,7 @@ import type { Logger } from 'pino';
 import type { Charter, CharterStore, SignedCharter } from '../membership/index.ts';
 import type { PeerRole, RequestOptions } from '../protocol/index.ts';
 import type { Report } from './gossip/messages.ts';
+import type { TrafficMeter } from './joint/traffic/meter.ts';
 
 /** Gossip topics: reports of validators, and votes on versions. */
 export type Topic = keyof Spoken;
@@ -29,6 +30,10 @@ export interface OverlayOptions {
   readonly directPort?: number | undefined;
   /** Multiaddr on which the joint node listens while this peer is a seat, or serves buyers. Absent: it does neither. */
   readonly jointListen?: string | undefined;
+  /** Folder with the files of `PROXY_FILES`, by which a seat reaches other owners. It need not exist. */
+  readonly proxyFolder?: string | undefined;
+  /** Counts what a seat exchanges with other owners. */
+  readonly traffic?: TrafficMeter | undefined;
   readonly charters: CharterStore;
   /** If true, `start()` does not apply the stored charter, and so the overlay admits nobody until `loadStoredCharter()`. */
   readonly defersStoredCharter?: boolean;

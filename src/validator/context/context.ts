@@ -1,8 +1,10 @@
 import { EventEmitter } from 'node:events';
+import path from 'node:path';
 import type { Logger } from 'pino';
+import { PROXY_FOLDER } from '../../api/index.ts';
 import { type BackendName, webGpuModeOf } from '../../ml/learning/index.ts';
 import type { Charter } from '../../network/membership/index.ts';
-import { createOverlay, jointAddress } from '../../network/overlay/index.ts';
+import { createOverlay, jointAddress, type TrafficMeter } from '../../network/overlay/index.ts';
 import type { ValidatorEventMap, ValidatorEvents } from '../events.ts';
 import { Idleness } from '../idleness.ts';
 import type { ModelLimits } from '../model-limits.ts';
@@ -56,6 +58,7 @@ export async function openContext(
   options: ValidatorOptions,
   world: World,
   opened: AsyncDisposableStack,
+  traffic?: TrafficMeter,
 ): Promise<{ readonly context: CoreContext; readonly charters: CharterFeed }> {
   const { log } = options;
   const backend = await step('use MURMURATION_BACKEND', 'set it to one of them, or leave it out', () =>
@@ -72,6 +75,8 @@ export async function openContext(
       listen: [options.listen],
       directPort: options.directPort,
       jointListen: jointAddress(options.listen),
+      proxyFolder: path.join(options.mounts, PROXY_FOLDER),
+      traffic,
       charters: state.charters,
       defersStoredCharter: true,
       log: log.child({ room: 'overlay' }),

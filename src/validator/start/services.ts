@@ -4,6 +4,7 @@ import { EventEmitter } from 'node:events';
 import { systemClock } from '../../lib/base/index.ts';
 import { localEngine, pipelineEngine } from '../../ml/inference/index.ts';
 import { Holdings } from '../../network/chunks/index.ts';
+import { TrafficMeter } from '../../network/overlay/index.ts';
 import { buildAdapters } from '../adapters/build-adapters.ts';
 import { buildAudits } from '../audit/build-audits.ts';
 import { buildBackup } from '../backup/build-backup.ts';
@@ -18,8 +19,10 @@ import { buildHistory } from '../history/build-history.ts';
 import { buildGateway, buildHttp } from '../http/build-servers.ts';
 import { buildJobs } from '../jobs/build-jobs.ts';
 import { jobLimitsOf } from '../jobs/job-limits.ts';
+import { attachedWeights } from '../joint/attached-weights.ts';
 import { buildJoint } from '../joint/build-joint.ts';
 import { buildSeatReports } from '../joint/seat-reports.ts';
+import { buildTrafficLedger } from '../joint/traffic-ledger.ts';
 import { buildLearning, curvesService } from '../learn/build-learning.ts';
 import { buildEmbeddings } from '../learn/data/embeddings/build-embeddings.ts';
 import { ModelTasks } from '../learn/model-tasks.ts';
@@ -76,7 +79,8 @@ export const ROLES = {
  */
 export async function buildServices(options: ValidatorOptions, world: World, role: Role, opened: AsyncDisposableStack) {
   // The context. Joint networks decide who trains and votes, and jobs what a model may use.
-  const { context: core, charters } = await openContext(options, world, opened);
+  const traffic = new TrafficMeter(attachedWeights);
+  const { context: core, charters } = await openContext(options, world, opened, traffic);
   const { state, charter, overlay } = core;
   const holdings = new Holdings(state.chunks);
   opened.defer(() => holdings.close());
@@ -185,6 +189,8 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
   // They start, and get each charter, from the top down. They stop from the bottom up: first what trains and votes, then what saves its
   // state, then the servers, then the network.
   const services = {
+    // Before the network, so that it saves the last bytes.
+    traffic: buildTrafficLedger({ ...context, traffic, isSeat: joint.seating.isSeat }),
     network: buildNetwork({ ...context, tasks }),
     // Before all that store something, since it takes the size of the volume from the charter.
     volume: watchVolume(context),

@@ -26,6 +26,8 @@ import { BLOCKED, dialProblem, ONLY_DIALS } from './problems.ts';
 import { seatGossip } from './seat-gossip.ts';
 import { type Seats, seatsIn } from './seats.ts';
 import { StreamMessaging } from './stream-messaging.ts';
+import { type Account, TrafficMeter } from './traffic/meter.ts';
+import { ProxySettings } from './transport/proxy-settings.ts';
 
 /** Each owner has its own charter, so hellos between seats name none: this is the CID of no bytes. */
 const NO_CHARTER = { seq: 0, charter: 'bafkqaaa' } as const;
@@ -35,6 +37,9 @@ export interface JointPeerOptions {
   readonly privateKey: PrivateKey;
   /** Multiaddr. Undefined: this peer is never a seat. */
   readonly listen: string | undefined;
+  /** See OverlayOptions. */
+  readonly proxyFolder: string | undefined;
+  readonly traffic: TrafficMeter | undefined;
   /** The events are about seats of other owners only. */
   readonly onVotes: (bytes: Uint8Array, from: string) => void;
   readonly onReport: (report: Report, from: string) => void;
@@ -57,6 +62,7 @@ export class JointPeer {
   readonly #connections: Connections;
   readonly #messaging: StreamMessaging;
   readonly #buyers: Buyers;
+  readonly #traffic: TrafficMeter;
   readonly #lastContact = new Map<string, number>();
   readonly #dialProblems = new Map<string, string>();
   #seats: Seats | undefined;
@@ -75,6 +81,7 @@ export class JointPeer {
     const onInteraction = (peer: string, event: Interaction) => this.#interacted(peer, event);
     const isSeat = (peer: string): boolean => membership.current(peer) !== undefined;
     this.#membership = membership;
+    this.#traffic = options.traffic ?? new TrafficMeter();
     this.#buyers = new Buyers({ isSeat, log, now: () => performance.now() });
     this.#connections = new Connections({
       self,
@@ -178,9 +185,12 @@ export class JointPeer {
   handle(protocol: string, options: HandleOptions, handler: RequestHandler): void {
     if (options.isForBuyers === true) this.#buyers.handle(protocol, options, handler);
     else
-      this.#messaging.handle(protocol, options, (request, peer, signal) => {
+      this.#messaging.handle(protocol, options, async (request, peer, signal) => {
         this.#heardDirectly(peer);
-        return handler(request, peer, signal);
+        this.#accountOf(peer)?.findWeights(protocol, 'receivedBytes', request);
+        const reply = await handler(request, peer, signal);
+        this.#accountOf(peer)?.findWeights(protocol, 'sentBytes', reply);
+        return reply;
       });
   }
 
@@ -200,8 +210,18 @@ export class JointPeer {
     };
   }
 
-  request(peer: string, protocol: string, bytes: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
-    return this.#messaging.request(peer, protocol, bytes, options);
+  async request(peer: string, protocol: string, bytes: Uint8Array, options: RequestOptions): Promise<Uint8Array> {
+    const account = this.#accountOf(peer);
+    if (this.#connections.peers().includes(peer)) account?.findWeights(protocol, 'sentBytes', bytes);
+    const reply = await this.#messaging.request(peer, protocol, bytes, options);
+    account?.findWeights(protocol, 'receivedBytes', reply);
+    return reply;
+  }
+
+  #accountOf(peer: string): Account | undefined {
+    const seats = this.#seats;
+    const owner = seats?.foreign.get(peer)?.owner;
+    return seats === undefined || owner === undefined ? undefined : this.#traffic.account(seats.id, owner);
   }
 
   #problemOf(peer: string, addresses: readonly string[]): string | undefined {
@@ -244,12 +264,13 @@ export class JointPeer {
   }
 
   async #startNode(id: string, listen: string): Promise<void> {
-    const { privateKey, log } = this.#options;
+    const { privateKey, proxyFolder, log } = this.#options;
     const [buyers, gate] = [this.#buyers, new HandshakeGate(log, () => performance.now())];
     const gater = gate.around(buyers.around(this.#membership.gater()), (peer) => buyers.has(peer.toString()));
     const allows = (peer: string, protocol: string): boolean => buyers.allows(peer, protocol);
     const names = topics.map((topic) => topicName(id, topic));
-    const node = await createJointNode({ privateKey, listen, gater, allows, topics: names });
+    const transport = { proxy: new ProxySettings(proxyFolder), accountOf: (peer: string) => this.#accountOf(peer) };
+    const node = await createJointNode({ privateKey, listen, gater, allows, topics: names, ...transport });
     const gossip = seatGossip({
       ...this.#options,
       id,

@@ -3,6 +3,8 @@ import { errorCode } from '../../../lib/disk/index.ts';
 import type { Member } from '../../membership/index.ts';
 import { ClosedBeforeHelloError } from '../peers/greeter.ts';
 import { RequestError } from '../requests/request-error.ts';
+import { HopError } from './transport/hop-error.ts';
+import { hopProblem } from './transport/hop-problems.ts';
 
 /** Why a seat without an address is not connected. */
 export const ONLY_DIALS =
@@ -13,11 +15,17 @@ export const BLOCKED = 'its owner is blocked here; remove it from spec.blocked o
 /** Why a dial or its hello failed, and how to fix that. Nothing that the other side has sent is quoted. */
 export function dialProblem(error: unknown, { addresses }: Pick<Member, 'addresses'>): string {
   const at = addresses.map(hostAndPort).join(' or ');
-  const errors: readonly unknown[] = error instanceof AggregateError ? error.errors : [error];
+  const errors = causesOf(error);
   // Of several addresses, the one that got furthest says the most.
   const found = PROBLEMS.find(({ is }) => errors.some(is));
+  const hop = errors.find((one) => one instanceof HopError);
+  if (hop !== undefined && !PROBLEMS.slice(0, OF_SEATS).some((one) => one === found)) return hopProblem(hop, at);
   return found?.say(at) ?? `cannot connect to ${at}: ${shortErrorMessage(errors[0] ?? error)}`;
 }
+
+/** libp2p has an error for each address, and Node one for each IP address of a name. */
+const causesOf = (error: unknown): readonly unknown[] =>
+  error instanceof AggregateError ? error.errors.flatMap(causesOf) : [error];
 
 const hostAndPort = (address: string): string => {
   const [, , host = '', , port = ''] = address.split('/');
@@ -30,7 +38,10 @@ const hasCode = (error: unknown, ...codes: readonly string[]): boolean => codes.
 const isRefusal = (error: unknown, code: string): boolean => error instanceof RequestError && error.code === code;
 const isHandshake = (error: unknown): error is Error => hasName(error, 'EncryptionFailedError');
 
-const isTimeout = (error: unknown): boolean =>
+export const isOtherPeer = (error: unknown): boolean =>
+  isHandshake(error) && error.message.includes('does not match expected remote identity');
+
+export const isTimeout = (error: unknown): boolean =>
   hasName(error, 'TimeoutError', 'AbortError') ||
   hasCode(error, 'ETIMEDOUT') ||
   (error instanceof RequestError && error.kind === 'timeout') ||
@@ -39,6 +50,9 @@ const isTimeout = (error: unknown): boolean =>
 /** The seat has proven its identity, and has closed the connection when it learnt ours. */
 const isClosedOnUs = (error: unknown): boolean =>
   (error instanceof RequestError && error.kind === 'unreachable') || error instanceof ClosedBeforeHelloError;
+
+/** The first problems are those in which a seat has answered. */
+const OF_SEATS = 4;
 
 const PROBLEMS: readonly { is(error: unknown): boolean; say(at: string): string }[] = [
   {
@@ -55,7 +69,7 @@ const PROBLEMS: readonly { is(error: unknown): boolean; say(at: string): string 
       `the seat at ${at} does not admit this one, which is not in their agreement or is blocked by them; ask its owner to check murmur network status`,
   },
   {
-    is: (error) => isHandshake(error) && error.message.includes('does not match expected remote identity'),
+    is: isOtherPeer,
     say: (at) => `another peer answers at ${at}; correct the address in spec.addresses of the Network`,
   },
   {

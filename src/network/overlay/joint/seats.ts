@@ -14,7 +14,7 @@ export interface Seats {
 }
 
 /** A host and a TCP port. Another owner must not make us dial other kinds of addresses, such as Unix sockets. */
-const TCP_ADDRESS = /^\/(?:ip[46]|dns[46]?)\/[^/]+\/tcp\/\d+$/;
+export const TCP_ADDRESS = /^\/(?:ip[46]|dns[46]?)\/[^/]+\/tcp\/\d+$/;
 
 /** Undefined unless the charter makes this peer a seat. With a chain and one owner, validators have a node without seats, for buyers. */
 export function seatsIn(charter: Charter, self: string): Seats | undefined {

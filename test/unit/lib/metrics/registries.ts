@@ -4,6 +4,7 @@ import { assemble } from '../../../../src/operator/start/assembly.ts';
 import { auditMetrics } from '../../../../src/validator/audit/audit-metrics.ts';
 import { codeMetric } from '../../../../src/validator/code/build-code.ts';
 import { createValidatorMetrics } from '../../../../src/validator/context/metrics.ts';
+import { trafficMetric } from '../../../../src/validator/joint/traffic-ledger.ts';
 import { pipelineMetrics } from '../../../../src/validator/pipeline/pipeline-metrics.ts';
 import { receiptMetrics } from '../../../../src/validator/receipts/build-answer-checks.ts';
 import { userMetrics } from '../../../../src/validator/users/build-users.ts';
@@ -31,6 +32,7 @@ export function ofValidator(): Registry {
   codeMetric(registry);
   pipelineMetrics([registry]);
   receiptMetrics(registry);
+  trafficMetric(registry);
   userMetrics(registry);
   workerMetrics(registry);
   examinedEvidence(registry);

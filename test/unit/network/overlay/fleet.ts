@@ -9,7 +9,7 @@ import {
   type SignedCharter,
   signCharter,
 } from '../../../../src/network/membership/index.ts';
-import { createOverlay, type Overlay, type Report } from '../../../../src/network/overlay/index.ts';
+import { createOverlay, type Overlay, type Report, type TrafficMeter } from '../../../../src/network/overlay/index.ts';
 import { patient } from '../../../time-limits.ts';
 
 /** Real peers over real TCP on loopback, in this process, and an authority that signs their charters. */
@@ -47,6 +47,8 @@ export class Fleet {
       store?: CharterStore;
       listen?: readonly string[];
       jointListen?: string;
+      proxyFolder?: string | undefined;
+      traffic?: TrafficMeter;
       network?: string;
       /** Runs before the peer is started. */
       setUp?: (overlay: Overlay) => void;
@@ -60,6 +62,8 @@ export class Fleet {
       authority: this.authority.peerId,
       listen: more.listen ?? ['/ip4/127.0.0.1/tcp/0'],
       jointListen: more.jointListen,
+      proxyFolder: more.proxyFolder,
+      traffic: more.traffic,
       charters: store,
       log: log.child({ peer: name }),
     });

@@ -1,5 +1,10 @@
 import type { ChainCharter, JointCharter, Member } from '../../../../../src/network/membership/index.ts';
-import { type ForeignSeat, jointAddress, type Overlay } from '../../../../../src/network/overlay/index.ts';
+import {
+  type ForeignSeat,
+  jointAddress,
+  type Overlay,
+  TrafficMeter,
+} from '../../../../../src/network/overlay/index.ts';
 import { freePort } from '../../../../free-port.ts';
 import { eventually, Fleet, type TestPeer } from '../fleet.ts';
 
@@ -11,6 +16,7 @@ export interface OwnedPeer extends TestPeer {
   readonly owner: string;
   readonly id: string;
   readonly jointPort: number;
+  readonly traffic: TrafficMeter;
   /** How its own owner lists it. */
   readonly member: Member;
   /** How other owners list it, if it is a seat. */
@@ -25,6 +31,7 @@ export class Owners implements AsyncDisposable {
     owner: string,
     kind: 'exposed' | 'dials' | 'validator',
     setUp: (overlay: Overlay) => void = () => undefined,
+    proxyFolder?: string,
   ): Promise<OwnedPeer> {
     const fleet = this.#fleets.get(owner) ?? (await Fleet.create());
     this.#fleets.set(owner, fleet);
@@ -32,10 +39,11 @@ export class Owners implements AsyncDisposable {
     const listen = `/ip4/127.0.0.1/tcp/${port}`;
     const jointListen = jointAddress(listen);
     const index = fleet.peers.length;
-    const peer = await fleet.peer(`flock-${index}`, { listen: [listen], jointListen, setUp });
+    const traffic = new TrafficMeter();
+    const peer = await fleet.peer(`flock-${index}`, { listen: [listen], jointListen, setUp, proxyFolder, traffic });
     const member = kind === 'validator' ? peer.member : { ...peer.member, owner };
     const abroad = { ...member, name: `${owner}.${index}`, addresses: kind === 'exposed' ? [jointListen] : [] };
-    return { ...peer, owner, id: peer.key.peerId, jointPort: port + 2, member, abroad };
+    return { ...peer, owner, id: peer.key.peerId, jointPort: port + 2, traffic, member, abroad };
   }
 
   /** Gives the peers of one owner a charter with these seats of others. */
