@@ -1,12 +1,12 @@
 /** Reads and writes cards and files of agreements. They come from other owners, so their size is checked before they are read. */
 import { createReadStream } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
+import { realpath, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { failed, fileReason, usageError } from '../../client/errors.ts';
 import { decodeText } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
-import { errorCode } from '../../lib/disk/index.ts';
+import { errorCode, realDisk, replaceFile } from '../../lib/disk/index.ts';
 import { type Card, decodeCard, type SignedAgreement } from '../../network/joint/index.ts';
 import type { Io } from '../io.ts';
 import { type ManifestObject, parseManifest } from '../up/manifest.ts';
@@ -77,21 +77,22 @@ export async function writeOwnFile(
 ): Promise<string> {
   const path = resolve(io.folder, file);
   const fix = 'Choose another file with --out.';
-  const write = (flag: string): Promise<boolean> =>
-    writeFile(path, text, { flag }).then(
-      () => true,
-      (error) => {
-        if (errorCode(error) === 'EEXIST') return false;
-        throw failed(`${file} cannot be written: ${fileReason(error)}.`, fix);
-      },
-    );
-  if (await write('wx')) return path;
+  const refuse = (error: unknown): never => {
+    throw failed(`${file} cannot be written: ${fileReason(error)}.`, fix);
+  };
+  const isNew = await writeFile(path, text, { flag: 'wx' }).then(
+    () => true,
+    (error) => (errorCode(error) === 'EEXIST' ? false : refuse(error)),
+  );
+  if (isNew) return path;
   try {
     decode(await readText(file, io));
   } catch (error) {
     if (error instanceof MalformedError) throw failed(`${file} exists, and has other content.`, fix);
     throw error;
   }
-  await write('w');
+  // Owners that share a folder read the file while another adds its signature.
+  const real = await realpath(path);
+  await replaceFile(realDisk, real, Buffer.from(text), { temporary: `${real}.${process.pid}.tmp` }).catch(refuse);
   return path;
 }

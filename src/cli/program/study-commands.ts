@@ -137,15 +137,15 @@ function addTraining(network: Command, io: Io): void {
     )
     .option(
       '--set <field=value>',
-      'a field of the Model, such as learning.learningRate=0.01; null removes it; can be repeated',
-      readPair(/^([a-zA-Z][a-zA-Z0-9.]*)=(.*)$/s, 'learning.learningRate=0.01'),
+      'a field of the Model, such as learning.localSteps=20; null removes it; can be repeated',
+      readPair(/^([a-zA-Z][a-zA-Z0-9.]*)=(.*)$/s, 'learning.optimizer.learningRate=0.01'),
     )
     .option('--fresh', 'start from fresh weights, as a further Model (default: go on from the best weights)')
     .option('--name <name>', 'name of that further Model (default: the earlier one with a number)')
     .option('--from <name>', 'the Model whose settings are changed (default: that of the last experiment)')
     .option('--network <name>', 'name of the Network (default: the only one in the namespace)');
   withExamples(inCluster(experiment), [
-    ['murmur network experiment --set learning.learningRate=0.01 --fresh', 'one owner proposes'],
+    ['murmur network experiment --set learning.optimizer.learningRate=0.01 --fresh', 'one owner proposes'],
     ['murmur network experiment', 'each of the others takes part'],
   ]).action(async (flags) => {
     const all = { ...flags, givenTimeout: givenTimeoutOf(experiment) };

@@ -57,6 +57,12 @@ export async function networkExperiment(flags: Flags, io: Io): Promise<void> {
         );
       }
       const trained = await followTraining(connection, model, flags, io);
+      const best = created.status?.bestVersion?.cid;
+      const isNew = network.object.status?.agreement?.number !== agreement.number;
+      if (isNew && best !== undefined && best === trained.model.status?.bestVersion?.cid)
+        io.note(
+          '! The new settings have given no better version, so the result is the earlier one. To try them from the start: murmur network experiment --fresh',
+        );
       printResult({ ...trained, owners: await owners() }, connection, { ...flags, file: 'FILE' }, io);
       const command = (words: string): string => `murmur ${words} ${connection.where}`;
       if (trained.ending === 'heldBack')

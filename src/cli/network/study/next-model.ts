@@ -1,6 +1,16 @@
 /** The Model of a further experiment: an agreed one with other settings. Pure. */
 import { createHash } from 'node:crypto';
-import { fieldAt, isTabular, ModelSpec, NAME_MAX, unknownFields, withValue } from '../../../api/index.ts';
+import {
+  defaultedFields,
+  fieldAt,
+  fieldsWhere,
+  isTabular,
+  ModelSpec,
+  NAME_MAX,
+  tabularLearningOf,
+  unknownFields,
+  withValue,
+} from '../../../api/index.ts';
 import { usageError } from '../../../client/errors.ts';
 import {
   type AgreedModel,
@@ -9,12 +19,15 @@ import {
   agreementDigest,
   changeProblems,
   fromAgreed,
+  modelProblems,
   withoutLocalFields,
 } from '../../../network/joint/index.ts';
 import type { ManifestObject } from '../../up/manifest.ts';
-import { modelObject, schemaOf } from './common-model.ts';
+import { modelObject } from './common-model.ts';
 
 type Json = AgreedModel['spec'];
+
+const OPTIMIZER = 'learning.optimizer';
 
 export interface ExperimentWishes {
   /** Values as they were typed, by the path of their field. */
@@ -46,42 +59,60 @@ export function nextModel(current: Agreement, { set, fresh, name, from }: Experi
   if (name !== undefined && fresh !== true) throw usageError('--name is for a further Model.', 'Add --fresh.');
   if (name !== undefined && names.includes(name))
     throw usageError(`The agreement has a Model ${name} already.`, 'Choose another --name.');
-  const changed = [...(set ?? [])].reduce((spec, [path, text]) => withSetting(spec, path, text), fromAgreed(base.spec));
-  const parsed = ModelSpec.safeParse(changed).data;
-  const columns = schemaOf({ ...base, spec: changed })?.columns;
-  // Only the preset tabular has bins.
-  const keepsBins = parsed === undefined || columns === undefined || isTabular(parsed);
-  const spec = keepsBins
-    ? changed
-    : withValue(
-        changed,
-        'data.schema.columns',
-        columns.map(({ bins, ...column }) => column),
-      );
+  const spec = [...(set ?? [])].reduce((one, [path, text]) => withSetting(one, path, text), fromAgreed(base.spec));
+  const problems = modelProblems(spec);
+  if (problems.length > 0)
+    throw usageError(`The Model cannot have these settings:\n  ${problems.join('\n  ')}`, 'Correct --set.');
   if (fresh === true) return modelObject(name ?? freeName(base.name, names), spec);
-  const [problem] = parsed === undefined ? [] : changeProblems({ ...base, spec: agreedSpecOf(spec).spec }, current);
+  const [problem] = changeProblems({ ...base, spec: agreedSpecOf(spec).spec }, current);
   if (problem === undefined) return modelObject(base.name, spec);
   throw usageError(`Model ${base.name} cannot go on from its weights: ${problem.split(/[:.] /)[0]}.`, 'Add --fresh.');
 }
 
-/** Decimal numbers are texts in a spec and whole ones are not, so the value is tried as both. */
-function withSetting(spec: Json, path: string, text: string): Json {
-  const isValid = (one: Json): boolean =>
-    ModelSpec.safeParse(one).error?.issues.some((issue) => issue.path.join('.').startsWith(path)) !== true;
-  const value = jsonOf(text);
-  const [asJson, asText] = [withValue(spec, path, value ?? undefined), withValue(spec, path, text)];
-  const changed = isValid(asJson) || !isValid(asText) ? asJson : asText;
-  if (unknownFields(withValue(spec, path, value ?? text)).length > 0)
+/** @throws CommandError unless an agreement can have the field */
+function checkField(spec: Json, path: string, text: string): void {
+  const name = path.slice(path.lastIndexOf('.') + 1).toLowerCase();
+  const changed = withValue(spec, path, jsonOf(text) ?? text);
+  if (unknownFields(changed).length > 0) {
+    const alike = fieldsWhere((field) => field.sharing === 'agreed' && field.path.toLowerCase().endsWith(`.${name}`));
     throw usageError(
       `A Model has no field ${path}.`,
-      'See docs/reference/kinds/model.md, or kubectl explain model.spec',
+      alike.length === 0 ? 'See kubectl explain model.spec' : `Use ${alike.map((one) => one.path).join(' or ')}.`,
     );
-  if (fieldAt(withoutLocalFields(withValue(spec, path, text)), path) === undefined)
+  }
+  if (fieldAt(withoutLocalFields(changed), path) === undefined)
     throw usageError(
       `${path} is not part of an agreement.`,
       'Each owner sets it in its own Model, with kubectl edit model.',
     );
-  return changed;
+}
+
+function withSetting(given: Json, path: string, text: string): Json {
+  checkField(given, path, text);
+  const before = ModelSpec.safeParse(given).data;
+  // The preset has an optimizer of its own, whose other fields are to stay.
+  const hasPresetOptimizer = before !== undefined && isTabular(before) && path.startsWith(`${OPTIMIZER}.`);
+  const kept = hasPresetOptimizer ? withValue(given, OPTIMIZER, tabularLearningOf(before.learning).optimizer) : given;
+  // Only that preset has bins.
+  const columns = path === 'architecture.preset' && text !== 'tabular' ? before?.data?.schema?.columns : undefined;
+  const spec =
+    columns === undefined
+      ? kept
+      : withValue(
+          kept,
+          'data.schema.columns',
+          columns.map(({ bins, ...column }) => column),
+        );
+  // Decimal numbers are texts in a spec and whole ones are not, so the value is tried as both.
+  const isValid = (one: Json): boolean =>
+    ModelSpec.safeParse(one).error?.issues.some((issue) => issue.path.join('.').startsWith(path)) !== true;
+  const [asJson, asText] = [withValue(spec, path, jsonOf(text) ?? undefined), withValue(spec, path, text)];
+  const changed = isValid(asJson) || !isValid(asText) ? asJson : asText;
+  const after = ModelSpec.safeParse(changed).data;
+  // A value that equals the general default would give way to the default for this kind of model.
+  if (after === undefined || text === 'null' || !(path in defaultedFields(after, { written: changed }))) return changed;
+  const explicit = path.replace(/[^.]*$/, 'explicit');
+  return withValue(changed, explicit, [fieldAt(changed, explicit) ?? [], path.split('.').at(-1)].flat());
 }
 
 function jsonOf(text: string): unknown {

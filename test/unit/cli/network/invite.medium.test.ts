@@ -69,14 +69,19 @@ it('adds nothing to the schema of a private Model', async () => {
     missing: 'drop',
     schema: { columns: [{ name: 'smoker', categories: ['never', 'daily'] }], classes: ['home', 'admitted'] },
   };
-  await invite('model.spec', {
+  const spec = {
     architecture: { preset: 'mlp' },
     data: { ...data, source: { url: 'https://a.example/public.csv' }, sha256: '1'.repeat(64) },
     learning: { privacy: { epsilon: '3', delta: '0.00001' } },
-  });
+  };
+  // Not even an invitation that asks for statistics gets any.
+  await write(
+    'ward-invitation.json',
+    JSON.stringify({ ...withValue(invitation, 'model.spec', spec), profile: { columns: [] } }),
+  );
   const { code, err } = await theirs.murmur(ACCEPT, 'yes');
   expect(code, err).toBe(0);
-  expect(await read('ward-agreement.json')).not.toContain('pipe');
+  expect(await read('ward-agreement.json')).not.toMatch(/pipe|"b","profile"/);
 });
 
 it('makes the same agreement when both owners repeat their commands', async () => {
@@ -92,9 +97,16 @@ it('does not sign an answer that changes the Model, even with --yes', async () =
   expect(ours.network?.spec.approved).toBeUndefined();
 });
 
-it('does not train before the other owner has signed', async () => {
+it('waits for the signature of the other owner, and then has it in its file', async () => {
   await theirs.murmur(ACCEPT, 'yes');
-  expect((await theirs.murmur('train ward-agreement.json b.csv --yes')).err).toContain('lacks the signature of a');
+  await write('mine.json', await read('ward-agreement.json'));
+  await using inviter = await OwnerCluster.start(a, folder, []);
+  await inviter.murmur(INVITE);
+  await inviter.murmur('sign ward-agreement.json --yes');
+  theirs.connected = [inviter];
+  const { err } = await theirs.murmur('train mine.json b.csv --yes');
+  expect(err).toMatch(/waiting until these run murmur network train: a\..*all owners have signed/s);
+  expect(Object.keys(JSON.parse(await read('mine.json')).agreements[0].signatures)).toHaveLength(2);
 });
 
 it('removes its fleet and Network if the owner does not sign', async () => {
@@ -136,5 +148,7 @@ it('offers common rounds, and shows the largest share and what the others see', 
 
 it('offers nothing that release 0.5.0 refuses with --no-common-rounds', async () => {
   await theirs.murmur('invite a.csv --name ward --owner b --yes --no-common-rounds --out older.json');
-  expect(requiredAfter('0.5.0', JSON.parse(await read('older.json')).model.spec)).toEqual([]);
+  const older = JSON.parse(await read('older.json'));
+  expect(requiredAfter('0.5.0', older.model.spec)).toEqual([]);
+  expect(Object.keys(older)).toEqual(['card', 'model']);
 });

@@ -14,6 +14,7 @@ import { FakeApi } from '../fake-api.ts';
 import { fakeIo } from '../fake-io.ts';
 
 const KINDS = '/apis/murmuration.dev/v1alpha1/namespaces/default';
+const START = Date.parse('2026-11-21T12:00:00Z');
 const listOf = (items: readonly object[]) => ({ metadata: { resourceVersion: '1' }, items });
 
 /** The cluster of one owner. Its operator merges and signs whenever a command waits. */
@@ -23,6 +24,8 @@ export class OwnerCluster implements AsyncDisposable {
   record: readonly SignedAgreement[] = [];
   models: readonly object[] = [];
   isOperatorDown = false;
+  /** The owners whose records arrive once the Network collects signatures. */
+  connected: readonly OwnerCluster[] = [];
   readonly #party: Party;
   readonly #folder: string;
   #api!: FakeApi;
@@ -51,6 +54,7 @@ export class OwnerCluster implements AsyncDisposable {
       [`DELETE ${KINDS}/networks/ward`]: () => set({ network: undefined }),
       [`GET ${KINDS}/validatornodes`]: listOf(nodes),
       [`GET ${KINDS}/models`]: () => listOf(cluster.models),
+      [`GET ${KINDS}/models/ward`]: 404,
       [`GET ${KINDS}/networks`]: () => listOf([cluster.network ?? []].flat()),
       [`GET ${KINDS}/networks/ward`]: () => cluster.network ?? 404,
       [`POST ${KINDS}/networks`]: (_url, body) => cluster.#store(JSON.parse(body)),
@@ -71,6 +75,7 @@ export class OwnerCluster implements AsyncDisposable {
       metadata: {
         ...this.network?.metadata,
         ...metadata,
+        annotations: { ...this.network?.metadata.annotations, ...metadata?.annotations },
         name: 'ward',
         namespace: 'default',
         generation,
@@ -101,7 +106,7 @@ export class OwnerCluster implements AsyncDisposable {
 
   /** @param answer what is typed, at all questions or at each; without it there is no terminal */
   async murmur(line: string, answer?: string | string[]) {
-    let time = Date.parse('2026-11-21T12:00:00Z');
+    let time = START;
     const openPrompt: Io['openPrompt'] = () => ({
       ask: async () => ({
         line: Array.isArray(answer) ? answer.shift()! : answer!,
@@ -115,7 +120,9 @@ export class OwnerCluster implements AsyncDisposable {
       now: () => time,
       wait: async (milliseconds) => {
         time += milliseconds;
-        if (!this.isOperatorDown) await this.reconcile();
+        // No validator runs here, and nobody else types, so `train` would wait for good.
+        if (line.startsWith('train') && time > START + 5000) throw new Error('interrupted');
+        if (!this.isOperatorDown) await this.reconcile(...(this.network?.spec.collectSignatures ? this.connected : []));
       },
       ...(answer === undefined ? {} : { openPrompt }),
     });

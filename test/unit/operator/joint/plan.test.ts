@@ -267,6 +267,19 @@ describe('the terms of a charter', () => {
     expect(contentOf(world(), [outdated]).models).toMatchObject([{ spec: { serving, versions: { history: 7 } } }]);
   });
 
+  it('have the seats and no model of a first agreement that we have signed, if we collect its signatures', async () => {
+    const digest = agreementDigest(first.agreement);
+    const [ours, theirs] = [await signedBy(first.agreement, a), await signedBy(first.agreement, b, c)];
+    const termsWith = (entry: SignedAgreement, spec: object, models: TermsWorld['models'] = []) =>
+      termsOf({ ...termsWorld(world({ list: [entry], isSealed: false, spec })), models });
+    const spec = { approved: [digest], collectSignatures: true };
+    expect(termsWith(ours, spec)).toMatchObject({ joint: { id: digest }, seats: [{}, {}, {}], models: [] });
+    expect(termsWith(theirs, spec), 'not signed by us').toBeUndefined();
+    expect(termsWith(ours, { approved: [digest] }), 'not asked for').toBeUndefined();
+    expect(termsWith(ours, { collectSignatures: true }), 'a copy of the record').toBeUndefined();
+    expect(termsWith(ours, spec, [agreedModel()]), 'a Model would leave the charter').toBeUndefined();
+  });
+
   it('have our overrides of addresses, and the blocked owners that exist', () => {
     const spec = { blocked: ['c', 'nobody'], addresses: [{ owner: 'b', addresses: ['10.0.0.1:5', '[::1]:6'] }] };
     const { joint, seats } = termsOf(termsWorld(world({ spec })))!;

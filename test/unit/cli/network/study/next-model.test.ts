@@ -1,0 +1,53 @@
+import { expect, it } from 'vitest';
+import { ModelSpec, tabularLearningOf } from '../../../../../src/api/index.ts';
+import { modelOf } from '../../../../../src/cli/network/proposal.ts';
+import { type ExperimentWishes, nextModel } from '../../../../../src/cli/network/study/next-model.ts';
+import { type Agreement, agreedSpecOf } from '../../../../../src/network/joint/index.ts';
+import { a, b, first } from '../../../network/joint/owners.ts';
+
+const { spec } = agreedSpecOf({
+  architecture: { preset: 'tabular' },
+  data: { partition: 'own', schema: { columns: [{ name: 'age', bins: ['20', '80'] }], classes: ['no', 'yes'] } },
+  learning: { commonRounds: {} },
+});
+const withModels = (...names: readonly string[]): Agreement => ({
+  ...first(a, b),
+  models: names.map((name) => ({ name, uid: `uid-${name}`, spec })),
+});
+
+function next(settings: Readonly<Record<string, string>>, wishes: ExperimentWishes = {}, current = withModels('risk')) {
+  const manifest = nextModel(current, { set: new Map(Object.entries(settings)), ...wishes });
+  const { model } = modelOf(manifest, current, () => 'new');
+  return { ...model, learning: tabularLearningOf(ModelSpec.parse(model.spec).learning) };
+}
+
+it('changes only the learning rate of the optimizer that is in effect, and goes on with the Model', () => {
+  const { uid, learning } = next({ 'learning.optimizer.learningRate': '0.01' });
+  expect([uid, learning.optimizer]).toEqual(['uid-risk', { ...next({}).learning.optimizer, learningRate: '0.01' }]);
+});
+
+it('gives effect to a value that equals the general default', () => {
+  expect([next({}), next({ 'learning.batchSize': '32' })].map(({ learning }) => learning.batchSize)).toEqual([128, 32]);
+});
+
+it('starts a further Model with a free name if asked', () => {
+  const fresh = (...names: readonly string[]) => next({}, { fresh: true }, withModels(...names));
+  expect(fresh('risk')).toMatchObject({ name: 'risk-2', uid: 'new' });
+  expect(fresh('risk', 'risk-2').name).toBe('risk-3');
+  expect(fresh('covid-19').name).toBe('covid-19-2');
+});
+
+it('asks for --fresh for another preset, which then gets no bins', () => {
+  const logistic = { 'architecture.preset': 'logistic' };
+  expect(() => next(logistic)).toThrow(expect.objectContaining({ fix: 'Add --fresh.' }));
+  expect(JSON.stringify(next(logistic, { fresh: true }).spec)).toMatch(/^(?!.*bins).*logistic/);
+});
+
+it.each([
+  ['learning.learningRate', '0.1', /Use learning\.optimizer\.learningRate/],
+  ['learning.localSteps', 'many', /Correct --set/],
+  ['serving.version', 'latest', /Each owner sets it/],
+  ['learning.constructor.prototype', '1', /kubectl explain/],
+])('refuses %s=%s', (path, value, fix) => {
+  expect(() => next({ [path]: value })).toThrow(expect.objectContaining({ fix: expect.stringMatching(fix) }));
+});

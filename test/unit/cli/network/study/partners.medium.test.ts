@@ -1,0 +1,114 @@
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { withValue } from '../../../../../src/api/index.ts';
+import type { JointNetwork } from '../../../../../src/cli/network/joint-network.ts';
+import { mailedFiles } from '../../../../../src/cli/network/study/mailed.ts';
+import { a, b, c } from '../../../network/joint/owners.ts';
+import { OwnerCluster } from '../owner-cluster.ts';
+import { patients, scratchIo } from './patients.ts';
+
+const INVITE = 'invite a.csv --label ill --name ward --owner a --address a.example:30401 --yes --partners';
+const ANSWERS = 'ward-c-answer.json ward-b-answer.json';
+
+const mailedBy = ({ network }: OwnerCluster): readonly string[] =>
+  mailedFiles({ object: network } as JointNetwork).map(({ file, to }) => `${file} to ${to.join(', ')}`);
+
+/** a has invited b and c, who have answered. */
+async function answered({ invite = '', ofC = '' } = {}) {
+  const { folder } = await scratchIo();
+  const read = (name: string) => readFile(join(folder, name), 'utf8');
+  const write = (name: string, text: string) => writeFile(join(folder, name), text);
+  await write('a.csv', patients(300, 1));
+  await write(
+    'b.csv',
+    patients(900, 2, (row) => ({ ...row, age: row.age + 20, sex: row.sex[0] })),
+  );
+  await write(
+    'c.csv',
+    patients(200, 3, (row, at) => ({ ...row, sex: at < 10 ? 'diverse' : row.sex })),
+  );
+  const [inviter, second, third] = await Promise.all([a, b, c].map((party) => OwnerCluster.start(party, folder, [])));
+  onTestFinished(async () => {
+    for (const one of [inviter, second, third]) await one?.[Symbol.asyncDispose]();
+  });
+  const invited = await inviter!.murmur(`${INVITE} b,c${invite}`);
+  expect(invited.code, invited.err).toBe(0);
+  await second!.murmur('accept ward-invitation.json b.csv --owner b --yes --map sex:m=male --map sex:f=female');
+  const ofThird = await third!.murmur(`accept ward-invitation.json c.csv --owner c --yes${ofC}`);
+  const change = async (name: string, path: string, value: unknown) =>
+    write(name, JSON.stringify(withValue(JSON.parse(await read(name)), path, value)));
+  return { inviter: inviter!, second: second!, third: third!, ofThird, read, write, change };
+}
+
+it('makes one agreement from answers in any order, with the categories and the scaling of all', async () => {
+  const { inviter, second, third, read } = await answered();
+  expect([second, third].map(({ network }) => network?.spec.approved)).toEqual([undefined, undefined]);
+  const made = await inviter.murmur(`train ${ANSWERS} a.csv --yes`);
+  expect(made.err).toMatch(/COLUMN +YOU +B +C\n.*age: offset 70;.*categories female, male, diverse.*Send it to them/s);
+  const sent = await read('ward-agreement.json');
+  await inviter.murmur('train ward-b-answer.json ward-c-answer.json a.csv --yes');
+  expect(await read('ward-agreement.json')).toBe(sent);
+
+  // It remembers how b spells the sexes.
+  const reviewed = await second.murmur('train ward-agreement.json b.csv', ['yes', 'yes']);
+  expect(reviewed.err).toMatch(
+    /COLUMN +YOU +A +C\n.*Type yes to sign.*waiting until these run murmur network train: c/s,
+  );
+  expect(reviewed.err).not.toMatch(/In your file, column sex/);
+  expect(mailedBy(inviter)).toEqual(['ward-invitation.json to b, c', 'ward-agreement.json to b, c']);
+  expect(mailedBy(second)).toEqual(['ward-b-answer.json to a, c']);
+});
+
+it('starts without a partner that does not answer, as its message says', async () => {
+  const { inviter } = await answered();
+  expect((await inviter.murmur('train ward-b-answer.json a.csv --yes')).err).toMatch(
+    /answer of c is missing.*other --partners/s,
+  );
+  await inviter.murmur(`${INVITE} b`);
+  expect((await inviter.murmur(`train ${ANSWERS} a.csv --yes`)).err).toContain('You have not invited c');
+  expect((await inviter.murmur('train ward-b-answer.json a.csv --yes')).err).toContain('waits for b.');
+});
+
+it('signs nothing for answers that do not fit, and refuses other owners and too few rows', async () => {
+  const { inviter, second, third, change, ofThird } = await answered({ invite: ' --min-rows 250' });
+  expect(ofThird.err).toContain('has 200 rows for model ward, which needs at least 250');
+  expect(third.network).toBeUndefined();
+  expect((await third.murmur('accept ward-invitation.json c.csv --owner d')).err).toContain(
+    'is for b, c, and not for d',
+  );
+  expect((await second.murmur('train ward-b-answer.json b.csv')).err).toContain(
+    'Send them to the owner who has invited',
+  );
+  await inviter.murmur(`${INVITE} b --min-rows 250`);
+  await change('ward-b-answer.json', 'profile.columns', [{ name: 'other' }]);
+  expect((await inviter.murmur('train ward-b-answer.json a.csv --yes')).err).toContain('not about the columns');
+  await inviter.murmur(`${INVITE} b --ignore chol`);
+  expect((await inviter.murmur('train ward-b-answer.json a.csv --yes')).err).toContain('answered another invitation');
+  expect(inviter.network?.spec.approved).toBeUndefined();
+});
+
+it('lets no partner sign what the inviter has changed, even with --yes', async () => {
+  const { inviter, second, read, write } = await answered();
+  await inviter.murmur(`train ${ANSWERS} a.csv --yes`);
+  const sent = await read('ward-agreement.json');
+  for (const [from, to, said] of [
+    ['"weight":1', '"weight":9', 'owner a: weight was 1, and becomes 9'],
+    ['"owner":"c"', '"owner":"d"', 'owner d is added'],
+    ['"offset":"70"', '"offset":"7"', 'offset was "70", and becomes "7"'],
+  ] as const) {
+    await write('ward-agreement.json', sent.replace(from, to));
+    expect((await second.murmur('train ward-agreement.json b.csv --yes')).err).toContain(said);
+  }
+  expect(second.network?.spec.approved).toBeUndefined();
+});
+
+it('keeps the statistics of an owner back, and asks for none if the inviter gives none', async () => {
+  const one = await answered({ ofC: ' --no-statistics' });
+  expect(await one.read('ward-c-answer.json')).not.toContain('profile');
+  expect(await one.read('ward-b-answer.json')).toContain('profile');
+  const all = await answered({ invite: ' --no-statistics' });
+  await all.inviter.murmur(`train ${ANSWERS} a.csv --yes`);
+  for (const name of ['invitation', 'b-answer', 'agreement'])
+    expect(await all.read(`ward-${name}.json`)).not.toContain('profile');
+});
