@@ -22,7 +22,7 @@ help: ## Show this list
 up: ## Create a cluster with four validators that learn handwritten digits
 	@tools/up.sh up $(if $(filter command line,$(origin REGISTRY)),--registry '$(REGISTRY)')
 
-joint: ## Create three embedded clusters whose owners train one model, each on its own rows
+joint: ## Let three hospitals with an embedded cluster each go from an invitation to a report
 	@tools/joint.sh up
 
 market: ## Create four owners with deposits on a trial chain, a buyer who pays them, and a cheater

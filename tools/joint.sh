@@ -1,105 +1,68 @@
 #!/usr/bin/env bash
-# joint.sh up|down: the demo of docs/guides/joint-networks.md. Three post offices, each with an embedded cluster and a third of the
-# handwritten digits, train one model. North and south listen on 127.0.0.1, at JOINT_PORTS; west only dials out.
+# joint.sh up|down: the demo of docs/tutorials/study.md. Three hospitals, each with an embedded cluster and made-up patients, go from an
+# invitation to a report. North listens on 127.0.0.1, at the first of JOINT_PORTS; south and west only dial out.
 demo=joint
 owners=(north south west)
 source "$(dirname "${BASH_SOURCE[0]}")/owners.sh"
 
-read -r north_port south_port <<< "${JOINT_PORTS:-30401 30402}"
-agreement=post.json
-# Seconds to wait for results. A busy machine needs several minutes.
-patience=900
+read -r port _ <<< "${JOINT_PORTS:-30401}"
+agreement=risk-agreement.json
 
 if [[ $1 == down ]]; then
   down
   exit
 fi
 prepare run
+[[ ! -f post.json ]] || die 'The clusters of an earlier make joint are still there.' 'To start again: make down joint'
+ln -sfn "$REPO/samples" samples
 
-# with_rows REMAINDER: prints an owner's validators, and a ConfigMap with every third row
-with_rows() {
-  printf '%s\n' 'apiVersion: v1' 'kind: ConfigMap' 'metadata: {name: rows}' 'data:' '  data.csv: |'
-  gzip -dc "$REPO/data/digits.csv.gz" | awk -v remainder="$1" 'NR % 3 == remainder { print "    " $0 }'
-  echo ---
-  cat "$manifests/validators.yaml"
-}
-
-create() { as "$1" up --cluster embedded --name "joint-$1" --manifest "$1.yaml"; }
-init() {
+create() { as "$1" up --cluster embedded --name "joint-$1" --no-manifest; }
+warnings() { grep '^! In your file' "$1.log" | sed 's/^/    /' >&2 || true; }
+accept() { as "$1" network accept risk-invitation.json "samples/study/$1.csv" --owner "$@" --yes; }
+mapped() {
   case $1 in
-    north) as north network init post --owner north --expose NodePort --address "flock-0=127.0.0.1:$north_port" ;;
-    south) as south network init post --owner south --expose NodePort --address "flock-0=127.0.0.1:$south_port" ;;
-    west) as west network init post --owner west ;;
+    south) accept south --map sex:M=male --map sex:F=female --factor weight=0.45359 ;;
+    west) accept west --unknown chol=0 ;;
   esac
 }
-measure() { as "$1" up --name "joint-$1" --manifest "$manifests/local.yaml"; }
+train() { as "$1" network train "$agreement" "samples/study/$1.csv" --yes; }
 
-step '1/6 Each owner starts a cluster with its own rows'
-for index in 0 1 2; do with_rows "$index" > "${owners[index]}.yaml"; done
+step '1/5 Each hospital starts a cluster'
 each create
 
-# has_left OWNER: sets $status to what it sees. An owner that has left may also have deleted its Network.
-has_left() {
-  status=$(in_cluster "$1" network status 2>&1) || true
-  [[ $status == *'does not list us'* || (-f joined && $status != *"$1 (you)"*) ]]
-}
+# An owner signs only one first agreement, so a second run uses the same one.
+if [[ ! -f $agreement ]]; then
+  step '2/5 North invites the others'
+  as north network invite samples/study/north.csv --label ill --name risk --owner north --partners south,west \
+    --address "127.0.0.1:$port" --yes
 
-# Sets $members, and $viewer to the last of them.
-find_members() {
-  members=()
-  for owner in "${owners[@]}"; do
-    if [[ -f $agreement ]] && has_left "$owner"; then
-      say "  $owner has left the network. To start again with all three: make down joint"
-    else
-      members+=("$owner")
-    fi
-  done
-  ((${#members[@]} > 0)) || die 'No owner is left in the network.' 'To start again: make down joint'
-  viewer=${members[${#members[@]} - 1]}
-}
-
-find_members
-if [[ ! -f joined ]] && ((${#members[@]} == ${#owners[@]})); then
-  step '2/6 Each writes a card with its public keys and its address'
-  each init
-
-  step '3/6 One proposes an agreement, and each signs it'
-  # An owner signs only one first agreement, so a second run needs the same one.
-  [[ -f post.json ]] || as north network propose north.json south.json west.json --model "$manifests/digits.yaml" --out post.json
-  each sign
-
-  step '4/6 Each joins, with all signatures'
-  each join
+  step '3/5 They compare their columns with those of north, follow the warnings, and answer'
+  each accept south west
+  for owner in south west; do warnings "$owner"; done
+  each mapped south west
 fi
 
-step '5/6 Each also trains on its own rows alone, to compare'
-each measure "${members[@]}"
+step '4/5 North makes the agreement, and all sign it and train'
+as north network train risk-south-answer.json risk-west-answer.json samples/study/north.csv --yes &
+north=$!
+while [[ ! -s $agreement ]] && kill -0 "$north" 2> /dev/null; do sleep 0.5; done
+# Without the others, north would wait for good.
+[[ ! -s $agreement ]] || each train south west || {
+  pkill -P "$north" || true
+  exit 1
+}
+wait "$north"
+grep '^The common result' north.log
 
-step "6/6 Waiting for the results, as $viewer sees them"
-say "  $viewer\$ murmur network status"
-deadline=$(($(date +%s) + patience))
-while :; do
-  # A removal takes effect 30 s after its last signature.
-  if has_left "$viewer"; then
-    find_members
-    continue
-  fi
-  # The table has a line for each owner.
-  owned=$(grep -cE '^(north|south|west)( \(you\))? +[0-9]' <<< "$status" || true)
-  measured=$(grep -c '(alone' <<< "$status" || true)
-  if ((owned > 0 && measured == owned)); then break; fi
-  if (($(date +%s) > deadline)); then die "$status" 'Not all owners have results. The clusters keep running; to remove them: make down'; fi
-  step "  $measured of $owned owners have results"
-  sleep 3
-done
+step '5/5 North writes the report'
+as north network report
+in_cluster north network status
 
-touch joined
-printf '\n%s\n\n' "$status"
-say "Ready after $(since "$start"). Each accuracy is measured on 400 rows that only this owner has.
+say "
+Ready after $(since "$start"). The report is ${files/#$HOME/\~}/risk-report.html
 Next:
-  export KUBECONFIG=${CACHE/#$HOME/\~}/kubeconfig-joint-$viewer   # be $viewer; each owner has such a file
-  ./murmur network status                             # owners and their results
-  ./murmur ui                                         # the same in a web page
-  ./murmur predict digits --file samples/seven.json   # use the model
-  ./murmur network block south                        # cut a connection; docs/guides/joint-networks.md has more
-  make down                                           # remove everything"
+  export KUBECONFIG=${CACHE/#$HOME/\~}/kubeconfig-joint-south   # be south; each owner has such a file
+  ./murmur network status                                # owners and their results
+  ./murmur predict risk --file samples/study/south.csv   # use the model, with pounds and M and F
+  ./murmur ui                                            # the same in a web page
+  make down                                              # remove everything"

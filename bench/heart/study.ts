@@ -37,7 +37,7 @@ export interface StudyOptions {
 
 const nameOf = (seed: number): string => `heart-${seed}`;
 
-/** What `murmur network invite` writes for Cleveland's file. The command itself is for two owners. */
+/** What `murmur network invite` writes for Cleveland's file. An invitation has only one Model. */
 async function modelOf(seed: number, { preset }: StudyOptions, io: Io): Promise<object> {
   const suggested = await suggestSpec({ file: `${seed}/cleveland.csv`, label: 'disease', missing: 'fill' }, io);
   const columns = suggested.data.schema?.columns?.map(({ bins, ...column }) => column);

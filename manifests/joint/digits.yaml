@@ -1,4 +1,4 @@
-# The model that the owners of `make joint` agree on. It is not applied, but proposed:
+# The model that the owners of docs/guides/joint-networks.md agree on. It is not applied, but proposed:
 #   murmur network propose north.json south.json west.json --model manifests/joint/digits.yaml --out post.json
 apiVersion: murmuration.dev/v1alpha1
 kind: Model

@@ -216,12 +216,17 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   joint: {
     about: 'networks of several owners, and users who contribute rows',
-    tests: ['unit/validator/{joint,users}/*', 'unit/cli/user/*', 'scenario/{joint,two-owners,owners-refuse}.long'],
+    tests: [
+      'unit/validator/{joint,users}/*',
+      'unit/cli/user/*',
+      'scenario/{joint,study,two-owners,owners-refuse}.long',
+    ],
     sources: [
       'src/network/joint',
       'src/network/overlay/joint',
       'src/ml/user-protocol',
       'src/client/user',
+      'src/cli/network',
       'src/validator/joint',
       'src/validator/users',
       'src/operator/joint',

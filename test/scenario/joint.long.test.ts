@@ -1,9 +1,10 @@
-/** Runs `make joint`, and then the further commands of docs/guides/joint-networks.md, as they are written there, on its clusters. */
+/** Runs the commands of docs/guides/joint-networks.md, as they are written there, on three embedded clusters. */
 import { execFile } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
+import { readFile, symlink, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
+import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { loadKubeConfig } from '../../src/client/cluster/find-kubeconfig.ts';
 import { Client, Pod } from '../../src/lib/kube/index.ts';
@@ -20,8 +21,6 @@ let ports: Readonly<Record<string, number>>;
 const clients = new Map<Owner, Client>();
 
 const inCache = (name: string): string => join(home.folder, 'cache', name);
-const make = (target: string) =>
-  run('make', [target, `JOINT_PORTS=${Object.values(ports).join(' ')}`], { env: home.env });
 
 /** The commands below a heading of the guide, such as `west$ murmur network status`. */
 function commandsOf(heading: string): readonly string[] {
@@ -31,14 +30,14 @@ function commandsOf(heading: string): readonly string[] {
   return lines.map((line) => line.replace(/3040[12]$/, (port) => String(ports[port])));
 }
 
-async function runLine(line: string): Promise<void> {
+async function runLine(line: string): Promise<string> {
   const [prompt = '', , ...words] = line.split(' ');
   const owner = prompt.slice(0, -1) as Owner;
   if (words[1] === 'approve') {
     await eventually(`the proposal to reach ${owner}`, 90, async () => (await statusOf(owner))?.pendingCount === 1);
   }
   const env = { ...home.env, KUBECONFIG: inCache(`kubeconfig-joint-${owner}`) };
-  await run(process.execPath, [resolve('src/cli/main.ts'), ...words], { cwd: inCache('joint'), env });
+  return (await run(process.execPath, [resolve('src/cli/main.ts'), ...words], { cwd: home.folder, env })).stdout;
 }
 
 const statusOf = async (owner: Owner) =>
@@ -91,40 +90,56 @@ const podsOf = async (owner: Owner) =>
     restarts: status?.containerStatuses?.map(({ restartCount }) => restartCount),
   }));
 
+/** Starts the cluster of an owner, whose validators have every third row of the digits. */
+async function start(owner: Owner, remainder: number): Promise<void> {
+  const rows = gunzipSync(await readFile('data/digits.csv.gz'))
+    .toString()
+    .trim()
+    .split('\n');
+  const data = { 'data.csv': rows.filter((_, at) => (at + 1) % 3 === remainder).join('\n') };
+  const map = JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'rows' }, data });
+  const validators = await readFile('manifests/joint/validators.yaml', 'utf8');
+  await writeFile(join(home.folder, `${owner}.yaml`), `${map}\n---\n${validators}`);
+  await runLine(`${owner}$ murmur up --cluster embedded --name joint-${owner} --manifest ${owner}.yaml`);
+  const config = await loadKubeConfig({ kubeconfig: inCache(`kubeconfig-joint-${owner}`) }, { env: {}, folder: '/' });
+  clients.set(owner, Client.from(config));
+}
+
+const forAll = (words: string) =>
+  Promise.all(OWNERS.map((owner) => runLine(`${owner}$ murmur ${words} --name joint-${owner}`)));
+
 beforeAll(async () => {
   home = await Home.make();
   ports = { 30401: await freePort(30_500), 30402: await freePort(31_500) };
+  await symlink(resolve('manifests'), join(home.folder, 'manifests'));
 });
 afterAll(async () => {
   for (const client of clients.values()) await client.close();
-  await make('down');
-  const left = OWNERS.filter((owner) => existsSync(inCache(`embedded-joint-${owner}`)));
+  await forAll('down --cluster embedded');
   await home.remove();
-  expect(left).toEqual([]);
 });
 
 test('three owners learn more together than alone, and change their agreement without restarts', async () => {
-  const { stdout, stderr } = await make('joint');
-  for (const line of commandsOf('The first agreement')) expect(stderr).toContain(line);
-  const gains = [...stdout.matchAll(/accuracy ([\d.]+) \(alone ([\d.]+)\)/g)].map(([, a, b]) => Number(a) - Number(b));
-  expect(gains, stdout).toHaveLength(3);
-  expect(
-    gains.reduce((sum, gain) => sum + gain),
-    stdout,
-  ).toBeGreaterThan(0);
-  for (const owner of OWNERS) {
-    const config = await loadKubeConfig({ kubeconfig: inCache(`kubeconfig-joint-${owner}`) }, { env: {}, folder: '/' });
-    clients.set(owner, Client.from(config));
-  }
+  await Promise.all(OWNERS.map(start));
+  for (const line of commandsOf('The first agreement')) await runLine(line);
+  for (const owner of ['north', 'south'])
+    await runLine(`${owner}$ murmur network join ${OWNERS.map((one) => `signed-${one}.json`).join(' ')}`);
+  await forAll('up --manifest manifests/joint/local.yaml');
+  await eventually('all owners to have learned more together than alone', 300, async () => {
+    const status = await runLine('west$ murmur network status');
+    const gains = [...status.matchAll(/accuracy ([\d.]+) \(alone ([\d.]+)\)/g)].map(
+      ([, a, b]) => Number(a) - Number(b),
+    );
+    return gains.length === 3 && gains.reduce((sum, gain) => sum + gain) > 0;
+  });
   const pods = await Promise.all(OWNERS.map(podsOf));
 
   const manifest = await readFile('manifests/joint/digits.yaml', 'utf8');
-  await writeFile(inCache('joint/changed.yaml'), manifest.replace('everyAge: 500', 'everyAge: 130'));
+  await writeFile(join(home.folder, 'changed.yaml'), manifest.replace('everyAge: 500', 'everyAge: 130'));
   await agree('Models');
 
   await agree('Addresses and keys');
   await certifying(OWNERS);
-  expect((await make('joint')).stdout, 'a second run').toContain('agreement 3');
 
   // A removal takes effect after 30 s, which the test uses.
   await agree('Removing an owner', ['north', 'south'], blockAndUndo);
@@ -136,7 +151,6 @@ test('three owners learn more together than alone, and change their agreement wi
     90,
     async () => condition({ status: await statusOf('west') }, 'Agreed').reason === 'NotInAgreement',
   );
-  expect((await make('joint')).stderr, 'a run without west').toContain('west has left the network');
 
   await agree('Adding an owner');
   await certifying(OWNERS);

@@ -1,7 +1,7 @@
 /** Runs the commands of docs/tutorials/two-owners.md. Each owner has its own home and folder, and no cluster at first. */
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { copyFile, readFile, symlink } from 'node:fs/promises';
+import { copyFile, symlink } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
@@ -40,17 +40,7 @@ test('two owners get from a file each to predictions of a joint model, with thre
   await copyFile(north.path('outcome-invitation.json'), south.path('outcome-invitation.json'));
   const accepted = await south.next('--yes');
   await copyFile(south.path(AGREEMENT), north.path(AGREEMENT));
-  const halfSigned = await readFile(north.path(AGREEMENT), 'utf8');
-  const [first, second] = await Promise.all([
-    north.next('--yes'),
-    eventually(
-      'north to sign',
-      90,
-      async () => (await readFile(north.path(AGREEMENT), 'utf8')).length > halfSigned.length,
-    )
-      .then(() => copyFile(north.path(AGREEMENT), south.path(AGREEMENT)))
-      .then(() => south.next()),
-  ]);
+  const [first, second] = await Promise.all([north.next('--yes'), south.next()]);
 
   for (const { stderr } of [invited, accepted, first]) expect(stderr).toContain('categories daily, former, never');
   for (const { stdout } of [first, second]) expect(stdout).toContain('certified model outcome. On your test rows');
