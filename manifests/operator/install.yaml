@@ -3514,6 +3514,12 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - node
+                    minRows:
+                      description: "For partition: own. A validator whose own data have fewer usable rows does not train on them. Default: no minimum."
+                      type: integer
+                      minimum: 1
+                      maximum: 1000000000
+                      format: int32
                     schema:
                       description: "Columns, classes and scaling. Default: inferred from data.source. murmur data --schema suggests one."
                       type: object
@@ -3665,6 +3671,9 @@ spec:
                     - rule: "!has(self.ownFiles) || (has(self.partition) && self.partition == 'own')"
                       message: "data.ownFiles requires data.partition: own. Set it, or remove data.ownFiles."
                       fieldPath: .ownFiles
+                    - rule: "!has(self.minRows) || (has(self.partition) && self.partition == 'own')"
+                      message: "data.minRows requires data.partition: own. Set it, or remove data.minRows."
+                      fieldPath: .minRows
                     - rule: "!has(self.probe) || (self.probe == 'source') == (has(self.source) && (has(self.source.builtin) || has(self.source.url) || has(self.source.configMap) || has(self.source.claim) || has(self.source.upload)))"
                       message: "data.probe must be source with data.source, and own without it: remove data.probe, or change data.source."
                       fieldPath: .probe
@@ -4742,6 +4751,9 @@ spec:
                 - rule: "!has(self.code) || !(has(self.data) && has(self.data.split) && has(self.data.split.validationRows))"
                   message: "data.split.validationRows cannot be used with code, which has its own model and rows: remove it."
                   fieldPath: .data.split.validationRows
+                - rule: "!has(self.code) || !(has(self.data) && has(self.data.minRows))"
+                  message: "data.minRows cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .data.minRows
                 - rule: "!has(self.code) || !(has(self.learning) && has(self.learning.epochs))"
                   message: "learning.epochs cannot be used with code: remove it, and set code.rounds."
                   fieldPath: .learning.epochs

@@ -153,6 +153,7 @@ export const codeRules: readonly Rule[] = [
       ...['architecture.preset', 'architecture.layers', 'architecture.keras', 'architecture.pretrained'],
       ...['data.shape', 'data.labels', 'data.label', 'data.text', 'data.ignore', 'data.categories', 'data.missing'],
       ...['data.missingValues', 'data.dialect', 'data.classes', 'data.scale', 'data.split.validationRows'],
+      'data.minRows',
     ],
     WITH_CODE,
     ', which has its own model and rows: remove it.',

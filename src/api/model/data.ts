@@ -303,6 +303,11 @@ export const data = withRules(
       .describe(
         'Own data for this Model, as murmur own-data has sent them to single validators. Others use spec.data of their ValidatorNode.',
       ),
+    minRows: integer(1, 1_000_000_000)
+      .optional()
+      .describe(
+        'For partition: own. A validator whose own data have fewer usable rows does not train on them. Default: no minimum.',
+      ),
     schema: dataSchema
       .optional()
       .describe('Columns, classes and scaling. Default: inferred from data.source. murmur data --schema suggests one.'),
@@ -327,6 +332,11 @@ export const data = withRules(
       cel: `!has(self.ownFiles) || (has(self.partition) && self.partition == 'own')`,
       says: 'data.ownFiles requires data.partition: own. Set it, or remove data.ownFiles.',
       at: '.ownFiles',
+    },
+    {
+      cel: `!has(self.minRows) || (has(self.partition) && self.partition == 'own')`,
+      says: 'data.minRows requires data.partition: own. Set it, or remove data.minRows.',
+      at: '.minRows',
     },
     {
       cel: `!has(self.probe) || (self.probe == 'source') == ${HAS_SOURCE}`,

@@ -1,6 +1,7 @@
 /** Gives one validator its own data for one Model. See ADR 61. */
 import { createHmac, randomBytes } from 'node:crypto';
 import { mkdir, readFile, realpath, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
 import {
   hasOwnProbe,
@@ -15,11 +16,21 @@ import {
 import { deepEqual, defined } from '../../lib/base/index.ts';
 import { errorCode } from '../../lib/disk/index.ts';
 import { type Client, Conflict, keyOf } from '../../lib/kube/index.ts';
-import { DataError, type LoadedFile, loadLocalData } from '../../ml/data/index.ts';
+import {
+  asOwn,
+  checkRowCount,
+  DataError,
+  DEFAULT_DATA_LIMITS,
+  type LoadedFile,
+  loadLocalData,
+  tableSpecOf,
+  UNUSED_MAPPING,
+} from '../../ml/data/index.ts';
 import { listedKinds } from '../cluster/list.ts';
 import { failed, fileReason, reasonOf, usageError } from '../errors.ts';
 import { cacheFolder } from '../folders.ts';
 import type { ClientIo } from '../io.ts';
+import { printable } from '../pod/exchange.ts';
 import { packUpload } from './pack.ts';
 import { type SendOptions, sendUpload } from './send.ts';
 
@@ -49,7 +60,8 @@ export async function giveOwnData(options: OwnDataOptions, io: ClientIo): Promis
   const before = ownFileOf(spec.data, node);
   const { mapping, ...plain } = { ...before, ...defined(options.reading ?? {}), node, cid: packed.source.cid };
   const entry = (mapping?.header ?? mapping?.columns) === undefined ? plain : { ...plain, mapping };
-  if (hasOwnProbe(spec.data)) await check(file, { name: options.model, spec }, entry, io.signal);
+  if (hasOwnProbe(spec.data) || spec.data.minRows !== undefined)
+    await check(file, { name: options.model, spec }, entry, io);
   await writeEntry(client, model, node, () => entry);
   try {
     return await sendUpload(packed, { ...options, network: spec.network }, io);
@@ -98,12 +110,12 @@ async function saltOf(receiver: string, { env }: ClientIo): Promise<Uint8Array> 
   }
 }
 
-/** Reads the file as the validator will, so that a wrong export does not replace a good one. */
+/** Reads the file as the validator will, so that a wrong export does not replace a good one. With a reference file, it only counts the rows. */
 async function check(
   file: string,
   { name, spec }: { readonly name: string; readonly spec: TrainingSpec },
   { label, dialect, mapping }: OwnReading,
-  signal: AbortSignal,
+  { signal, note }: ClientIo,
 ): Promise<void> {
   const { checkData } = await import('../../ml/learning/index.ts');
   let loaded: LoadedFile | undefined;
@@ -114,14 +126,17 @@ async function check(
       signal,
     });
     const model = { uid: name, name, spec, probeSeed: 0 };
-    await checkData(
-      { model, data: loaded.file, dataName: path.basename(file), ownReading: { label, dialect, mapping } },
-      signal,
-    );
+    const [dataName, ownReading] = [path.basename(file), { label, dialect, mapping }];
+    if (!hasOwnProbe(spec.data)) {
+      const own = asOwn(tableSpecOf(spec.data, spec.task), ownReading);
+      return await checkRowCount(loaded.file, dataName, own, { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() });
+    }
+    const notes = await checkData({ model, data: loaded.file, dataName, ownReading }, signal);
+    for (const unused of notes.filter((one) => one.startsWith(UNUSED_MAPPING))) note(`! ${printable(unused)}`);
   } catch (error) {
     if (!(error instanceof DataError)) throw error;
     throw failed(
-      error.message,
+      printable(error.message),
       'Nothing was sent. If only this file is written differently, use --label, --dialect, --rename or --map.',
     );
   } finally {

@@ -1,5 +1,6 @@
 import { DataError } from './errors.ts';
-import { folded, plainText, preview } from './names.ts';
+import { mapAdvice } from './mapping/advice.ts';
+import { classNames, folded, plainText, preview } from './names.ts';
 import { looksLikeQuantity, quantityOf } from './quantities.ts';
 import { MAX_CLASSES } from './schema-shape.ts';
 import { SEVERAL_LABELS_ADVICE, severalLabelsIn } from './several-labels.ts';
@@ -23,6 +24,8 @@ export interface ClassOptions {
   readonly isNamed?: boolean | undefined;
   /** See `CellTable.isValidText`. */
   readonly isValidText?: (() => boolean) | undefined;
+  /** For an owner's table: the name of the label column, for the advice to map its values. */
+  readonly ownColumn?: string | undefined;
   /** Decimal mark of the table; absent: a point. */
   readonly decimal?: Decimal | undefined;
 }
@@ -158,8 +161,13 @@ export class ClassNames {
     throw new DataError(
       'LabelOutOfRange',
       `Row ${this.#rows[this.#ids.get(text) ?? 0]} of ${file} has class "${text.slice(0, 100)}", but the classes of the model's data ` +
-        `are ${preview(names)}. Fix the row, or add the class to the model's data or data.schema.`,
+        `are ${preview(names)}. Fix the row, or add the class to the model's data or data.schema.${this.#mapAdvice(text, names)}`,
     );
+  }
+
+  #mapAdvice(text: string, names: readonly string[]): string {
+    const { ownColumn } = this.#options;
+    return ownColumn ? ` ${mapAdvice(ownColumn, [text], names)}` : '';
   }
 
   #checked(value: number, id: number, classes: number): number {
@@ -169,7 +177,7 @@ export class ClassNames {
       'LabelOutOfRange',
       Number.isNaN(value)
         ? `${where} has class "${[...this.#ids.keys()][id]?.slice(0, 100)}", but the labels of the ` +
-            `model's data are numbers from 0 to ${classes - 1}. Use these numbers.`
+            `model's data are numbers from 0 to ${classes - 1}. Use these numbers.${this.#mapAdvice([...this.#ids.keys()][id] ?? '', classNames(undefined, classes))}`
         : `${where} has label ${value}, but with data.classes ${classes}, labels must be whole numbers ` +
             `from 0 to ${classes - 1}. Fix the row or data.classes.`,
     );

@@ -1,4 +1,4 @@
-import type { SplitWay, TaskName } from '../../api/index.ts';
+import type { Mapping, SplitWay, TaskName } from '../../api/index.ts';
 import { defined, free } from '../../lib/base/index.ts';
 import { elementsOf } from '../../lib/codec/index.ts';
 import { DataError } from './errors.ts';
@@ -32,6 +32,8 @@ export interface Dataset {
   readonly totalNote?: string | undefined;
   /** For a validator's own table: warnings of cells that were probably misread. */
   readonly misfits?: readonly string[] | undefined;
+  /** For a validator's own table: what was applied to its cells. */
+  readonly mapping?: Mapping | undefined;
   /** A hash of what each row was made of, if its features can differ between machines. Validation rows are chosen by it. */
   readonly identities?: Int32Array | undefined;
   /** The key of each row, if it cannot be computed from the features. See row-keys.ts. */

@@ -46,7 +46,9 @@ export {
 export { concatTables, memoryTable } from './joined-tables.ts';
 export { concatLabels, labelsAt } from './label-arrays.ts';
 export { flagsOfMapping, mappingFlags } from './mapping/flags.ts';
+export { UNUSED_MAPPING } from './mapping/mapped-table.ts';
 export { classNames, indexOfName, listed, listedUpTo } from './names.ts';
+export { checkRowCount } from './own/count-rows.ts';
 export { misfitsOf } from './own/misfits.ts';
 export { newCategories } from './own/new-categories.ts';
 export { ownFingerprint } from './own/own-fingerprint.ts';

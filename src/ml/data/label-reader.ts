@@ -39,7 +39,12 @@ export interface LabelReader {
 export function labelReader(
   file: string,
   { task, classes, schema }: LabelOptions,
-  { decimal, isNamed, isValidText }: Pick<ClassOptions, 'decimal' | 'isNamed' | 'isValidText'> = {},
+  {
+    decimal,
+    isNamed,
+    isValidText,
+    ownColumn,
+  }: Pick<ClassOptions, 'decimal' | 'isNamed' | 'isValidText' | 'ownColumn'> = {},
 ): LabelReader {
   if (task === 'regression') return new Quantities({ file, decimal, unit: schema && (schema.labelUnit ?? '') });
   return new ClassNames({
@@ -51,6 +56,7 @@ export function labelReader(
     areNumbers: schema !== undefined && schema.classes === undefined,
     isNamed,
     isValidText,
+    ownColumn,
   });
 }
 

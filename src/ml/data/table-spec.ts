@@ -35,6 +35,7 @@ export interface TableSpec
         | 'columnEncoding'
         | 'classLabels'
         | 'tokenization'
+        | 'minRows'
       >
     > {
   /** Default: classification. */

@@ -9,6 +9,7 @@ import { featuresIn, isExtended } from './features.ts';
 import type { DataFile } from './files/data-file.ts';
 import { DEFAULT_DATA_LIMITS } from './files/limits.ts';
 import { readImages } from './images/images.ts';
+import { withEnoughRows } from './own/min-rows.ts';
 import { readOwnCells } from './own/read-own-cells.ts';
 import { readFile } from './read-file.ts';
 import type { TableSchema } from './schema.ts';
@@ -144,7 +145,7 @@ export async function readTable(
     images: (source, labels) => readImages(source, labels, spec, context),
     arrays: (read) => read(),
   });
-  if (!isListed || table.columns === featuresIn(columns)) return asDeclared(table, spec);
+  if (!isListed || table.columns === featuresIn(columns)) return asDeclared(withEnoughRows(table, name, spec), spec);
   table.close();
   throw new DataError(
     'DataShapeMismatch',

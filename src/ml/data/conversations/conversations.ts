@@ -8,6 +8,7 @@ import type { DataFile } from '../files/data-file.ts';
 import { isArchive } from '../files/file-format.ts';
 import { onlyForTables } from '../mapping/mapped-table.ts';
 import { listed } from '../names.ts';
+import { tooFewRows } from '../own/min-rows.ts';
 import { type PartsOptions, tablePartsIn } from '../parts/table-parts.ts';
 import { sourceOf } from '../read-file.ts';
 import { shownName } from '../typed/typed-table.ts';
@@ -63,10 +64,14 @@ export async function* readConversations(
     if (training === undefined) throw new DataError('DataMalformed', `${has}. ${fix}`);
     return training;
   };
+  let rows = 0;
   for await (const { row, file, record, notes } of allRecords(data, name, spec, context, { ...PARTS, choose })) {
     const content = contentOf(record, `Row ${row} of ${file}`, spec.text);
+    if (content.isBad !== true) rows++;
     yield { row, file, ...content, notes: [...notes, ...ofSplits, ...(content.notes ?? [])] };
   }
+  const error = tooFewRows(rows, name, spec);
+  if (error !== undefined) throw error;
 }
 
 /** Whether a row has something that only tokenization 3 reads. */

@@ -14,7 +14,7 @@ import { comparisonIn } from './judgements.ts';
 
 /** The default of `tokenization` is the current one. */
 export type ConversationSpec = Pick<DataSpec, 'format' | 'text' | 'dialect' | 'tokenization'> &
-  Pick<TableSpec, 'mapping'>;
+  Pick<TableSpec, 'mapping' | 'own' | 'minRows'>;
 
 export interface FileRecord {
   readonly row: number;

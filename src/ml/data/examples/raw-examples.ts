@@ -2,6 +2,7 @@ import { hasOwnProbe } from '../../../api/index.ts';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { DataFile } from '../files/data-file.ts';
+import { withEnoughRows } from '../own/min-rows.ts';
 import { readFile } from '../read-file.ts';
 import { fileNameOf } from '../sources/sources.ts';
 import { asDeclared, asOwn, ownSpec, type TableSpec, tableSpecOf } from '../table-spec.ts';
@@ -41,7 +42,7 @@ export async function readRawExamples(init: DataInit, context: ReadContext): Pro
 }
 
 /** Reads the labelled texts or images of one file. @throws DataError that names the row and the fix */
-export function readExamples(
+export async function readExamples(
   file: DataFile,
   name: string,
   spec: TableSpec,
@@ -52,7 +53,7 @@ export function readExamples(
     throw new DataError('DataFormatUnknown', `${name} ${what}`);
   };
   const label = spec.labels === undefined ? [spec.label ?? spec.schema?.label ?? 'last'] : [];
-  return readFile(file, name, spec, context, {
+  const examples = await readFile<RawExamples>(file, name, spec, context, {
     isIgnored: text && allBut([...text, ...label]),
     table: (table, wanted) =>
       text === undefined
@@ -67,4 +68,5 @@ export function readExamples(
         'has arrays of numbers, but a pretrained model reads texts or images. Use a table, or PNG, JPEG or WebP files.',
       ),
   });
+  return withEnoughRows(examples, name, spec);
 }

@@ -42,6 +42,7 @@ export async function readTextExamples(
       decimal,
       isValidText: beside === undefined ? source.isValidText : undefined,
       isNamed: beside !== undefined || (wanted.label ?? 'last') !== 'last',
+      ownColumn: wanted.own && layout.names?.[layout.labelAt],
     }),
     problems,
     split,

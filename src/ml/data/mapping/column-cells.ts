@@ -4,7 +4,7 @@ import { DataError } from '../errors.ts';
 import { folded } from '../names.ts';
 import type { SourceColumn } from '../schema.ts';
 import { splitUnit } from '../text/units.ts';
-import { type Decimal, isListed, numberOf, plainNumber } from '../text/values.ts';
+import { type Decimal, isListed, isMissing, isNullWord, numberOf, plainNumber } from '../text/values.ts';
 import { mappingFlags } from './flags.ts';
 
 export interface CellOptions {
@@ -65,7 +65,9 @@ export class ColumnCells {
     return [...this.#unused];
   }
 
+  /** @throws DataError for a value in a column that is said to be absent */
   of(cell: string): string {
+    if (this.#column.absent === true) return this.#checkedEmpty(cell);
     const rule = this.#ruleFor(cell);
     if (rule !== undefined) {
       this.#unused.delete(rule.flag);
@@ -74,6 +76,15 @@ export class ColumnCells {
     const { factor } = this.#column;
     if (isListed(cell, this.#options.missingValues)) return cell;
     return factor === undefined ? this.#spelled(cell) : this.#multiplied(cell, Number(factor));
+  }
+
+  #checkedEmpty(cell: string): string {
+    if (isMissing(cell) || isNullWord(cell) || isListed(cell, this.#options.missingValues)) return '';
+    const { name } = this.#column;
+    throw new DataError(
+      'DataShapeMismatch',
+      `The mapping has ${mappingFlags.absent(name)}, but the file has values in that column. To read them, use ${mappingFlags.rename(name, name)}.`,
+    );
   }
 
   #add(rule: Rule): void {

@@ -30,7 +30,7 @@ export function givenNames(file: string, header: readonly string[], { names, bel
   throw refused(`${file} has ${width} columns, but --header has ${header.length} names. Give one for each column.`);
 }
 
-/** Where each column of a mapping is among `names`; -1 for those that are absent. @throws DataError */
+/** Where each column of a mapping is among `names`; -1 for those that the file need not have. @throws DataError */
 export function placesOf(
   file: string,
   names: readonly string[],
@@ -42,9 +42,9 @@ export function placesOf(
   const places = columns.map((column) => {
     const { name, from, absent } = column;
     const same = indexOfColumn(others, name);
-    if (absent === true) return checkAbsent(file, column, same);
+    if (absent === true) checkAbsent(column);
     const at = from === undefined ? same : indexOfColumn(names, from);
-    if (at < 0 && mayLack(name)) return at;
+    if (at < 0 && (absent === true || mayLack(name))) return at;
     if (at < 0) {
       throw refused(
         `The mapping names the column "${shownName(from ?? name)}", but ${file} has only ${listed(names.map(shownName))}. ` +
@@ -66,12 +66,9 @@ export function placesOf(
   throw refused(`The mapping has the column "${shownName(twice.from ?? twice.name)}" twice. ${FORGET}`);
 }
 
-function checkAbsent(file: string, { name, from, unknown, values, factor }: MappedColumn, at: number): number {
-  const flag = mappingFlags.absent(name);
-  if ((from ?? unknown ?? values ?? factor) !== undefined)
-    throw refused(`The mapping has ${flag}, and also says how that column is written. Remove one of both.`);
-  if (at < 0) return at;
+function checkAbsent({ name, from, unknown, values, factor }: MappedColumn): void {
+  if ((from ?? unknown ?? values ?? factor) === undefined) return;
   throw refused(
-    `The mapping has ${flag}, but ${file} has that column. To read it, use ${mappingFlags.rename(name, name)}.`,
+    `The mapping has ${mappingFlags.absent(name)}, and also says how that column is written. Remove one of both.`,
   );
 }

@@ -77,7 +77,7 @@ export function mappedTable(
   }
   const places = placesOf(file, given, columns, mayLack);
   const names = given.map((name, at) => columns[places.indexOf(at)]?.name ?? name);
-  const absent = absentColumns(columns, options);
+  const absent = absentColumns(columns, options).filter((name) => indexOfColumn(names, name) < 0);
   const plain = coded.map((name) => indexOfColumn(names, name)).filter((at) => !places.includes(at));
   const changes = [...places, ...plain].flatMap((at, i) => {
     const column = columns[i] ?? { name: names[at] ?? '' };

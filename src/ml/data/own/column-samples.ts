@@ -1,6 +1,6 @@
 /** Samples the numbers of a table, column by column. */
 import type { Dataset } from '../dataset.ts';
-import { widthOf } from '../features.ts';
+import { valueWidthOf, widthOf } from '../features.ts';
 import type { SourceColumn } from '../schema.ts';
 
 const MAX_ROWS = 2000;
@@ -27,7 +27,7 @@ function sampledRows({ rows, columns }: Dataset): Int32Array {
   return Int32Array.from({ length }, (_, i) => Math.floor((i * rows) / length));
 }
 
-/** The values of each column as the file has them; undefined for categories and booleans. */
+/** The values of each column as the file has them, without cells that are marked as empty; undefined for categories and booleans. */
 export function columnSamples(table: Dataset, columns: readonly SourceColumn[]): (Float64Array | undefined)[] {
   const rows = sampledRows(table);
   const features = table.read(rows);
@@ -37,7 +37,9 @@ export function columnSamples(table: Dataset, columns: readonly SourceColumn[]):
     const at = next;
     next += widthOf(column);
     if (kind !== 'number' && kind !== 'date') return undefined;
-    return Float64Array.from(rows, (_, row) => (features[row * table.columns + at] ?? 0) + origin);
+    const values = Float64Array.from(rows, (_, row) => (features[row * table.columns + at] ?? 0) + origin);
+    if (column.empty !== 'feature') return values;
+    return values.filter((_, row) => features[row * table.columns + at + valueWidthOf(column)] !== 1);
   });
 }
 

@@ -2,8 +2,11 @@
  * Finds the columns of a validator's own table that do not fit the model: other units, other ranges, or swapped columns. Owners differ
  * in whom they see, so the limits lie beyond what a part of the same population can have. Pure.
  */
-import type { DataSchema } from '../../../api/index.ts';
+import type { DataSchema, Mapping } from '../../../api/index.ts';
 import type { Dataset } from '../dataset.ts';
+import { likelyFactor } from '../mapping/advice.ts';
+import { mappingFlags } from '../mapping/flags.ts';
+import { folded } from '../names.ts';
 import { columnSamples, labelSample, pooledSample, type Spread, spreadOf } from './column-samples.ts';
 
 /** Fewer values say nothing about a column. */
@@ -17,12 +20,19 @@ const FAR = [
   { deviations: 10, share: 0.1 },
   { deviations: 50, share: 0.01 },
 ] as const;
+/** 0 stands for a missing value if more than this share of a column is 0, which is this many standard deviations from the mean. */
+const ZEROS = [
+  { deviations: 3, share: 0.5 },
+  { deviations: 4, share: 0.1 },
+] as const;
 /** A column has a larger unit if nearly all values are smaller than the mean by this factor, */
 const BELOW_MEAN = 6;
 /** or, with both signs, than the standard deviation by this one. */
 const BELOW_DEVIATION = 10;
 /** Two columns are swapped if each is within `near` of the other's spread, and beyond `far` of its own; see `distance`. */
 const SWAP = { near: 1, far: 2 } as const;
+/** Features are stored with about this many digits. */
+const FLOAT32_DIGITS = 7;
 /** Numbers for which the schema has no scaling are expected to be small, but nothing more is known. */
 const UNSCALED: Spread = { mean: 0, deviation: 1, range: [-100, 100] };
 
@@ -63,8 +73,8 @@ export function misfitsOf(options: MisfitOptions): readonly string[] {
         `Columns ${one.name} and ${other.name} seem to be swapped: each has the values that ${standard} in the other. Correct the file.`,
     ),
     ...columns
-      .filter((column) => !swapped.has(column) && (isOutOfRange(column) || isTooSmall(column)))
-      .map((column) => misfitText(column, standard)),
+      .filter((column) => !swapped.has(column) && (isOutOfRange(column) || isTooSmall(column) || hasZeroAsCode(column)))
+      .map((column) => misfitText(column, standard, options.own.mapping)),
   ];
 }
 
@@ -127,6 +137,14 @@ function isOutOfRange({ values, expected: { mean, deviation, range: [min, max] =
   });
 }
 
+function hasZeroAsCode({ values, expected: { mean, deviation, range: [min, max] = [mean, mean] } }: Column): boolean {
+  const zeros = countOf(values, (value) => value === 0);
+  if (zeros <= 2 || (min <= 0 && max >= 0)) return false;
+  return ZEROS.some(
+    ({ deviations, share }) => Math.abs(mean) >= deviations * deviation && zeros > share * values.length,
+  );
+}
+
 function isTooSmall({ values, found, expected }: Column): boolean {
   // Of a column that is mostly zero, an owner can lack all large values.
   if (expected === UNSCALED || 2 * countOf(values, (value) => value === 0) > values.length) return false;
@@ -151,7 +169,29 @@ function swappedPairs(columns: readonly Column[]): readonly (readonly [Column, C
   return unexplained <= 2 ? pairs : [];
 }
 
-function misfitText({ name, isDate, found, expected }: Column, standard: string): string {
+/** The value that most of those far from the mean have, such as -999. */
+function codeOf({ values, expected }: Column): number | undefined {
+  const far = values.filter((value) => Math.abs(value - expected.mean) >= ZEROS[0].deviations * expected.deviation);
+  const middle = far.toSorted()[Math.floor(far.length / 2)];
+  return countOf(far, (value) => value === middle) > 0.8 * far.length ? middle : undefined;
+}
+
+/** The values have been multiplied already, while flags describe the file. */
+function flagAdvice(column: Column, name: string, mapping: Mapping | undefined): string {
+  const applied = Number(mapping?.columns?.find((one) => folded(one.name) === folded(name))?.factor ?? 1);
+  const text = (value: number): string =>
+    value.toLocaleString('en', { useGrouping: false, maximumSignificantDigits: FLOAT32_DIGITS });
+  const code = codeOf(column);
+  if (code !== undefined)
+    return `If ${text(code / applied)} means a missing value, use ${mappingFlags.unknown(name, text(code / applied))}.`;
+  const factor = likelyFactor(column.found, column.expected);
+  if (factor !== undefined)
+    return `If it has another unit, give the exact factor, such as ${mappingFlags.factor(name, text(Number((factor * applied).toPrecision(5))))}.`;
+  return `For another unit, use ${mappingFlags.factor(name, 'FACTOR')}. For a code that means a missing value, use ${mappingFlags.unknown(name, 'CODE')}.`;
+}
+
+function misfitText(column: Column, standard: string, mapping: Mapping | undefined): string {
+  const { name, isDate, found, expected } = column;
   const rounded = (value: number): number => Number(value.toPrecision(3));
   const text = ({ mean, deviation }: Spread): string =>
     isDate === true
@@ -160,7 +200,9 @@ function misfitText({ name, isDate, found, expected }: Column, standard: string)
   const fix =
     expected === UNSCALED
       ? 'Check the unit, or set offset and factor in data.schema.'
-      : 'Check the unit, and codes for missing values.';
+      : name === undefined || isDate === true
+        ? 'Check the unit, and codes for missing values.'
+        : flagAdvice(column, name, mapping);
   const subject = name === undefined ? 'The records have' : `Column ${name} has`;
   return `${subject} values around ${text(found)}, but ${standard} ${text(expected)}. ${fix}`;
 }

@@ -2,20 +2,28 @@
 import type { Dataset, ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { categoryOf, isExtended } from '../features.ts';
+import { mapAdvice } from '../mapping/advice.ts';
+import { mappingFlags } from '../mapping/flags.ts';
+import { indexOfName } from '../names.ts';
 import type { SourceColumn } from '../schema.ts';
 import type { TableSpec } from '../table-spec.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import { nameOfColumn } from '../text/column-names.ts';
 import { type CsvOptions, openedTable, readCells } from '../text/csv.ts';
-import { type DateOrder, dateOf, isListed, isMissing, needsOrder, orderOf } from '../text/values.ts';
+import { type DateOrder, dateOf, isListed, isMissing, isNullWord, needsOrder, orderOf } from '../text/values.ts';
 
 /** With `data.missing`, unknown categories count as empty cells. More than this share of them is worth a warning. */
 const MAX_UNKNOWN_SHARE = 0.1;
+/** Unknown categories that are counted one by one, and those for which a warning has a flag. */
+const MAX_COUNTED = 100;
+const MAX_ADVISED = 4;
 
 const SET_DATES =
   'Set data.dialect.dates of the ValidatorNode, or --dialect dates= of murmur own-data, to dayFirst or monthFirst.';
+const CHECK_ENCODING =
+  ' Also check data.dialect.encoding of the ValidatorNode, or --dialect encoding= of murmur own-data.';
 
-type OwnOptions = CsvOptions & Pick<TableSpec, 'own' | 'isPrivate'>;
+type OwnOptions = CsvOptions & Pick<TableSpec, 'mapping' | 'isPrivate'>;
 
 /** Sees all cells of a column, and then says how to read it. */
 interface ColumnCheck {
@@ -25,27 +33,63 @@ interface ColumnCheck {
 
 /** @throws DataError that names the row and the fix */
 export async function readOwnCells(source: CellTable, wanted: OwnOptions, context: ReadContext): Promise<Dataset> {
-  const { schema, missing = 'refuse' } = wanted;
-  const checks = (schema?.columns ?? []).map((column): ColumnCheck | undefined => {
-    if (column.kind === 'date') return dateCheck(column, wanted);
-    return column.categories && missing !== 'refuse'
-      ? categoryCheck(column.categories, wanted, isExtended(column))
-      : undefined;
+  const { schema, mapping } = wanted;
+  if (schema === undefined) return readCells(source, wanted, context);
+  const { features, names, above, sample } = openedTable(source, wanted, context).layout;
+  const checks = schema.columns.flatMap((column, i) => {
+    const at = features[i] ?? -1;
+    const startsEmpty = sample.every(({ cells }) => isEmpty(cells[at] ?? '', column, wanted));
+    return checksOf(column, wanted, startsEmpty).map((check) => ({ column, at, check }));
   });
-  if (schema === undefined || checks.every((check) => check === undefined)) return readCells(source, wanted, context);
-  const { features, names, above } = openedTable(source, wanted, context).layout;
-  for await (const records of source.records()) {
+  for await (const records of checks.length === 0 ? [] : source.records()) {
     for (const { row, cells } of records) {
-      if (row > above) for (const [i, at] of features.entries()) checks[i]?.add(cells[at] ?? '');
+      if (row > above) for (const { at, check } of checks) check.add(cells[at] ?? '');
     }
   }
-  const found = features.map((at, i) => checks[i]?.finish(nameOfColumn(names, at)));
-  const columns = schema.columns.map((column, i) => {
-    const dates = found[i]?.dates;
+  const found = checks.map(({ column, at, check }) => ({ column, ...check.finish(nameOfColumn(names, at)) }));
+  const orders = new Map(found.flatMap(({ column, dates }) => (dates === undefined ? [] : [[column, dates]])));
+  const columns = schema.columns.map((column) => {
+    const dates = orders.get(column);
     return dates === undefined ? column : { ...column, dates };
   });
   const table = await readCells(source, { ...wanted, schema: { ...schema, columns } }, context);
-  return { ...table, misfits: found.flatMap((one) => one?.misfit ?? []) };
+  return { ...table, mapping, misfits: found.flatMap(({ misfit }) => misfit ?? []) };
+}
+
+/** @param startsEmpty whether the first rows have no value in the column */
+function checksOf(column: SourceColumn, wanted: OwnOptions, startsEmpty: boolean): readonly ColumnCheck[] {
+  const { missing = 'refuse', mapping: { columns = [] } = {} } = wanted;
+  const mapped =
+    columns[
+      indexOfName(
+        columns.map(({ name }) => name),
+        column.name ?? '',
+      )
+    ];
+  // An owner who has said that values are missing needs no warning of it.
+  const mayBeEmpty = startsEmpty && missing === 'fill' && (mapped?.absent ?? mapped?.unknown) === undefined;
+  return [
+    ...(mayBeEmpty ? [emptyCheck(column, wanted)] : []),
+    ...(column.kind === 'date' ? [dateCheck(column, wanted)] : []),
+    ...(column.categories && missing !== 'refuse' ? [categoryCheck(column, column.categories, wanted)] : []),
+  ];
+}
+
+const isEmpty = (cell: string, { kind, categories }: SourceColumn, { missingValues }: OwnOptions): boolean =>
+  isListed(cell, missingValues) ||
+  (kind === 'category' ? isMissing(cell) && categories?.includes(cell) !== true : isMissing(cell) || isNullWord(cell));
+
+function emptyCheck(column: SourceColumn, wanted: OwnOptions): ColumnCheck {
+  let hasValue = false;
+  return {
+    add(cell) {
+      hasValue ||= !isEmpty(cell, column, wanted);
+    },
+    finish(name) {
+      const fix = column.name === undefined ? '' : ` If you do not record it, use ${mappingFlags.absent(column.name)}.`;
+      return hasValue ? {} : { misfit: `Column ${name} is empty in all rows. Check the export.${fix}` };
+    },
+  };
 }
 
 /**
@@ -85,22 +129,29 @@ function dateCheck(column: SourceColumn, { own, dialect, isPrivate }: OwnOptions
 }
 
 function categoryCheck(
+  column: SourceColumn,
   categories: readonly string[],
   { missing, missingValues }: CsvOptions,
-  hasNeutral: boolean,
 ): ColumnCheck {
-  const result = hasNeutral && missing === 'fill' ? 'none of the categories' : 'empty cells';
+  const counts = new Map<string, number>();
+  const result = isExtended(column) && missing === 'fill' ? 'none of the categories' : 'empty cells';
   let [cells, unknown] = [0, 0];
   return {
     add(cell) {
       cells++;
-      if (!isMissing(cell) && !isListed(cell, missingValues) && categoryOf(cell, categories) < 0) unknown++;
+      if (isMissing(cell) || isListed(cell, missingValues) || categoryOf(cell, categories) >= 0) return;
+      unknown++;
+      if (counts.has(cell) || counts.size < MAX_COUNTED) counts.set(cell, (counts.get(cell) ?? 0) + 1);
     },
     finish(name) {
       if (unknown <= cells * MAX_UNKNOWN_SHARE) return {};
+      const frequent = [...counts]
+        .sort((a, b) => b[1] - a[1])
+        .slice(0, MAX_ADVISED)
+        .map(([cell]) => cell);
       const misfit =
         `Column ${name} has unknown categories in ${Math.round((100 * unknown) / cells)} % of the rows, which count as ${result}. ` +
-        'Check their spelling, and data.dialect.encoding of the ValidatorNode or --dialect encoding= of murmur own-data.';
+        `${mapAdvice(column.name ?? name, frequent, categories)}${frequent.some((cell) => /[^ -~]/.test(cell)) ? CHECK_ENCODING : ''}`;
       return { misfit };
     },
   };

@@ -1,4 +1,4 @@
-import type { ModelData, SplitWay } from '../../../api/index.ts';
+import type { ModelData, OwnReading, SplitWay } from '../../../api/index.ts';
 import { defined } from '../../../lib/base/index.ts';
 import { elementsOf } from '../../../lib/codec/index.ts';
 import { columnsOf, type Dataset, type ReadContext, TableBuilder } from '../dataset.ts';
@@ -51,6 +51,8 @@ export interface CsvOptions extends LabelOptions {
   readonly dialect?: DialectSpec | undefined;
   /** Whether `schema` is that of `data.schema`. */
   readonly isDeclared?: boolean | undefined;
+  /** Present for an owner's file. Messages then advise the flags of a mapping. */
+  readonly own?: OwnReading | undefined;
   /** Those of the model's table, if this is a different one. */
   readonly timeUnits?: TimeUnits | undefined;
   /** The labels, if they are in another file. */
@@ -263,6 +265,7 @@ async function rowsOf(opened: Opened, columns: readonly SourceColumn[]): Promise
     decimal: dialect.decimal,
     isValidText: wanted.beside === undefined ? source.isValidText : undefined,
     isNamed: wanted.beside !== undefined || (wanted.label !== undefined && wanted.label !== 'last'),
+    ownColumn: wanted.own && layout.names?.[layout.labelAt],
   });
   const split = await splitColumnOf(opened);
   const builder = new TableBuilder({ file, shape: arranged, classes: classes ?? 0, task, kind: 'float32' }, context);
@@ -275,6 +278,7 @@ async function rowsOf(opened: Opened, columns: readonly SourceColumn[]): Promise
     missing: wanted.missing,
     missingValues: wanted.missingValues,
     isInferred: wanted.schema === undefined,
+    isOwn: wanted.own !== undefined,
     areQuantities: task === 'regression',
     classes: wanted.schema?.classes,
     builder,

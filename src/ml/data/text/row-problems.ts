@@ -1,5 +1,6 @@
 /** Describes what is wrong with a row of a table, and how to fix it. Pure. */
 import { expectedValue } from '../features.ts';
+import { mapAdvice } from '../mapping/advice.ts';
 import type { Problem } from '../problems.ts';
 import type { SourceColumn } from '../schema.ts';
 import type { TableRecord } from './cells.ts';
@@ -55,6 +56,13 @@ export function invalidCell(place: CellPlace, column: SourceColumn, isInferred: 
     ? ` If the column has categories, add "${nameOfColumn(layout.names, at)}" to data.categories.`
     : '';
   return { message: `${start}. If the text means a missing value, add it to data.missingValues.${categories}` };
+}
+
+/** For a cell of an owner's file that is none of the categories, or neither true nor false. */
+export function withMappingAdvice(problem: Problem, { layout, record, at }: CellPlace, column: SourceColumn): Problem {
+  const [name, known] = [layout.names?.[at], column.kind === 'boolean' ? ['false', 'true'] : column.categories];
+  if (!name || known === undefined) return problem;
+  return { ...problem, message: `${problem.message} ${mapAdvice(name, [record.cells[at] ?? ''], known)}` };
 }
 
 export const wrongWidth = (file: string, { width, standard }: Layout, { cells, row }: TableRecord): Problem => ({

@@ -12,7 +12,7 @@ import type { WordLists } from '../words/word-lists.ts';
 import type { TableRecord } from './cells.ts';
 import type { Layout } from './layout.ts';
 import { MissingCells } from './missing-cells.ts';
-import { invalidCell, missingCell, totalNotes, wrongWidth } from './row-problems.ts';
+import { invalidCell, missingCell, totalNotes, withMappingAdvice, wrongWidth } from './row-problems.ts';
 import type { SeparateLabels } from './separate-labels.ts';
 import { isSign } from './signs.ts';
 import type { SplitColumn } from './split-column.ts';
@@ -29,6 +29,8 @@ export interface RowOptions {
   readonly textAt?: readonly number[];
   /** Whether the columns were inferred from this table, and not taken from the model's. */
   readonly isInferred: boolean;
+  /** Whether it is an owner's file, which can have a mapping. */
+  readonly isOwn?: boolean;
   readonly decimal: Decimal;
   readonly missing: 'refuse' | 'drop' | 'fill' | undefined;
   readonly missingValues: readonly string[] | undefined;
@@ -225,11 +227,12 @@ export class RowWriter {
     }
     if (!isKept) return undefined;
     const place = { file, layout, record, at };
-    problems.add(`${problem} ${at}`, record.row, () =>
-      isAbsent
+    problems.add(`${problem} ${at}`, record.row, () => {
+      const found = isAbsent
         ? missingCell(place, expectedValue(column), missing === 'fill' ? 'drop' : 'drop or fill', mayBeValue)
-        : invalidCell(place, column, isInferred),
-    );
+        : invalidCell(place, column, isInferred);
+      return this.#options.isOwn === true && problem === 'invalid' ? withMappingAdvice(found, place, column) : found;
+    });
     return undefined;
   }
 

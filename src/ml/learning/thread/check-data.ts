@@ -12,14 +12,15 @@ export type CheckDataOptions = Pick<
 
 /**
  * Reads data files as a learner would, on a thread of its own, and keeps nothing. No model is loaded, so it can run beside a learner.
+ * @returns the notes on how the validator's own file was read, or else the shared one
  * @throws DataError if a learner would refuse the files
  */
-export async function checkData(options: CheckDataOptions, signal: AbortSignal): Promise<void> {
+export async function checkData(options: CheckDataOptions, signal: AbortSignal): Promise<readonly string[]> {
   const worker = startWorker(new URL('./check-data-worker.ts', import.meta.url), { name: 'check', heapMb: HEAP_MB });
   const stoppedError = (what: string) => new Error(`the worker ${what}`);
   const thread = new Thread(worker, { clock: systemClock, errors: LEARNING_ERRORS, stoppedError });
   try {
-    await untilAborted(thread.call(options), signal);
+    return (await untilAborted(thread.call(options), signal)) as readonly string[];
   } catch (error) {
     if (signal.aborted || error instanceof DataError) throw error;
     const message = `Reading the data failed (${errorMessage(error)}). Check the file with murmur data.`;

@@ -16,7 +16,7 @@ export interface OwnFiles {
   mark(): Promise<string>;
   load(signal: AbortSignal): Promise<LoadedData>;
   /** @throws DataError if a learner would refuse the data */
-  check(loaded: LoadedData, signal: AbortSignal): Promise<void>;
+  check(loaded: LoadedData, signal: AbortSignal): Promise<unknown>;
   /** Records on the volume that the model has this content at this age. */
   record(content: string, age: number): Promise<OwnHistory>;
 }

@@ -1,0 +1,89 @@
+/** Says which flags would make an owner's file fit the Model. The owner decides, so a guess is only ever printed. Pure. */
+import { folded, listed } from '../names.ts';
+import { escapeInvisible } from '../text/control-characters.ts';
+import { booleanOf } from '../text/values.ts';
+import { mappingFlags } from './flags.ts';
+
+/** Longer cells are no other spelling of a category. */
+const MAX_VALUE_LENGTH = 100;
+/** Names are alike if this share of their pairs of letters is. */
+const MIN_LIKENESS = 0.5;
+/** Another unit changes mean and deviation by the same factor. Their ratios may differ by this one. */
+const SAME_FACTOR = 1.6;
+/** A known conversion is suggested if it is within this factor of the ratio. */
+const NEAR_FACTOR = 1.25;
+/** Inches, pounds, months and days; glucose, cholesterol and creatinine in SI units; and prefixes. */
+const CONVERSIONS = [2.54, 2.20462, 12, 365.25, 18.016, 38.67, 88.42, 10, 100, 1000, 1e6];
+
+const lettersOf = (name: string): string => folded(name.slice(0, MAX_VALUE_LENGTH)).replaceAll(/[^\p{L}\p{N}]/gu, '');
+
+/** From 0 to 1. */
+function likeness(one: string, other: string): number {
+  const [a, b] = [lettersOf(one), lettersOf(other)];
+  if (a === '' || b === '') return 0;
+  if (a.startsWith(b) || b.startsWith(a)) return 1;
+  const pairsOf = (text: string) => new Set(Array.from(text.slice(1), (_, at) => text.slice(at, at + 2)));
+  const [some, others] = [pairsOf(a), pairsOf(b)];
+  return (2 * some.intersection(others).size) / Math.max(1, some.size + others.size);
+}
+
+/** The candidate that is most like a name, unless another is as much. */
+function likeliest(name: string, candidates: readonly string[]): string | undefined {
+  const [best, next] = candidates.map((one) => ({ one, score: likeness(name, one) })).sort((a, b) => b.score - a.score);
+  return best !== undefined && best.score >= MIN_LIKENESS && best.score !== next?.score ? best.one : undefined;
+}
+
+/** @param unused the columns of the file that the Model does not take */
+export function renameAdvice(name: string, unused: readonly string[]): string {
+  const named = unused.filter((one) => one !== '');
+  const mine = likeliest(name, named) ?? (named.length === 1 ? named[0] : undefined);
+  const flag = escapeInvisible(mappingFlags.rename(mine?.slice(0, 253) ?? 'NAME', name));
+  return `If it ${mine === undefined ? 'has another name' : `is column "${escapeInvisible(mine.slice(0, 60))}"`}, use ${flag}.`;
+}
+
+/** @param missing `data.missing` of the Model */
+export function missingColumnAdvice(name: string, unused: readonly string[], missing: string | undefined): string {
+  const flag = escapeInvisible(mappingFlags.absent(name));
+  const absent =
+    missing === 'fill' ? `If the file lacks it, use ${flag}.` : 'With data.missing: fill, a file could lack it.';
+  return unused.some(Boolean) ? `${renameAdvice(name, unused)} ${absent}` : absent;
+}
+
+/** Only an abbreviation or a truth value is guessed: "illiterate" is much like "literate". */
+function spelledOut(value: string, known: readonly string[]): string | undefined {
+  const truthOf = (text: string): number => (/^[01](\.0+)?$/.test(text) ? Number(text) : booleanOf(text));
+  const isShortFor = (short: string, long: string): boolean => /^\p{L}+$/u.test(short) && long.startsWith(short);
+  const [only, other] = known.filter(
+    (name) =>
+      truthOf(name) === truthOf(value) ||
+      isShortFor(folded(value), folded(name)) ||
+      (name.length === 1 && isShortFor(folded(name), folded(value))),
+  );
+  return other === undefined ? only : undefined;
+}
+
+/** For values of a column that are none of its categories or classes. */
+export function mapAdvice(column: string, values: readonly string[], known: readonly string[]): string {
+  const rules = values.map((value) => ({ value: value.slice(0, MAX_VALUE_LENGTH), to: spelledOut(value, known) }));
+  const flags = rules.map(({ value, to = 'NAME' }) => mappingFlags.map(column, [value], to)).join(' ');
+  const choice = rules.every(({ to }) => to !== undefined) ? '' : `, where NAME is one of ${listed(known)}`;
+  return escapeInvisible(`For ${values.length === 1 ? 'another spelling' : 'other spellings'}, use ${flags}${choice}.`);
+}
+
+interface Moments {
+  readonly mean: number;
+  readonly deviation: number;
+}
+
+/** The factor that turns the numbers of `own` into those of `theirs`, if one does. A known conversion is preferred. */
+export function likelyFactor(own: Moments, theirs: Moments): number | undefined {
+  const apart = (a: number, b: number): number => Math.exp(Math.abs(Math.log(a / b)));
+  const ofDeviations = theirs.deviation / own.deviation;
+  const ratio = Math.abs(own.mean) > own.deviation ? theirs.mean / own.mean : ofDeviations;
+  const fits = apart(ratio, ofDeviations) < SAME_FACTOR && Math.abs(own.mean * ratio - theirs.mean) < theirs.deviation;
+  if (!fits) return undefined;
+  const [known] = CONVERSIONS.flatMap((one) => [one, 1 / one])
+    .filter((one) => apart(one, ratio) < NEAR_FACTOR)
+    .sort((a, b) => apart(a, ratio) - apart(b, ratio));
+  return Number(known?.toPrecision(5) ?? ratio.toPrecision(2));
+}
