@@ -10,6 +10,7 @@ import numpy
 from numpy.typing import NDArray
 
 from .features import Column, features_of
+from .mapping import OwnMapping, read_mapping
 from .network import Network
 from .rows import Rows, cells_of
 
@@ -19,9 +20,12 @@ class TableModel:
 
     Rows are a list of dicts, a pandas DataFrame, or the path of a CSV file with a header. Columns are found by their
     names, and others are left out. A cell that cannot be read raises a `ValueError` that names its row and column.
+
+    If the folder has its owner's mapping, rows have that owner's names, spellings and units, and so have predicted
+    quantities. With `mapping=False`, they have those of the Model.
     """
 
-    def __init__(self, folder: str | os.PathLike[str]) -> None:
+    def __init__(self, folder: str | os.PathLike[str], *, mapping: bool = True) -> None:
         self._folder = Path(folder)
         path = self._folder / "schema.json"
         if not path.is_file():
@@ -29,7 +33,11 @@ class TableModel:
         self._schema: dict[str, Any] = json.loads(path.read_text(encoding="utf-8"))
         if "columns" not in self._schema:
             raise ValueError(f"The model in {self._folder} takes images, arrays or texts, and no table.")
-        self._columns = [Column(fields) for fields in self._schema["columns"]]
+        self.mapping: dict[str, Any] | None = read_mapping(self._folder) if mapping else None
+        """The content of mapping.json, if it is applied."""
+        self._mapping = OwnMapping(self.mapping, self._schema["columns"])
+        dates = {"dates": self._mapping.dialect["dates"]} if "dates" in self._mapping.dialect else {}
+        self._columns = [Column(fields | dates) for fields in self._schema["columns"]]
         if sum(column.width for column in self._columns) != self._schema["features"]:
             raise ValueError(f"{path} has an encoding that this release does not know. Upgrade the package.")
         self.classes: list[str] = self._schema["classes"]
@@ -39,7 +47,7 @@ class TableModel:
         """Returns the most likely class of each row, or its quantity in the unit of the label."""
         outputs = self._outputs(rows)
         if not self.classes:
-            return [float(quantity) for quantity in outputs[:, 0]]
+            return [float(quantity) / self._mapping.label_factor for quantity in outputs[:, 0]]
         return [self.classes[best] for best in outputs.argmax(axis=1)]
 
     def predict_proba(self, rows: Rows) -> NDArray[numpy.float64]:
@@ -49,11 +57,11 @@ class TableModel:
         return self._outputs(rows)
 
     def features(self, rows: Rows) -> NDArray[numpy.float32]:
-        """Returns the input of `model.onnx` and `model.keras` for these rows."""
+        """Returns the input of `model.onnx` and `model.keras` for these rows, in the units of the Model."""
         return self._features(rows).astype(numpy.float32)
 
     def _features(self, rows: Rows) -> NDArray[numpy.float64]:
-        return features_of(cells_of(rows, [column.name for column in self._columns]), self._columns)
+        return features_of(cells_of(rows, [column.name for column in self._columns], self._mapping), self._columns)
 
     def _outputs(self, rows: Rows) -> NDArray[numpy.float64]:
         scaling = self._schema["scaling"]

@@ -12,7 +12,8 @@ import numpy
 from numpy.typing import NDArray
 
 from .dates import Date, date_of
-from .rows import Cell, Table
+from .mapping import Cell
+from .rows import Table
 from .values import (
     boolean_of,
     folded,

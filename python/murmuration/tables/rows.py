@@ -11,6 +11,7 @@ from datetime import date
 from pathlib import Path
 from typing import Any, NamedTuple, Protocol
 
+from .mapping import Cell, OwnMapping
 from .values import folded, split_unit
 
 
@@ -24,7 +25,6 @@ class DataFrame(Protocol):
 
 
 Rows = Iterable[Mapping[str, Any]] | DataFrame | str | os.PathLike[str]
-Cell = str | float | int
 
 _SEPARATORS = ["\t", ";", ",", "|"]
 _SNIFFED_ROWS = 200
@@ -41,13 +41,34 @@ class Table(NamedTuple):
     decimal: str = "."
 
 
-def cells_of(rows: Rows, wanted: list[str | None]) -> Table:
+class _Wanted(NamedTuple):
+    names: list[str | None]
+    """As the rows have them."""
+    absent: set[str]
+    """Those that the rows need not have. Their place is then -1."""
+
+
+def cells_of(rows: Rows, wanted: list[str | None], mapping: OwnMapping | None = None) -> Table:
     """Finds the columns by the names in `wanted`. If the model has none, rows must have exactly its columns."""
+    mapping = mapping or OwnMapping()
+    mapped = [mapping.column(name) for name in wanted]
+    names = [name if column is None else column.source for name, column in zip(wanted, mapped, strict=True)]
+    table = _stored_cells(
+        rows, _Wanted(names, {column.name for column in mapped if column and column.is_absent}), mapping
+    )
+    for at, column in enumerate(mapped):
+        if column is not None:
+            for cells in table.rows:
+                cells[at] = column.of(cells[at], table.decimal)
+    return table
+
+
+def _stored_cells(rows: Rows, wanted: _Wanted, mapping: OwnMapping) -> Table:
     if isinstance(rows, (str, os.PathLike)):
-        return _read_csv(Path(rows), wanted)
+        return _read_csv(Path(rows), wanted, mapping)
     if hasattr(rows, "itertuples") and hasattr(rows, "columns"):
         places = _places(list(rows.columns), wanted)
-        return Table([[_cell(row[at]) for at in places] for row in rows.itertuples(index=False, name=None)])
+        return Table([_picked(row, places) for row in rows.itertuples(index=False, name=None)])
     cells = []
     places_by_names: dict[tuple[str, ...], list[int]] = {}
     for row in rows:
@@ -56,8 +77,12 @@ def cells_of(rows: Rows, wanted: list[str | None]) -> Table:
         names, values = tuple(row), list(row.values())
         if names not in places_by_names:
             places_by_names[names] = _places(names, wanted)
-        cells.append([_cell(values[at]) for at in places_by_names[names]])
+        cells.append(_picked(values, places_by_names[names]))
     return Table(cells)
+
+
+def _picked(values: Sequence[Any], places: list[int]) -> list[Cell]:
+    return ["" if at < 0 else _cell(values[at]) for at in places]
 
 
 def _cell(value: Any) -> Cell:
@@ -72,7 +97,8 @@ def _cell(value: Any) -> Cell:
     return str(value)
 
 
-def _places(given: Sequence[Any], wanted: list[str | None]) -> list[int]:
+def _places(given: Sequence[Any], columns: _Wanted) -> list[int]:
+    wanted = columns.names
     if all(name is None for name in wanted):
         if len(given) != len(wanted):
             raise ValueError(f"The rows have {len(given)} columns, but the model takes {len(wanted)} without names.")
@@ -84,13 +110,13 @@ def _places(given: Sequence[Any], wanted: list[str | None]) -> list[int]:
         exact[next(one for one in repeats if one not in exact) if name in exact else name] = at
     loose = {folded(name): at for name, at in reversed(exact.items())}
     places = [exact.get(name or "", loose.get(folded(name or ""), -1)) for name in wanted]
-    lacking = [str(name) for name, at in zip(wanted, places, strict=True) if at < 0]
+    lacking = [str(name) for name, at in zip(wanted, places, strict=True) if at < 0 and name not in columns.absent]
     if lacking:
         raise ValueError(f"The rows lack columns that the model needs: {', '.join(lacking)}. Add or rename them.")
     return places
 
 
-def _read_csv(path: Path, wanted: list[str | None]) -> Table:
+def _read_csv(path: Path, wanted: _Wanted, mapping: OwnMapping) -> Table:
     text = _decoded(path.read_bytes())
     first_line = text.lstrip().partition("\n")[0]
     separator = max(_SEPARATORS, key=first_line.count) if any(one in first_line for one in _SEPARATORS) else "\t"
@@ -99,16 +125,31 @@ def _read_csv(path: Path, wanted: list[str | None]) -> Table:
     records = [record for record in stripped if any(record)]
     if not records:
         raise ValueError(f"{path} is empty.")
-    header = records[0]
+    header = _header_of(records[0], wanted, mapping.header, path)
     places = _places(header, wanted)
-    if any(wanted):
+    if any(wanted.names):
         records = [record for record in records if record != header]
     for row, record in enumerate(records):
         if len(record) <= max(places) or any(record[len(header) :]):
             found = f"The row at index {row} of {path} has {len(record)} columns"
             raise ValueError(f"{found}, but the table has {len(header)}. Fix or remove the row.")
-    decimal = _decimal_of(records[:_SNIFFED_ROWS], separator, path)
-    return Table([[record[at] for at in places] for record in records], decimal)
+    stated = {"point": ".", "comma": ","}.get(mapping.dialect.get("decimal", ""))
+    decimal = stated or _decimal_of(records[:_SNIFFED_ROWS], separator, path)
+    return Table([_picked(record, places) for record in records], decimal)
+
+
+def _header_of(first: list[str], wanted: _Wanted, given: list[str] | None, path: Path) -> list[str]:
+    """The first record, unless the mapping names the columns of files that have no header."""
+    inputs = {folded(name or "") for name in wanted.names}
+    if given is None or 2 * len(inputs & set(map(folded, first))) >= len(inputs):
+        return first
+    # A file to predict need not have the label.
+    for names in (given, [name for name in given if folded(name) in inputs]):
+        if len(names) == len(first) and len(names) >= len(given) - 1:
+            return names
+    raise ValueError(
+        f"{path} has no header and {len(first)} columns, but the mapping names {len(given)}. Add a header."
+    )
 
 
 def _decoded(content: bytes) -> str:

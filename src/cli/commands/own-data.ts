@@ -4,8 +4,9 @@ import { type Connection, withConnection } from '../../client/cluster/connection
 import { type Listed, listFleets } from '../../client/cluster/list.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { bytes } from '../../client/numbers.ts';
+import { printable } from '../../client/pod/exchange.ts';
 import { giveOwnData, specWithOwnData } from '../../client/upload/own-data.ts';
-import { type MappingFlags, mappingOf } from '../data/mapping.ts';
+import { type MappingFlags, mappingOf, mappingWords } from '../data/mapping.ts';
 import { dialectOf, type ReadingFlags } from '../data/read-file.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
@@ -45,6 +46,10 @@ export async function ownData(flags: OwnDataFlags, io: Io): Promise<void> {
         ),
       ({ sentBytes }) => (sentBytes === 0 ? `${node} has these data already` : `${bytes(sentBytes)} sent to ${node}`),
     );
+    if (mapping !== undefined) {
+      io.out.write(`${printable(`The file is read with ${mappingWords(mapping).join(' ')}`)}\n`);
+      io.out.write('predict, evaluate and pull apply that too. The HTTP API takes the names and units of the Model.\n');
+    }
     io.out.write(`Keep ${flags.file}, since the cluster has no second copy. See how it fits: murmur status ${where}\n`);
   };
   await withConnection(flags, { ...io, signal: new AbortController().signal }, give).catch((failure: unknown) => {

@@ -5,12 +5,14 @@ import { chooseModel } from '../../client/cluster/choose.ts';
 import { toCommandError, withConnection } from '../../client/cluster/connection.ts';
 import { listFleets } from '../../client/cluster/list.ts';
 import { checkNotLost } from '../../client/cluster/lost-version.ts';
+import { type MappingChoice, mappingNote, ownMappingOf } from '../../client/cluster/own-mapping.ts';
 import { wake } from '../../client/cluster/wake.ts';
 import { failed } from '../../client/errors.ts';
 import { bytes, count } from '../../client/numbers.ts';
 import { signersText } from '../../client/pull/check-certificate.ts';
 import { parseVersion } from '../../client/pull/choose-version.ts';
 import { chooseFormat, type Format, mainFileOf } from '../../client/pull/formats.ts';
+import { MAPPING_FILE } from '../../client/pull/own-files.ts';
 import { type Pulled, targetFolder } from '../../client/pull/pull-version.ts';
 import { given, quoted } from '../../client/repeated-flags.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
@@ -21,7 +23,7 @@ import { runSteps } from '../up/show-steps.ts';
 import { candidateOf } from '../versions/stored.ts';
 
 /** Flags of `murmur pull`. */
-export interface PullFlags extends ClusterFlags, OutputFlags {
+export interface PullFlags extends ClusterFlags, OutputFlags, MappingChoice {
   readonly model: string;
   readonly out?: string;
   readonly version?: string;
@@ -52,10 +54,12 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
     const format = chooseFormat(model, spec, flags.format);
     const isOnlyBase = format === 'transformers' && flags.merge !== true;
     if (!isOnlyBase && status?.version === undefined) checkNotLost(chosen, 'Replicated');
+    const own =
+      format === 'transformers' || flags.merge === true ? undefined : ownMappingOf(chosen, listed.nodes, flags);
     // Servers have only the version that they serve.
     const isServedOne = flags.version === undefined && isTrue(chosen, 'Serving');
     const awake = isServedOne ? chosen : await wake(connection, chosen, 'all', io);
-    const pullOptions = { ...target, model, version, format, authority, release };
+    const pullOptions = { ...target, model, version, format, authority, release, own };
     const stepsOf: typeof pullSteps = format === 'transformers' ? baseSteps : pullSteps;
     const abort = new AbortController();
     const context = { connection, io, signal: AbortSignal.any([io.signal, abort.signal]) };
@@ -73,6 +77,7 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
         ...given('--version', cid),
         ...given('--format', format === 'tfjs' ? undefined : flags.format),
         ...(flags.merge ? ['--merge'] : []),
+        ...(flags.mapping === false ? ['--no-mapping'] : given('--mapping', flags.mapping)),
         ...given('--authority', authority),
         connection.where,
       ].join(' ');
@@ -98,12 +103,12 @@ function withOutputsWarning(pulled: Pulled, model: Model): Pulled {
 }
 
 function pulledText(
-  { model, format, adapter, merged, version, signedBy, vouchedFor, verifiedThrough }: Pulled,
+  { model, format, adapter, merged, version, signedBy, vouchedFor, verifiedThrough, ownMapping }: Pulled,
   shown: string,
   code: ModelStatus['code'],
 ): readonly string[] {
   const { file, usage } = mainFileOf(adapter ? 'peft' : format, code !== undefined);
-  const next = `Next:  ${usage(`${shown}/${file}`)}`;
+  const next = `Next:  ${usage(`${shown}/${ownMapping?.file ?? file}`)}`;
   if (format === 'transformers' && !merged)
     return [
       `The pretrained model of ${model}, as the charter pins it: ${bytes(version.bytes)} in ${shown}`,
@@ -117,6 +122,14 @@ function pulledText(
   return [
     `${model} at ${code === undefined ? `${count(version.updates)} updates` : ofCode}, ${how} by ${by}: ${merged ? 'merged into its base' : bytes(version.bytes)} in ${shown}`,
     `version ${version.cid}`,
+    ...(ownMapping === undefined
+      ? []
+      : [mappingNote(ownMapping, `${MAPPING_FILE} lets TableModel of the Python package read rows`)]),
+    ...(ownMapping?.file === undefined
+      ? []
+      : [
+          `${ownMapping.file} takes and gives your units, and ${ownMapping.file.replace('own-', '')} those of the Model.`,
+        ]),
     next,
   ];
 }

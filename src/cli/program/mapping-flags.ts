@@ -12,3 +12,9 @@ export const withMapping = (command: Command): Command =>
     .option('--unknown <column=value>', 'a value that means a missing cell in this column, such as chol=0', added)
     .option('--absent <column>', 'a column of the Model that the file lacks', added)
     .option('--no-mapping', 'forget the earlier --header, --rename, --map, --factor, --unknown and --absent');
+
+/** Adds the flags of the commands that apply the mapping of a validator by themselves. */
+export const withMappingChoice = (command: Command): Command =>
+  command
+    .option('--mapping <validator>', 'whose mapping to apply (default: the one that all your validators have)')
+    .option('--no-mapping', 'use the names, spellings and units of the Model');

@@ -4,7 +4,7 @@ import { releaseVersion } from '../../client/folders.ts';
 import { readCount, readNames, withApiKey, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { plotFormats } from '../plot/formats.ts';
-import { withMapping } from './mapping-flags.ts';
+import { withMapping, withMappingChoice } from './mapping-flags.ts';
 import { withGroupAndTime, withReading, withWords } from './reading-flags.ts';
 
 const THRESHOLD_HELP =
@@ -53,7 +53,7 @@ export function addPredict(program: Command, io: Io): void {
         'csv',
       ]),
     );
-  withExamples(withCluster(withApiKey(predict)), [
+  withExamples(withCluster(withApiKey(withMappingChoice(predict))), [
     ['murmur predict digits --file samples/seven.json', 'class and probability for each row'],
     ['murmur predict churn --file customers.xlsx --keep id -o csv', 'as CSV, with the column id of the file'],
     ["murmur predict tickets --text 'Where is my card?'", 'a text, with a pretrained model'],
@@ -89,7 +89,7 @@ export function addEvaluate(program: Command, io: Io): void {
       readNames,
     )
     .option('--sheet <name>', 'sheet of an Excel workbook');
-  withExamples(withOutput(withCluster(withApiKey(evaluate))), [
+  withExamples(withOutput(withCluster(withApiKey(withMappingChoice(evaluate)))), [
     ['murmur evaluate churn march.csv', 'metrics beside the baseline, and for each class'],
     ['murmur evaluate churn march.csv --compare 400', 'whether the served version is better than version 400'],
     ["murmur evaluate churn march.csv --require 'auc>=0.8'", 'exit code 1 if it is not met'],
@@ -205,7 +205,7 @@ export function addPull(program: Command, io: Io): void {
       new Option('--merge', 'add a LoRA adapter to its base, and save the result for transformers').conflicts('format'),
     )
     .option('--authority <peer id>', 'expected signer of the charter (default: the authority recorded in the cluster)');
-  withExamples(withOutput(withCluster(pull)), [
+  withExamples(withOutput(withCluster(withMappingChoice(pull))), [
     ['murmur pull digits', 'save the version that answers predictions in ./digits'],
     ['murmur pull digits --format onnx', 'the same version as ./digits/model.onnx'],
     ['murmur pull support --merge', 'a fine-tuned model that needs no peft'],

@@ -51,7 +51,8 @@ export function pullSteps(options: PullOptions, context: PullContext, isCode = f
   const written = once(async () => {
     const { description } = await known();
     const { folder } = await chunks.promise;
-    const isUnchanged = folder === undefined && (await hasFormat(options.out, options.format, description));
+    const isUnchanged =
+      folder === undefined && options.own === undefined && (await hasFormat(options.out, options.format, description));
     await outcome();
     return isUnchanged;
   });

@@ -7,6 +7,7 @@ import { printable } from '../pod/exchange.ts';
 import { batchesOf } from '../predict/batches.ts';
 import type { Description } from '../predict/describe.ts';
 import type { InputRecord } from '../predict/instances.ts';
+import { inOwnUnit } from '../predict/own-units.ts';
 import { RowsBuilder } from './rows-builder.ts';
 import type { Observer, ScoredFile } from './score-file.ts';
 
@@ -75,7 +76,11 @@ export class ImportanceSample implements Observer {
     return { rows: this.#sample.length, metric, columns };
   }
 
-  async #predictShuffled(at: number, { version, outputs }: ScoredFile, { actual }: ScoredRows): Promise<ScoredRows> {
+  async #predictShuffled(
+    at: number,
+    { version, outputs, labelFactor }: ScoredFile,
+    { actual }: ScoredRows,
+  ): Promise<ScoredRows> {
     const column = this.#sample.map(({ cells }) => cells[at] ?? '');
     const records = Array.from({ length: SHUFFLES }, () => {
       const others = shuffled(column, this.#random);
@@ -84,7 +89,7 @@ export class ImportanceSample implements Observer {
     const builder = new RowsBuilder(outputs);
     let next = 0;
     for await (const batch of batchesOf(records, version.maxRows)) {
-      const { predictions } = await version.predict(batch);
+      const { predictions } = inOwnUnit(await version.predict(batch), labelFactor);
       for (const prediction of predictions) builder.add(prediction ?? [], actual[next++] as number);
     }
     return builder.rows;

@@ -1,5 +1,4 @@
 /** Has a version predict a labelled file, and keeps a few numbers of each row. */
-import type { Model } from '../../api/index.ts';
 import {
   type BesideOptions,
   classNames,
@@ -17,6 +16,7 @@ import { printable } from '../pod/exchange.ts';
 import type { Description } from '../predict/describe.ts';
 import type { InputFile } from '../predict/input-file.ts';
 import type { Answer, InputRecord } from '../predict/instances.ts';
+import { ownLabelOf } from '../predict/own-units.ts';
 import type { PinnedVersion } from '../predict/pinned-version.ts';
 import { predictFile, type Question, type Receiver } from '../predict/predict.ts';
 import { withProgress } from '../predict/progress.ts';
@@ -47,6 +47,8 @@ export interface Observer {
 export interface ScoredFile {
   readonly version: PinnedVersion;
   readonly outputs: Outputs;
+  /** From the unit of the labels and predictions in `rows` to that of the Model. */
+  readonly labelFactor: string | undefined;
   readonly rows: ScoredRows;
   readonly resampling: Resampling;
   /** For each of the rows, the index of its record in the file. */
@@ -101,7 +103,12 @@ function checkStored({ version }: Description, { model, connection }: Question):
 }
 
 /** How training has read the labels of this version. */
-function labelOptions({ spec }: Model, { inputs }: Description, part: Answer, outputs: number): KnownLabelOptions {
+function labelOptions(
+  { model: { spec }, own }: ScoreQuestion,
+  { inputs, raw }: Description,
+  part: Answer,
+  outputs: number,
+): KnownLabelOptions {
   const task = outputs === 1 ? 'regression' : 'classification';
   // A pretrained model does not say which unit its labels had.
   const schema = inputs?.schema ?? (task === 'regression' ? undefined : { columns: [] });
@@ -110,6 +117,7 @@ function labelOptions({ spec }: Model, { inputs }: Description, part: Answer, ou
     classes: task === 'regression' ? undefined : outputs,
     schema: schema && { ...schema, ...(part.classes && { classes: part.classes }) },
     missingValues: spec.data?.missingValues,
+    mapped: ownLabelOf(own, inputs ?? { text: raw?.text }),
   };
 }
 
@@ -119,6 +127,7 @@ const TRAINING_FOLDER = /(^|\/)train(ing)?\//i;
 interface Started {
   readonly outputs: Outputs;
   readonly labels: KnownLabels;
+  readonly labelFactor: string | undefined;
   readonly builder: RowsBuilder;
   /** Undefined if the records have their labels. */
   readonly beside: LabelsBeside | undefined;
@@ -184,6 +193,7 @@ class Collector {
     }
     return {
       outputs: started.outputs,
+      labelFactor: started.labelFactor,
       rows: started.builder.rows,
       resampling: this.#dependent.resampling(),
       indexes: this.#indexes,
@@ -207,12 +217,18 @@ class Collector {
   }
 
   async #start(part: Answer, record: InputRecord, count: number): Promise<Started> {
-    const { model, threshold } = this.#question;
+    const { threshold } = this.#question;
     const classes = classNames(part.classes, count);
     const outputs = { classes, threshold: threshold && thresholdAmong(classes, threshold) };
-    const options = labelOptions(model, this.#description, part, count);
+    const options = labelOptions(this.#question, this.#description, part, count);
     const beside = record.label === undefined ? await this.#labelsBeside(record, options) : undefined;
-    return { outputs, labels: new KnownLabels(options), builder: new RowsBuilder(outputs), beside };
+    return {
+      outputs,
+      labelFactor: options.mapped?.factor,
+      labels: new KnownLabels(options),
+      builder: new RowsBuilder(outputs),
+      beside,
+    };
   }
 
   async #labelsBeside(record: InputRecord, known: KnownLabelOptions): Promise<LabelsBeside> {

@@ -145,7 +145,8 @@ export async function* recordsOf(
 ): AsyncGenerator<UnlabelledRecord> {
   const shown = name === '-' ? 'the input' : name;
   try {
-    if (instances !== undefined && !isTable(instances, bytes, inputs)) {
+    if (instances !== undefined && options.mapping !== undefined) checkIsTable(instances, bytes, shown);
+    else if (instances !== undefined && !isTable(instances, bytes, inputs)) {
       // A flat list is one row, unless the model takes one value.
       const [first] = instances;
       const areScalars =
@@ -171,6 +172,16 @@ export async function* recordsOf(
     const advice = 'name the other columns with --keep';
     throw usageError(keepsAll ? error.message.replace('add its name to data.ignore', advice) : error.message);
   }
+}
+
+/** The same request can be sent to the HTTP API, which knows no mapping. So it must not mean something else here. @throws CommandError */
+function checkIsTable(instances: readonly Instance[], bytes: DataBytes, file: string): void {
+  const head = bytes instanceof Uint8Array ? decodeText(bytes.subarray(0, HEAD_BYTES)) : '';
+  if (!isRequest(head) && instances.every(isRecord)) return;
+  throw usageError(
+    `Your files for this model have a mapping, but ${file} has the rows of a request, which have the names and units of the Model.`,
+    'If they do, add --no-mapping. For rows as your files have them, give a table or a JSON list of objects.',
+  );
 }
 
 /** Whether a list of objects has other keys than a request may have, such as ignored columns. */

@@ -1,12 +1,14 @@
 /** Has the validators of a model predict a file, with one version: the next validator is asked if one cannot answer. */
 
 import type { UnlabelledOptions } from '../../ml/data/index.ts';
+import { mappingNote, type OwnMapping } from '../cluster/own-mapping.ts';
 import { failed, usageError, withSource } from '../errors.ts';
 import { printable } from '../pod/exchange.ts';
 import { batchesOf, joined } from './batches.ts';
 import type { Description } from './describe.ts';
 import { type InputFile, recordsOf } from './input-file.ts';
 import type { Answer, InputRecord, ReceiptReader } from './instances.ts';
+import { inOwnUnit, ownLabelOf } from './own-units.ts';
 import { type Asking, PinnedVersion, VersionUnavailable } from './pinned-version.ts';
 import { type RawSource, rawRecords } from './raw-inputs.ts';
 import { type NextPods, podsToAsk } from './restart.ts';
@@ -25,6 +27,8 @@ export interface PredictOptions {
 export interface Question extends Asking, Pick<UnlabelledOptions, 'keep' | 'labelled'> {
   readonly input: RawSource;
   readonly options: PredictOptions;
+  /** With it, tables and predicted quantities are those of the owner. */
+  readonly own?: OwnMapping | undefined;
   /** Without it, a pod that is being replaced is not waited for. */
   readonly nextPods?: NextPods;
 }
@@ -94,19 +98,29 @@ async function startAt<Receipt>(
   receiver: Receiver,
   reader: ReceiptReader<Receipt> | undefined,
 ): Promise<Finished<Receipt> | string> {
-  const { input, options } = question;
+  const { input, options, own } = question;
   const file = 'name' in input ? input.name : '-';
   for (let attempt = 1; ; attempt++) {
     const version = await PinnedVersion.at(pod, { ...question, pods, wanted: options.version, file, reader });
     if (typeof version === 'string') return version;
     await receiver.start(version.description);
-    const notes: string[] = [];
+    const { inputs, raw } = version.description;
+    const factor = ownLabelOf(own, inputs ?? { text: raw?.text })?.factor;
+    const notes =
+      own === undefined
+        ? []
+        : [
+            mappingNote(
+              own,
+              factor === undefined ? 'The input is read' : 'The input is read, and quantities are given,',
+            ),
+          ];
     const records = recordsFor(question, version.description, (note) => notes.push(note));
     let last: Answer | undefined;
     try {
       for await (const batch of batchesOf(records, version.maxRows)) {
         checkKept(question, batch);
-        last = await version.predict(batch);
+        last = inOwnUnit(await version.predict(batch), factor);
         await receiver.add(last, batch);
       }
     } catch (error) {
@@ -129,12 +143,25 @@ function recordsFor(
   { inputs, raw }: Description,
   onNote: (note: string) => void,
 ): AsyncIterable<InputRecord> {
-  const { model, input, options, keep, labelled } = question;
+  const { model, input, options, keep, own } = question;
   const { label, ignore, missing, missingValues, dialect, classLabels } = model.spec.data ?? {};
-  const reading = { label, ignore, missing, dialect, classLabels, sheet: options.sheet, keep, labelled, onNote };
+  const ownLabel = own?.label === label ? undefined : own?.label;
+  const labelled = question.labelled && { ...question.labelled, column: question.labelled.column ?? ownLabel };
+  const written = { label, dialect, ...(own && { label: own.label, dialect: own.dialect, mapping: own.mapping }) };
+  const reading = {
+    ...written,
+    ignore,
+    missing,
+    missingValues,
+    classLabels,
+    sheet: options.sheet,
+    keep,
+    labelled,
+    onNote,
+  };
   return raw === undefined
     ? recordsOf(tableOf(question), inputs, reading)
-    : rawRecords(input, { ...reading, ...raw, missingValues, columns: options.column });
+    : rawRecords(input, { ...reading, ...raw, columns: options.column });
 }
 
 /** The file for a model that is not pretrained. @throws CommandError */

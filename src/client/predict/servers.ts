@@ -7,6 +7,7 @@ import type { Connection } from '../cluster/connection.ts';
 import type { ClusterOptions } from '../cluster/find-kubeconfig.ts';
 import { listFleets } from '../cluster/list.ts';
 import { checkNotLost } from '../cluster/lost-version.ts';
+import { type MappingChoice, type OwnMapping, ownMappingOf } from '../cluster/own-mapping.ts';
 import { listAwake } from '../cluster/wake.ts';
 import { CommandError, failed, usageError, withSource } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
@@ -56,23 +57,27 @@ export function checkCommand({ metadata: { name }, spec }: Model, command: Verb)
 }
 
 /** The model to ask. */
-export interface InferenceOptions extends ClusterOptions {
+export interface InferenceOptions extends ClusterOptions, MappingChoice {
   readonly model: string;
   /** The number or CID of a stored version, or `base`. */
   readonly version?: string;
   readonly apiKeyFile?: string;
 }
 
-/** A Model, the pods to ask in this order, and its API key. @throws CommandError */
+/** A Model, its owner's mapping, the pods to ask in this order, and its API key. @throws CommandError */
 export async function findServed(
   command: Verb,
   options: InferenceOptions,
   connection: Connection,
   io: ClientIo,
-): Promise<{ readonly model: Model } & Pick<ServersOptions, 'pods' | 'apiKey' | 'nextPods'>> {
+): Promise<
+  { readonly model: Model; readonly own: OwnMapping | undefined } & Pick<ServersOptions, 'pods' | 'apiKey' | 'nextPods'>
+> {
   const listed = await listFleets(connection.client, connection.namespace, io.signal);
   const model = chooseModel(listed, options.model, connection);
   checkCommand(model, command);
+  const readsTables = command === 'predict' || command === 'evaluate';
+  const own = readsTables ? ownMappingOf(model, listed.nodes, options) : undefined;
   const isOtherVersion = 'version' in options && options.version !== undefined;
   // Another version, or the base of an adapter, may still be there.
   if (!isOtherVersion) checkNotLost(model, 'Serving');
@@ -89,7 +94,7 @@ export async function findServed(
   };
   const started = runningIn(model.spec.network, awake).length === 0 ? await nextPods() : undefined;
   const pods = started ?? chooseValidators(awake, options.model, connection);
-  return { model, pods, nextPods, apiKey: await apiKeyOf(model, options.apiKeyFile, connection, io) };
+  return { model, own, pods, nextPods, apiKey: await apiKeyOf(model, options.apiKeyFile, connection, io) };
 }
 
 export type Metadata = z.output<typeof pretrainedMetadata>;

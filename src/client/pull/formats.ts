@@ -85,8 +85,6 @@ export function chooseFormat(
   );
 }
 
-const scalingName = 'group2-shard1of1.bin';
-
 /** Refuses a model that TensorFlow.js cannot compute, before it is downloaded. @throws CommandError */
 export function checkFormat(format: Format, description: Described['description']): void {
   if (isOfCode(description)) {
@@ -112,9 +110,11 @@ export const hasFormat = (folder: string, format: Format, description: Described
 
 /** What the files of a format are made from, besides the weights. */
 export interface Exported extends Pick<PulledVersion, 'manifest' | 'description' | 'version' | 'release'> {
+  /** For a variant of the version: it comes before the name of the file with its scaling. */
+  readonly prefix?: string;
   readonly model: {
     readonly name: string;
-    readonly spec: Pick<ModelSpec, 'architecture'>;
+    readonly spec: Pick<ModelSpec, 'architecture'> & Partial<Pick<ModelSpec, 'data'>>;
     readonly pin?: { readonly commit?: string | undefined } | undefined;
   };
 }
@@ -149,7 +149,11 @@ export async function formatFiles(format: Format, pulled: Exported, folder: stri
 }
 
 /** TensorFlow.js reads the weights from the files that the chunks were written to. */
-function tfjsFiles({ manifest, version, release }: Exported, description: ModelDescription): readonly PulledFile[] {
+function tfjsFiles(
+  { manifest, version, release, prefix = '' }: Exported,
+  description: ModelDescription,
+): readonly PulledFile[] {
+  const scalingName = `${prefix}group2-shard1of1.bin`;
   const { topology, scaling } = layersModelOf(description);
   const weights = (tensors: readonly { readonly name: string; readonly shape: readonly number[] }[]) =>
     tensors.map(({ name, shape }) => ({ name, shape, dtype: 'float32' }));
@@ -162,8 +166,8 @@ function tfjsFiles({ manifest, version, release }: Exported, description: ModelD
       { paths: new Shards(manifest).names, weights: weights(manifest.tensors) },
       ...(scaling.length === 0 ? [] : [{ paths: [scalingName], weights: weights(scaling) }]),
     ],
-    // `murmur provenance` writes the files of earlier releases again, to compare them.
-    ...(!/^0\.[1-3]\./.test(release) && pulledField(version, description, topology)),
+    // `murmur provenance` writes the files of earlier releases again, to compare them. No Model is restored from a variant.
+    ...(prefix === '' && !/^0\.[1-3]\./.test(release) && pulledField(version, description, topology)),
   };
   const scalingFile = { name: scalingName, content: Buffer.concat(scaling.map(({ data }) => littleEndian(data))) };
   return [...(scaling.length === 0 ? [] : [scalingFile]), { name: FORMATS.tfjs.file, content: json(modelJson) }];

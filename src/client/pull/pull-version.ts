@@ -7,6 +7,7 @@ import type { CharterModel } from '../../network/membership/index.ts';
 import { chooseModel, runningFor } from '../cluster/choose.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { listFleets } from '../cluster/list.ts';
+import type { OwnMapping } from '../cluster/own-mapping.ts';
 import { failed, usageError } from '../errors.ts';
 import { chooseVersion, type VerifiedVersion, type WantedVersion } from './choose-version.ts';
 import { adapterOf } from './code-adapter.ts';
@@ -15,6 +16,7 @@ import { type FetchedChunks, type PullContext, type Target, unwritable } from '.
 import { addFiles, inspectFolder, type PulledFile } from './folder.ts';
 import { checkFormat, type Exported, type Format, formatFiles, hasFormat } from './formats.ts';
 import { METADATA_FILE, modelFiles, verifiedThrough } from './model-files.ts';
+import { ownFiles, type PulledMapping, removeOutdated } from './own-files.ts';
 import { readVerifiedCharter, type VerifiedCharter } from './read-charter.ts';
 
 const second = 1000;
@@ -28,6 +30,7 @@ export interface PullOptions extends Target {
   readonly authority: string | undefined;
   /** Release of this program. */
   readonly release: string;
+  readonly own?: OwnMapping | undefined;
 }
 
 /** The result, which `-o json` prints. */
@@ -43,6 +46,8 @@ export interface Pulled {
   readonly task?: TaskName;
   /** The folder also has the weights of code as an adapter of peft. */
   readonly adapter?: true;
+  /** The owner's mapping, if the folder has it. `file` takes and gives its units, if they are not those of the Model. */
+  readonly ownMapping?: PulledMapping;
   /** For a Model with code: the paths of its logs and output files in the folder. */
   readonly outputs?: readonly string[];
   readonly version: {
@@ -102,18 +107,27 @@ export async function targetFolder(shown: string, folder: string): Promise<Omit<
   throw usageError(`${shown} exists and is not a pulled model: ${present.what}.`, 'Choose another folder with --out.');
 }
 
-/** Writes the files beside the weights and renames the folder to its final name, or adds a format to it. @throws CommandError */
+/**
+ * Writes the files beside the weights and renames the folder to its final name, or adds a format to it.
+ * @returns the file for the owner's units, if they differ
+ * @throws CommandError
+ */
 export async function writeFolder(
-  { format, out, shown }: Pick<PullOptions, 'format' | 'out' | 'shown'>,
+  { format, out, shown, own }: Pick<PullOptions, 'format' | 'out' | 'shown' | 'own'>,
   about: Exported & FetchedChunks,
   otherFiles: () => readonly PulledFile[],
-): Promise<void> {
+): Promise<string | undefined> {
   const { folder } = about;
   try {
-    if (folder !== undefined)
-      await folder.finish([...(await formatFiles(format, about, folder.part)), ...otherFiles()]);
-    else if (!(await hasFormat(out, format, about.description)))
-      await addFiles(out, await formatFiles(format, about, out));
+    const mapped = await ownFiles(format, about, own, folder?.part ?? out);
+    if (folder !== undefined) {
+      await folder.finish([...(await formatFiles(format, about, folder.part)), ...mapped.files, ...otherFiles()]);
+      return mapped.main;
+    }
+    await removeOutdated(out, mapped);
+    const added = (await hasFormat(out, format, about.description)) ? [] : await formatFiles(format, about, out);
+    if (added.length + mapped.files.length > 0) await addFiles(out, [...added, ...mapped.files]);
+    return mapped.main;
   } catch (error) {
     throw unwritable(shown, error);
   }
@@ -126,9 +140,9 @@ export async function finishPull(
   { connection: { namespace }, io }: PullContext,
 ): Promise<Pulled> {
   const { charter, authority, model, version, signers, input, manifest } = all;
-  const { format, release } = pullOptions;
+  const { format, release, own } = pullOptions;
   const about = { ...all, namespace, charterSeq: charter.seq, release, now: io.now() };
-  await writeFolder(pullOptions, about, () => modelFiles(about));
+  const file = await writeFolder(pullOptions, about, () => modelFiles(about));
   return {
     namespace,
     network: model.spec.network,
@@ -136,6 +150,7 @@ export async function finishPull(
     folder: pullOptions.out,
     format,
     ...(isOfCode(all.description) ? adapterOf(all.description) && { adapter: true } : { task: all.description.task }),
+    ...(own && { ownMapping: { validator: own.validator, mapping: own.mapping, file } }),
     version: {
       cid: version,
       short: shortCid(version),

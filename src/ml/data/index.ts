@@ -46,6 +46,7 @@ export {
 export { concatTables, memoryTable } from './joined-tables.ts';
 export { concatLabels, labelsAt } from './label-arrays.ts';
 export { flagsOfMapping, mappingFlags } from './mapping/flags.ts';
+export { type MappedLabelOptions, mappedLabelOf } from './mapping/mapped-label.ts';
 export { UNUSED_MAPPING } from './mapping/mapped-table.ts';
 export { classNames, indexOfName, listed, listedUpTo } from './names.ts';
 export { checkRowCount } from './own/count-rows.ts';

@@ -1,7 +1,9 @@
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Command } from 'commander';
 import { expect, it } from 'vitest';
 import { type DataFlags, data } from '../../../src/cli/commands/data.ts';
+import { withMapping } from '../../../src/cli/program/mapping-flags.ts';
 import { inCents, loans } from '../ml/data/own/loans.ts';
 import { scratch } from '../ml/data/read-data.ts';
 import { fakeIo } from './fake-io.ts';
@@ -33,6 +35,16 @@ it('names a column in another unit, in a file with its own label column', async 
   writeFileSync(join(scratch, 'west.csv'), loans(3, 100, inCents).replace('outcome', 'state'));
   const { own } = await shown({ file: 'north.csv', own: 'west.csv', ownLabel: 'state' }, scratch);
   expect(own.warnings).toEqual([expect.stringMatching(/^Column income/)]);
+});
+
+it("the guide's mapping makes the file of another ward fit", async () => {
+  const root = join(import.meta.dirname, '../../..');
+  const guide = readFileSync(join(root, 'docs/guides/own-data.md'), 'utf8').replaceAll('\\\n', '');
+  const [, file = '', own = '', words = ''] = /murmur data (\S+) --own (\S+) --missing fill +(.*)/.exec(guide) ?? [];
+  const flags = withMapping(new Command()).parse(words.split(/ +/), { from: 'user' }).opts();
+  const found = await shown({ ...flags, file, own, missing: 'fill' }, root);
+  expect(found.own).toMatchObject({ rows: 60, warnings: [expect.stringMatching(/^Missing cells .* in column pulse/)] });
+  expect(found.validatorNode.data.mapping.columns).toContainEqual({ name: 'age', from: 'months', factor: '0.083333' });
 });
 
 it('--schema leaves the dialect to the ValidatorNode', async () => {

@@ -24,7 +24,7 @@ function likeness(one: string, other: string): number {
   if (a.startsWith(b) || b.startsWith(a)) return 1;
   const pairsOf = (text: string) => new Set(Array.from(text.slice(1), (_, at) => text.slice(at, at + 2)));
   const [some, others] = [pairsOf(a), pairsOf(b)];
-  return (2 * some.intersection(others).size) / Math.max(1, some.size + others.size);
+  return (2 * [...some].filter((pair) => others.has(pair)).length) / Math.max(1, some.size + others.size);
 }
 
 /** The candidate that is most like a name, unless another is as much. */

@@ -25,6 +25,8 @@ export interface MappingOptions
     > {
   /** Whether the file need not have a column that the mapping names, such as the label in a file to predict. */
   readonly mayLack?: ((name: string) => boolean) | undefined;
+  /** Then records also keep their cells as they were, and no note says that a flag has matched none. */
+  readonly isForPrediction?: boolean;
 }
 
 /** How the note on a part of a mapping that has no effect starts. */
@@ -58,7 +60,7 @@ export function mappedTable(
   stored: CellTable,
   options: MappingOptions,
 ): { readonly table: CellTable; readonly storedWidth?: number } {
-  const { mapping, mayLack = () => false } = options;
+  const { mapping, mayLack = () => false, isForPrediction = false } = options;
   const coded = codedColumns(options);
   if (mapping === undefined && (options.own === undefined || coded.length === 0)) return { table: stored };
   const { name: file, dialect } = stored;
@@ -97,7 +99,7 @@ export function mappedTable(
         for (const { at, cells: of } of changes) if (at < cells.length) cells[at] = of.of(cells[at] ?? '');
       // A short record stays too short, and the reader reports it.
       if (cells.length >= width) cells.splice(width, 0, ...empty);
-      yield { ...record, cells };
+      yield isForPrediction ? { ...record, cells, stored: record.cells } : { ...record, cells };
     }
   }
   const first = { row: 0, cells: names.toSpliced(width, 0, ...absent) };
@@ -105,12 +107,13 @@ export function mappedTable(
   const table: CellTable = {
     ...stored,
     head: [first, ...mapped(source.head)],
+    ...(isForPrediction && { storedNames: given }),
     hasNames: true,
     above: 0,
     timeUnits:
       stored.timeUnits && new Map([...stored.timeUnits].map(([name, unit]) => [modelNameOf(mapping, name), unit])),
     get notes() {
-      const unused = isRead ? changes.flatMap(({ cells }) => cells.unused) : [];
+      const unused = isRead && !isForPrediction ? changes.flatMap(({ cells }) => cells.unused) : [];
       return [...unused.map((flag) => `${UNUSED_MAPPING} ${flag}.`), ...found.notes, ...source.notes];
     },
     async *records() {

@@ -181,12 +181,13 @@ function flagAdvice(column: Column, name: string, mapping: Mapping | undefined):
   const applied = Number(mapping?.columns?.find((one) => folded(one.name) === folded(name))?.factor ?? 1);
   const text = (value: number): string =>
     value.toLocaleString('en', { useGrouping: false, maximumSignificantDigits: FLOAT32_DIGITS });
+  const { found, expected } = column;
   const code = codeOf(column);
   if (code !== undefined)
     return `If ${text(code / applied)} means a missing value, use ${mappingFlags.unknown(name, text(code / applied))}.`;
-  const factor = likelyFactor(column.found, column.expected);
+  const factor = likelyFactor({ mean: found.mean / applied, deviation: found.deviation / applied }, expected);
   if (factor !== undefined)
-    return `If it has another unit, give the exact factor, such as ${mappingFlags.factor(name, text(Number((factor * applied).toPrecision(5))))}.`;
+    return `If it has another unit, give the exact factor, such as ${mappingFlags.factor(name, text(factor))}.`;
   return `For another unit, use ${mappingFlags.factor(name, 'FACTOR')}. For a code that means a missing value, use ${mappingFlags.unknown(name, 'CODE')}.`;
 }
 

@@ -16,6 +16,8 @@ export interface CellTable {
   /** What was inferred about the format. Reading the records may add to it. */
   readonly notes: readonly string[];
   readonly timeUnits?: TimeUnits | undefined;
+  /** In a table to predict: the names of the columns before a mapping. */
+  readonly storedNames?: readonly string[];
   /** With given sets: which of GIVEN_SETS a record that was read is in. */
   readonly setOf?: (row: number) => number;
   /** Whether all text so far could be decoded. Then a replacement character, U+FFFD, is one that the file has. */

@@ -50,6 +50,8 @@ export interface TableRecord {
   readonly row: number;
   /** Whether a quoted cell contains whole records, because a quote before them is not closed. */
   readonly hasRecords?: boolean;
+  /** In a table to predict: the cells before a mapping. */
+  readonly stored?: readonly string[];
 }
 
 /** Combines lines into records. Most records are one line; those with a line break inside quotes have several. */

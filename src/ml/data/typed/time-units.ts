@@ -26,9 +26,13 @@ export function inTimeUnits(table: CellTable, wanted: TimeUnits | undefined): Ce
     const text = String(Number(`${cell.replace(',', '.')}e${exponents[at]}`));
     return dialect.decimal === 'point' ? text : text.replace('.', ',');
   };
-  return mapRecords(table, ({ row, cells }) => ({ row, cells: row === 0 ? cells : cells.map(converted) }), {
-    timeUnits,
-  });
+  return mapRecords(
+    table,
+    (record) => (record.row === 0 ? record : { ...record, cells: record.cells.map(converted) }),
+    {
+      timeUnits,
+    },
+  );
 }
 
 export function timeUnitNotes({ timeUnits }: CellTable): readonly string[] {

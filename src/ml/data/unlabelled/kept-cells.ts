@@ -1,6 +1,7 @@
 /** Cells that accompany a record to the output, such as its id. Pure. */
 import { DataError } from '../errors.ts';
-import { type Columns, columnFor, distinctNames } from '../text/column-names.ts';
+import type { CellTable } from '../text/cell-table.ts';
+import { type Columns, columnFor, distinctNames, indexOfColumn } from '../text/column-names.ts';
 import { isPlace } from '../text/text-columns.ts';
 import type { Decimal } from '../text/values.ts';
 import { type IsIgnored, ignoring } from '../typed/typed-table.ts';
@@ -39,6 +40,16 @@ export function keptColumns(keep: KeepOptions | undefined, table: Columns, decim
   if (places === undefined) return NONE;
   const names = distinctNames(places.map((at) => columns.names?.[at] || `column_${at + 1}`));
   return { places, of: (cells) => ({ kept: { names, cells: places.map((at) => cells[at] ?? ''), decimal } }) };
+}
+
+/** For a table that can have a mapping. A column is named as the file or as the Model has it, and its cells are those of the file. @throws DataError */
+export function keptInTable(keep: KeepOptions | undefined, table: CellTable, columns: Columns): KeptColumns {
+  const { storedNames: names, dialect } = table;
+  if (keep === undefined || names === undefined) return keptColumns(keep, columns, dialect.decimal);
+  const inFile = (name: string): string =>
+    indexOfColumn(names, name) >= 0 ? name : (names[indexOfColumn(columns.names ?? [], name)] ?? name);
+  const wanted = keep.columns === 'all' ? keep : { ...keep, columns: keep.columns.map(inFile) };
+  return keptColumns(wanted, { ...columns, names, width: names.length }, dialect.decimal);
 }
 
 function placesOf({ columns, flag, isOptional }: KeepOptions, table: Columns): readonly number[] | undefined {

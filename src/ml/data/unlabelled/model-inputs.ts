@@ -1,3 +1,4 @@
+import type { Mapping } from '../../../api/index.ts';
 import type { Instance } from '../instances.ts';
 import type { TableSchema } from '../schema.ts';
 import type { CsvOptions } from '../text/csv.ts';
@@ -13,7 +14,11 @@ export interface ModelInputs {
 }
 
 /** How to read a file to predict: by the inputs of the model, and with the fields of its spec that describe files. */
-export interface UnlabelledOptions extends ModelInputs, Pick<CsvOptions, 'label' | 'ignore' | 'missing' | 'dialect'> {
+export interface UnlabelledOptions
+  extends ModelInputs,
+    Pick<CsvOptions, 'label' | 'ignore' | 'missing' | 'missingValues' | 'dialect'> {
+  /** How the owner's tables differ from those of the Model. */
+  readonly mapping?: Mapping | undefined;
   /** `data.classLabels` of the Model. */
   readonly classLabels?: 'numbers' | 'names' | undefined;
   /** The sheet of a workbook. */

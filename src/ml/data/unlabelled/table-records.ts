@@ -17,7 +17,7 @@ import { type DateOrder, type Decimal, dateOf, needsOrder, orderOf, plainNumber 
 import { declaredTimeUnits, inTimeUnits, timeUnitNotes } from '../typed/time-units.ts';
 import { type IsIgnored, ignoring, shownName } from '../typed/typed-table.ts';
 import { GuessedCells } from './guessed-cells.ts';
-import { alsoReading, keptColumns } from './kept-cells.ts';
+import { alsoReading, keptInTable } from './kept-cells.ts';
 import { alsoReadingLabels, type LabelledTable, labelPlace } from './label-place.ts';
 import { type UnlabelledOptions, type UnlabelledRecord, valuesIn } from './model-inputs.ts';
 
@@ -43,7 +43,7 @@ export async function* tableRecords(stored: CellTable, options: UnlabelledOption
   const header = headerOf(stored, namesOf(options), options.dialect?.header);
   const table = withoutRepeatedHeader(inTimeUnits(stored, declaredTimeUnits(options.schema)), header);
   const width = header.names?.length ?? usualWidth(header.below);
-  const kept = keptColumns(options.keep, { file, names: header.names, width }, dialect.decimal);
+  const kept = keptInTable(options.keep, table, { file, names: header.names, width });
   const named = byName(header.names, file, options);
   const found = named === undefined ? byPlace(header.names, width, file, options) : { inputs: named };
   const places = found.inputs;
@@ -102,7 +102,7 @@ export async function* tableRecords(stored: CellTable, options: UnlabelledOption
       rows++;
       last = record;
       const label = labelAt !== undefined && { label: { text: cells[labelAt] ?? '', decimal: dialect.decimal } };
-      yield { row, instance: isDropped ? undefined : instance, ...kept.of(cells), ...label };
+      yield { row, instance: isDropped ? undefined : instance, ...kept.of(record.stored ?? cells), ...label };
     }
   }
   for (const note of table.notes) options.onNote(note.replace('set data.dialect.sheet', 'add --sheet'));

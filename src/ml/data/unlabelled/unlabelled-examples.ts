@@ -13,8 +13,9 @@ import { withoutRepeatedHeader } from '../text/repeated-header.ts';
 import { totalNotes } from '../text/row-problems.ts';
 import { allBut, joinedText } from '../text/text-columns.ts';
 import { GuessedCells } from './guessed-cells.ts';
-import { alsoReading, keptColumns } from './kept-cells.ts';
+import { alsoReading, keptInTable } from './kept-cells.ts';
 import { alsoReadingLabels, labelPlace } from './label-place.ts';
+import { withMappedInputs } from './mapped-inputs.ts';
 import type { UnlabelledOptions, UnlabelledRecord } from './model-inputs.ts';
 import { headerOf } from './table-records.ts';
 import { eachImage } from './unlabelled-images.ts';
@@ -23,7 +24,7 @@ import { readUnlabelled, USER_CONTEXT } from './unlabelled-records.ts';
 export interface UnlabelledExampleOptions
   extends Pick<
       UnlabelledOptions,
-      'dialect' | 'missing' | 'sheet' | 'keep' | 'labelled' | 'label' | 'ignore' | 'onNote' | 'classLabels'
+      'dialect' | 'missing' | 'sheet' | 'keep' | 'labelled' | 'label' | 'ignore' | 'onNote' | 'classLabels' | 'mapping'
     >,
     Pick<CsvOptions, 'missingValues'> {
   /** The columns with text, as in the description of the model. Absent: the file must have images. */
@@ -65,7 +66,7 @@ export function unlabelledExamples(
       if (text === undefined) return refuse();
       // In a table of one column, blanks and commas belong to the texts.
       const isOneColumn = !table.hasNames && indexOfColumn([table.head[0]?.cells.join(' ') ?? ''], text.join()) === 0;
-      yield* textsIn(isOneColumn ? await reopen('tab') : table, text, options);
+      yield* textsIn(withMappedInputs(isOneColumn ? await reopen('tab') : table, options), text, options);
     },
     async *images(images, source) {
       if (text !== undefined) return refuse();
@@ -89,7 +90,7 @@ async function* textsIn(
   const width = header.names?.length ?? usualWidth(header.below);
   const names = header.names && distinctNames(header.names);
   const places = text.map((column) => columnFor(column, 'data.text', { file, names, width }));
-  const kept = keptColumns(keep, { file, names, width }, table.dialect.decimal);
+  const kept = keptInTable(keep, table, { file, names, width });
   const labelAt = labelPlace({ file, names, width, below: header.below, inputs: places }, options);
   const column = places.map((at) => nameOfColumn(names, at)).join(' + ');
   const source = { kind: 'category', ...(missing === 'fill' && { fill: '' }) } as const;
@@ -114,7 +115,12 @@ async function* textsIn(
       rows++;
       last = record;
       const label = labelAt !== undefined && { label: { text: cells[labelAt] ?? '', decimal: table.dialect.decimal } };
-      yield { row, input: input === '' && missing === 'drop' ? undefined : input, ...kept.of(cells), ...label };
+      yield {
+        row,
+        input: input === '' && missing === 'drop' ? undefined : input,
+        ...kept.of(record.stored ?? cells),
+        ...label,
+      };
     }
   }
   for (const note of table.notes) onNote(note.replace('set data.dialect.sheet', 'add --sheet'));

@@ -22,6 +22,7 @@ import type { ImageSource } from '../images/image-files.ts';
 import { isImageShape } from '../images/image-table.ts';
 import { resized } from '../images/resize.ts';
 import { hasWebpBesideTables } from '../images/webp-set.ts';
+import { inModelNames, onlyForTables } from '../mapping/mapped-table.ts';
 import { listed, listedInFull } from '../names.ts';
 import { joinParts } from '../parts/join-parts.ts';
 import { type TableParts, tablePartsIn } from '../parts/table-parts.ts';
@@ -32,6 +33,7 @@ import { namesClassesBy } from '../typed/class-labels.ts';
 import { openTable } from '../typed/open-table.ts';
 import { type IsIgnored, shownName } from '../typed/typed-table.ts';
 import { arrayRecords } from './array-records.ts';
+import { withMappedInputs } from './mapped-inputs.ts';
 import type { UnlabelledOptions, UnlabelledRecord } from './model-inputs.ts';
 import { tableRecords, unusedColumns } from './table-records.ts';
 import { eachImage, type Images, imagesIn } from './unlabelled-images.ts';
@@ -39,7 +41,7 @@ import { eachImage, type Images, imagesIn } from './unlabelled-images.ts';
 /** A user's machine has more memory than a validator, enough to decode photos of 50 megapixels at their full size. */
 export const USER_CONTEXT: ReadContext = { limits: { ...DEFAULT_DATA_LIMITS, pixels: 52_000_000 }, scratch: tmpdir() };
 
-type FileOptions = Pick<UnlabelledOptions, 'dialect' | 'sheet' | 'keep' | 'onNote' | 'classLabels'> &
+type FileOptions = Pick<UnlabelledOptions, 'dialect' | 'sheet' | 'keep' | 'onNote' | 'classLabels' | 'mapping'> &
   Partial<Pick<UnlabelledOptions, 'schema'>>;
 
 /** What is made of each kind of file. */
@@ -63,12 +65,15 @@ export function unlabelledRecords(
   options: UnlabelledOptions,
   context: ReadContext = USER_CONTEXT,
 ): AsyncGenerator<UnlabelledRecord> {
+  const refuse = (): never => {
+    throw onlyForTables(name);
+  };
   return readUnlabelled(file, name, options, context, {
     isIgnored: unusedColumns(options),
     takesImages: options.schema?.image !== undefined,
-    table: (table) => tableRecords(table, options),
-    images: (images, source) => imageRecords(images, source, options, context),
-    array: (array) => arrayRecords(array, name, options, context),
+    table: (table) => tableRecords(withMappedInputs(table, options), options),
+    images: (images, source) => (options.mapping ? refuse() : imageRecords(images, source, options, context)),
+    array: (array) => (options.mapping ? refuse() : arrayRecords(array, name, options, context)),
   });
 }
 
@@ -143,12 +148,15 @@ async function* recordsIn<T>(
     openTable(
       source,
       format,
-      {
-        dialect: { ...dialect, separator },
-        isIgnored,
-        keepsDigits: options.keep !== undefined,
-        namesClasses: namesClassesBy(options),
-      },
+      inModelNames(
+        {
+          dialect: { ...dialect, separator },
+          isIgnored,
+          keepsDigits: options.keep !== undefined,
+          namesClasses: namesClassesBy(options),
+        },
+        options.mapping,
+      ),
       context,
     );
   yield* table(await detected(open, options), open);
@@ -161,13 +169,19 @@ async function* recordsInParts<T>(
 ): AsyncGenerator<T> {
   const dialect = { sheet: options.sheet, decimal: options.dialect?.decimal, encoding: options.dialect?.encoding };
   const open = (separator?: DialectSpec['separator']) =>
-    joinParts(parts, {
-      format: 'auto',
-      dialect: { ...dialect, separator },
-      isIgnored,
-      keepsDigits: options.keep !== undefined,
-      namesClasses: namesClassesBy(options),
-    });
+    joinParts(
+      parts,
+      inModelNames(
+        {
+          format: 'auto' as const,
+          dialect: { ...dialect, separator },
+          isIgnored,
+          keepsDigits: options.keep !== undefined,
+          namesClasses: namesClassesBy(options),
+        },
+        options.mapping,
+      ),
+    );
   yield* table(await detected(open, options), open);
 }
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { io } from '@tensorflow/tfjs-core';
 
 /** A model from a folder, by the public API of TensorFlow.js alone. */
-export async function tensorFlow(folder: string) {
+export async function tensorFlow(folder: string, file = 'model.json') {
   const core = await import('@tensorflow/tfjs-core');
   core.enableProdMode(); // no advertisement on stderr
   await import('@tensorflow/tfjs-backend-cpu');
@@ -11,7 +11,7 @@ export async function tensorFlow(folder: string) {
   const { loadLayersModel } = await import('@tensorflow/tfjs-layers');
   const handler: io.IOHandler = {
     load: async () => {
-      const json = JSON.parse(await readFile(join(folder, 'model.json'), 'utf8')) as io.ModelJSON;
+      const json = JSON.parse(await readFile(join(folder, file), 'utf8')) as io.ModelJSON;
       return core.io.getModelArtifactsForJSON(json, async (manifest) => {
         const files = manifest.flatMap(({ paths }) => paths).map((path) => readFile(join(folder, path)));
         const bytes = Uint8Array.from(Buffer.concat(await Promise.all(files)));

@@ -22,14 +22,15 @@ async function validator(name: string) {
 }
 
 /** Two validators, whose charter follows one Model at once. */
-async function network(data: object = WITH_REFERENCE) {
+async function network(data: object = WITH_REFERENCE, { knowsMapping = true } = {}) {
   const [east, west] = [await validator('east'), await validator('west')];
   const all = [east, west];
   const folder = await temporaryFolder();
   const model = { uid: 'u', name: 'm', generation: 1, probeSeed: 1, spec: TrainingSpec.parse({ data }) };
   const charter = { members: all.map(({ name }) => ({ name, peerId: name })), models: [model] } as unknown as Charter;
   const get = async () => ({ metadata: { name: 'm' }, spec: model.spec });
-  const patch = (_kind: unknown, _key: unknown, { spec }: { spec: TrainingSpec }) => {
+  const patch = (_kind: unknown, _key: unknown, { spec }: { spec: TrainingSpec }, { dryRun = false }) => {
+    if (dryRun) return { spec: knowsMapping ? spec : {} };
     model.spec = TrainingSpec.parse({ data: { ...data, ownFiles: spec.data.ownFiles ?? undefined } });
     for (const { store, name } of all) store.follow(wantedUploads(charter, name), true);
     return get();
@@ -114,6 +115,28 @@ describe('own data for a Model', () => {
     expect(model.spec.data.ownFiles).toBeUndefined();
   });
 
+  it('keep their mapping for a new export, until it is removed', async () => {
+    const { give, read } = await network();
+    const mapping = { columns: [{ name: 'age', factor: '12' }] };
+    await give('first', { reading: { mapping } });
+    await give('second', { reading: { mapping: undefined } });
+    expect(await read()).toEqual({ rows: 'second', mapping });
+    await give('second', { reading: { mapping: {} } });
+    expect(await read()).toEqual({ rows: 'second' });
+  });
+
+  it('are not named in the Model if its CRD would drop their mapping', async () => {
+    const { give, model } = await network(WITH_REFERENCE, { knowsMapping: false });
+    await expect(give(ROWS, { reading: { mapping: { header: ['a'] } } })).rejects.toThrow('data.ownFiles.mapping');
+    expect(model.spec.data.ownFiles).toBeUndefined();
+  });
+
+  it('are not sent if they have fewer rows than data.minRows', async () => {
+    const { give, model } = await network({ ...WITH_REFERENCE, minRows: 100_000 });
+    await expect(give(ROWS)).rejects.toThrow('data.minRows is 100000');
+    expect(model.spec.data.ownFiles).toBeUndefined();
+  });
+
   it('are refused if its validators share their data', async () => {
     const { give } = await network({ source: { builtin: 'digits' } });
     await expect(give(ROWS)).rejects.toThrow('The Model m does not train on own data.');
@@ -121,7 +144,7 @@ describe('own data for a Model', () => {
 
   it('stay on the Model of an agreement, and are in nothing that other owners see', async () => {
     const { give, model } = await network();
-    await give(ROWS, { reading: { dialect: { decimal: 'comma' } } });
+    await give(ROWS, { reading: { dialect: { decimal: 'comma' }, mapping: { header: ['a'] } } });
     const agreed = agreedSpecOf(model.spec).spec;
     expect(withLocalFields(agreed, model.spec).data?.ownFiles).toEqual(model.spec.data.ownFiles);
     const views = (['training', 'validation', 'audit', 'evidence'] as const).map((view) => viewOf(model.spec, view));

@@ -28,3 +28,11 @@ it('only a pod with its own label or dialect gets an argument for them', () => {
   expect(args).toEqual([...argsOf(OWN), '--own-reading', expect.not.stringContaining('$')]);
   expect(JSON.parse(args.at(-1)!)).toEqual(reading);
 });
+
+it('a mapping has an argument of its own, which older images refuse', () => {
+  const mapping = { columns: [{ name: 'price', factor: '0.01' }] };
+  const { args } = buildPod(nodeWith({ ...OWN, mapping }), SETTING).spec!.containers.find(
+    ({ name }) => name === 'validator',
+  )!;
+  expect([args!.at(-2), JSON.parse(args!.at(-1)!)]).toEqual(['--own-mapping', mapping]);
+});

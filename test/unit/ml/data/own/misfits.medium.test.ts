@@ -40,6 +40,7 @@ describe.each([
     ['the other sign', ({ debt }) => ({ debt: -debt }), /^Column debt/],
     ['cents in the last rows', (loan, row) => (row > 570 ? inCents(loan, row) : {}), /^Column income/],
     ['a code for missing values', (_loan, row) => (row % 30 ? {} : { age: -999 }), /^Column age/],
+    ['only zeros', () => ({ age: 0 }), /^Column age .* --unknown age=0/],
     ['swapped columns', ({ income, debt }) => ({ income: debt, debt: income }), /^Columns income and debt .* swapped/],
   ])('a file with %s gets a warning', async (_name, change, says) => {
     expect(await misfits(change)).toEqual([expect.stringMatching(says)]);
@@ -52,7 +53,7 @@ describe.each([
     ['one class', ({ outcome }) => outcome === 'late' && {}],
     ['students', ({ income }, row) => ({ age: 18 + (row % 6), income: income / 3 })],
     ['twice the incomes', ({ income }) => ({ income: 2 * income })],
-    ['no debts', () => ({ debt: 0 })],
+    ['some without debts', (_loan, row) => (row % 3 ? {} : { debt: 0 })],
     ['two millionaires', (_loan, row) => (row < 2 ? { income: 1e6 } : {})],
   ])('an owner with %s gets none', async (_name, change) => {
     expect(await misfits(change)).toEqual([]);
