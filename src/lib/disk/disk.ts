@@ -1,5 +1,6 @@
 import { closeSync, fsync, open, read, readFile, rename, writeFile } from 'node:fs';
 import { mkdir, readdir, stat, statfs, unlink } from 'node:fs/promises';
+import { dirname, resolve } from 'node:path';
 import { promisify } from 'node:util';
 
 /** An open file, or a folder that was opened to sync it. */
@@ -19,7 +20,7 @@ export interface Space {
 
 /** The functions of a file system that stores use. Tests pass one that fails. Errors have Node's `code`. */
 export interface Disk {
-  /** Resolves to the path of the first folder that it created, if any. */
+  /** The folders that it creates survive a power cut. */
   mkdir(path: string, options: { readonly recursive: true }): Promise<unknown>;
   /** `w` replaces an existing file, `wx` fails with EEXIST. New files can be read by their owner only. */
   open(path: string, flags: 'r' | 'w' | 'wx'): Promise<DiskFile>;
@@ -80,9 +81,24 @@ async function readInto(path: string, into: Uint8Array): Promise<Uint8Array> {
   }
 }
 
+/** The folders that have got a new name. @param first the topmost folder that was created for `path`, if any */
+export function parentsOfNew(path: string, first: string | undefined): readonly string[] {
+  if (first === undefined) return [];
+  const parents: string[] = [];
+  for (let at = resolve(path); at.length >= resolve(first).length; at = dirname(at)) parents.push(dirname(at));
+  return parents;
+}
+
+async function makeFolder(path: string): Promise<void> {
+  for (const parent of parentsOfNew(path, await mkdir(path, { recursive: true }))) {
+    const folder = await realDisk.open(parent, 'r');
+    await folder.sync().finally(() => folder.close());
+  }
+}
+
 /** The real file system. */
 export const realDisk: Disk = {
-  mkdir,
+  mkdir: makeFolder,
   open: async (path, flags) => new RealFile(await openFile(path, flags, 0o600)),
   readdir: (path) => readdir(path),
   readFile: (path) => readWhole(path),

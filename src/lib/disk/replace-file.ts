@@ -23,22 +23,16 @@ export async function replaceFile(
 ): Promise<void> {
   const parts = data instanceof Uint8Array ? [data] : data;
   try {
-    const made = await disk.mkdir(dirname(path), { recursive: true });
+    await disk.mkdir(dirname(path), { recursive: true });
     await writeSynced(disk, temporary, parts, 'w');
     await disk.rename(temporary, path);
     await sync(dirname(path));
-    if (typeof made === 'string') await syncAbove(disk, dirname(path), made);
   } catch (cause) {
     await disk.unlink(temporary).catch(() => undefined); // it may not exist; if it stays, the next write replaces it
     if (!isVolumeFull(cause) || cause instanceof VolumeFullError) throw cause;
     const bytes = parts.reduce((sum, { byteLength }) => sum + byteLength, 0);
     throw new VolumeFullError(dirname(path), bytes, { cause });
   }
-}
-
-/** Syncs the parents of new folders, from `folder` up to `first`, the topmost new one. */
-async function syncAbove(disk: Pick<Disk, 'open'>, folder: string, first: string): Promise<void> {
-  for (let at = folder; at.length >= first.length; at = dirname(at)) await syncFolder(disk, dirname(at));
 }
 
 /** Writes and syncs a file. Its name survives a power cut only after {@link syncFolder}. @throws the disk's error */

@@ -6,7 +6,7 @@
  *     output-NAME       a file, with its path in base64url
  *     log, log-before   the newest output, and that before it
  */
-import { appendFile, mkdir, stat } from 'node:fs/promises';
+import { appendFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { oneAtATime } from '../../lib/base/index.ts';
 import { type Disk, ifMissing, namesIn, readIfThere, removeIfThere, syncFolder } from '../../lib/disk/index.ts';
@@ -104,7 +104,7 @@ export class SiteFiles {
     return this.#logInTurn(async () => {
       const { folder, disk } = this.#options;
       const file = path.join(folder, 'log');
-      await mkdir(folder, { recursive: true });
+      await disk.mkdir(folder, { recursive: true });
       if (((await stat(file).catch(ifMissing))?.size ?? 0) >= LOG_BYTES) await disk.rename(file, `${file}-before`);
       await appendFile(file, text, { mode: 0o600 });
     });

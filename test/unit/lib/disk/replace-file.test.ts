@@ -1,7 +1,7 @@
 import { mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import {
   type Disk,
   isVolumeFull,
@@ -77,18 +77,13 @@ describe('a file that is replaced', () => {
 
   it('has all new folders synced', async () => {
     const dir = await folder();
-    const synced: string[] = [];
-    const disk: Disk = {
-      ...realDisk,
-      open: async (path, flags) => {
-        if (flags === 'r') synced.push(path);
-        return realDisk.open(path, flags);
-      },
-    };
-    await replaceFile(disk, join(dir, 'a', 'b', 'state'), bytes('first'));
-    expect(synced).toEqual([join(dir, 'a', 'b'), join(dir, 'a'), dir]);
-    await replaceFile(disk, join(dir, 'a', 'b', 'state'), bytes('second'));
-    expect(synced.slice(3)).toEqual([join(dir, 'a', 'b')]);
+    const open = vi.spyOn(realDisk, 'open');
+    onTestFinished(() => open.mockRestore());
+    const synced = () => open.mock.calls.filter(([, flags]) => flags === 'r').map(([path]) => path);
+    await replaceFile(realDisk, join(dir, 'a', 'b', 'state'), bytes('first'));
+    expect(synced()).toEqual([join(dir, 'a'), dir, join(dir, 'a', 'b')]);
+    await replaceFile(realDisk, join(dir, 'a', 'b', 'state'), bytes('second'));
+    expect(synced().slice(3)).toEqual([join(dir, 'a', 'b')]);
   });
 
   it.each(steps.slice(0, 5))('keeps its old content and leaves no temporary file when %s fails', async (step) => {

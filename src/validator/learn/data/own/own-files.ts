@@ -1,5 +1,4 @@
 import { createHash } from 'node:crypto';
-import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { hasOwnProbe, ownFileOf } from '../../../../api/index.ts';
 import { type Disk, readIfThere, replaceFile } from '../../../../lib/disk/index.ts';
@@ -52,7 +51,6 @@ export function ownFilesOf(model: TrainingModel, options: OwnFilesOptions): OwnF
       const text = new TextDecoder().decode(await readIfThere(disk, record));
       const [, recorded, since, kindBefore = ''] = /^(\w+) (\d+)( sent)?$/.exec(text) ?? [];
       if (recorded === content && kindBefore === kind && Number(since) <= age) return { firstAge: Number(since) };
-      await mkdir(folder, { recursive: true });
       await replaceFile(disk, record, Buffer.from(`${content} ${age}${kind}`));
       return { firstAge: age, isFallback: kindBefore !== '' && kind === '' };
     },
