@@ -51,6 +51,10 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     summary: 'Accuracy that the defence of common rounds costs honest sites, and that a poisoning owner costs',
     command: script('common-rounds/main.ts'),
   },
+  'embedded-store': {
+    summary: 'What syncs cost the API server of the embedded cluster',
+    command: script('embedded-store/main.ts'),
+  },
   flower: {
     summary: "Accuracy of Flower's quickstarts, compared with Flower",
     command: ['/usr/bin/env', 'python3', join(import.meta.dirname, 'flower/main.py')],

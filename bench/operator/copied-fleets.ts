@@ -5,6 +5,7 @@ import type { KubeObject } from '../../src/embedded/json.ts';
 import { restore } from '../../src/embedded/store/restore.ts';
 import type { State } from '../../src/embedded/store/state.ts';
 import { silent } from '../../src/lib/base/index.ts';
+import { realSyncs } from '../../src/lib/disk/index.ts';
 import type { Existing, Pod, Secret } from '../../src/lib/kube/index.ts';
 import { generateIdentity } from '../../src/network/membership/index.ts';
 import { generateStakeKey, stakePublicKey } from '../../src/network/trust/index.ts';
@@ -67,7 +68,13 @@ async function copyValidator(state: State, parts: readonly Original[], names: Re
 
 /** Adds fleets of this size to the objects in the folder. Their charters are left to the operator. */
 export async function copyFleets(folder: string, fleets: number, replicas: number): Promise<void> {
-  const { state, close } = await restore({ folder, historyLimit: 1, compactBytes: Infinity, log: silent });
+  const { state, close } = await restore({
+    folder,
+    historyLimit: 1,
+    syncs: realSyncs,
+    compactBytes: Infinity,
+    log: silent,
+  });
   try {
     const originals = [...state.tables].flatMap(([table, objects]) =>
       objects.list().map((object) => ({ table, object, json: JSON.stringify(object) })),

@@ -4,7 +4,7 @@ import { releaseVersion } from '../client/folders.ts';
 import { withExamples } from './flags.ts';
 import type { Io } from './io.ts';
 import { addChain } from './program/chain-commands.ts';
-import { addDown, addStatus, addTop, addUi, addUp } from './program/cluster-commands.ts';
+import { addDown, addStatus, addSystemd, addTop, addUi, addUp } from './program/cluster-commands.ts';
 import { clusterFlagsAnywhere } from './program/cluster-flags.ts';
 import { addEvidence } from './program/evidence-commands.ts';
 import { addGovern } from './program/govern-commands.ts';
@@ -48,6 +48,7 @@ export function createProgram(io: Io): Command {
   addTrain(program, io);
   addUp(program, io);
   addDown(program, io);
+  addSystemd(program, io);
   addStatus(program, io);
   addTop(program, io);
   addUi(program, io);

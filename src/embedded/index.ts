@@ -1,8 +1,11 @@
-// A small Kubernetes cluster inside this program, for trials and tests: an API server on loopback, and a
+// A small Kubernetes cluster inside this program, for one machine: an API server on loopback, and a
 // kubelet that runs containers as child processes. It has the built-in kinds that the operator and kubectl need.
-// It imports only the modules base and api. The command line starts it.
+// It imports only the modules base, disk and api. The command line starts it.
 import type { ClusterOptions, RunningCluster } from './start-cluster.ts';
 
+export { inheritedEnv } from './kubelet/pod/inherited-env.ts';
+export { userEnv } from './kubelet/pod/user-env.ts';
+export { identityOf, isOfThisBoot } from './kubelet/system-process.ts';
 export { removeCluster } from './remove-cluster.ts';
 export type { ClusterOptions, RunningCluster } from './start-cluster.ts';
 

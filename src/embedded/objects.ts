@@ -89,10 +89,21 @@ export interface Change {
 }
 
 /**
+ * A write is visible at once, and survives a power cut after `sync`. Whatever lets objects have an effect outside of this process calls that
+ * first: answers, watches, mounted files, new processes, and the deletion of volumes.
+ */
+export interface Durability {
+  /** Whether `sync` has nothing to do. Statuses, events and leases do not count. */
+  isSynced(): boolean;
+  /** Blocks until all writes are on the disk. @throws StatusError */
+  sync(): void;
+}
+
+/**
  * All objects of the cluster. Every method except `watch` is synchronous, so reading and writing are atomic. All methods throw
  * {@link StatusError} with the messages of Kubernetes.
  */
-export interface Objects {
+export interface Objects extends Durability {
   get(resource: Resource, ref: Ref, subresource?: 'status' | 'scale'): KubeObject;
   list(resource: Resource, options?: ListOptions): Page;
   watch(resource: Resource, options: WatchOptions, signal: AbortSignal): AsyncIterable<WatchEvent>;

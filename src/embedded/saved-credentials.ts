@@ -1,7 +1,8 @@
 /** Certificate, tokens and port of the API server, saved so that kubeconfigs keep working after a restart. */
 import { createHmac, timingSafeEqual } from 'node:crypto';
-import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { makeFolderSync, realDisk, replaceFile } from '../lib/disk/index.ts';
 import type { Ref } from './json.ts';
 import {
   type Authenticator,
@@ -20,7 +21,7 @@ export interface SavedCredentials {
   readonly port?: number;
 }
 
-/** Reads the saved credentials, or creates new ones if there are none, or a power failure has damaged them. */
+/** Reads the saved credentials, or creates new ones if there are none, or their file is damaged. */
 export async function loadCredentials(folder: string, now: number): Promise<SavedCredentials> {
   try {
     return JSON.parse(await readFile(join(folder, 'access.json'), 'utf8')) as SavedCredentials;
@@ -32,10 +33,8 @@ export async function loadCredentials(folder: string, now: number): Promise<Save
 
 /** Saves the credentials, readable by their owner only since they give full access. */
 export async function saveCredentials(folder: string, access: SavedCredentials): Promise<void> {
-  const file = join(folder, 'access.json');
-  await mkdir(folder, { recursive: true, mode: 0o700 });
-  await writeFile(`${file}~`, JSON.stringify(access), { mode: 0o600 });
-  await rename(`${file}~`, file);
+  makeFolderSync(folder);
+  await replaceFile(realDisk, join(folder, 'access.json'), Buffer.from(JSON.stringify(access)));
 }
 
 /** The token of a service account: its name, with a signature by this cluster. */

@@ -2,6 +2,7 @@ import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { patient } from '../time-limits.ts';
+import { readUnit } from '../unit/cli/systemd/read-unit.ts';
 import { digitsHost } from '../unit/ml/learning/rounds/hosts.ts';
 import { startLender } from '../unit/worker/lender.ts';
 import { scriptedHost } from '../unit/worker/scripted-host.ts';
@@ -55,6 +56,13 @@ describe('the package, installed into an empty folder', () => {
     const { file, env, verdict } = await scriptedHost(await digitsHost());
     await startLender([file], { env, main: join(folder.path, installed, 'bin', 'murmur.js') }).says('Contributed');
     expect(await verdict()).toBe('passed');
+  });
+
+  it('writes a systemd unit that runs the installed program', async () => {
+    await murmur('systemd');
+    const { program, args } = readUnit(join(folder.path, 'murmuration.service'));
+    expect(args[0]).toContain(join(installed, 'dist'));
+    expect(await folder.printed(program, ...args, '--help')).toContain('Run an embedded cluster');
   });
 
   it('starts a fleet that learns, and predicts', async () => {

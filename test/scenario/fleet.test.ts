@@ -19,7 +19,7 @@ describe('a fleet on the embedded cluster', () => {
 
   test('starts with one command, learns, and suggests the next commands', async () => {
     const { err } = await home.done(...upWords);
-    expect(err).toContain('embedded (for trying it out; use kind or your own cluster for more)');
+    expect(err).toContain('embedded (on this machine; pods are not isolated)');
     expect(err).toMatch(/converged after/);
     expect(err).toContain('Next:');
     for (const name of NODES) {

@@ -129,7 +129,7 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   chunks: ['codec', 'disk', 'protocol', 'threads'],
   graph: ['codec', 'disk', 'simd', 'threads'],
   trust: ['codec', 'disk', 'protocol'],
-  embedded: ['api'],
+  embedded: ['api', 'disk'],
   audit: ['api', 'codec', 'membership', 'trust'],
   joint: ['api', 'codec', 'membership', 'protocol', 'trust'],
   // Programs outside of a cluster load it.

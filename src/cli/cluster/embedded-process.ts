@@ -1,13 +1,16 @@
 /** Starts, finds and stops the background process of an embedded cluster. */
 import { type SpawnOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, open, readFile, rename, rm, statfs } from 'node:fs/promises';
+import { open, readFile, rename, rm, statfs } from 'node:fs/promises';
 import { failed } from '../../client/errors.ts';
 import { compiledFolder } from '../../client/folders.ts';
 import { duration } from '../../client/numbers.ts';
 import { systemClock } from '../../lib/base/index.ts';
+import { makeFolderSync } from '../../lib/disk/index.ts';
 import type { Io } from '../io.ts';
-import type { ClusterPaths } from './embedded-paths.ts';
+import { UNIT_VARIABLE } from '../systemd/unit-file.ts';
+import { waitForUnit } from '../systemd/use-unit.ts';
+import { type ClusterPaths, clusterExists } from './embedded-paths.ts';
 import { ownProgram } from './own-image.ts';
 import { isCluster, type ProcessRecord, runningProcess } from './process-record.ts';
 
@@ -22,17 +25,21 @@ type ProcessIo = Pick<Io, 'env' | 'now' | 'wait' | 'signal'>;
 /** The running process, and what was done to get it running. */
 export interface Started {
   readonly server: string;
+  /** The systemd unit that runs it, if any. */
+  readonly unit?: string;
   /** created: a new cluster. restarted: started again with its data. upgraded: restarted with this version. unchanged: it was running. */
   readonly outcome: 'created' | 'restarted' | 'upgraded' | 'unchanged';
 }
 
-/** Makes sure that the cluster runs this version of the program and that its API server answers. */
+/** Makes sure that the cluster runs this version of the program and that its API server answers. @throws CommandError */
 export async function ensureProcess(
   paths: ClusterPaths,
   image: string,
   io: ProcessIo,
   say: (line: string) => void,
 ): Promise<Started> {
+  const ofSystemd = await waitForUnit(paths, image, io);
+  if (ofSystemd !== undefined) return { ...ofSystemd, outcome: 'unchanged' };
   const before = await runningProcess(paths);
   if (before?.image === image) {
     return { server: await waitForServer(paths, before.pid, io), outcome: 'unchanged' };
@@ -41,20 +48,22 @@ export async function ensureProcess(
     say('restarting the cluster with this version of murmur');
     await stopProcess(paths, io);
   }
-  const isNew = await mkdir(paths.folder, { recursive: true, mode: 0o700 });
+  const isNew = !clusterExists(paths);
+  makeFolderSync(paths.folder);
   const pid = await startProcess(paths, io.env);
-  const outcome = before !== undefined ? 'upgraded' : isNew === undefined ? 'restarted' : 'created';
+  const outcome = before !== undefined ? 'upgraded' : isNew ? 'created' : 'restarted';
   return { server: await waitForServer(paths, pid, io), outcome };
 }
 
 /** Stops the process and its pods, and waits for the end. Does nothing if it is not running. */
 export async function stopProcess(paths: ClusterPaths, { now, wait, signal }: ProcessIo): Promise<void> {
   const startedAt = now();
-  const pid = (await runningProcess(paths))?.pid;
-  if (pid === undefined) return;
+  const record = await runningProcess(paths);
+  if (record === undefined) return;
+  const { pid } = record;
   killProcess(pid, 'SIGTERM');
   // The process removes its record shortly before it exits, so the record cannot tell that it has exited.
-  while (await isCluster(pid, paths)) {
+  while (await isCluster(record, paths)) {
     if (now() - startedAt > STOP_TIMEOUT_MS) killProcess(pid, 'SIGKILL');
     await wait(POLL_MS, signal);
   }
@@ -73,7 +82,7 @@ async function startProcess(paths: ClusterPaths, env: Io['env']): Promise<number
   // The previous log may tell why the process ended.
   await rename(paths.log, `${paths.log}.previous`).catch(() => undefined);
   await using log = await open(paths.log, 'a', 0o600);
-  const { KUBECONFIG: _, ...inherited } = env;
+  const { KUBECONFIG: _, [UNIT_VARIABLE]: _unit, ...inherited } = env;
   const options = { cwd: '/', env: { ...inherited, NODE_COMPILE_CACHE: compiledFolder(env) } };
   return await startDetached([...ownProgram(), 'cluster', '--name', paths.name], options, log.fd);
 }

@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { failed } from '../../client/errors.ts';
 import { projectFolder } from '../../client/folders.ts';
 import { errorMessage } from '../../lib/base/index.ts';
-import { ifMissing, namesIn, realDisk } from '../../lib/disk/index.ts';
+import { ifMissing, namesIn, realDisk, syncFolder } from '../../lib/disk/index.ts';
 import type { Io } from '../io.ts';
 import { ownProgram } from './own-image.ts';
 import { commandLine } from './process-record.ts';
@@ -45,11 +45,14 @@ export async function podProgram(
   return [process.execPath, ...process.execArgv, join(folder, 'main.js')];
 }
 
-/** The folder appears only when it is complete. */
+/** The folder appears only when it is complete, also after a power cut. */
 async function bundle(project: string, folder: string): Promise<void> {
   const aside = await mkdtemp(`${folder}.part-`);
   try {
     await promisify(execFile)(process.execPath, [join(project, BUNDLER), aside]);
+    // A file is synced in the same way as a folder.
+    const names = ['.', ...(await readdir(aside, { recursive: true }))];
+    await Promise.all(names.map((name) => syncFolder(realDisk, join(aside, name))));
     await rename(aside, folder);
   } catch (error) {
     await rm(aside, { recursive: true, force: true });

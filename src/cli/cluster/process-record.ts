@@ -1,13 +1,19 @@
 /** The file in which the process of an embedded cluster records its id and address, so that commands find it. */
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { link, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { z } from 'zod';
+import { identityOf, isOfThisBoot } from '../../embedded/index.ts';
 import type { ClusterPaths } from './embedded-paths.ts';
 
 const recordSchema = z.object({
   pid: z.number().int().positive(),
+  /** Tells it from other processes with this id. Release 0.5.0 and those before it wrote none. */
+  identity: z.string().optional(),
+  /** The systemd unit that runs it, if any. */
+  unit: z.string().optional(),
   /** The image of its pods. It changes with every version of the program. */
   image: z.string(),
   /** URL of the API server, once it answers. */
@@ -19,7 +25,7 @@ export type ProcessRecord = z.output<typeof recordSchema>;
 /** The running process of this cluster. Undefined if there is none, even if a crashed one left a record. */
 export async function runningProcess(paths: ClusterPaths): Promise<ProcessRecord | undefined> {
   const record = await readRecord(paths);
-  return record !== undefined && (await isCluster(record.pid, paths)) ? record : undefined;
+  return record !== undefined && (await isCluster(record, paths)) ? record : undefined;
 }
 
 /** Records this process as that of the cluster. @returns the process that already runs the cluster, if any */
@@ -65,8 +71,13 @@ async function readRecord(paths: ClusterPaths): Promise<ProcessRecord | undefine
   }
 }
 
-/** Whether this process id belongs to the cluster. Ids are reused, mostly after a reboot, so the command line is compared. */
-export async function isCluster(pid: number, { name }: ClusterPaths): Promise<boolean> {
+/** Whether the recorded process still runs. Ids are reused, mostly after a reboot, when even the next cluster may get the same one. */
+export async function isCluster(
+  { pid, identity }: ProcessRecord,
+  { name, folder, record }: ClusterPaths,
+): Promise<boolean> {
+  if (identity !== undefined) return existsSync(folder) && identityOf(pid, folder) === identity;
+  if (pid === process.pid || (existsSync(record) && !isOfThisBoot(record, Date.now()))) return false;
   try {
     process.kill(pid, 0);
   } catch (error) {

@@ -1,10 +1,10 @@
 /** Writes the kubeconfig of an embedded cluster, for murmur and kubectl. */
 import { randomUUID } from 'node:crypto';
-import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { readFile } from 'node:fs/promises';
 import { parse } from 'yaml';
 import { z } from 'zod';
 import { contextOf } from '../../client/cluster/find-kubeconfig.ts';
+import { realDisk, replaceFile } from '../../lib/disk/index.ts';
 import { yamlText } from '../render/yaml.ts';
 import type { ClusterPaths } from './embedded-paths.ts';
 
@@ -20,10 +20,9 @@ export interface Access {
 /** Writes the file atomically and readable by its owner only, since the token gives full access. */
 export async function writeKubeconfig({ name, kubeconfig }: ClusterPaths, access: Access): Promise<void> {
   const temporary = `${kubeconfig}.${randomUUID()}`;
-  await mkdir(dirname(kubeconfig), { recursive: true });
   const namespace = await chosenNamespace(kubeconfig, contextOf(name));
-  await writeFile(temporary, yamlText(kubeconfigOf(contextOf(name), namespace, access)), { mode: 0o600 });
-  await rename(temporary, kubeconfig);
+  const text = yamlText(kubeconfigOf(contextOf(name), namespace, access));
+  await replaceFile(realDisk, kubeconfig, Buffer.from(text), { temporary });
 }
 
 const withContexts = z.object({

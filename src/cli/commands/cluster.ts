@@ -1,36 +1,51 @@
-import { mkdir, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { failed } from '../../client/errors.ts';
+import { identityOf, startCluster } from '../../embedded/index.ts';
 import { aborted, systemClock } from '../../lib/base/index.ts';
-import { clusterPaths } from '../cluster/embedded-paths.ts';
+import { makeFolderSync } from '../../lib/disk/index.ts';
+import { type ClusterPaths, clusterPaths } from '../cluster/embedded-paths.ts';
+import { stopProcess } from '../cluster/embedded-process.ts';
 import { fileLog } from '../cluster/file-log.ts';
 import { ownImage, ownImageEnv, ownRepository } from '../cluster/own-image.ts';
 import { podProgram } from '../cluster/pod-program.ts';
-import { claim, rewrite } from '../cluster/process-record.ts';
+import { claim, type ProcessRecord, rewrite } from '../cluster/process-record.ts';
 import { writeKubeconfig } from '../cluster/write-kubeconfig.ts';
 import type { Io } from '../io.ts';
+import { UNIT_VARIABLE } from '../systemd/unit-file.ts';
+import { refuseIfUnit } from '../systemd/use-unit.ts';
 import { podLogger } from './pod-logger.ts';
 
 /** Flags of `murmur cluster`. */
 export interface ClusterCommandFlags {
   readonly name: string;
+  readonly stop?: boolean;
   readonly debug?: boolean;
 }
 
-/** Runs an embedded cluster until it is stopped. `murmur up` starts this command in the background. */
-export async function cluster({ name, debug }: ClusterCommandFlags, io: Io): Promise<void> {
-  const log = podLogger('cluster', debug, io, fileLog(process.stdout.fd));
+/** Runs an embedded cluster until it is stopped. `murmur up` starts this command in the background, and so does systemd. */
+export async function cluster({ name, stop, debug }: ClusterCommandFlags, io: Io): Promise<void> {
   const place = clusterPaths(name, io.env);
-  await mkdir(place.folder, { recursive: true, mode: 0o700 });
+  if (stop === true) {
+    await refuseIfUnit(place, io.env);
+    return stopProcess(place, io);
+  }
+  const log = podLogger('cluster', debug, io, fileLog(process.stdout.fd));
+  makeFolderSync(place.folder);
   const image = ownImage();
-  const record = { pid: process.pid, image };
-  const other = await claim(place, record);
+  const record = {
+    pid: process.pid,
+    identity: identityOf(process.pid, place.folder),
+    unit: io.env[UNIT_VARIABLE],
+    image,
+  };
+  const other = await takeOver(place, record, io);
   if (other !== undefined) {
     throw failed(
       `The embedded cluster "${name}" is already running, as process ${other.pid}.`,
       `Use it, or delete it with: murmur down${name === 'murmuration' ? '' : ` --name ${name}`}`,
     );
   }
-  const [command, { startCluster }] = await Promise.all([podProgram(image, io), import('../../embedded/index.ts')]);
+  const command = await podProgram(image, io);
   const running = await startCluster({
     folder: place.folder,
     program: {
@@ -51,4 +66,12 @@ export async function cluster({ name, debug }: ClusterCommandFlags, io: Io): Pro
   await aborted(io.signal);
   await running.stop();
   await rm(place.record, { force: true });
+}
+
+/** Like `claim`, but a unit first stops the process that a command has started. */
+async function takeOver(place: ClusterPaths, record: ProcessRecord, io: Io): Promise<ProcessRecord | undefined> {
+  const other = await claim(place, record);
+  if (other === undefined || other.unit !== undefined || record.unit === undefined) return other;
+  await stopProcess(place, io);
+  return claim(place, record);
 }

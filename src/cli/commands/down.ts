@@ -6,6 +6,7 @@ import { plural } from '../../client/numbers.ts';
 import { clusterExists, clusterPaths } from '../cluster/embedded-paths.ts';
 import { removeFiles, stopProcess } from '../cluster/embedded-process.ts';
 import type { Io } from '../io.ts';
+import { refuseIfUnit } from '../systemd/use-unit.ts';
 import { chainFolder, removeChain } from '../trial-chain/chain-process.ts';
 import { hasTracesOfKind } from '../up/choose-cluster.ts';
 import { removeRelease } from '../up/helm-release.ts';
@@ -42,6 +43,7 @@ async function deleteClusterSteps(
   signal: AbortSignal,
 ): Promise<readonly Step[]> {
   const embedded = cluster !== 'kind' && clusterExists(clusterPaths(name, io.env));
+  if (embedded) await refuseIfUnit(clusterPaths(name, io.env), io.env);
   const kind = cluster !== 'embedded' && isCheckout() && (cluster === 'kind' || (await hasTracesOfKind(name, io.env)));
   return [
     ...(embedded ? [embeddedStep(name, io, signal)] : []),

@@ -38,13 +38,26 @@ export function addDown(program: Command, io: Io): void {
   ]).action(async (flags) => (await import('../commands/down.ts')).down({ ...flags, ...program.opts() }, io));
 }
 
+export function addSystemd(program: Command, io: Io): void {
+  const systemd = program
+    .command('systemd')
+    .description('Write a systemd unit for the embedded cluster, and print the commands that enable it.')
+    .option('--user <name>', 'the user that it runs as, who need not exist yet (default: you)')
+    .option('--name <name>', 'name of the cluster', 'murmuration')
+    .option('--out <file>', 'the unit file (default: murmuration.service, or murmuration-NAME.service)');
+  withExamples(systemd, [
+    ['murmur systemd', 'for your cluster, also if it is running already'],
+    ['murmur systemd --user murmuration', 'for a user of its own, who takes over your cluster'],
+  ]).action(async (flags) => (await import('../commands/systemd.ts')).systemd(flags, io));
+}
+
 /** Adds --cluster and --name. */
 function withOwnCluster(command: Command): Command {
   return command
     .addOption(
       new Option(
         '--cluster <kind>',
-        'embedded: built into murmur, for trying it out; kind: in Docker; current: the kubeconfig context ' +
+        'embedded: built into murmur, without isolation; kind: in Docker; current: the kubeconfig context ' +
           '(default: $CLUSTER, else an existing cluster, else kind if Docker and an image registry work, else embedded)',
       ).choices(clusterKinds),
     )

@@ -162,7 +162,8 @@ export function addCluster(program: Command, io: Io): void {
   const cluster = program
     .command('cluster')
     .description('Run an embedded cluster: an API server on loopback, with pods as processes. `murmur up` starts it.')
-    .option('--name <name>', 'name of the cluster', 'murmuration');
+    .option('--name <name>', 'name of the cluster', 'murmuration')
+    .option('--stop', 'stop the cluster that runs in the background, and keep its data');
   withExamples(cluster, [
     ['murmur cluster', 'run the cluster of `murmur up` until Ctrl-C'],
     ['murmur cluster --name second', 'a second cluster'],

@@ -49,7 +49,8 @@ export function embeddedSteps(
         upgraded: '; updated to this version',
         unchanged: '',
       }[started.outcome];
-      return `embedded (for trying it out; use kind or your own cluster for more)${state}`;
+      const runner = started.unit === undefined ? '' : `; run by ${started.unit}`;
+      return `embedded (on this machine; pods are not isolated)${runner}${state}`;
     }),
     step('operator', [operator], io, signal, async (_options, begin) => {
       await cluster.promise;

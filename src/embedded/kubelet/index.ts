@@ -1,6 +1,6 @@
 // The kubelet and scheduler: registers one Node, binds all pods to it, and runs their containers as child processes.
-import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { makeFolderSync } from '../../lib/disk/index.ts';
 import type { Pods } from '../pod-access.ts';
 import { kindsOf } from './kinds.ts';
 import { Kubelet } from './kubelet.ts';
@@ -19,7 +19,7 @@ export async function startKubelet(options: KubeletOptions): Promise<RunningKube
   const { objects, resources, folder, clock, ports } = options;
   const nodeName = 'embedded';
   const kinds = kindsOf(resources);
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  makeFolderSync(folder);
   const processes = await Processes.open(join(folder, 'processes'), clock);
   const addresses = await reserveNetwork(ports);
   registerNode({ objects, nodes: kinds.nodes, name: nodeName, address: addresses.host, now: clock.now() });

@@ -264,6 +264,7 @@ export class Kubelet {
       volumes: new Volumes({
         folder: join(podFolder, 'volumes'),
         context: () => ({ config, podIp, hostIp, ca: api.ca, token: () => api.token(account) }),
+        beforeWrite: () => objects.sync(),
         claimFolder: (claim) => this.#claims.folderOf({ namespace, name: claim }),
       }),
       context: () => ({
@@ -284,7 +285,10 @@ export class Kubelet {
           : unsupportedImage(program.name),
       locate: (at) => this.locate(at),
       releasePorts: (container) => this.#network.forget(podIp, container),
-      start: (command, onOutput) => processes.start(command, onOutput),
+      start: async (command, onOutput) => {
+        objects.sync();
+        return processes.start(command, onOutput);
+      },
       recordEvent: (about, fields) => this.#events.record(kinds.pods, about, fields),
       writeStatus: (change) =>
         this.#retries.run(`status of pod ${uid}`, () =>

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { pause } from '../../lib/base/index.ts';
 import type { Clock } from '../dependencies.ts';
 import { type Command, type OnOutput, type RunningProcess, startProcess } from './pod/process.ts';
-import { killGroup, startTimeOf } from './system-process.ts';
+import { identityOf, isOfThisBoot, killGroup, startTimeOf } from './system-process.ts';
 
 /** Time for processes to end by themselves after the kubelet was killed, seconds. */
 const GRACE_SECONDS = 5;
@@ -27,12 +27,14 @@ export class Processes {
   static async open(folder: string, clock: Clock): Promise<Processes> {
     mkdirSync(folder, { recursive: true });
     for (const name of readdirSync(folder)) {
-      const identity = readFileSync(join(folder, name), 'utf8');
-      while (identity !== '' && startTimeOf(Number(name)) === identity) {
-        killGroup(Number(name), 'SIGKILL');
+      const [pid, file] = [Number(name), join(folder, name)];
+      const identity = readFileSync(file, 'utf8');
+      const mayBeStartTime = isOfThisBoot(file, Date.now());
+      while (identityOf(pid, folder) === identity || (mayBeStartTime && startTimeOf(pid) === identity)) {
+        killGroup(pid, 'SIGKILL');
         await pause(clock, POLL_MS, new AbortController().signal);
       }
-      rmSync(join(folder, name));
+      rmSync(file);
     }
     return new Processes(folder);
   }
@@ -54,7 +56,7 @@ export class Processes {
     const running = await startProcess(command, onOutput, (pid) => {
       file = join(this.#folder, String(pid));
       try {
-        writeFileSync(file, startTimeOf(pid) ?? '');
+        writeFileSync(file, identityOf(pid, this.#folder) ?? '');
       } catch (error) {
         // It would outlive the kubelet, and run at the same time as its next attempt.
         killGroup(pid, 'SIGKILL');

@@ -1,12 +1,29 @@
 /** Identifies and signals processes of the operating system. */
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
+import { uptime } from 'node:os';
 
 /** Start time of a process, which identifies it together with its pid. Undefined if it has ended. */
 export function startTimeOf(pid: number): string | undefined {
   const [state, started] = process.platform === 'linux' ? fromProc(pid) : fromPs(pid);
   return state === undefined || state.startsWith('Z') ? undefined : started;
 }
+
+/**
+ * What is written to a file in `folder`, so that the process is recognised later. Ids and start times repeat from one boot to the next, and a
+ * copy of the folder must not lay claim to the processes of the original. Undefined if the process has ended.
+ */
+export function identityOf(pid: number, folder: string): string | undefined {
+  const started = startTimeOf(pid);
+  // Elsewhere, the start time is a date.
+  const boot = process.platform === 'linux' ? readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim() : '';
+  const { dev, ino } = statSync(folder, { bigint: true });
+  return started && `${started}/${boot}/${dev}/${ino}`;
+}
+
+/** Whether a file was written since the machine started. That is all there is to check in those of release 0.5.0 and before. */
+export const isOfThisBoot = (file: string, now: number): boolean =>
+  (statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0) > now - uptime() * 1000;
 
 type StateAndStartTime = readonly (string | undefined)[];
 

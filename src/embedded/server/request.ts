@@ -1,4 +1,5 @@
 /** A request with its parsed path, user and reply, and functions that all handlers use. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { Dependencies } from '../dependencies.ts';
 import type { Fields, Ref } from '../json.ts';
@@ -49,6 +50,12 @@ export const SUCCESS = { kind: 'Status', apiVersion: 'v1', metadata: {}, status:
 
 export function respond(reply: FastifyReply, body: Fields, code = 200, type = 'application/json'): FastifyReply {
   return reply.code(code).type(type).send(JSON.stringify(body));
+}
+
+/** Syncs the objects after the other requests that have arrived, so that one sync serves them all. @throws StatusError */
+export async function syncSoon(objects: Objects): Promise<void> {
+  await nextTurn();
+  objects.sync();
 }
 
 /** Adds `Warning` headers (RFC 9110), which kubectl prints. Removes characters that are not allowed in headers. */

@@ -1,6 +1,6 @@
 /** Starts the HTTPS server, with authentication, routes and error handling. */
 import type { AddressInfo } from 'node:net';
-import Fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest } from 'fastify';
+import Fastify, { type FastifyInstance, type FastifyReply, type FastifyRequest, type onSendHookHandler } from 'fastify';
 import { badRequest, StatusError } from '../status-error.ts';
 import { serveResource } from './api.ts';
 import type { Certificate } from './certificate.ts';
@@ -8,7 +8,7 @@ import { type Authenticator, type User, userOf } from './credentials.ts';
 import { serveDocuments } from './documents.ts';
 import { toStatusError, unauthorized } from './error-status.ts';
 import { resourcePath } from './path.ts';
-import { type Cluster, type RequestContext, resourceNotFound, respond } from './request.ts';
+import { type Cluster, type RequestContext, resourceNotFound, respond, syncSoon } from './request.ts';
 import { serveUpgrades } from './upgrade.ts';
 
 export interface ServerOptions extends Cluster {
@@ -94,8 +94,13 @@ export async function startServer(options: ServerOptions): Promise<RunningServer
     };
     return serveResource(context);
   };
-  http.all('/api/:version/*', resources);
-  http.all('/apis/:group/:version/*', resources);
+  // Reads and refusals wait too, since they show the writes of others.
+  const onSend: onSendHookHandler = (_request, reply, _payload, done) => {
+    if (reply.statusCode >= 500 || options.objects.isSynced()) done();
+    else syncSoon(options.objects).then(() => done(), done);
+  };
+  http.all('/api/:version/*', { onSend }, resources);
+  http.all('/apis/:group/:version/*', { onSend }, resources);
 
   const endUpgraded = serveUpgrades(http.server, options, credentials);
   // Tokens give full access, so the server should not be reachable from other machines.

@@ -4,7 +4,7 @@ import type { KubeObject } from '../json.ts';
 import type { Resource } from '../resource.ts';
 import { numberOf, watchOptions } from './options.ts';
 import { formatObject, negotiateFormat } from './output-format.ts';
-import type { RequestContext } from './request.ts';
+import { type RequestContext, syncSoon } from './request.ts';
 
 /** Maximum duration of a watch, after which clients reconnect. It limits the lifetime of dead connections. */
 const MAX_TIMEOUT_SECONDS = 1800;
@@ -23,6 +23,7 @@ export async function serveWatch(context: RequestContext, resource: Resource): P
   let first = true;
   try {
     for await (const { type, object } of events) {
+      if (!cluster.objects.isSynced()) await syncSoon(cluster.objects);
       const shown =
         type === 'ERROR' ? object : formatObject(resource, object as KubeObject, format, cluster.clock.now(), first);
       first = false;

@@ -1,6 +1,7 @@
 import { deepEqual } from '../../lib/base/index.ts';
+import { type BlockingSyncs, realSyncs } from '../../lib/disk/index.ts';
 import type { Dependencies } from '../dependencies.ts';
-import type { Change, Objects } from '../objects.ts';
+import type { Change, Durability, Objects } from '../objects.ts';
 import type { Resource, Resources } from '../resource.ts';
 import type { StoreContext } from './context.ts';
 import { remove, removeAll } from './delete/delete.ts';
@@ -27,6 +28,7 @@ export interface StoreOptions extends Dependencies, Partial<BootstrapOptions> {
   readonly historyLimit?: number;
   /** File size from which the file is compacted, bytes. */
   readonly compactBytes?: number;
+  readonly syncs?: BlockingSyncs;
 }
 
 export interface Store extends Objects {
@@ -40,15 +42,16 @@ const NAMESPACES = ['default', 'kube-node-lease', 'kube-public', 'kube-system'];
 /** Opens the object store in a folder, or a new one. @throws Error with the reason and the fix */
 export async function openStore(options: StoreOptions): Promise<Store> {
   const { clock, random, log, folder, historyLimit = 5_000, compactBytes = 16 * 1024 * 1024 } = options;
-  const { state, close } = await restore({ folder, historyLimit, compactBytes, log });
+  const { syncs = realSyncs } = options;
+  const { state, ...saving } = await restore({ folder, historyLimit, compactBytes, log, syncs });
   const resources = new Registry(options.resources);
   const context: StoreContext = { clock, random, log, state, resources };
   serveDefinitions(context, options.resourcesOf);
   bootstrap(context, { namespaces: options.namespaces ?? NAMESPACES, definitions: options.definitions ?? [] });
-  return { ...verbs(context), ...internalVerbs(context), resources, close };
+  return { ...verbs(context), ...internalVerbs(context), resources, ...saving };
 }
 
-const verbs = (context: StoreContext): Omit<Objects, 'find' | 'amend' | 'follow'> => ({
+const verbs = (context: StoreContext): Omit<Objects, 'find' | 'amend' | 'follow' | keyof Durability> => ({
   get(resource, ref, subresource) {
     const object = existing(context, resource, ref);
     return subresource === 'scale' ? scaleOf(resource, object) : object;

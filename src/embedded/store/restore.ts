@@ -1,11 +1,14 @@
-import { mkdir, readFile, rm } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage } from '../../lib/base/index.ts';
+import { type BlockingSyncs, makeFolderSync } from '../../lib/disk/index.ts';
 import type { Log } from '../dependencies.ts';
 import { type KubeObject, parseRecord } from '../json.ts';
+import type { Durability } from '../objects.ts';
 import { lockFolder } from './folder-lock.ts';
 import { FORMAT, type Header, Journal, type Line } from './journal.ts';
 import { State } from './state.ts';
+import { intactLength } from './torn-tail.ts';
 
 /** First revision of a new cluster. 0 has a special meaning in requests. */
 const FIRST_REVISION = 1;
@@ -17,9 +20,10 @@ export interface RestoreOptions {
   readonly historyLimit: number;
   readonly compactBytes: number;
   readonly log: Log;
+  readonly syncs: BlockingSyncs;
 }
 
-export interface Restored {
+export interface Restored extends Durability {
   readonly state: State;
   /** Closes the file and unlocks the folder. */
   close(): Promise<void>;
@@ -29,9 +33,10 @@ export interface Restored {
 export async function restore(options: RestoreOptions): Promise<Restored> {
   const { folder, historyLimit, log } = options;
   if (folder === undefined) {
-    return { state: new State({ revision: FIRST_REVISION, historyLimit, log }), close: async () => {} };
+    const state = new State({ revision: FIRST_REVISION, historyLimit, log });
+    return { state, isSynced: () => true, sync: () => {}, close: async () => {} };
   }
-  await mkdir(folder, { recursive: true, mode: 0o700 });
+  makeFolderSync(folder, options.syncs);
   const release = await lockFolder(folder, log);
   try {
     const { state, journal } = await read(join(folder, FILE), options);
@@ -39,25 +44,24 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
       await journal.close();
       await release();
     };
-    return { state, close };
+    return { state, isSynced: () => journal.isSynced, sync: () => journal.sync(), close };
   } catch (error) {
     await release();
     throw error;
   }
 }
 
-async function read(file: string, { historyLimit, compactBytes, log }: RestoreOptions) {
+async function read(file: string, { historyLimit, compactBytes, log, syncs }: RestoreOptions) {
   await rm(`${file}.new`, { force: true }); // left by a killed process
   const bytes = await readFile(file).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return Buffer.alloc(0);
     throw new Error(`could not read the objects of the cluster: ${error.message}`, { cause: error });
   });
-  // An incomplete last line was never confirmed to a client.
-  const whole = bytes.subarray(0, bytes.lastIndexOf('\n') + 1);
+  const whole = bytes.subarray(0, intactLength(bytes));
   if (whole.length < bytes.length)
-    log.info({ file, bytes: bytes.length - whole.length }, 'removed an incomplete last line');
+    log.info({ file, bytes: bytes.length - whole.length }, 'removed an incomplete end of the file');
   const state = replay(whole, file, historyLimit, log);
-  const journal = new Journal({ file, bytes: whole.length, state, log, compactBytes });
+  const journal = new Journal({ file, bytes: whole.length, state, log, compactBytes, syncs });
   state.persistTo(journal);
   return { state, journal };
 }

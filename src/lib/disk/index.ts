@@ -1,6 +1,7 @@
 // Writes files that survive crashes and power cuts, completely or not at all. The file system is passed in.
 // Every module may import this file. It imports no other module.
 export { allocatedBytes, BLOCK_BYTES, inBlocks } from './allocated.ts';
+export { type BlockingSyncs, makeFolderSync, realSyncs } from './blocking-syncs.ts';
 export { CHECKSUM_BYTES, Checksums, checksumKey } from './checksums.ts';
 export { DamagedChunkError, encodeChunkIndex, indexPathOf } from './chunked-file.ts';
 export { createFile } from './create-file.ts';

@@ -14,7 +14,7 @@ import { fakeIo } from './fake-io.ts';
 
 const main = fileURLToPath(new URL('../../../src/cli/main.ts', import.meta.url));
 const commands = [
-  ...['up', 'down', 'status', 'top', 'predict', 'search', 'pull', 'user join', 'user leave', 'key export'],
+  ...['up', 'down', 'systemd', 'status', 'top', 'predict', 'search', 'pull', 'user join', 'user leave', 'key export'],
   ...['train', 'own-data', 'user invite', 'operator', 'validator', 'signer', 'check-gpu'],
   ...['evaluate', 'versions', 'rollback', 'promote', 'code prepare', 'code relay'],
   ...['upgrade status', 'upgrade pause', 'upgrade resume', 'upgrade undo'],

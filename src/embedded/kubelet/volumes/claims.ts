@@ -1,6 +1,7 @@
 /** Binds PersistentVolumeClaims to folders, and deletes the folders with the claims. */
-import { mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { makeFolderSync } from '../../../lib/disk/index.ts';
 import { type Ref, refOf, withoutFinalizer } from '../../json.ts';
 import type { Claim } from '../../kinds/index.ts';
 import type { Objects } from '../../objects.ts';
@@ -33,7 +34,7 @@ export class ClaimController {
 
   start(): void {
     const { objects, claims, folder } = this.#options;
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    makeFolderSync(folder);
     const known = new Set(objects.list(claims).items.map(({ metadata }) => metadata.uid));
     for (const uid of readdirSync(folder)) if (!known.has(uid)) this.#removeFolder(uid);
     this.#end = objects.follow(claims, ({ type, object }) => {
@@ -82,7 +83,7 @@ export class ClaimController {
       }
       return;
     }
-    mkdirSync(join(folder, uid), { recursive: true, mode: 0o700 });
+    makeFolderSync(join(folder, uid));
     // Folders have no size limit, so a resize is complete at once.
     objects.amend(claims, ref, (now) => ({
       ...now,
@@ -96,6 +97,12 @@ export class ClaimController {
   }
 
   #removeFolder(uid: string): void {
-    if (uid !== '') rmSync(join(this.#options.folder, uid), { recursive: true, force: true });
+    const { objects, retries, folder } = this.#options;
+    if (uid === '') return;
+    retries.run(`removal of volume ${uid}`, () => {
+      // Otherwise a power cut could bring back the claim without its data.
+      objects.sync();
+      rmSync(join(folder, uid), { recursive: true, force: true });
+    });
   }
 }

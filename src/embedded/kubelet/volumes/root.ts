@@ -1,6 +1,7 @@
 /** Creates the folder in which a container starts, with links to its mounts. */
 import { existsSync, lstatSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { makeFolderSync } from '../../../lib/disk/index.ts';
 import type { VolumeMount } from '../../pod.ts';
 import { normalizePath } from '../pod/container-paths.ts';
 import { VolumeError } from './content.ts';
@@ -18,7 +19,7 @@ export function makeRoot(
     const volume = folderOf(name);
     if (volume === undefined) throw new VolumeError(`the pod has no volume "${name}"`);
     const target = subPath === undefined || subPath === '' ? volume : join(volume, normalizePath(subPath).slice(1));
-    if (!existsSync(target)) mkdirSync(target, { recursive: true });
+    if (!existsSync(target)) makeFolderSync(target);
     const link = join(root, normalizePath(mountPath).slice(1));
     mkdirSync(dirname(link), { recursive: true });
     if (isLink(link)) rmSync(link);

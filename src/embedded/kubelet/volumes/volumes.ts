@@ -8,6 +8,8 @@ import { contentOf, type VolumeContext, VolumeError } from './content.ts';
 export interface VolumesOptions {
   readonly folder: string;
   readonly context: () => Omit<VolumeContext, 'pod'>;
+  /** Called before a pod gets new content of ConfigMaps or Secrets. */
+  readonly beforeWrite: () => void;
   /** Folder of a claim, undefined if it is not bound. */
   readonly claimFolder: (name: string) => string | undefined;
 }
@@ -76,6 +78,7 @@ export class Volumes {
   #write(folder: string, files: Files): void {
     const text = JSON.stringify([...files].map(([path, { data, mode }]) => [path, mode, data.toString('base64')]));
     if (this.#written.get(folder) === text) return;
+    this.#options.beforeWrite();
     writeAtomically(folder, files);
     this.#written.set(folder, text);
   }

@@ -1,11 +1,12 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, mkdtemp, readdir, rm } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readdir, rm, utimes } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { type ClusterPaths, clusterPaths } from '../../../../src/cli/cluster/embedded-paths.ts';
 import { claim, rewrite, runningProcess } from '../../../../src/cli/cluster/process-record.ts';
+import { identityOf } from '../../../../src/embedded/index.ts';
 
 let place: ClusterPaths;
 beforeEach(async () => {
@@ -51,5 +52,26 @@ describe('the record of a cluster’s process', () => {
     await claim(place, { pid, image: 'a' });
     expect(await runningProcess(place)).toBeUndefined();
     await end();
+  });
+
+  it('is void after a reboot, even if a cluster of this name has the same id and start time', async () => {
+    const { pid, end } = await standIn('birds');
+    const identity = identityOf(pid, place.folder)!;
+    await rewrite(place, { pid, identity, image: 'a' });
+    expect(await runningProcess(place)).toMatchObject({ pid });
+    await rewrite(place, { pid, identity: identity.replace(/\/.*?\//, '/another-boot/'), image: 'a' });
+    expect(await runningProcess(place)).toBeUndefined();
+    await rewrite(place, { pid, image: 'of 0.5.0' });
+    await utimes(place.record, 0, 0);
+    expect(await claim(place, { pid: process.pid, image: 'b' })).toBeUndefined();
+    await end();
+  });
+
+  it('is void in a copy of the folder', async () => {
+    await claim(place, { pid: process.pid, identity: identityOf(process.pid, place.folder), image: 'a' });
+    const copy = clusterPaths('birds', { MURMURATION_CACHE: join(place.folder, '..', 'copy') });
+    await cp(place.folder, copy.folder, { recursive: true });
+    expect(await runningProcess(place)).toBeDefined();
+    expect(await runningProcess(copy)).toBeUndefined();
   });
 });

@@ -137,6 +137,8 @@ export class FakeObjects implements Objects {
     return changed === undefined ? undefined : this.put(resource, changed, ref.namespace);
   };
   follow: Objects['follow'] = () => () => undefined;
+  isSynced = (): boolean => true;
+  sync = (): void => undefined;
 }
 
 /** Fake pods with local ports and a given log. */
