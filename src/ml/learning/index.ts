@@ -42,7 +42,7 @@ export { startTaskThread, type TaskThread } from './runner/task-thread.ts';
 export { reportedBackend, webGpuModeOf } from './runtime/gpu-state.ts';
 export { maxLossOf } from './spec.ts';
 export { CONFIDENCE } from './task/bootstrap.ts';
-export type { Estimate } from './task/estimates.ts';
+export { type Estimate, wilsonInterval } from './task/estimates.ts';
 export { BY_ROW, type Resampling, resamplingAt, resamplingBy } from './task/resampling.ts';
 export { CLASS_SCORE_NAMES, isError, SCORE_NAMES, type ScoreName } from './task/row-metrics.ts';
 export { type Differences, differencesOf } from './task/score-differences.ts';
@@ -61,6 +61,7 @@ export { memoryOf } from './thread/protocol.ts';
 export { TrainingThreads } from './thread/sharing.ts';
 export { LEARNING_ERRORS } from './thread-errors.ts';
 export type {
+  AloneResult,
   BackendName,
   BaseModel,
   BlendTerms,

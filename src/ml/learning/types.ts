@@ -55,6 +55,9 @@ export interface Evaluation {
 
 export type ErrorAnalysis = Omit<ModelEvaluation, 'version' | 'isOwn'>;
 
+/** How the finished copy of `learning.baseline` does on the test rows of the model. */
+export type AloneResult = Pick<ErrorAnalysis, 'rows' | 'metrics' | 'intervals'>;
+
 /** Weights and their loss on the validation rows. */
 export interface ValidatedSnapshot extends Snapshot {
   readonly validationLoss: number;

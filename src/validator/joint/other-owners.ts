@@ -119,8 +119,9 @@ export class OtherOwners {
       const problem = connected === 0 ? ofOwner.find((seat) => seat.problem !== undefined)?.problem : undefined;
       const models = uids.flatMap((uid) => {
         const reports = this.#reportsOf(seats, uid);
-        const { metrics, alone } = reports.find((model) => model.metrics !== undefined) ?? {};
-        const { result } = reports.find((model) => model.result !== undefined) ?? {};
+        // Each seat has its own test rows, so all figures come from one.
+        const measured = reports.filter((model) => (model.metrics ?? model.result) !== undefined);
+        const { metrics, alone, result } = measured.find((model) => model.result !== undefined) ?? measured[0] ?? {};
         return (metrics ?? result) === undefined
           ? []
           : [{ uid, ...(metrics && { metrics }), ...(alone && { alone }), ...(result && { result }) }];

@@ -21,6 +21,7 @@ import { ownFilesOf } from './data/own/own-files.ts';
 import { buildSplits } from './data/split/build-splits.ts';
 import { sendRound } from './loops/code-rounds/round-transfer.ts';
 import { buildCommonLoops } from './loops/common-rounds/build-common-loops.ts';
+import { RoundHistories } from './loops/common-rounds/history/round-histories.ts';
 import { buildPace } from './loops/pace/build-pace.ts';
 import { RoundFiles } from './loops/round-files.ts';
 import { LearningCurves } from './measuring/learning-curves.ts';
@@ -28,6 +29,7 @@ import { ModelTask } from './model-task.ts';
 import type { ModelTasks } from './model-tasks.ts';
 import { buildRuns } from './run/build-runs.ts';
 import { runTagOf } from './run/plan-run.ts';
+import { serveStudy } from './serve-study.ts';
 import { earlyStopping } from './stopping/early-stopping.ts';
 import { epochsGate, withTrainedAge } from './stopping/epochs.ts';
 import { TrainingPause } from './stopping/pause-training.ts';
@@ -152,15 +154,22 @@ export function buildLearning(components: LearningComponents): Learning {
     ...describeRest(model),
   });
   const pace = buildPace({ ...components, gate, trainers, isAtPlateau: plateau.isAtPlateau });
+  const onUnreadable = (file: string, err: unknown): void => log.warn({ file, err }, 'cannot be read and is left out');
   const curves = new LearningCurves({
     file: state.curve,
     tasks: () => tasks.list(),
     ofTraining: components.ofTraining,
     now: world.now,
-    onUnreadable: (file, error) => log.warn({ file, err: error }, 'cannot be read and is left out'),
+    onUnreadable,
     disk: world.disk,
   });
-  const commonLoop = buildCommonLoops({ ...components, gate });
+  const histories = new RoundHistories({
+    file: (uid) => path.join(path.dirname(state.curve(uid)), 'rounds.json'),
+    onUnreadable,
+    disk: world.disk,
+  });
+  const saveHistories = () => components.problems.writing('rounds', () => histories.save());
+  const commonLoop = buildCommonLoops({ ...components, gate, histories });
   const create = (model: TrainingModel, slot: TrainingSlot): ModelTask => {
     const hooks = services().flatMap((service) => service.learnerHooks ?? []);
     const { ids: members, peers: neighbours } = roster.trainersOf(model.uid);
@@ -168,6 +177,7 @@ export function buildLearning(components: LearningComponents): Learning {
   };
   const onCharter = (charter: Charter): Promise<void> => {
     splits.follow(charter);
+    histories.keepOnly(charter.models.map(({ uid }) => uid));
     const models = charter.models.filter(hasData).filter(({ uid }) => roster.trainersOf(uid).self() !== undefined);
     const slotIn = (uid: string): TrainingSlot => {
       const trained = models.find((model) => model.uid === uid)?.trained;
@@ -187,8 +197,10 @@ export function buildLearning(components: LearningComponents): Learning {
     loops: [
       { what: 'update learning curves', everyMs: LOOK_MS, run: () => curves.look() },
       { what: 'decide whether to pause training', everyMs: LOOK_MS, run: () => pause.look() },
+      { what: 'save the history of rounds', everyMs: LOOK_MS, run: saveHistories },
     ],
-    stop: () => tasks.stop(),
+    routes: (http) => serveStudy(http, { charter: components.charter, tasks, histories }),
+    stop: () => tasks.stop().then(saveHistories),
   };
 }
 

@@ -3,6 +3,7 @@ import { hasCommonRounds, trainsAlike } from '../../api/index.ts';
 import { deepEqual, oneAtATime } from '../../lib/base/index.ts';
 import { widenHeap } from '../../lib/threads/index.ts';
 import {
+  type AloneResult,
   CodeFailedError,
   CodeGoneError,
   type Learner,
@@ -89,6 +90,8 @@ export class ModelTask {
   #shared: SharedEvaluation | undefined;
   /** The revision of the learner that the shown figures were measured for. */
   #evaluatedRevision: number | undefined;
+  /** See {@link ModelTask.alone}. */
+  #alone: AloneResult | 'none' | undefined;
   #running: Promise<void> = Promise.resolve();
 
   constructor(model: TrainingModel, partition: TrainingSlot, options: ModelTaskOptions) {
@@ -157,6 +160,12 @@ export class ModelTask {
   /** Present while the model is loaded. */
   get loop(): Omit<TrainingLoop, 'run' | 'close'> | undefined {
     return this.#loop;
+  }
+
+  /** The result of `learning.baseline` in common rounds. The copy is finished when they have ended, however early that is. */
+  get alone(): AloneResult | 'unfinished' | 'none' {
+    const { spec } = this.#model;
+    return spec.learning.baseline === true && hasCommonRounds(spec) ? (this.#alone ?? 'unfinished') : 'none';
   }
 
   get origin(): Origin | undefined {
@@ -314,6 +323,7 @@ export class ModelTask {
       this.#loop = undefined;
       if (hasBegun && isSound && this.#keepsWeights) this.#last = await lastWeightsOf(model, learner, this.#log);
       this.#learner = undefined;
+      this.#alone = undefined;
       // A loss tells the operator that the model works, and these may be about other data than the next learner reads.
       if (!signal.aborted) this.#progress.set(UNMEASURED);
       else if (hasBegun) await checkpoints.save(learner).catch((error: unknown) => this.#progress.report(error));
@@ -334,6 +344,7 @@ export class ModelTask {
       }),
       this.#every(EVALUATE_MS, end, () => this.#evaluate(learner)),
       ...(endsByVersions(this.model.spec) ? [this.#keepEnd(save, end)] : []),
+      ...(this.alone === 'unfinished' ? [this.#every(EVALUATE_MS, end, () => this.#finishAlone(learner))] : []),
       ...(this.sameData.mayChange ? [this.#every(POLL_MS, end, () => this.sameData.poll(end))] : []),
       ...(this.ownData
         ? [this.ownData.untilReplaced(end).then(() => end.aborted || this.#checkpoints.save(learner))]
@@ -364,6 +375,18 @@ export class ModelTask {
       }
       return EVALUATE_MS;
     });
+  }
+
+  async #finishAlone(learner: Learner): Promise<number> {
+    const { uid, spec } = this.model;
+    if (this.#alone !== undefined || spec.suspend || this.#options.gate?.state(uid) !== 'paused') return EVALUATE_MS;
+    for (let result = await learner.trainAlone(); learner === this.#learner; result = await learner.trainAlone()) {
+      if (result === 'unfinished') continue;
+      if (result !== 'none') this.#progress.set({ alone: result.metrics });
+      this.#alone = result;
+      break;
+    }
+    return EVALUATE_MS;
   }
 
   #createLearner(init: LearnerInit, [first, ...rest] = this.#options.hooks ?? []): Learner {

@@ -38,7 +38,9 @@ export interface VersionReportsOptions {
   readonly ownBest?: Pick<OwnBest, 'losses' | 'update' | 'hasChosen'>;
   readonly task: (
     uid: string,
-  ) => (Pick<ModelTask, 'learner' | 'run' | 'sharedEvaluation'> & Partial<Pick<ModelTask, 'loop'>>) | undefined;
+  ) =>
+    | (Pick<ModelTask, 'learner' | 'run' | 'sharedEvaluation'> & Partial<Pick<ModelTask, 'loop' | 'alone'>>)
+    | undefined;
   /** Whether a model has stopped training, so that measuring its other versions slows nothing down. */
   readonly hasStopped?: (uid: string) => boolean;
   /** Called when a version has got its metrics, or another one is chosen as the best. */
@@ -140,9 +142,13 @@ export class VersionReports {
     return measured?.run === run && (measured.metrics === undefined || this.#baselines.has(run));
   }
 
-  /** Intervals take longer than metrics, so only a final result gets them. They tell of the number of rows, which must be shared anyway. */
+  /**
+   * Intervals take longer than metrics, so only a final result gets them. They tell of the number of rows, which must be shared anyway.
+   * They wait for the copy of `learning.baseline`, so that other owners can tell by them that its figures are final too.
+   */
   #lacksCertainty({ uid, spec }: CharterModel, cid: CID): boolean {
-    const { stored, hasStopped } = this.#options;
+    const { stored, hasStopped, task } = this.#options;
+    if (task(uid)?.alone === 'unfinished') return false;
     const { metrics, certainty } = this.#metrics.get(cid.toString()) ?? {};
     const isShown = hasCommonRounds(spec) && weighsByRows(spec) && spec.code === undefined;
     return isShown && !!metrics && !certainty && hasStopped?.(uid) === true && cid.equals(stored.best(uid)?.cid);

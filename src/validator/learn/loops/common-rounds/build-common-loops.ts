@@ -13,9 +13,12 @@ import type { CertifiedVersions } from '../../certified-versions.ts';
 import type { TrainingLoop } from '../training-loop.ts';
 import { certifiedOf } from './certified.ts';
 import { CommonLoop, type CommonLoopOptions } from './common-loop.ts';
+import type { RoundHistories } from './history/round-histories.ts';
+import { type RoundHistory, withOwnLoss, withState } from './history/round-history.ts';
 import { identityKeys } from './identity-keys.ts';
 import { ROUND_NOTES_PROTOCOL, ROUND_SUMS_PROTOCOL, ROUND_WEIGHTS_PROTOCOL } from './protocols.ts';
 import type { State } from './rules/state.ts';
+import { stepsOf } from './settings.ts';
 
 export interface CommonLoopComponents
   extends Pick<
@@ -24,6 +27,7 @@ export interface CommonLoopComponents
   > {
   readonly versions: CertifiedVersions;
   readonly gate: Required<TrainingGate>;
+  readonly histories: Pick<RoundHistories, 'change'>;
 }
 
 type OfTask =
@@ -47,11 +51,14 @@ export interface CommonTask extends Pick<CommonLoopOptions, OfTask> {
 
 /** Connects common rounds with the overlay, the volume, the gates and the versions of a validator. */
 export function buildCommonLoops(components: CommonLoopComponents): (task: CommonTask) => TrainingLoop {
-  const { world, state, gate, metrics, events, idleness } = components;
+  const { world, state, gate, metrics, events, idleness, charter, histories } = components;
   return (task) => {
     const { model, learner, log } = task;
     const { uid, name } = model;
     const metered = gate.meter(model, learner);
+    const record = (change: (history: RoundHistory) => RoundHistory): void => {
+      if (charter()?.joint !== undefined) histories.change(uid, change);
+    };
     return new CommonLoop({
       ...{ ...world, ...task, ...overOverlay(task, components), ...withVersions(task, components) },
       keys: identityKeys(state.identity),
@@ -67,7 +74,9 @@ export function buildCommonLoops(components: CommonLoopComponents): (task: Commo
         metrics.updateSeconds.observe({ model: name }, trained.milliseconds / 1000);
         task.onTrained(trained);
       },
+      onMeasured: ({ age }, loss) => record((history) => withOwnLoss(history, age, loss)),
       onSettled(next, before) {
+        record((history) => withState(history, next, stepsOf(model.spec)));
         idleness.interrupt();
         logRound(next, before, log);
         if (next.result.age > before.result.age)

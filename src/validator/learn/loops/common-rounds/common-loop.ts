@@ -4,6 +4,7 @@
  * - agreement/: how members come to use the same signed offers.
  * - weights/: the files, transfers and sums of the weights that offers name.
  * - collectors/: a quicker way to the sums of large weights.
+ * - history/: who has counted in which round, for the report of a study.
  * The files beside this one connect those with the learner, the charter and the versions.
  */
 import { randomBytes } from 'node:crypto';
@@ -39,7 +40,9 @@ type Derived =
   | ('group' | 'rules' | 'heading' | 'nonce' | 'secret' | 'save' | 'isOutdated' | 'site' | 'store' | 'shapes')
   | ('absentMs' | 'overdueMs' | 'waitMilliseconds' | 'isAdaptive' | 'hasOwnRows');
 
-export interface CommonLoopOptions extends Omit<SessionOptions, Derived>, Pick<SiteOptions, 'learner' | 'update'> {
+export interface CommonLoopOptions
+  extends Omit<SessionOptions, Derived>,
+    Pick<SiteOptions, 'learner' | 'update' | 'onMeasured'> {
   readonly model: TrainingModel;
   readonly run: TrainingRun;
   readonly fleet: () => Fleet;

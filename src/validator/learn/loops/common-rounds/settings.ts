@@ -48,13 +48,19 @@ export function groupOf({ network, own, seats }: Fleet, run: string, quorum: str
   };
 }
 
+/** What a round adds to the age. */
+export function stepsOf(spec: TrainingSpec): number {
+  if (spec.code !== undefined) return 1;
+  return (spec.architecture.pretrained?.lora === undefined ? spec.learning : loraSettingsOf(spec)).localSteps;
+}
+
 /** @param pinsFirst whether `serving.version` names the restored weights. Each owner has its own, so it counts only in one fleet */
 export function rulesOf(spec: TrainingSpec, { seats }: Fleet, pinsFirst = false): RunRules {
   const { code, learning, architecture } = spec;
   const isAdapter = architecture.pretrained?.lora !== undefined;
   const owners = new Set(seats?.map(({ owner }) => owner)).size;
   return {
-    steps: code === undefined ? (isAdapter ? loraSettingsOf(spec) : learning).localSteps : 1,
+    steps: stepsOf(spec),
     everyAge: everyAgeOf(spec),
     rounds: code?.rounds ?? Number.POSITIVE_INFINITY,
     comparesOften: code === undefined && !isAdapter,

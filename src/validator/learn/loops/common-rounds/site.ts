@@ -32,6 +32,8 @@ export interface SiteOptions {
   readonly shapes: Shapes;
   /** The validation rows that this member measures. Undefined for all that it has. */
   readonly part: PartitionSlot | undefined;
+  /** Gets the loss of a result on the own validation rows. */
+  readonly onMeasured?: (result: Result, loss: number) => void;
 }
 
 /** The own rows in common rounds: trains and measures stored weights with the learner. Each method rejects if that fails. */
@@ -65,7 +67,9 @@ export class Site {
     const { digest } = contest ?? best ?? result;
     const isOfHarm = contest !== undefined && this.#options.learner.code !== undefined;
     const rival = await this.#lossOf({ ...result, digest, age: (contest ? result : (best ?? result)).age }, isOfHarm);
-    return { rival, result: await this.#lossOf(result, isOfHarm) };
+    const loss = await this.#lossOf(result, isOfHarm);
+    if (contest === undefined) this.#options.onMeasured?.(result, loss);
+    return { rival, result: loss };
   }
 
   /** @param use must give the weights to the learner, which takes over their memory. Large weights of code stay in their file */

@@ -165,6 +165,20 @@ describe('learning.baseline', () => {
     expect(trained(one, 10).evaluate().alone?.accuracy).toBeGreaterThan(0.8);
   });
 
+  it('is finished after a short run, on the test rows of the model, and is the same after a restart', async () => {
+    const finished = (engine: Engine) => {
+      for (let result = engine.trainAlone(); ; result = engine.trainAlone()) if (result !== 'unfinished') return result;
+    };
+    const one = trained(await learner(patients(1, 100), spec), 1);
+    const [early, weights] = [one.evaluate().alone, one.snapshot()];
+    const result = finished(one);
+    expect(result).toMatchObject({ rows: one.analyze(one.snapshot()).rows, metrics: one.evaluate().alone });
+    expect(one.evaluate().alone?.loss).toBeLessThan(early!.loss!);
+    expect(one.snapshot()).toEqual(weights);
+    expect(finished(await learner(patients(1, 100), spec, { resume: weights }))).toEqual(result);
+    expect(finished(await learner(patients(1, 100)))).toBe('none');
+  });
+
   it('changes neither the weights nor what versions say of the spec', async () => {
     const [plain, one] = [await learner(patients(1, 100)), await learner(patients(1, 100), spec)];
     expect(trained(one, 3).snapshot()).toEqual(trained(plain, 3).snapshot());
