@@ -1,5 +1,7 @@
 /** `murmur network`: the commands for networks of several owners. */
 import { type Command, Option } from 'commander';
+import { usageError } from '../../client/errors.ts';
+import { releaseVersion } from '../../client/folders.ts';
 import { readDuration, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { RPC_HELP, withPolicyFlags } from './chain-flags.ts';
@@ -36,6 +38,7 @@ export function addNetwork(program: Command, io: Io): void {
   addStudy(network, io);
   addFounding(network, io);
   addRunning(network, io);
+  addProofs(network, io);
 }
 
 function addFounding(network: Command, io: Io): void {
@@ -164,18 +167,51 @@ function addRunning(network: Command, io: Io): void {
   ]).action(async (name, flags) =>
     (await import('../commands/network/propose.ts')).networkLeave(name ?? flags.network, flags, io),
   );
+}
+
+function addProofs(network: Command, io: Io): void {
+  const report = network
+    .command('report')
+    .description('Write the report of a study as one HTML file and as JSON, for example for an ethics board.')
+    .argument('[network]', 'name of the Network (default: the only one in the namespace)')
+    .addOption(new Option('--network <name>').hideHelp())
+    .option('--out <file>', 'the HTML file; the JSON is written beside it (default: <network>-report.html)')
+    .addOption(
+      new Option('--timeout <duration>', 'how long to wait for the figures of a finished run')
+        .argParser(readDuration)
+        .default(TIMEOUT_MS, '2m'),
+    );
+  withExamples(inCluster(report), [
+    ['murmur network report', 'agreement, results, and what has left this site'],
+    ['murmur network report ward --out board.html', 'writes board.html and board.json'],
+  ]).action(async (name, flags) =>
+    (await import('../commands/network/report.ts')).networkReport(
+      name ?? flags.network,
+      { ...flags, release: releaseVersion() },
+      io,
+    ),
+  );
 
   const verify = network
     .command('verify')
     .description(
-      'Verify the certificate of a pulled version with the agreements alone. Exit code 0: it is valid; 1: it is not.',
+      'Verify the signed parts of a report, or the certificate of a pulled version. Exit code 0: it is valid; 1: it is not.',
     )
-    .argument('<agreements>', 'file of agreements')
-    .argument('<pulled>', 'folder of `murmur pull`, or its murmuration.json');
+    .argument('<file>', 'HTML or JSON file of `report`; or, before a pulled version, a file of agreements')
+    .argument('[pulled]', 'folder of `murmur pull`, or its murmuration.json')
+    .option('--out <file>', 'for a report: write the page that its verified data give');
   withExamples(withOutput(verify), [
-    ['murmur network verify ward.json sepsis', 'which seats have signed it; needs no cluster'],
+    ['murmur network verify ward-report.html', 'what it proves, and what not; needs no cluster'],
+    ['murmur network verify ward.json sepsis', 'which seats have signed a pulled version'],
     ['murmur network verify ward.json sepsis -o json', 'the same as JSON'],
-  ]).action(async (agreements, pulled, flags) =>
-    (await import('../commands/network/verify.ts')).networkVerify(agreements, pulled, flags, io),
-  );
+  ]).action(async (file, pulled, flags) => {
+    if (pulled === undefined)
+      return (await import('../commands/network/verify-report.ts')).networkVerifyReport(
+        file,
+        { ...flags, release: releaseVersion() },
+        io,
+      );
+    if (flags.out !== undefined) throw usageError('--out is only for a report.', 'Leave it out.');
+    return (await import('../commands/network/verify.ts')).networkVerify(file, pulled, flags, io);
+  });
 }

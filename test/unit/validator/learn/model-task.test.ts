@@ -45,6 +45,7 @@ function fakeLearner(init: LearnerInit, size: number, done: string[]): Learner {
     input: undefined,
     audit: undefined,
     analyze: async () => ({ rows: 0, metrics: {}, baseline: { metrics: {} } }),
+    trainAlone: async () => 'none',
     validationRow: async () => undefined,
     trainedWeights: async () => new Uint8Array(),
     maxStateBytes: 0,

@@ -1,0 +1,131 @@
+/** What a Model is, what it reads, and what that tells other owners. Pure. */
+import {
+  type DataSchema,
+  hasCommonRounds,
+  type ModelSpec,
+  maxShareOf,
+  splitWayOf,
+  weighsByRows,
+} from '../../../../api/index.ts';
+import { measure, plural } from '../../../../client/numbers.ts';
+import { isRecord } from '../../../../lib/base/index.ts';
+import { heldOutText } from '../../../train/held-out.ts';
+import type { StudiedModel } from '../study.ts';
+import { type Content, facts, heading, html, note, paragraph, percent, table } from './markup.ts';
+
+type SchemaColumn = NonNullable<DataSchema['columns']>[number];
+
+export function agreedPart({ spec }: StudiedModel, owners: number): Content {
+  const title = heading('What was agreed', 'proven');
+  if (spec === undefined)
+    return [title, paragraph('Only a later release can read its settings. The appendix has them.')];
+  const { data, code, learning } = spec;
+  const columns = data?.schema?.columns;
+  return [
+    title,
+    facts([
+      ['Model', kindText(spec)],
+      ['It reads', readsText(spec)],
+      ['It predicts', code === undefined && labelText(spec)],
+      ['Held-out rows', code === undefined && heldOutRowsText(spec)],
+      ['Training', trainingText(spec, owners)],
+      ['Privacy', privacyText(spec)],
+      ['Other owners see', seenText(spec)],
+      [
+        'Outside workers',
+        learning.workers && 'Each owner may invite outsiders to compute. They see the weights and the shared rows.',
+      ],
+    ]),
+    columns !== undefined && [
+      table<SchemaColumn>(
+        [
+          { head: 'Column', kind: 'name', cell: ({ name }) => name },
+          { head: 'Values, as every owner can read them in the agreement', cell: valuesText },
+        ],
+        columns,
+      ),
+      note('Other columns of a file are not used. Each site may map its own names, codes and units to these.'),
+    ],
+  ];
+}
+
+function kindText({ code, task = 'classification', architecture }: ModelSpec): string {
+  if (code !== undefined) {
+    const tensors = plural(Object.keys(code.tensors?.shapes ?? {}).length, 'tensor');
+    const image = code.imageDigest === undefined ? '' : ` and the image ${code.imageDigest}`;
+    return `Each owner runs its own copy of the training code. The agreement fixes the shapes of ${tensors}${image}, but not the code itself.`;
+  }
+  const { preset = 'mlp', layers, keras, from, pretrained } = architecture;
+  if (pretrained !== undefined)
+    return `For ${task}: ${pretrained.lora ? 'LoRA adapters' : 'a last layer'} on the pretrained model ${pretrained.hub}.`;
+  if ((layers ?? keras ?? from) !== undefined)
+    return `For ${task}: a neural network with layers that the owners have chosen.`;
+  return `For ${task}: ${preset === 'logistic' ? 'a linear model' : `a neural network of the built-in kind “${preset}”`}.`;
+}
+
+function readsText({ code, data }: ModelSpec): string {
+  if (code !== undefined) return "Whatever each owner's code reads. The agreement does not limit that.";
+  const rows = data?.partition === 'own' ? "Each site's own rows" : 'A data set that all owners can read';
+  if (data?.schema?.columns !== undefined)
+    return `${rows}, with the ${plural(data.schema.columns.length, 'column')} below.`;
+  return data?.text === undefined ? `${rows}.` : `${rows}, with the text in: ${data.text.join(', ')}.`;
+}
+
+function labelText({ data }: ModelSpec): string | undefined {
+  const [label, classes] = [data?.label === undefined ? undefined : `The column ${data.label}`, data?.schema?.classes];
+  if (classes === undefined) return label && `${label}.`;
+  return `${label ?? 'The label'}, with the classes: ${classes.join(', ')}.`;
+}
+
+const heldOutRowsText = ({ data }: ModelSpec): string =>
+  data?.source === undefined
+    ? `Each site sets aside ${heldOutText(splitWayOf(data?.split))}: validation rows to choose the best version, and test rows for the results.`
+    : `Validation and test rows come from a data set that all owners can read: ${data.source.builtin ?? data.source.url ?? 'see the appendix'}.`;
+
+function trainingText(spec: ModelSpec, owners: number): string {
+  if (!hasCommonRounds(spec))
+    return 'Without common rounds. Each site trains, and decides by itself which weights of the others it merges into its own.';
+  const shares = weighsByRows(spec)
+    ? `by the numbers of rows that they state, with at most ${percent(maxShareOf(spec.learning.commonRounds, owners))} for one site`
+    : 'with equal shares';
+  return `In common rounds (federated averaging). All sites train from the same weights, and average the results ${shares}.`;
+}
+
+const privacyText = ({ learning: { privacy } }: ModelSpec): string =>
+  privacy === undefined
+    ? 'No differential privacy was agreed. The software sends no rows, but the weights that it sends can reveal information about them.'
+    : `Differential privacy for each row of a site, with epsilon ${privacy.epsilon} and delta ${privacy.delta}. A model that starts again spends this budget again.`;
+
+function seenText(spec: ModelSpec): string {
+  const rows = spec.data?.source === undefined ? 'its own' : 'the shared';
+  const seen = [
+    'The weights that each site has trained',
+    ...(weighsByRows(spec) ? ['its number of rows'] : []),
+    ...(hasCommonRounds(spec) ? [`its losses on ${rows} validation rows`] : []),
+    `and its metrics on ${rows} test rows.`,
+  ];
+  return seen.join(', ');
+}
+
+function valuesText({ kind = 'number', categories, unit, offset, factor, bins, fill }: SchemaColumn): string {
+  const parts = [
+    categories === undefined ? `A ${kind}${unit ? ` in ${unit}` : ''}` : `One of: ${categories.join(', ')}`,
+    offset !== undefined && `centred on ${offset}`,
+    factor !== undefined && `divided by ${measure(1 / Number(factor))}`,
+    bins !== undefined && `with ${bins.length} edges of bins from ${bins[0]} to ${bins.at(-1)}`,
+    fill !== undefined && `in which empty cells count as ${fill}`,
+  ];
+  return parts.filter((part) => part !== false).join(', ');
+}
+
+/** Every field that the table of columns does not have. */
+export function settingsOf({ agreed, spec }: StudiedModel): Content {
+  const flat = (value: unknown, path: string): readonly string[] =>
+    isRecord(value) && Object.keys(value).length > 0
+      ? Object.entries(value).flatMap(([field, inner]) => flat(inner, path === '' ? field : `${path}.${field}`))
+      : [`${path}: ${JSON.stringify(value)}`];
+  // The schema of a Model with code is a placeholder for older releases.
+  const leftOut = spec?.code === undefined ? 'data.schema.columns:' : 'data.schema.';
+  const settings = flat(agreed.spec, '').filter((line) => spec === undefined || !line.startsWith(leftOut));
+  return paragraph(settings.map((line) => html`<code class="setting">${line}</code> `));
+}

@@ -1,0 +1,106 @@
+/** Who has counted in which rounds. Pure. */
+import { count, plural } from '../../../../client/numbers.ts';
+import { px } from '../../../../ui/index.ts';
+import type { DecidedRounds, Stretch } from '../../../../validator/index.ts';
+import type { StudiedModel } from '../study.ts';
+import { type Column, type Content, heading, html, note, paragraph, percent, shortMark, table } from './markup.ts';
+
+const WIDTH = 220;
+const TITLE = 'Who took part in which rounds';
+
+type Member = DecidedRounds['members'][number];
+
+interface Range {
+  readonly from: number;
+  readonly to: number;
+  /** In how many of these rounds. */
+  readonly rounds: number;
+}
+
+const isWhole = ({ from, to, rounds }: Range): boolean => rounds === to - from + 1;
+const spanText = ({ from, to }: Range): string => (from === to ? `${from}` : `${from}–${to}`);
+const rangeText = (range: Range): string =>
+  isWhole(range) ? spanText(range) : `${range.rounds} of ${spanText(range)}`;
+
+/** Joins neighbours that are whole, and leaves out those without rounds. */
+function rangesOf(stretches: readonly Stretch[], roundsIn: (stretch: Stretch) => number): readonly Range[] {
+  const ranges: Range[] = [];
+  for (const stretch of stretches) {
+    const [last, next] = [ranges.at(-1), { from: stretch.from, to: stretch.to, rounds: roundsIn(stretch) }];
+    if (last?.to === next.from - 1 && isWhole(last) && isWhole(next))
+      ranges.splice(-1, 1, { ...last, to: next.to, rounds: last.rounds + next.rounds });
+    else if (next.rounds > 0) ranges.push(next);
+  }
+  return ranges;
+}
+
+function timeline(ranges: readonly Range[], all: number): Content {
+  const bars = ranges.map((range) => {
+    const [x, width] = [(WIDTH * (range.from - 1)) / all, (WIDTH * (range.to - range.from + 1)) / all];
+    return html`<rect class="${isWhole(range) ? 'counted' : 'partly'}" x="${px(x)}" width="${px(Math.max(0.5, width))}" height="10"/>`;
+  });
+  return html`<svg viewBox="0 0 ${WIDTH} 10" aria-hidden="true"><rect class="absent" width="${WIDTH}" height="10"/>${bars}</svg>`;
+}
+
+const remarksOf = ({ name, limited, shortened, refused }: Member): readonly string[] =>
+  [
+    limited && `The rows that ${name} states would have given it a larger share than the agreement allows.`,
+    shortened &&
+      `The change of ${name} was shortened in ${plural(shortened, 'round')}, since it was far larger than the others and raised their losses.`,
+    refused &&
+      `The weights of ${name} were left out in ${plural(refused, 'round')}, since they had numbers that are not finite.`,
+  ].filter((remark) => typeof remark === 'string');
+
+function recordText(stretches: readonly Stretch[]): string {
+  if (stretches.length === 0) return 'This site has no record of single rounds.';
+  const unseen = rangesOf(stretches, ({ from, to, isSeen }) => (isSeen ? 0 : to - from + 1));
+  const seen =
+    unseen.length === 0
+      ? 'It has seen every round itself.'
+      : `It has not seen these rounds one by one, or no longer has that record: ${unseen.map(spanText).join(', ')}. ` +
+        'For them, it knows only the totals before and after. A pale bar means some of those rounds.';
+  return `The ranges are the record of this site, and add up to these totals. ${seen}`;
+}
+
+export function roundsPart({ rounds, sites, measured, result }: StudiedModel): Content {
+  if (result === undefined)
+    return [heading(TITLE), paragraph('Without a certified version, nothing is signed about rounds.')];
+  if (rounds === undefined)
+    return [
+      heading(TITLE),
+      paragraph('Without common rounds, there is no record of whose weights went into a version.'),
+    ];
+  const names = new Set([...sites.map(({ owner }) => owner), ...rounds.members.map(({ name }) => name)]);
+  const members = [...names].map(
+    (name) => rounds.members.find((one) => one.name === name) ?? { name, rounds: 0, share: 0 },
+  );
+  const stretches = measured?.rounds?.stretches ?? [];
+  const rangesFor = ({ name }: Member): readonly Range[] =>
+    rangesOf(stretches, ({ counted }) => counted.find((one) => one.name === name)?.rounds ?? 0);
+  const ranges: Column<Member>[] = [
+    {
+      head: html`${shortMark('measured')}<br>In rounds`,
+      cell: (one) => rangesFor(one).map(rangeText).join(', ') || 'none',
+    },
+    { head: `Round 1 to ${rounds.rounds}`, kind: 'picture', cell: (one) => timeline(rangesFor(one), rounds.rounds) },
+  ];
+  const columns: Column<Member>[] = [
+    { head: 'Owner', kind: 'name', cell: ({ name }) => name },
+    {
+      head: html`${shortMark('proven')}<br>Rounds`,
+      kind: 'number',
+      cell: (one) => `${count(one.rounds)} of ${count(rounds.rounds)}`,
+    },
+    { head: html`${shortMark('proven')}<br>Last share`, kind: 'number', cell: ({ share }) => percent(share) },
+    ...(stretches.length === 0 ? [] : ranges),
+  ];
+  return [
+    heading(TITLE, 'proven', 'measured'),
+    table(columns, members),
+    members.flatMap(remarksOf).map((remark) => paragraph(remark)),
+    note(
+      'An owner counts in a round if its trained weights went into the average, and its share is their part of it. ',
+      `The totals are signed with the last version. ${recordText(stretches)}`,
+    ),
+  ];
+}

@@ -1,0 +1,28 @@
+/** The sentences that the page and the terminal share. Pure. */
+import { hasCommonRounds } from '../../../api/index.ts';
+import { plural } from '../../../client/numbers.ts';
+import type { StudiedModel } from './study.ts';
+
+/** How far a Model is. */
+export function standingText({ spec, result, isNamedBest, rounds, measured }: StudiedModel): string {
+  if (result === undefined) return 'This report has no certified version of it, so it shows no finished run.';
+  if (spec === undefined) return `Version ${result.number} is certified. Only a later release can read its settings.`;
+  if (!hasCommonRounds(spec) || rounds === undefined) {
+    const chosen = isNamedBest
+      ? 'is the best one that was certified'
+      : 'is the certified one that this site has chosen';
+    return `It has no common rounds, so the owners have agreed on no end of training. Version ${result.number} ${chosen}.`;
+  }
+  const after = plural(rounds.rounds, 'round');
+  return measured?.isFinished
+    ? `The run has finished after ${after}. Its result is version ${result.number}.`
+    : `The run has not finished. After ${after}, the best version so far is ${result.number}.`;
+}
+
+/** What no check of a report can show. */
+export const NOT_PROVEN: readonly string[] = [
+  'That the keys belong to the institutions that the names suggest. Ask each owner for its authority key, and compare.',
+  'That no later agreement or version exists, and that no version was left out.',
+  'The results, curves, ranges of rounds and bytes, the date, and who wrote the report. Nobody has signed these, so whoever has the file can write others. Ask the site for the digest of its report, and compare.',
+  'That the owners have trained honestly, or have told the truth about their rows and losses.',
+];

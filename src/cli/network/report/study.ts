@@ -1,0 +1,69 @@
+/** A report with all that follows from it. Writing and verifying both go through here, so they cannot disagree. */
+import { ModelSpec } from '../../../api/index.ts';
+import { deepEqual } from '../../../lib/base/index.ts';
+import { type AgreedModel, fromAgreed } from '../../../network/joint/index.ts';
+import { stretchesFor } from '../../../validator/index.ts';
+import { checkReport, type MeasuredModel, type Report } from './format.ts';
+import { type Pooled, pooledOf, type Site } from './pooling.ts';
+import { checkNames, InvalidReportError, type Proof, type ProvenModel, prove } from './prove.ts';
+
+export interface StudiedModel extends ProvenModel {
+  readonly agreed: AgreedModel;
+  /** Undefined if only a later release can read it. */
+  readonly spec: ModelSpec | undefined;
+  readonly measured: MeasuredModel | undefined;
+  /** All owners, in the order of the agreement. */
+  readonly sites: readonly Site[];
+  readonly pooled: readonly Pooled[];
+}
+
+export interface Study extends Proof {
+  /** With `proven` and `pooled` as they follow from the rest. */
+  readonly report: Report;
+  readonly models: readonly StudiedModel[];
+}
+
+export const specOf = ({ spec }: AgreedModel): ModelSpec | undefined => ModelSpec.safeParse(fromAgreed(spec)).data;
+
+/** Ignores the `proven` and `pooled` that it is given. @throws InvalidReportError, MalformedError */
+export async function studyOf(given: Report): Promise<Study> {
+  const proof = await prove(given.signed);
+  const { proven, chain, agreement } = proof;
+  const owners = agreement.owners.map(({ owner }) => owner);
+  const names = agreement.models.map(({ name }) => name);
+  const others = owners.filter((owner) => owner !== given.owner);
+  checkNames(
+    [given.owner],
+    chain.flatMap((one) => one.agreement.owners.map(({ owner }) => owner)),
+  );
+  checkNames(
+    given.measured.models.map(({ model }) => model),
+    names,
+  );
+  checkNames(
+    given.stated.map(({ model, owner }) => `${model} of ${owner}`),
+    names.flatMap((model) => others.map((owner) => `${model} of ${owner}`)),
+  );
+  const models = agreement.models.map((agreed, at): StudiedModel => {
+    const model = proven.models[at] ?? agreed;
+    const measured = given.measured.models.find((one) => one.model === agreed.name);
+    if (measured !== undefined) checkAgainstSigned(measured, model);
+    const stated = given.stated.filter((one) => one.model === agreed.name);
+    const sites = owners.map((owner) => ({
+      owner,
+      result: owner === given.owner ? measured?.result : stated.find((one) => one.owner === owner),
+    }));
+    const spec = specOf(agreed);
+    return { ...model, agreed, spec, measured, sites, pooled: pooledOf(sites, proven.models[at]?.result?.cid, spec) };
+  });
+  const pooled = models.flatMap(({ name, pooled: all }) => all.map((one) => ({ model: name, ...one })));
+  return { ...proof, report: checkReport({ ...given, proven, pooled }), models };
+}
+
+function checkAgainstSigned({ isFinished, rounds: history }: MeasuredModel, { name, rounds }: ProvenModel): void {
+  if (isFinished && rounds?.hasEnded !== true)
+    throw new InvalidReportError(`it calls the run of model ${name} finished, which its last version does not show`);
+  const fitting = rounds && history && stretchesFor(history.stretches, rounds.rounds, rounds.members);
+  if (history !== undefined && !deepEqual(fitting ?? [], history.stretches))
+    throw new InvalidReportError(`its ranges of rounds of model ${name} do not add up to the signed totals`);
+}
