@@ -19,7 +19,7 @@ export interface Party {
 
 const secret = (number: number): Uint8Array => new Uint8Array(32).fill(number);
 
-async function party(owner: string, index: number): Promise<Party> {
+export async function party(owner: string, index: number): Promise<Party> {
   const keys = await Promise.all([1, 2, 3, 4].map((at) => generateKeyPairFromSeed('Ed25519', secret(4 * index + at))));
   const [authority, ...peers] = keys.map((key) => peerIdFromPrivateKey(key).toString());
   const stakeKeys = [1, 2, 3].map((at) => new StakeKey(secret(4 * index + at)));

@@ -1,0 +1,143 @@
+import { describe, expect, it } from 'vitest';
+import type { SiteResult } from '../../../../../src/cli/network/report/format.ts';
+import { pageOf } from '../../../../../src/cli/network/report/page/page.ts';
+import { type Study, studyOf } from '../../../../../src/cli/network/report/study.ts';
+import { HOSTILE, madeUpReport, madeUpStudy, type Options } from './made-up-study.ts';
+
+/** What a reader sees, with a bar between the cells of a table. */
+const textOf = (study: Study): string =>
+  pageOf(study)
+    .replace(/<(style|template|svg)[\s\S]*?<\/\1>|<sup>.*?<\/sup>/g, '')
+    .replaceAll('</td>', '|')
+    .replace(/<[^>]*>/g, '')
+    .replace(/&#(\d+);/g, (_, code) => String.fromCodePoint(Number(code)));
+
+const owners = ['north', 'south'];
+const shown = async (options: Options): Promise<string> => textOf(await madeUpStudy({ owners, ...options }));
+const ofSouth = (change: Partial<SiteResult>): Options => ({
+  result: (one, at) => (at === 1 ? { ...one, ...change } : one),
+});
+const withoutRows: Options = { result: ({ version, metrics }) => ({ version, metrics }) };
+
+describe('the results in a report', () => {
+  it('pool accuracy by counts, with the interval of Wilson, and never an AUC', async () => {
+    const study = await madeUpStudy({ owners });
+    // 32 of 40 and 51 of 60 rows are correct.
+    expect(study.report.pooled).toEqual([
+      {
+        ...{ model: 'sepsis', metric: 'accuracy', method: 'correct rows over all rows', owners, rows: 100 },
+        together: { value: 0.83, low: expect.closeTo(0.7445, 4), high: expect.closeTo(0.8911, 4) },
+        alone: expect.objectContaining({ value: 0.78 }),
+      },
+    ]);
+    expect(textOf(study)).toContain('All sites|stated|100|0.830 (0.745 to 0.891)|0.780 (');
+    expect(textOf(study)).toMatch(/All sites\|\|–\|–\|–\|[\s\S]*mean of the sites' AUCs would be another quantity/);
+  });
+
+  it('pool errors as if all rows were in one table, and no R²', async () => {
+    const errors = [Array.from({ length: 40 }, (_, at) => at % 3), Array.from({ length: 60 }, (_, at) => at % 11)];
+    const mean = (values: number[]): number => values.reduce((sum, value) => sum + value) / values.length;
+    const metricsOf = (some: number[]) => ({
+      mae: mean(some),
+      rmse: Math.sqrt(mean(some.map((one) => one * one))),
+      r2: 0.5,
+    });
+    const { models } = await madeUpStudy({
+      owners,
+      result: ({ version, rows }, at) => ({ version, rows, metrics: metricsOf(errors[at]!) }),
+    });
+    const { mae, rmse } = metricsOf(errors.flat());
+    expect(models[0]!.pooled.map(({ metric, together }) => [metric, together])).toEqual([
+      ['mae', { value: expect.closeTo(mae, 4) }],
+      ['rmse', { value: expect.closeTo(rmse, 4) }],
+    ]);
+  });
+
+  it('name the sites that a pooled figure leaves out', async () => {
+    const text = await shown({ owners: [...owners, 'west'], ...ofSouth({ version: { cid: 'other', number: 500 } }) });
+    expect(text).toMatch(/2 of 3 sites\|stated\|120\|[\s\S]*another version[\s\S]*Left out: south\./);
+  });
+
+  const source = { builtin: 'digits' };
+  const privacy = { epsilon: '3', delta: '0.00001' };
+  it.each<[string, Options, string]>([
+    ['a site has one class', ofSouth({ metrics: { accuracy: 1 } }), 'only one class, so there is no AUC'],
+    ['a site has no baseline', ofSouth({ alone: undefined }), 'has trained no model alone (learning.baseline)'],
+    [
+      'a baseline is unfinished',
+      ofSouth({ alone: { metrics: { accuracy: 0.5 }, isFinished: false } }),
+      'may be too poor',
+    ],
+    ['a site has an older release', ofSouth({ version: undefined }), 'older release (0.5.0 or earlier)'],
+    ['a site is silent', { result: (one, at) => (at === 0 ? one : undefined) }, 'has told no results'],
+    ['a site tells nonsense', ofSouth({ metrics: { accuracy: 1e15 } }), 'from at least two sites'],
+    ['rows are held out by group', { data: { split: { group: 'patient' } } }, 'are not independent'],
+    ['rows are secret', { ...withoutRows, learning: { weighByRows: false } }, 'intervals would reveal them'],
+    [
+      'rounds are not common',
+      { ...withoutRows, hasCommonRounds: false },
+      'Without common rounds, owners share neither',
+    ],
+    [
+      'there is privacy',
+      { ...withoutRows, data: { source }, learning: { privacy } },
+      'With differential privacy, no model is trained alone',
+    ],
+    ['test rows are shared', { data: { source } }, 'all sites measure on the same shared test rows'],
+  ])('say why a figure is absent if %s', async (_, options, reason) => {
+    expect(await shown(options)).toContain(reason);
+  });
+
+  it('do not pool training alone while one site has not finished it', async () => {
+    const { models } = await madeUpStudy({
+      owners,
+      ...ofSouth({ alone: { metrics: { accuracy: 0.5 }, isFinished: false } }),
+    });
+    expect(models[0]!.pooled[0]).not.toHaveProperty('alone');
+  });
+});
+
+describe('the page of a report', () => {
+  it('has the ranges of rounds, and those that the site has not seen', async () => {
+    const text = await shown({ owners: [...owners, 'west'] });
+    expect(text).toContain('north|170 of 200|33.3\u00a0%|1–90, 121–200|');
+    expect(text).toContain('south|182 of 200|33.3\u00a0%|1–90, 12 of 91–120, 121–200|');
+    expect(text).toContain('west|180 of 200|33.3\u00a0%|21–200|');
+    expect(text).toContain('no longer has that record: 91–120.');
+  });
+
+  it('says so if a run has not finished, has no version, or has no common rounds', async () => {
+    const report = await madeUpReport({ owners });
+    const model = { ...report.measured.models[0]!, isFinished: false };
+    const running = { ...report, measured: { ...report.measured, models: [model] } };
+    expect(textOf(await studyOf(running))).toContain('The run has not finished. After 200 rounds');
+    const new_ = {
+      ...report,
+      measured: { ...report.measured, models: [] },
+      signed: { ...report.signed, versions: [] },
+    };
+    expect(textOf(await studyOf(new_))).toContain('no certified version');
+    expect(await shown({ hasCommonRounds: false })).toContain(
+      'Version 500 is the certified one that this site has chosen',
+    );
+  });
+
+  it('promises nothing about own code, and shows its metric with the right sign', async () => {
+    const code = { rounds: 200, tensors: { shapes: { bias: [2] } }, best: { metric: 'reward', mode: 'max' } };
+    const text = await shown({ ...withoutRows, spec: { code, learning: { commonRounds: {} } } });
+    for (const words of [
+      'but not the code itself',
+      'validation reward is -0.430',
+      'Nothing is pooled',
+      'finished after 200',
+    ])
+      expect(text).toContain(words);
+    expect(text).not.toContain('release 0.5.0');
+  });
+
+  it('has hostile text only as text, in plain ASCII', async () => {
+    const study = await madeUpStudy({ owners: ['north', 'constructor'], text: HOSTILE });
+    expect(pageOf(study)).not.toMatch(/<script|<img|[^\n -~]/);
+    expect(textOf(study).split('<script>window.broken=1</script>"\'&\\u{1b}[2J\\u{202e}').length).toBeGreaterThan(10);
+  });
+});
