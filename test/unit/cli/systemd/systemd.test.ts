@@ -1,4 +1,5 @@
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
@@ -130,6 +131,15 @@ describe('a user of its own', () => {
     ];
     expect(files.map(existsSync)).toEqual([true, true, false, false]);
   });
+});
+
+it('murmur cluster --stop ends the process of a cluster, and keeps its folder', async () => {
+  mkdirSync(paths.folder, { recursive: true });
+  const child = spawn('sleep', ['60']);
+  const ended = once(child, 'exit');
+  await rewrite(paths, { pid: child.pid!, identity: identityOf(child.pid!, paths.folder), image: 'any' });
+  expect(await run(['cluster', '--stop'], fakeIo({ env, wait: async () => void (await ended) }))).toBe(0);
+  expect([await ended, existsSync(paths.folder)]).toEqual([[null, 'SIGTERM'], true]);
 });
 
 describe('a cluster that belongs to systemd', () => {
