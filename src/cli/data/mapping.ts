@@ -164,8 +164,14 @@ function split(text: string, sign: string): readonly string[] {
   return [...parts, text.slice(start)];
 }
 
-/** Cells are trimmed too. A backslash before another character stays, as in \N. */
-const unescaped = (part: string): string => part.replaceAll(/\\([\\,:=])/g, '$1').trim();
+/** Cells are trimmed too. Messages show invisible characters like \u200c. A backslash before another character stays, as in \N. */
+const unescaped = (part: string): string =>
+  part
+    .replaceAll(
+      /\\(?:([\\,:=])|u([\da-f]{4}))/g,
+      (_, sign, code) => sign ?? String.fromCharCode(Number.parseInt(code, 16)),
+    )
+    .trim();
 
 function sidesOf(text: string, flag: Flag): readonly [string, string] {
   const [left = '', right, more] = split(text, '=');

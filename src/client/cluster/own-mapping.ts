@@ -17,6 +17,8 @@ export interface OwnMapping extends Pick<TableSpec, 'label' | 'dialect'> {
   readonly mapping: Mapping;
 }
 
+type Reader = OwnReading & { readonly node: string };
+
 /** Undefined if files are written as the Model has it. @throws CommandError if validators differ, and none is chosen */
 export function ownMappingOf(
   { metadata: { name }, spec }: Model,
@@ -25,16 +27,20 @@ export function ownMappingOf(
 ): OwnMapping | undefined {
   if (choice === false) return undefined;
   const { data } = spec;
-  const readers = nodes.flatMap(({ metadata, spec: node }) => {
-    const reading: OwnReading | undefined = ownFileOf(data, metadata.name) ?? node.data;
-    const isUsed = data?.partition === 'own' && spec.code === undefined && node.network === spec.network;
-    if (!isUsed || reading === undefined) return [];
+  const ofNodes = nodes.flatMap(({ metadata, spec: node }): readonly Reader[] =>
+    node.network === spec.network && node.data !== undefined && ownFileOf(data, metadata.name) === undefined
+      ? [{ ...node.data, node: metadata.name }]
+      : [],
+  );
+  // The entry of a validator that is gone still tells how its owner writes files.
+  const all = data?.partition === 'own' && spec.code === undefined ? [...(data.ownFiles ?? []), ...ofNodes] : [];
+  const readers = all.map((reading) => {
     const { mapping, label, dialect } = asOwn<TableSpec>(
-      { format: 'auto', label: data.label, dialect: data.dialect },
+      { format: 'auto', label: data?.label, dialect: data?.dialect },
       reading,
     );
     const isEmpty = mapping === undefined || flagsOfMapping(mapping).length === 0;
-    return { validator: metadata.name, written: isEmpty ? undefined : { mapping, label, dialect } };
+    return { validator: reading.node, written: isEmpty ? undefined : { mapping, label, dialect } };
   });
   const names = readers.map(({ validator }) => validator).join(', ');
   const chosen = choice === undefined ? readers[0] : readers.find(({ validator }) => validator === choice);

@@ -137,7 +137,9 @@ async function check(
     if (!(error instanceof DataError)) throw error;
     throw failed(
       printable(error.message),
-      'Nothing was sent. If only this file is written differently, use --label, --dialect, --rename or --map.',
+      /--\w|data\.minRows/.test(error.message)
+        ? 'Nothing was sent. Run the command again with that change.'
+        : 'Nothing was sent. If only this file is written differently, see the flags in murmur own-data --help.',
     );
   } finally {
     await loaded?.release();

@@ -3,10 +3,11 @@ import type { MappedColumn, Mapping } from '../../../api/index.ts';
 import { DataError } from '../errors.ts';
 import { folded } from '../names.ts';
 import type { TableSpec } from '../table-spec.ts';
-import type { CellTable } from '../text/cell-table.ts';
+import { type CellTable, mapRecords } from '../text/cell-table.ts';
 import type { TableRecord } from '../text/cells.ts';
 import { indexOfColumn } from '../text/column-names.ts';
 import type { CsvOptions } from '../text/csv.ts';
+import type { HeaderSplit } from '../text/header.ts';
 import { expectedNames } from '../text/layout.ts';
 import { withoutRepeatedHeader } from '../text/repeated-header.ts';
 import { isBlank } from '../text/row-writer.ts';
@@ -62,13 +63,16 @@ export function mappedTable(
 ): { readonly table: CellTable; readonly storedWidth?: number } {
   const { mapping, mayLack = () => false, isForPrediction = false } = options;
   const coded = codedColumns(options);
-  if (mapping === undefined && (options.own === undefined || coded.length === 0)) return { table: stored };
+  if (mapping === undefined) return { table: options.own === undefined ? stored : respelled(stored, coded, options) };
   const { name: file, dialect } = stored;
-  const { header, columns = [] } = mapping ?? {};
+  const { header, columns = [] } = mapping;
   const fileNames = (expectedNames(options) ?? []).map(
     (name) => columns.find((one) => one.name === name)?.from ?? name,
   );
-  const found = headerOf(stored, header ?? fileNames, options.dialect?.header);
+  const found =
+    header === undefined
+      ? headerOf(stored, fileNames, options.dialect?.header)
+      : headerDespite(stored, header, options);
   const given = header === undefined ? (found.names ?? options.columnNames) : givenNames(file, header, found);
   if (given === undefined && columns.length === 0) return { table: stored };
   if (given === undefined) {
@@ -125,6 +129,40 @@ export function mappedTable(
   return absent.length === 0 ? { table } : { table, storedWidth: width };
 }
 
+/** The header of a file that should have none. A record with a text that stands for a number or a missing cell must not pass for one. */
+export function headerDespite(stored: CellTable, header: readonly string[], options: MappingOptions): HeaderSplit {
+  const { mapping: { columns = [] } = {}, missingValues = [], dialect } = options;
+  const values = columns.flatMap(({ unknown = [], values = [] }) => [
+    ...unknown,
+    ...values.flatMap(({ from }) => from),
+  ]);
+  const isValue = ignoring([...missingValues, ...values]);
+  const head = stored.head.map((record) => ({
+    ...record,
+    cells: record.cells.map((cell) => (isValue(cell) ? '?' : cell)),
+  }));
+  const found = headerOf({ ...stored, head }, header, dialect?.header);
+  return headerOf(stored, header, found.names === undefined ? 'absent' : dialect?.header);
+}
+
+/** The same table in all else, so that it is read as in earlier releases. */
+function respelled(stored: CellTable, coded: readonly string[], options: MappingOptions): CellTable {
+  if (coded.length === 0) return stored;
+  const { names = [], above } = headerOf(stored, expectedNames(options) ?? [], options.dialect?.header);
+  const { decimal } = stored.dialect;
+  const columns = new Map(
+    coded.map((name) => [
+      indexOfColumn(names, name),
+      new ColumnCells({ name }, { ...options, decimal, expected: expectedOf(name, options) }),
+    ]),
+  );
+  const change = (record: TableRecord): TableRecord =>
+    record.row <= above
+      ? record
+      : { ...record, cells: record.cells.map((cell, at) => columns.get(at)?.of(cell) ?? cell) };
+  return mapRecords(stored, change, {});
+}
+
 /** The columns whose categories can be whole numbers. */
 function codedColumns({ schema, categories = [] }: MappingOptions): readonly string[] {
   if (schema === undefined) return categories;
@@ -134,13 +172,8 @@ function codedColumns({ schema, categories = [] }: MappingOptions): readonly str
 
 function expectedOf(name: string, { schema, categories, task }: MappingOptions): CellOptions['expected'] {
   if (schema === undefined) return ignoring(categories)(name) ? { kind: 'category' } : undefined;
-  const column =
-    schema.columns[
-      indexOfColumn(
-        schema.columns.map((one) => one.name ?? ''),
-        name,
-      )
-    ];
+  const names = schema.columns.map((one) => one.name ?? '');
+  const column = schema.columns[indexOfColumn(names, name)];
   if (column?.codes !== undefined) return { kind: 'text' };
   if (column !== undefined || folded(name) !== folded(schema.label ?? '')) return column;
   if (schema.classes !== undefined) return { kind: 'category', categories: schema.classes };

@@ -1,11 +1,10 @@
 /** Determines which columns of a table are features, which is the label, and which are ignored. Pure. */
 import type { SplitWay, TaskName } from '../../../api/index.ts';
 import { DataError } from '../errors.ts';
-import { missingColumnAdvice, renameAdvice } from '../mapping/advice.ts';
+import { checkOwnColumns } from '../mapping/own-columns.ts';
 import { listed } from '../names.ts';
 import { Problems } from '../problems.ts';
 import type { TableSchema } from '../schema.ts';
-import { ignoring } from '../typed/typed-table.ts';
 import type { TableRecord } from './cells.ts';
 import { type Columns, columnFor, distinctNames, indexOfColumn, nameOfColumn, UnusedColumns } from './column-names.ts';
 import { numericIdNotes } from './column-notes.ts';
@@ -66,8 +65,6 @@ const MIN_INDEX_ROWS = 20;
 const UNNAMED = /^(unnamed: ?\d+)?$/i;
 /** In shorter tables there is no warning about columns that count the rows. */
 const MIN_COUNTED_ROWS = 5;
-/** Each missing column is compared with all unused ones. */
-const MAX_ADVISED = 101;
 
 /** @throws DataError if a column that the spec or the schema names is missing, or if there are too few columns */
 export function layoutOf(
@@ -127,28 +124,6 @@ export function layoutOf(
   }
   const matched = matchedColumns(schema, columns, features, options);
   return { ...common, features: matched };
-}
-
-/** @throws DataError that advises a mapping for each column that the Model names and an owner's file lacks */
-function checkOwnColumns({ file, names }: Columns, options: ColumnOptions): void {
-  if (names === undefined) return;
-  const { schema, text, label = schema?.label, splitWay, hasLabelsBeside, ignore = [], missing } = options;
-  const inputs = text?.filter((name) => !isPlace(name)) ?? schema?.columns.flatMap(({ name }) => name ?? []) ?? [];
-  const others = [hasLabelsBeside === true ? undefined : label, splitWay?.column].flatMap((name) =>
-    name === undefined || isPlace(name) || inputs.includes(name) ? [] : name,
-  );
-  const isUsed = ignoring([...inputs, ...others, ...ignore]);
-  const has = ignoring(names);
-  const unused = names.filter((name) => !isUsed(name));
-  const problems = new Problems(file);
-  const add = (name: string, advice: string): void =>
-    problems.addOne({
-      message: `There is no column "${name}" in ${file}, but the model needs it. The columns are ${listed(names)}. ${advice}`,
-    });
-  for (const name of inputs.filter((one) => !has(one)).slice(0, MAX_ADVISED))
-    add(name, missingColumnAdvice(name, unused, missing));
-  for (const name of others.filter((one) => !has(one))) add(name, renameAdvice(name, unused));
-  problems.check();
 }
 
 /** The names that a header has, if the spec or the schema gives some. */

@@ -1,13 +1,12 @@
 /** Applies an owner's mapping to a table to predict. It need have only the columns that the model takes. */
-
 import { inputNamesOf, type MappedLabelOptions, mappedLabelOf } from '../mapping/mapped-label.ts';
-import { type MappingOptions, mappedTable } from '../mapping/mapped-table.ts';
+import { modelNameOf } from '../mapping/mapped-names.ts';
+import { headerDespite, type MappingOptions, mappedTable } from '../mapping/mapped-table.ts';
 import { folded } from '../names.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import { usualWidth } from '../text/dialect.ts';
 import { isPlace } from '../text/text-columns.ts';
 import { ignoring } from '../typed/typed-table.ts';
-import { headerOf } from './table-records.ts';
 
 type Options = MappedLabelOptions & Pick<MappingOptions, 'missing' | 'missingValues' | 'dialect'>;
 
@@ -27,10 +26,10 @@ export function withMappedInputs(stored: CellTable, options: Options): CellTable
 
 /** A file to predict may have a header of its own, or lack the label. */
 function headerFor(stored: CellTable, header: string[], options: Options): string[] | undefined {
-  const { names, below } = headerOf(stored, header, options.dialect?.header);
+  const { names, below } = headerDespite(stored, header, options);
   if (names !== undefined) return undefined;
   if (usualWidth(below) !== header.length - 1) return header;
-  const modelNames = header.map((name) => options.mapping?.columns?.find(({ from }) => from === name)?.name ?? name);
+  const modelNames = header.map((name) => modelNameOf(options.mapping, name));
   const { label = options.schema?.label ?? mappedLabelOf(options)?.name ?? 'last' } = options;
   const isInput = ignoring(inputNamesOf(options));
   const others = [...modelNames.keys()].filter((at) => !isInput(modelNames[at] ?? ''));

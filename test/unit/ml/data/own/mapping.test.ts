@@ -139,6 +139,7 @@ describe('the advice', () => {
       '--rename Cholesterol=chol',
       same,
     ],
+    ['an invisible joiner', csv(CLEAN).replace('chol', 'ch\u200col'), "--rename 'ch\\u200col=chol'", same],
     ['another label', csv(CLEAN).replace('ill', 'sick'), '--rename sick=ill', same],
     ['no column', all(({ chol: _, ...row }) => row), '--absent chol', withoutChol],
     ['empty cells', all(withoutChol), '--absent chol', withoutChol],
@@ -180,6 +181,7 @@ describe('a mapping', () => {
     ['--header a,b', lines(ROWS), 'f has 5 columns, but --header has 2 names'],
     [`${HEADER},more`, lines(ROWS), 'f has 5 columns, but --header has 6 names'],
     ['--factor weight=2', lines(ROWS), 'has no header. Give their names with --header'],
+    ['', lines(ROWS), 'needs the column "ill". Add a header, or name all columns with --header'],
     ['--factor wieght=2', FILE, 'names the column "wieght", but f has only sex, '],
     ['--rename chol=weight', FILE, 'use --rename weight=weight_unused'],
     ['--factor sex=2', FILE, 'has no numbers in that column'],
@@ -193,6 +195,20 @@ describe('a mapping', () => {
     ['--factor weight=2', npy([2, 2], [1, 2, 3, 4]), 'is for tables'],
   ])('with %s is refused if it does not fit (%#)', async (flags, file, says, data) => {
     await expect(mapped(file, flags, data)).rejects.toThrow(says);
+  });
+
+  it('takes no record for a header because of a text that it maps', async () => {
+    const first = (weight: string) => ROWS.with(0, { ...ROWS[0], sex: 'x', weight, ill: 'y' });
+    const flags = '--map sex:x=male --map ill:y=yes';
+    expect((await mapped(lines(first('unk')), `${HEADER} ${flags} --unknown weight=unk`)).table).toEqual(
+      (await mapped(csv(first('')), flags)).table,
+    );
+  });
+
+  it('is not needed for the category 3.0', async () => {
+    expect((await read(csv(ROWS.map((row) => ({ ...row, pain: `${row.pain}.0` }))))).table).toEqual(
+      (await read(FILE)).table,
+    );
   });
 
   it('notes the flags that match no cell', async () => {
