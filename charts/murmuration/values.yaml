@@ -179,6 +179,8 @@ networkPolicy:
     httpFrom: []
     # From where invited workers may connect, as a list of NetworkPolicyPeer. Default: everywhere.
     workersFrom: []
+    # From where other owners and buyers may connect to exposed seats, such as the pods of an Ingress controller. Default: everywhere.
+    seatsFrom: []
     # Additional rules, as a list of NetworkPolicyIngressRule.
     extraIngress: []
   # Training pods in the namespaces of validators.

@@ -7291,7 +7291,8 @@ spec:
                             enum:
                               - NodePort
                               - LoadBalancer
-                            description: Type of the Service.
+                              - ClusterIP
+                            description: Type of the Service. ClusterIP is for an Ingress or a Gateway, and needs address.
                           nodePort:
                             description: "Port on the nodes. Default: the cluster chooses one."
                             type: integer
@@ -7312,6 +7313,9 @@ spec:
                           - type
                     required:
                       - node
+                    x-kubernetes-validations:
+                      - rule: "!has(self.service) || self.service.type != 'ClusterIP' || (has(self.address) && !has(self.service.nodePort))"
+                        message: a seat with a Service of type ClusterIP needs the address of its Ingress, and has no nodePort.
                   x-kubernetes-validations:
                     - rule: self.all(a, self.exists_one(b, a.node == b.node))
                       message: seats must name each ValidatorNode only once.
@@ -7575,6 +7579,25 @@ spec:
                     required:
                       - owner
                       - addresses
+                proxy:
+                  description: "How our seats dial other owners. Adding or removing it replaces their pods. Default: directly."
+                  type: object
+                  properties:
+                    secretRef:
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                              message: 'proxy.secretRef.name must be the name of an object: lower-case letters, digits, "-" and ".".'
+                          description: Name of the Secret with the proxy, in the same namespace.
+                      required:
+                        - name
+                      description: Secret with any of the keys HTTPS_PROXY, NO_PROXY and ca.crt, the certificates of further authorities.
+                  required:
+                    - secretRef
               x-kubernetes-validations:
                 - rule: "has(self.owner) ? has(self.seats) : has(self.chain)"
                   message: A Network must have owner and seats, or chain. A network of one owner without a chain needs no Network.
@@ -7582,6 +7605,8 @@ spec:
                   message: "agreements, approved, blocked and addresses are about other owners: remove them, or set owner."
                 - rule: has(self.owner) || !has(self.collectSignatures)
                   message: "collectSignatures is about other owners: remove it, or set owner."
+                - rule: has(self.owner) || !has(self.proxy)
+                  message: "proxy is about other owners: remove it, or set owner."
                 - rule: "!has(self.owner) || !has(self.chain) || !has(self.chain.accepts)"
                   message: "chain.accepts is not allowed with owner: propose the policy in an agreement with murmur network propose --chain."
                   fieldPath: .chain

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { ChainSpec, ChainStatus } from './chain.ts';
 import { ready, statusBase } from './conditions.ts';
 import { address, service } from './exposure.ts';
-import { label, object, objectName, plainName } from './metadata.ts';
+import { label, localRef, object, objectName, plainName } from './metadata.ts';
 import { statusMetrics } from './model/model.ts';
 import { immutable, type Transition, text, withRules } from './rules.ts';
 
@@ -16,13 +16,28 @@ export const MAX_PENDING = 16;
 const digest = (field: string) =>
   text(/^[0-9a-f]{64}$/, 64, `${field} must be digests of agreements: 64 lower-case hex digits.`);
 
-const seat = z.object({
-  node: objectName('seats.node').describe('Name of a ValidatorNode of this network.'),
-  address: address('seats.address')
-    .optional()
-    .describe('Where other owners reach the seat. Default: the address of its load balancer, or none.'),
-  service: service.optional().describe('Service for port 4003 of the seat. Default: none.'),
-});
+const seat = withRules(
+  z.object({
+    node: objectName('seats.node').describe('Name of a ValidatorNode of this network.'),
+    address: address('seats.address')
+      .optional()
+      .describe('Where other owners reach the seat. Default: the address of its load balancer, or none.'),
+    service: service
+      .extend({
+        type: z
+          .enum(['NodePort', 'LoadBalancer', 'ClusterIP'])
+          .describe('Type of the Service. ClusterIP is for an Ingress or a Gateway, and needs address.'),
+      })
+      .optional()
+      .describe('Service for port 4003 of the seat. Default: none.'),
+  }),
+  [
+    {
+      cel: "!has(self.service) || self.service.type != 'ClusterIP' || (has(self.address) && !has(self.service.nodePort))",
+      says: 'a seat with a Service of type ClusterIP needs the address of its Ingress, and has no nodePort.',
+    },
+  ],
+);
 
 /** Rules about changes of a Network's spec. */
 export const networkTransitions: readonly Transition[] = [
@@ -78,6 +93,14 @@ export const NetworkSpec = withRules(
       .max(MAX_OWNERS)
       .optional()
       .describe('Addresses that replace those in the agreement, for our seats only.'),
+    proxy: z
+      .object({
+        secretRef: localRef('proxy.secretRef', 'Secret with the proxy').describe(
+          'Secret with any of the keys HTTPS_PROXY, NO_PROXY and ca.crt, the certificates of further authorities.',
+        ),
+      })
+      .optional()
+      .describe('How our seats dial other owners. Adding or removing it replaces their pods. Default: directly.'),
   }),
   [
     {
@@ -91,6 +114,10 @@ export const NetworkSpec = withRules(
     {
       cel: 'has(self.owner) || !has(self.collectSignatures)',
       says: 'collectSignatures is about other owners: remove it, or set owner.',
+    },
+    {
+      cel: 'has(self.owner) || !has(self.proxy)',
+      says: 'proxy is about other owners: remove it, or set owner.',
     },
     {
       cel: '!has(self.owner) || !has(self.chain) || !has(self.chain.accepts)',

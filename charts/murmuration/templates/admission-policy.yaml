@@ -6,6 +6,7 @@
 {{- $references := dict
   "chain.rpcSecretRef" list
   "chain.gasAccount.secretRef" (list "chain.rpc" "chain.rpcSecretRef" "chain.chainId" "chain.contracts")
+  "proxy.secretRef" list
   "identity.secretRef" list
   "stake.keySecretRef" list
 }}

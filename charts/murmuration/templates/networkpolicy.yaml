@@ -214,6 +214,10 @@ spec:
   ingress:
     - ports:
         - port: 4003
+      {{- with $.Values.networkPolicy.validators.seatsFrom }}
+      from:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
 {{- end }}
 {{- end }}
 {{- end }}

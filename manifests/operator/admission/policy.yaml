@@ -145,6 +145,9 @@ spec:
     - expression: "!variables.now.?identity.?secretRef.hasValue() || variables.now.?identity.?secretRef == variables.before.?identity.?secretRef || authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.now.identity.secretRef.name).check('get').allowed()"
       reason: Forbidden
       messageExpression: "'identity.secretRef names the Secret ' + string(variables.now.identity.secretRef.name) + ', which you may not read. Ask for the right to get it, or let somebody who has it make this change.'"
+    - expression: "!variables.now.?proxy.?secretRef.hasValue() || variables.now.?proxy.?secretRef == variables.before.?proxy.?secretRef || authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.now.proxy.secretRef.name).check('get').allowed()"
+      reason: Forbidden
+      messageExpression: "'proxy.secretRef names the Secret ' + string(variables.now.proxy.secretRef.name) + ', which you may not read. Ask for the right to get it, or let somebody who has it make this change.'"
     - expression: "!variables.now.?serving.?apiKeySecretRef.hasValue() || variables.now.?serving.?apiKeySecretRef == variables.before.?serving.?apiKeySecretRef || authorizer.group('').resource('secrets').namespace(request.namespace).name(variables.now.serving.apiKeySecretRef.name).check('get').allowed()"
       reason: Forbidden
       messageExpression: "'serving.apiKeySecretRef names the Secret ' + string(variables.now.serving.apiKeySecretRef.name) + ', which you may not read. Ask for the right to get it, or let somebody who has it make this change.'"

@@ -22,14 +22,16 @@ export function checkOwners({ networks, serverNow, where }: Facts): readonly Fin
 function checkOne({ metadata: { name }, spec, status }: Network, now: number, where: string): readonly Finding[] {
   const owners = status?.owners ?? [];
   const us = owners.find((owner) => owner.name === spec.owner);
-  if (us === undefined)
-    return [warning(`Network ${name} has no agreement in force.`, `See kubectl describe net ${name} ${where}.`)];
+  const unsigned = warning(`Network ${name} has no agreement in force.`, `See kubectl describe net ${name} ${where}.`);
+  if (us === undefined) return [unsigned];
   const others = owners.filter((owner) => owner !== us);
   const reached =
     us.connected === 0
       ? [error(`No seat of ours in network ${name} is reporting.`, `See kubectl get vn ${where}.`)]
       : others.map((owner) => checkOwner(owner, us, `Owner ${owner.name} of network ${name}`, now));
-  return [...reached, ...checkExposure(name, owners)];
+  // Seats that collect signatures connect before there is one.
+  const isCollecting = spec.collectSignatures === true && status?.agreement === undefined;
+  return [...(isCollecting ? [unsigned] : []), ...reached, ...checkExposure(name, owners)];
 }
 
 function checkOwner(owner: Owner, us: Owner, who: string, now: number): Finding {
@@ -38,14 +40,17 @@ function checkOwner(owner: Owner, us: Owner, who: string, now: number): Finding 
     return warning(`${who} is blocked.`, 'To connect again, remove it from spec.blocked of the Network.');
   if (connected > 0) return ok(`${who} is connected with ${connected} of ${seats} seats.`);
   if (owner.indirect === true) return ok(`${who} only dials out, as we do, and is reached through another owner.`);
+  // A seat reports the cause, a semicolon, and what to do.
+  const [cause, ...advice] = problem?.split('; ') ?? [];
   const bothOnlyDial = exposed === 0 && us.exposed === 0;
   const why = bothOnlyDial
     ? 'both sides only dial'
     : exposed === 0
       ? 'it only dials, and has not reached our seats'
-      : problem;
+      : cause;
   const because = why === undefined ? '.' : `: ${why.replace(/\.$/, '')}.`;
-  const fix = `Ask ${owner.name} to run murmur doctor, which shows its side.`;
+  const first = advice.length === 0 || (exposed === 0 && !bothOnlyDial) ? '' : `${sentence(advice.join('; '))} `;
+  const fix = `${first}Ask ${owner.name} to run murmur doctor, which shows its side.`;
   if (lastContact !== undefined && now - Date.parse(lastContact) < HEARD_MS)
     return warning(
       `${who} is heard from, but not connected, so we exchange no models with it${because}`,
@@ -54,6 +59,8 @@ function checkOwner(owner: Owner, us: Owner, who: string, now: number): Finding 
   const since = lastContact === undefined ? '' : ` since ${lastContact}`;
   return error(`${who} cannot be reached${since}${because}`, fix);
 }
+
+const sentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1).replace(/\.$/, '')}.`;
 
 function checkExposure(name: string, owners: readonly Owner[]): readonly Finding[] {
   const exposed = owners.filter((owner) => owner.exposed !== 0);

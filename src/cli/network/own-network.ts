@@ -5,6 +5,7 @@ import { usageError } from '../../client/errors.ts';
 import type { Card } from '../../network/joint/index.ts';
 import type { Io } from '../io.ts';
 import { changeSpec, isObserved, type JointNetwork, listNetworks, NetworkKind, waitFor } from './joint-network.ts';
+import { removeProxy, storeProxy, type WantedProxy } from './seat-proxy.ts';
 
 /** @throws CommandError if the Network exists, but not for this owner */
 export async function findOwnNetwork(
@@ -35,18 +36,34 @@ export function newNetwork(name: string, owner: string, seats: readonly SeatSpec
   return parsed.data;
 }
 
-/** Creates a Network, or changes the seats of the present one, and waits for the card. @throws CommandError */
-export async function applyNetwork(
+/** Creates a Network, or changes the seats and the proxy of the present one. @throws CommandError */
+export async function writeNetwork(
   connection: Connection,
   network: Network,
-  { isNew, timeout }: { readonly isNew: boolean; readonly timeout: number },
+  { present, wanted }: { readonly present: Network | undefined; readonly wanted: WantedProxy },
   io: Io,
-): Promise<Card> {
+): Promise<void> {
   const { client, namespace } = connection;
   const { name } = network.metadata;
-  if (isNew)
-    await client.create(NetworkKind, { ...network, metadata: { name, namespace } }, { fieldManager: 'murmur' });
-  else await changeSpec(connection, name, () => ({ seats: network.spec.seats }));
+  const before = present?.spec.proxy;
+  const proxy = await storeProxy(connection, name, before, wanted, io);
+  const spec = { ...network.spec, ...(proxy && { proxy }) };
+  if (present === undefined)
+    await client.create(NetworkKind, { ...network, metadata: { name, namespace }, spec }, { fieldManager: 'murmur' });
+  else await changeSpec(connection, name, () => ({ seats: spec.seats, proxy: proxy ?? (before && null) }));
+  if ((proxy === undefined) === (before === undefined)) return;
+  // An API server drops the fields that its CRD lacks.
+  const isStored = (await client.get(NetworkKind, { namespace, name })).spec.proxy !== undefined;
+  if (!isStored) await removeProxy(connection, name);
+  if (proxy !== undefined && !isStored)
+    io.note(
+      '! This cluster does not know spec.proxy, so your seats get none of that. Upgrade the operator and its CRDs.',
+    );
+  else if (present !== undefined) io.note('The pods of your seats are replaced, since their proxy has changed.');
+}
+
+/** @param timeout milliseconds @throws CommandError */
+export function waitForCard(connection: Connection, name: string, timeout: number, io: Io): Promise<Card> {
   const result = ({ object }: JointNetwork) => (isObserved(object) ? object.status?.card : undefined);
   return waitFor(connection, name, { what: 'written the card', timeout, result }, io);
 }

@@ -1,20 +1,22 @@
 /** Chooses the seats of a new Network, and how they are reached. Pure. */
-import type { SeatSpec, ValidatorNode } from '../../api/index.ts';
+import { HTTPS_PORT, type SeatSpec, type ValidatorNode } from '../../api/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { compareNames } from '../../lib/base/index.ts';
 import { MAX_SEATS } from '../../network/joint/index.ts';
+
+type ServiceType = NonNullable<SeatSpec['service']>['type'];
 
 export interface SeatFlags {
   readonly seats?: readonly string[];
   /** `host:port` by validator. */
   readonly address?: ReadonlyMap<string, string>;
-  readonly expose?: 'NodePort' | 'LoadBalancer';
+  readonly expose?: ServiceType;
 }
 
 type Seats = SeatSpec[];
 
 /** The default range of node ports. */
-const NODE_PORTS = { from: 30_000, to: 32_767 } as const;
+export const NODE_PORTS = { from: 30_000, to: 32_767 } as const;
 
 /** @param present the seats of the Network if it exists. What the flags do not name stays as it is. @throws CommandError */
 export function seatSpecs(
@@ -53,16 +55,23 @@ export function seatSpecs(
   });
   if (expose !== undefined && seats.every(({ service }) => service === undefined)) {
     throw usageError(
-      '--expose NodePort needs the address at which others reach a node.',
-      `Add it for at least one seat: --address ${names[0]}=HOST:30403`,
+      `--expose ${expose} needs the address at which others reach ${expose === 'ClusterIP' ? 'your Ingress' : 'a node'}.`,
+      `Add it for at least one seat: --address ${names[0]}=HOST:${expose === 'ClusterIP' ? HTTPS_PORT : 30403}`,
     );
   }
   return seats;
 }
 
-export function serviceOf(type: 'NodePort' | 'LoadBalancer', address: string | undefined): Seats[number]['service'] {
+export const portOf = (address: string): number => Number(address.slice(address.lastIndexOf(':') + 1));
+
+export function serviceOf<Type extends ServiceType>(
+  type: Type,
+  address: string | undefined,
+): { type: Type; nodePort?: number } | undefined {
   if (type === 'LoadBalancer') return { type };
   if (address === undefined) return undefined;
-  const nodePort = Number(address.slice(address.lastIndexOf(':') + 1));
-  return nodePort >= NODE_PORTS.from && nodePort <= NODE_PORTS.to ? { type, nodePort } : { type };
+  const nodePort = portOf(address);
+  return type === 'NodePort' && nodePort >= NODE_PORTS.from && nodePort <= NODE_PORTS.to
+    ? { type, nodePort }
+    : { type };
 }

@@ -1,5 +1,5 @@
 /** Sets up the side of one owner for `invite` and `accept`: a cluster, one validator, and a Network with it as the seat. */
-import { API_VERSION, FLEET_NAME_MAX, type Network, nodeName } from '../../api/index.ts';
+import { API_VERSION, FLEET_NAME_MAX, nodeName } from '../../api/index.ts';
 import { type Connection, withConnection } from '../../client/cluster/connection.ts';
 import { listFleets } from '../../client/cluster/list.ts';
 import { reasonOf, usageError } from '../../client/errors.ts';
@@ -9,14 +9,13 @@ import { type Cluster, confirmSending, findCluster, startCluster } from '../trai
 import { newFleet } from '../train/fleet.ts';
 import { applyManifest, deleteManifest, type ManifestObject } from '../up/manifest.ts';
 import type { ApprovalFlags } from './approval.ts';
-import { applyNetwork, findOwnNetwork, newNetwork } from './own-network.ts';
-import { type SeatFlags, serviceOf } from './seat-specs.ts';
+import { findOwnNetwork, newNetwork, waitForCard, writeNetwork } from './own-network.ts';
+import { type ProxyFlags, readProxy, removeProxy } from './seat-proxy.ts';
+import { type ExposureFlags, exposureOf } from './single-exposure.ts';
 
-export interface SingleSeatFlags extends ApprovalFlags, Pick<SeatFlags, 'expose'> {
+export interface SingleSeatFlags extends ApprovalFlags, ExposureFlags, ProxyFlags {
   readonly file: string;
   readonly owner: string;
-  /** `host:port`. */
-  readonly address?: string;
   readonly embedded?: boolean;
   readonly out?: string;
 }
@@ -34,9 +33,11 @@ export async function withSeat<T>(
   const { name } = model;
   if (name.length > FLEET_NAME_MAX)
     throw usageError(`The name ${name} has more than ${FLEET_NAME_MAX} characters.`, 'Invite with a shorter --name.');
-  const network = networkOf(name, flags);
   const cluster = await findCluster(flags, io);
-  if (cluster.embedded !== undefined) checkEmbedded(flags, io);
+  const { seat, note } = exposureOf(nodeName(name, 0), flags, cluster.embedded !== undefined);
+  const network = newNetwork(name, flags.owner, [seat]);
+  const wanted = await readProxy(flags, io);
+  if (note !== undefined) io.note(note);
   await startCluster(cluster, io);
   return withConnection(cluster.flags, io, async (connection) => {
     const { client, namespace } = connection;
@@ -44,8 +45,10 @@ export async function withSeat<T>(
     const fleets = (await hasFleet(connection, model, io)) ? [] : [fleetOf(name, cluster)];
     await confirmSending(cluster, { ...flags, namespace }, io);
     try {
+      // First, so that the first pod has the proxy.
+      await writeNetwork(connection, network, { present, wanted }, io);
       await applyManifest(client, fleets, namespace);
-      return await use(connection, await applyNetwork(connection, network, { ...flags, isNew: !present }, io));
+      return await use(connection, await waitForCard(connection, name, flags.timeout, io));
     } catch (error) {
       // Also after Ctrl-C, which has ended the first connection.
       const calm = { ...io, signal: AbortSignal.timeout(flags.timeout) };
@@ -58,30 +61,11 @@ export async function withSeat<T>(
           calm,
           () => undefined,
         );
+        if (!present && (wanted.proxy || wanted.authorities)) await removeProxy(again, name);
       }).catch((left: unknown) => io.note(`! The fleet and the Network ${name} may be left: ${reasonOf(left)}`));
       throw error;
     }
   });
-}
-
-function networkOf(name: string, { owner, address, expose }: SingleSeatFlags): Network {
-  const service = serviceOf(expose ?? 'NodePort', address);
-  if (expose !== 'LoadBalancer' && (address ?? expose) !== undefined && service?.nodePort === undefined) {
-    throw usageError(
-      'A node port needs an address with a port from 30000 to 32767.',
-      'Use --address HOST:30401, or --expose LoadBalancer.',
-    );
-  }
-  return newNetwork(name, owner, [
-    { node: nodeName(name, 0), ...(address && { address }), ...(service && { service }) },
-  ]);
-}
-
-function checkEmbedded({ address, expose }: SingleSeatFlags, io: Io): void {
-  if (expose === 'LoadBalancer')
-    throw usageError('An embedded cluster has no load balancers.', 'Use --address HOST:30401 instead.');
-  if (address !== undefined && !/^(127\.0\.0\.1|localhost):/.test(address))
-    io.note(`! An embedded cluster listens on 127.0.0.1 only. Forward ${address} to the same port there.`);
 }
 
 /** Other clusters than those of murmur charge for what a fleet asks for, so there it has the default size. */

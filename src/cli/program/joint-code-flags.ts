@@ -5,7 +5,18 @@ import type { Io } from '../io.ts';
 import { readSetting, withBest, withPlaces } from './code-flags.ts';
 
 /** Flags of these commands that suit both code and data. */
-const OF_OWNERS = ['--owner', '--partners', '--address', '--expose', '--out', '--model', '--no-common-rounds'];
+const OF_OWNERS = [
+  '--owner',
+  '--partners',
+  '--address',
+  '--expose',
+  '--node-port',
+  '--ca-file',
+  '--no-proxy',
+  '--out',
+  '--model',
+  '--no-common-rounds',
+];
 
 /** Adds the flags that each owner sets for itself. Call it last, since it begins a group in the help. */
 export const withOwnCode = (command: Command): Command =>

@@ -6,7 +6,7 @@ import { readDuration, withCluster, withExamples, withOutput } from '../flags.ts
 import type { Io } from '../io.ts';
 import { RPC_HELP, withPolicyFlags } from './chain-flags.ts';
 import { checkFlagsFitPath, withAgreedCode } from './joint-code-flags.ts';
-import { readPair, withSeatFlags } from './seat-flags.ts';
+import { readPair, withProxyFlags, withSeatFlags } from './seat-flags.ts';
 import { addStudy } from './study-commands.ts';
 
 const TIMEOUT_MS = 120_000;
@@ -48,7 +48,7 @@ function addFounding(network: Command, io: Io): void {
     .argument('<network>', 'network of your validators, as in their spec.network')
     .requiredOption('--owner <name>', 'your name among the owners')
     .option('--out <file>', 'file for the card (default: <owner>.json)');
-  withExamples(inCluster(withTimeout(withSeatFlags(init, 'vote and connect to others'))), [
+  withExamples(inCluster(withTimeout(withProxyFlags(withSeatFlags(init, 'vote and connect to others')))), [
     ['murmur network init ward --owner clinic-a --expose LoadBalancer', 'others can reach your seats'],
     ['murmur network init ward --owner clinic-b', 'your seats only dial out'],
   ]).action(async (name, flags) => (await import('../commands/network/init.ts')).networkInit(name, flags, io));

@@ -2,6 +2,8 @@
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { readNames } from '../flags.ts';
 
+const SERVICE_TYPES = ['NodePort', 'LoadBalancer', 'ClusterIP'];
+
 export const readPair =
   (pattern: RegExp, example: string) =>
   (text: string, earlier: ReadonlyMap<string, string> | undefined): ReadonlyMap<string, string> => {
@@ -22,21 +24,32 @@ export const withSeatFlags = (command: Command, purpose: string): Command =>
     .addOption(
       new Option(
         '--expose <type>',
-        'create Services: NodePort for seats with an address, LoadBalancer for all',
-      ).choices(['NodePort', 'LoadBalancer']),
+        'create Services: NodePort or ClusterIP for seats with an address, LoadBalancer for all',
+      ).choices(SERVICE_TYPES),
     );
+
+function readPort(text: string): number {
+  if (!/^\d{1,5}$/.test(text)) throw new InvalidArgumentError('Write it like 30443.');
+  return Number(text);
+}
+
+export const withProxyFlags = (command: Command): Command =>
+  command
+    .option('--ca-file <file>', 'certificates of a private CA that your seats trust when they dial other owners')
+    .option('--no-proxy', 'your seats dial other owners directly (default: through HTTPS_PROXY, except for NO_PROXY)');
 
 /** For the commands that create one validator as the seat. */
 export const withSingleSeat = (command: Command): Command =>
-  command
+  withProxyFlags(command)
     .requiredOption('--owner <name>', 'your name among the owners')
     .option('--address <host:port>', 'where other owners reach you; one of you needs this, or a load balancer')
     .addOption(
-      new Option('--expose <type>', 'type of your Service (default with --address: NodePort)').choices([
-        'NodePort',
-        'LoadBalancer',
-      ]),
+      new Option(
+        '--expose <type>',
+        'type of your Service (default with --address: NodePort; for port 443 on Kubernetes: ClusterIP)',
+      ).choices(SERVICE_TYPES),
     )
+    .option('--node-port <port>', 'port that your reverse proxy forwards to (default for port 443: 30443)', readPort)
     .addOption(
       new Option('--embedded', 'use this machine, and not the current cluster').conflicts(['kubeconfig', 'context']),
     );

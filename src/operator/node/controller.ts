@@ -22,7 +22,7 @@ import {
   Service,
   type Stores,
 } from '../../lib/kube/index.ts';
-import { Model, ModelShard, StakeKeyReservation, ValidatorFleet, ValidatorNode } from '../kinds.ts';
+import { Model, ModelShard, Network, StakeKeyReservation, ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { whyPaused } from '../model/improving.ts';
 import { isUserProvidedKey } from '../objects/key-secret.ts';
 import { peerIdOf, stakeKeyOf } from '../objects/pod.ts';
@@ -48,6 +48,7 @@ import { type NodeDependencies, observeNode } from './observe.ts';
 import { isControlledBy } from './ownership.ts';
 import type { NodeFeature } from './part.ts';
 import { planNode, whyUpdateWaits } from './plan.ts';
+import { proxyOf } from './pod-settings.ts';
 import { needsPlace } from './queue-place.ts';
 import { nodeStatus } from './status.ts';
 import type { NodeWorld } from './world.ts';
@@ -98,6 +99,11 @@ export function nodeController(deps: NodeDependencies, features: readonly NodeFe
       Model,
       ({ metadata, spec }, stores) => keysOf(lookup.nodesWithServersOf(stores, metadata.namespace ?? '', spec.network)),
       { ...watched.models, on: 'spec' },
+    )
+    .watches(
+      Network,
+      ({ metadata }, stores) => keysOf(lookup.nodesOf(stores, metadata.namespace ?? '', metadata.name)),
+      { ...watched.networks, on: proxyOf },
     )
     .watches(
       ModelShard,

@@ -1,5 +1,5 @@
 import { PersistentVolumeClaim, type Stores } from '../../lib/kube/index.ts';
-import { ValidatorNode } from '../kinds.ts';
+import { Network, ValidatorNode } from '../kinds.ts';
 import { canonical } from '../reconcile/digest.ts';
 import { lookup } from '../watch/watched.ts';
 import type { PodSetting } from './children/pod.ts';
@@ -13,6 +13,12 @@ export type GlobalPodSetting = Pick<PodSetting, 'pullSecrets' | 'clusterUserIds'
   /** No Secret that a Model names is mounted. */
   readonly refusesTokens?: boolean;
 };
+
+/** What pods take from their Network. */
+export function proxyOf(network: Network | undefined): PodSetting['proxy'] {
+  const { proxy, seats = [] } = network?.spec ?? {};
+  return proxy && { secret: proxy.secretRef.name, seats: seats.map(({ node }) => node) };
+}
 
 /** The {@link PodSetting} of each network. Equal settings are the same object, so that hashes of pods can be cached by it. */
 export class PodSettings {
@@ -56,7 +62,8 @@ export class PodSettings {
       .filter((name) => stores.of(PersistentVolumeClaim).get({ namespace, name }) !== undefined);
     const baseClaims = new Set(models.flatMap(({ spec }) => spec.architecture.pretrained?.claim?.claimName ?? []));
     const bases = sources.filter(({ claim }) => claim !== undefined && baseClaims.has(claim.claimName));
-    const id = canonical([namespace, authority, sources, bases, [...claims].sort(), tokens]);
+    const proxy = proxyOf(stores.of(Network).get({ namespace, name: network }));
+    const id = canonical([namespace, authority, sources, bases, [...claims].sort(), tokens, proxy ?? null]);
     const known = this.#known.get(id);
     if (known !== undefined) return known;
     const setting: PodSetting = {
@@ -66,6 +73,7 @@ export class PodSettings {
       bases,
       claims: new Set(claims),
       tokens,
+      ...(proxy && { proxy }),
       ...this.everywhere,
     };
     if (this.#known.size > MAX_ENTRIES) this.#known.clear();

@@ -105,6 +105,7 @@ describe.runIf(helm.found)('the admission policy', () => {
     ['serving.apiKeySecretRef', 'Model', (name) => ({ ...model(), serving: { apiKeySecretRef: { name } } })],
     ['chain.gasAccount.secretRef', 'Network', network],
     ['chain.rpcSecretRef', 'Network', (name) => network('mine', { rpcSecretRef: { name } })],
+    ['proxy.secretRef', 'Network', (name) => ({ owner: 'a', seats: [{ node: 'a' }], proxy: { secretRef: { name } } })],
     ['identity.secretRef', 'ValidatorNode', (name) => ({ identity: { secretRef: { name } } })],
     ['stake.keySecretRef', 'ValidatorNode', (name) => ({ stake: { keySecretRef: { name } } })],
   ])('lets %s name only a Secret that the author may read', async (field, kind, specOf) => {

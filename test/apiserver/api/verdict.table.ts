@@ -944,7 +944,11 @@ const NETWORKS: readonly Case[] = [
     approved: [SHA],
     blocked: ['clinic-b'],
     addresses: [{ owner: 'clinic-b', addresses: ['b.example:4003'] }],
+    proxy: { secretRef: { name: 'proxy' } },
   }),
+  network('behind an Ingress', { seats: [{ node: 'a', address: 'a.example:443', service: { type: 'ClusterIP' } }] }),
+  network('with ClusterIP but no address', { seats: [{ node: 'a', service: { type: 'ClusterIP' } }] }, 'its Ingress'),
+  network('with a proxy but no owner', { ...alone, chain, proxy: { secretRef: { name: 'a' } } }, 'proxy is about'),
   network(
     'with a seat twice',
     { seats: [{ node: 'a' }, { node: 'a' }] },

@@ -5,11 +5,12 @@ import { decodeCard } from '../../../network/joint/index.ts';
 import type { ClusterFlags, OutputFlags } from '../../flags.ts';
 import type { Io } from '../../io.ts';
 import { writeOwnFile } from '../../network/files.ts';
-import { applyNetwork, findOwnNetwork, newNetwork } from '../../network/own-network.ts';
+import { findOwnNetwork, newNetwork, waitForCard, writeNetwork } from '../../network/own-network.ts';
+import { type ProxyFlags, readProxy } from '../../network/seat-proxy.ts';
 import { type SeatFlags, seatSpecs } from '../../network/seat-specs.ts';
 import { printJson } from '../../render/json.ts';
 
-export interface InitFlags extends ClusterFlags, OutputFlags, SeatFlags {
+export interface InitFlags extends ClusterFlags, OutputFlags, SeatFlags, ProxyFlags {
   readonly owner: string;
   readonly out?: string;
   /** Milliseconds. */
@@ -19,6 +20,7 @@ export interface InitFlags extends ClusterFlags, OutputFlags, SeatFlags {
 /** Creates a Network or changes its seats, and writes its card. */
 export async function networkInit(name: string, flags: InitFlags, io: Io): Promise<void> {
   const { owner, timeout, out = `${owner}.json` } = flags;
+  const wanted = await readProxy(flags, io);
   const made = await withConnection(flags, io, async (connection) => {
     const { client, namespace } = connection;
     const present = await findOwnNetwork(connection, name, owner);
@@ -29,12 +31,8 @@ export async function networkInit(name: string, flags: InitFlags, io: Io): Promi
       present?.spec.seats,
       flags,
     );
-    const card = await applyNetwork(
-      connection,
-      newNetwork(name, owner, seats),
-      { isNew: present === undefined, timeout },
-      io,
-    );
+    await writeNetwork(connection, newNetwork(name, owner, seats), { present, wanted }, io);
+    const card = await waitForCard(connection, name, timeout, io);
     return { namespace, network: name, seats: seats.map(({ node }) => node), card };
   });
   const file = await writeOwnFile(out, `${JSON.stringify(made.card, null, 2)}\n`, decodeCard, io);

@@ -1,4 +1,4 @@
-import { type DataSource, MOUNTS } from '../../../api/index.ts';
+import { type DataSource, MOUNTS, PROXY_FOLDER } from '../../../api/index.ts';
 import type { Pod } from '../../../lib/kube/index.ts';
 import type { ValidatorNode } from '../../kinds.ts';
 import { modelMountPath, volumeName } from '../../objects/pod-volumes.ts';
@@ -60,6 +60,12 @@ function tokenVolume(secretName: string, tokens: readonly { readonly key: string
     mount: { name: volume, mountPath, readOnly: true },
   };
 }
+
+/** Not optional: without its proxy, a seat would dial directly and blame the network. */
+export const proxyVolume = (secretName: string): DataVolume => ({
+  volume: { name: 'seat-proxy', secret: { secretName, defaultMode: 0o440 } },
+  mount: { name: 'seat-proxy', mountPath: `${MOUNTS.data}/${PROXY_FOLDER}`, readOnly: true },
+});
 
 function claimVolume(claimName: string, mountPath: string): DataVolume {
   const volume = volumeName('claim', claimName, mountPath);

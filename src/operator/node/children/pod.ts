@@ -18,7 +18,7 @@ import { QUEUE_LABEL } from '../../queue/queued-pod.ts';
 import { canonical, digestOf } from '../../reconcile/digest.ts';
 import { withoutCloudIdentity } from './cloud-identity.ts';
 import { containerResources, hardened } from './container.ts';
-import { type DataVolume, dataVolumes, type ModelFiles } from './data-volumes.ts';
+import { type DataVolume, dataVolumes, type ModelFiles, proxyVolume } from './data-volumes.ts';
 import { withPullSecrets } from './pull-secrets.ts';
 import { changeSigner, withSignerContext } from './signer-context.ts';
 import { strategicMerge } from './strategic-merge.ts';
@@ -35,6 +35,8 @@ type Container = PodSpec['containers'][number];
 export interface PodSetting extends ModelFiles {
   /** The sources with pretrained models. A server mounts no others. */
   readonly bases?: ModelFiles['sources'];
+  /** The Secret of `spec.proxy` of the Network, and the names of the seats, which alone get it. */
+  readonly proxy?: { readonly secret: string; readonly seats: readonly string[] };
   /** Default image: that of the operator. */
   readonly image: string;
   /** Peer id of the authority key that signs charters. */
@@ -153,7 +155,8 @@ function podSpec(source: PodSource, setting: PodSetting): PodSpec {
   const claims = resources.gpu?.resourceClaims;
   const tokens = [...(setting.tokens ?? []), ...grantedKeys(spec.grants)];
   const sources = isServer(source) ? (setting.bases ?? []) : setting.sources;
-  const data = dataVolumes(spec.data, { ...setting, sources, tokens });
+  const proxy = setting.proxy?.seats.includes(name) ? [proxyVolume(setting.proxy.secret)] : [];
+  const data = [...dataVolumes(spec.data, { ...setting, sources, tokens }), ...proxy];
   const stake = { name: 'stake', secret: { secretName: keySecretName(keyOwner, 'stake'), defaultMode: 0o440 } };
   const pod: PodSpec = {
     hostname: name,

@@ -67,3 +67,18 @@ it('blames no other owner while our own seats do not report', () => {
 it('says that a Network has no agreement yet', () => {
   expect(said()).toEqual(['warning: Network ward has no agreement in force.']);
 });
+
+it('names the hop and its fix while the seats still collect signatures', () => {
+  const problem = 'our proxy squid:3128 wants a password (407); add USER:PASSWORD@ to HTTPS_PROXY';
+  const status = { owners: [owner('a', { exposed: 0 }), owner('b', { connected: 0, problem })] };
+  const network = { metadata: { name: 'ward' }, spec: { owner: 'a', collectSignatures: true }, status };
+  const findings = examine({ ...healthy(), networks: { value: [network as unknown as Network] } });
+  expect(findings.filter(({ check }) => check === 'owners').slice(0, 2)).toMatchObject([
+    { level: 'warning', message: 'Network ward has no agreement in force.' },
+    {
+      level: 'error',
+      message: 'Owner b of network ward cannot be reached: our proxy squid:3128 wants a password (407).',
+      fix: expect.stringMatching(/^Add USER:PASSWORD@ to HTTPS_PROXY\. Ask b/),
+    },
+  ]);
+});

@@ -15,6 +15,7 @@ import { fakeIo } from '../fake-io.ts';
 
 const KINDS = '/apis/murmuration.dev/v1alpha1/namespaces/default';
 const START = Date.parse('2026-11-21T12:00:00Z');
+const SECRETS = '/api/v1/namespaces/default/secrets';
 const listOf = (items: readonly object[]) => ({ metadata: { resourceVersion: '1' }, items });
 
 /** The cluster of one owner. Its operator merges and signs whenever a command waits. */
@@ -26,6 +27,11 @@ export class OwnerCluster implements AsyncDisposable {
   isOperatorDown = false;
   /** The owners whose records arrive once the Network collects signatures. */
   connected: readonly OwnerCluster[] = [];
+  /** Secret ward-proxy. */
+  secret: { metadata: object; data: Record<string, string> } | undefined;
+  mayUseSecrets = true;
+  /** More variables for commands. */
+  env: Readonly<Record<string, string>> = {};
   readonly #party: Party;
   readonly #folder: string;
   #api!: FakeApi;
@@ -59,6 +65,13 @@ export class OwnerCluster implements AsyncDisposable {
       [`GET ${KINDS}/networks/ward`]: () => cluster.network ?? 404,
       [`POST ${KINDS}/networks`]: (_url, body) => cluster.#store(JSON.parse(body)),
       [`PATCH ${KINDS}/networks/ward`]: (_url, body) => cluster.#store(JSON.parse(body)),
+      [`GET ${SECRETS}/ward-proxy`]: () => (cluster.mayUseSecrets ? (cluster.secret ?? 404) : 403),
+      [`POST ${SECRETS}`]: (_url, body) => Object.assign(cluster, { secret: JSON.parse(body) }).secret,
+      [`PATCH ${SECRETS}/ward-proxy`]: (_url, body) => {
+        const data = Object.entries(JSON.parse(body).data).filter(([, value]) => value !== null);
+        return Object.assign(cluster.secret!, { data: Object.fromEntries(data) });
+      },
+      [`DELETE ${SECRETS}/ward-proxy`]: () => set({ secret: undefined }),
       'GET /api/v1/namespaces/default/configmaps/ward-agreements': () => ({
         metadata: {},
         data: { 'agreements.json': encodeAgreements(cluster.record) },
@@ -115,7 +128,7 @@ export class OwnerCluster implements AsyncDisposable {
       close: () => undefined,
     });
     const io = fakeIo({
-      env: { KUBECONFIG: await this.#api.kubeconfig(this.#folder), HOME: this.#folder },
+      env: { KUBECONFIG: await this.#api.kubeconfig(this.#folder), HOME: this.#folder, ...this.env },
       folder: this.#folder,
       now: () => time,
       wait: async (milliseconds) => {
