@@ -136,7 +136,7 @@ spec:
                       - node
                     x-kubernetes-validations:
                       - rule: "!has(self.service) || self.service.type != 'ClusterIP' || (has(self.address) && !has(self.service.nodePort))"
-                        message: a seat with a Service of type ClusterIP needs the address of its Ingress, and has no nodePort.
+                        message: seats with a Service of type ClusterIP must have the address of their Ingress, and no nodePort.
                   x-kubernetes-validations:
                     - rule: self.all(a, self.exists_one(b, a.node == b.node))
                       message: seats must name each ValidatorNode only once.

@@ -34,7 +34,7 @@ const seat = withRules(
   [
     {
       cel: "!has(self.service) || self.service.type != 'ClusterIP' || (has(self.address) && !has(self.service.nodePort))",
-      says: 'a seat with a Service of type ClusterIP needs the address of its Ingress, and has no nodePort.',
+      says: 'seats with a Service of type ClusterIP must have the address of their Ingress, and no nodePort.',
     },
   ],
 );

@@ -947,7 +947,7 @@ const NETWORKS: readonly Case[] = [
     proxy: { secretRef: { name: 'proxy' } },
   }),
   network('behind an Ingress', { seats: [{ node: 'a', address: 'a.example:443', service: { type: 'ClusterIP' } }] }),
-  network('with ClusterIP but no address', { seats: [{ node: 'a', service: { type: 'ClusterIP' } }] }, 'its Ingress'),
+  network('with ClusterIP but no address', { seats: [{ node: 'a', service: { type: 'ClusterIP' } }] }, 'their Ingress'),
   network('with a proxy but no owner', { ...alone, chain, proxy: { secretRef: { name: 'a' } } }, 'proxy is about'),
   network(
     'with a seat twice',

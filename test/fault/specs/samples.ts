@@ -520,11 +520,16 @@ const LISTED: Readonly<Record<string, Sample>> = {
   'Network.seats': { valid: [[{ node: NOTHING }]], nonsense: [[], [{ node: NOTHING }, { node: NOTHING }]] },
   'Network.seats.0.node': objectName,
   'Network.seats.0.address': { valid: ['a.example:4003', '[::1]:1'], nonsense: ['a.example', 'a:65536', 'a/b:1'] },
+  'Network.seats.0.service.type': {
+    valid: ['NodePort', 'LoadBalancer', 'ClusterIP'],
+    alongside: { 'seats.0.address': 'a.example:443' },
+  },
   'Network.seats.0.service.nodePort': { valid: [30_403], alongside: { 'seats.0.service.type': 'NodePort' } },
   'Network.seats.0.service.annotations': {
     ...stringMap({ team: 'birds' }),
     alongside: { 'seats.0.service.type': 'NodePort' },
   },
+  'Network.proxy.secretRef.name': objectName,
   'Network.agreements': { valid: ['{"agreements":[]}'], nonsense: ['{', 'agreed'] },
   'Network.approved': { valid: [[SHA]], nonsense: [['abc']] },
   'Network.blocked': { valid: [['clinic-b']], nonsense: [['clinic-a'], ['Upper']] },

@@ -14,6 +14,7 @@ export const examples = globSync([
 ]).flatMap((page) =>
   [...readFileSync(page, 'utf8').matchAll(/```yaml\n([^`]+)/g)]
     .map(([, text = '']) => parse(text))
+    .filter(({ apiVersion = API_VERSION }) => apiVersion === API_VERSION)
     .filter(({ kind, spec }) => kind ?? spec.data ?? spec.architecture)
     .map((shown, i): [string, Example] => [
       `example ${i + 1} of ${page}`,
