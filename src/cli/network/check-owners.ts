@@ -24,17 +24,19 @@ function checkOne({ metadata: { name }, spec, status }: Network, now: number, wh
   const us = owners.find((owner) => owner.name === spec.owner);
   const unsigned = warning(`Network ${name} has no agreement in force.`, `See kubectl describe net ${name} ${where}.`);
   if (us === undefined) return [unsigned];
+  const init = `murmur network init ${name} --owner ${us.name} ${where}`.trim();
   const others = owners.filter((owner) => owner !== us);
   const reached =
     us.connected === 0
       ? [error(`No seat of ours in network ${name} is reporting.`, `See kubectl get vn ${where}.`)]
-      : others.map((owner) => checkOwner(owner, us, `Owner ${owner.name} of network ${name}`, now));
+      : others.map((owner) => checkOwner(owner, us, `Owner ${owner.name} of network ${name}`, now, init));
   // Seats that collect signatures connect before there is one.
   const isCollecting = spec.collectSignatures === true && status?.agreement === undefined;
   return [...(isCollecting ? [unsigned] : []), ...reached, ...checkExposure(name, owners)];
 }
 
-function checkOwner(owner: Owner, us: Owner, who: string, now: number): Finding {
+/** @param init the command that writes the Secret of our proxy */
+function checkOwner(owner: Owner, us: Owner, who: string, now: number, init: string): Finding {
   const { connected, seats, exposed, blocked, lastContact, problem } = owner;
   if (blocked === true)
     return warning(`${who} is blocked.`, 'To connect again, remove it from spec.blocked of the Network.');
@@ -50,7 +52,10 @@ function checkOwner(owner: Owner, us: Owner, who: string, now: number): Finding 
       : cause;
   const because = why === undefined ? '.' : `: ${why.replace(/\.$/, '')}.`;
   const first = advice.length === 0 || (exposed === 0 && !bothOnlyDial) ? '' : `${sentence(advice.join('; '))} `;
-  const fix = `${first}Ask ${owner.name} to run murmur doctor, which shows its side.`;
+  const then = problem?.includes('spec.proxy')
+    ? `This writes HTTPS_PROXY of your shell, and --ca-file, to that Secret: ${init}`
+    : `Ask ${owner.name} to run murmur doctor, which shows its side.`;
+  const fix = `${first}${then}`;
   if (lastContact !== undefined && now - Date.parse(lastContact) < HEARD_MS)
     return warning(
       `${who} is heard from, but not connected, so we exchange no models with it${because}`,

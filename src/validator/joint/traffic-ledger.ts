@@ -39,10 +39,12 @@ export function buildTrafficLedger(components: TrafficComponents): Service {
   const earlier = new Map<string, TrafficLedger>();
   /** The ledgers to which this process adds. */
   const open = new Set<string>();
+  const begun = Promise.withResolvers<unknown>();
   let written = JSON.stringify({ ledgers: [] });
 
   const begin = (id: string): void => {
     open.add(id);
+    begun.resolve(id);
     if (!earlier.has(id))
       earlier.set(id, { id, since: new Date(world.now()).toISOString(), uncleanStops: 0, entries: [] });
   };
@@ -64,6 +66,8 @@ export function buildTrafficLedger(components: TrafficComponents): Service {
   };
   // Not a repeated loop, whose pauses are longer while the validator is idle.
   const keepSaving = async (until: AbortSignal): Promise<void> => {
+    until.addEventListener('abort', begun.resolve, { once: true });
+    await begun.promise;
     while (!until.aborted) {
       await save(true).catch((error: unknown) => log.error({ err: error }, 'could not save the traffic; trying again'));
       await world.sleep(SAVE_EVERY_MS, until).catch(() => undefined); // aborted

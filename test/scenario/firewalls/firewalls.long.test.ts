@@ -116,6 +116,7 @@ test.skipIf(!canMakeNat())(
 
     await south.squid.stop();
     await south.squid.start();
+    await roundsGoOn('after a proxy was restarted');
 
     const results = (await Promise.all([ofNorth, ofSouth, ofWest, ofEast])).map(({ stdout }) => JSON.parse(stdout));
     const [{ version, commonRounds }] = results;

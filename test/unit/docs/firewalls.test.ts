@@ -13,7 +13,7 @@ it('has an Ingress for the Service that its invitation and its Network lead to',
   const address = /network invite .* --address (\S+)/.exec(guide)![1]!;
   const { seat } = exposureOf('risk-0', { address }, false);
   expect(network.spec.seats).toEqual([seat]);
-  const { metadata, spec } = buildSeatService(network as never, seat)!;
+  const { metadata, spec } = buildSeatService({ ...network, metadata: { name: 'risk', uid: 'uid' } } as never, seat)!;
   const [{ host, http }] = ingress.spec.rules;
   expect([`${host}:443`, spec?.type, http.paths[0].backend.service]).toEqual([
     address,

@@ -51,6 +51,8 @@ export const isTimeout = (error: unknown): boolean =>
 const isClosedOnUs = (error: unknown): boolean =>
   (error instanceof RequestError && error.kind === 'unreachable') || error instanceof ClosedBeforeHelloError;
 
+const OR_PROXY = '. If this site connects through a proxy, put HTTPS_PROXY into the Secret of spec.proxy';
+
 /** The first problems are those in which a seat has answered. */
 const OF_SEATS = 4;
 
@@ -83,15 +85,16 @@ const PROBLEMS: readonly { is(error: unknown): boolean; say(at: string): string 
   {
     is: isTimeout,
     say: (at) =>
-      `the connection to ${at} timed out; check the address, and the firewalls and NetworkPolicies of both sides`,
+      `the connection to ${at} timed out; check the address, and the firewalls and NetworkPolicies of both sides${OR_PROXY}`,
   },
   {
     is: (error) => hasCode(error, 'EHOSTUNREACH', 'ENETUNREACH'),
-    say: (at) => `there is no route to ${at}; check the address, and that pods may connect out of the cluster`,
+    say: (at) =>
+      `there is no route to ${at}; check the address, and that pods may connect out of the cluster${OR_PROXY}`,
   },
   {
     is: (error) => hasCode(error, 'ENOTFOUND', 'EAI_AGAIN', 'EAI_FAIL', 'ENODATA'),
     say: (at) =>
-      `the name of ${at} does not resolve; check DNS, or set another address in spec.addresses of the Network`,
+      `the name of ${at} does not resolve; check DNS, or set another address in spec.addresses of the Network${OR_PROXY}`,
   },
 ];

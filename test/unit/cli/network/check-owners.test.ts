@@ -69,7 +69,7 @@ it('says that a Network has no agreement yet', () => {
 });
 
 it('names the hop and its fix while the seats still collect signatures', () => {
-  const problem = 'our proxy squid:3128 wants a password (407); add USER:PASSWORD@ to HTTPS_PROXY';
+  const problem = 'our proxy squid:3128 wants a password (407); add USER:PASSWORD@ to the Secret of spec.proxy';
   const status = { owners: [owner('a', { exposed: 0 }), owner('b', { connected: 0, problem })] };
   const network = { metadata: { name: 'ward' }, spec: { owner: 'a', collectSignatures: true }, status };
   const findings = examine({ ...healthy(), networks: { value: [network as unknown as Network] } });
@@ -78,7 +78,7 @@ it('names the hop and its fix while the seats still collect signatures', () => {
     {
       level: 'error',
       message: 'Owner b of network ward cannot be reached: our proxy squid:3128 wants a password (407).',
-      fix: expect.stringMatching(/^Add USER:PASSWORD@ to HTTPS_PROXY\. Ask b/),
+      fix: expect.stringMatching(/^Add USER:PASSWORD@ to the Secret .*: murmur network init ward --owner a/),
     },
   ]);
 });

@@ -71,7 +71,7 @@ export class OwnerCluster implements AsyncDisposable {
         const data = Object.entries(JSON.parse(body).data).filter(([, value]) => value !== null);
         return Object.assign(cluster.secret!, { data: Object.fromEntries(data) });
       },
-      [`DELETE ${SECRETS}/ward-proxy`]: () => set({ secret: undefined }),
+      [`DELETE ${SECRETS}/ward-proxy`]: () => ({ ...set({ secret: undefined }), kind: 'Status' }),
       'GET /api/v1/namespaces/default/configmaps/ward-agreements': () => ({
         metadata: {},
         data: { 'agreements.json': encodeAgreements(cluster.record) },

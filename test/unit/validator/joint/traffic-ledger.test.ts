@@ -38,7 +38,9 @@ async function run(stateDir: string, end: 'stop' | 'kill', { now = 0, id = 'one'
     traffic.account(id, 'south').addSocket(socket(100, 7));
     traffic.account(id, 'south').addContent('weights', 'sentBytes', 60);
   }
-  await service.loops?.[0]?.run(until.signal);
+  const loop = service.loops?.[0]?.run(until.signal);
+  if (!isSeat) until.abort();
+  await loop;
   if (end === 'stop') await service.stop?.();
   const http = Fastify();
   service.routes?.(http);
