@@ -61,11 +61,15 @@ test.skipIf(!canMakeNat())(
 
     const invited = await north.murmur(`${commandOf('invite')} --yes`);
     expect(invited.stderr).toContain('to 127.0.0.1:30443');
-    for (const site of guests) {
+    for (const site of [south, west]) {
       const line = commandOf('accept').replaceAll('south', site.name);
       const { stderr } = await site.murmur(`${line} --yes`, proxyOf(site, site === south ? 'mistyped' : PASSWORD));
       expect(stderr).toContain(`through the proxy http://${PROXY}`);
     }
+    // East thinks of its proxy only afterwards.
+    await east.murmur('network accept risk-invitation.json east.csv --owner east --yes');
+    const { stderr } = await east.murmur('network init risk --owner east --ca-file ca.crt', proxyOf(east));
+    expect(stderr).toContain('pods of your seats are replaced');
     const ofNorth = train(north, guests.map(({ name }) => `risk-${name}-answer.json`).join(' '));
     await Promise.race([
       ofNorth,
