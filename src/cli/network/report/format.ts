@@ -99,7 +99,7 @@ const reportSchema = z.strictObject({
     models: z.array(measuredModel).max(MAX_AGREED_MODELS),
     traffic,
     mailed: z.array(mailed).max(256),
-    gaps: z.array(text).max(256),
+    gaps: z.array(text).max(512),
   }),
   stated: z.array(result.extend({ model: name, owner: name })).max(MAX_AGREED_MODELS * MAX_OWNERS),
   pooled: z.unknown().optional(),

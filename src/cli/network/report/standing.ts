@@ -14,8 +14,9 @@ export function standingText({ spec, result, isNamedBest, rounds, measured }: St
     return `It has no common rounds, so the owners have agreed on no end of training. Version ${result.number} ${chosen}.`;
   }
   const after = plural(rounds.rounds, 'round');
-  return measured?.isFinished
-    ? `The run has finished after ${after}. Its result is version ${result.number}.`
+  if (measured?.isFinished) return `The run has finished after ${after}. Its result is version ${result.number}.`;
+  return rounds.hasEnded
+    ? `The run had ended after ${after} with version ${result.number}, but this site does not call that final. New rows or settings can make a run go on.`
     : `The run has not finished. After ${after}, the best version so far is ${result.number}.`;
 }
 

@@ -2,6 +2,7 @@
 import {
   type DataSchema,
   hasCommonRounds,
+  hasOwnProbe,
   type ModelSpec,
   maxShareOf,
   splitWayOf,
@@ -78,9 +79,9 @@ function labelText({ data }: ModelSpec): string | undefined {
 }
 
 const heldOutRowsText = ({ data }: ModelSpec): string =>
-  data?.source === undefined
+  hasOwnProbe(data)
     ? `Each site sets aside ${heldOutText(splitWayOf(data?.split))}: validation rows to choose the best version, and test rows for the results.`
-    : `Validation and test rows come from a data set that all owners can read: ${data.source.builtin ?? data.source.url ?? 'see the appendix'}.`;
+    : `Validation and test rows come from a data set that all owners can read: ${data?.source.builtin ?? data?.source.url ?? 'see the appendix'}.`;
 
 function trainingText(spec: ModelSpec, owners: number): string {
   if (!hasCommonRounds(spec))
@@ -97,7 +98,7 @@ const privacyText = ({ learning: { privacy } }: ModelSpec): string =>
     : `Differential privacy for each row of a site, with epsilon ${privacy.epsilon} and delta ${privacy.delta}. A model that starts again spends this budget again.`;
 
 function seenText(spec: ModelSpec): string {
-  const rows = spec.data?.source === undefined ? 'its own' : 'the shared';
+  const rows = spec.code !== undefined || hasOwnProbe(spec.data) ? 'its own' : 'the shared';
   const seen = [
     'The weights that each site has trained',
     ...(weighsByRows(spec) ? ['its number of rows'] : []),

@@ -60,8 +60,11 @@ function earlierTable(chain: readonly SignedAgreement[]): Content {
     [
       { head: 'Number', kind: 'number', cell: ({ agreement }) => agreement.number },
       { head: 'Digest begins', kind: 'name', cell: ({ agreement }) => key(shortDigest(agreementDigest(agreement))) },
-      { head: 'Signed by', kind: 'name', cell: ({ signers }) => signers.join(', ') },
-      { head: 'What it changed', cell: ({ changes }) => (changes.length === 0 ? 'nothing' : list(changes)) },
+      { head: 'Signed by', cell: ({ signers }) => signers.join(', ') },
+      {
+        head: 'What it changed',
+        cell: ({ changes }) => (changes.length > 1 ? list(changes) : (changes[0] ?? 'nothing')),
+      },
     ],
     rows,
   );

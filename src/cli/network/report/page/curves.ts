@@ -5,7 +5,7 @@ import { linearScale, linePath, px, valueAxis, valueScale } from '../../../../ui
 import type { StudiedModel } from '../study.ts';
 import { type Content, capitalized, heading, html, paragraph } from './markup.ts';
 
-const BOX = { left: 46, right: 690, top: 26, bottom: 156 };
+const BOX = { left: 46, right: 690, top: 32, bottom: 156 };
 const LEGEND = { left: 420, step: 160 };
 /** More dots than this would hide their line. */
 const MAX_DOTS = 60;
@@ -52,7 +52,7 @@ function figure({ lines: all, x: xName, y: yName, isScore, chosen, caption }: Ch
     ),
     html`<path class="axis" d="M${left} ${top}V${bottom}H${right}"/>\n`,
     chosen !== undefined &&
-      html`<path class="chosen" d="M${px(x(chosen))} ${top}V${bottom}"/><text x="${px(x(chosen) + (isLeft ? 4 : -4))}" y="${top + 11}" text-anchor="${isLeft ? 'start' : 'end'}">the result</text>\n`,
+      html`<path class="chosen" d="M${px(x(chosen))} ${top - 10}V${bottom}"/><text x="${px(x(chosen) + (isLeft ? 4 : -4))}" y="${top - 3}" text-anchor="${isLeft ? 'start' : 'end'}">the result</text>\n`,
     lines.map(({ name, look, points }, at) => [
       html`<path class="line ${look}" d="${linePath(points, x, y)}"/>`,
       points.length <= MAX_DOTS &&
@@ -83,7 +83,7 @@ function validationFigure({ measured, spec, rounds }: StudiedModel): Content {
   });
 }
 
-function testFigure({ measured, rounds, result }: StudiedModel): Content {
+function testFigure({ measured }: StudiedModel): Content {
   const { testCurve = [], rounds: history } = measured ?? {};
   const metric = OWNER_METRICS.find((name) => testCurve.some(({ metrics }) => metrics[name] !== undefined));
   if (metric === undefined) return undefined;
@@ -97,8 +97,9 @@ function testFigure({ measured, rounds, result }: StudiedModel): Content {
     x: inRounds ? 'Round' : 'Updates',
     y: `${capitalized(metricLabel(metric))} on the test rows`,
     isScore: isHigherBetter(metric),
-    chosen: inRounds ? rounds?.best?.round : result?.updates,
-    caption: 'The weights in training on the test rows of this site, measured every few seconds.',
+    chosen: undefined,
+    caption:
+      'The weights in training on the test rows of this site. They are measured every few seconds, so a point can be of an earlier round than it is drawn at.',
   });
 }
 

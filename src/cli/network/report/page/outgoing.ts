@@ -26,8 +26,9 @@ function ownerTables(entries: Entries, kinds: readonly string[]): Content {
     ...kinds.map((kind) => sumColumn(capitalized(kind), 'sentBytes', kind)),
     sumColumn('All kinds', 'sentBytes'),
   ];
+  const tables = Math.ceil(columns.length / COLUMNS_IN_TABLE);
   const byOwner = [...Map.groupBy(entries, ({ owner }) => owner)];
-  return [...Map.groupBy(columns, (_, at) => Math.floor(at / COLUMNS_IN_TABLE)).values()].map((some) =>
+  return [...Map.groupBy(columns, (_, at) => Math.floor((at * tables) / columns.length)).values()].map((some) =>
     table<Group>([{ head: 'To', kind: 'name', cell: ([owner]) => owner }, ...some], byOwner, [['All owners', entries]]),
   );
 }
@@ -46,7 +47,7 @@ function trafficPart({ seats, unreachable, kinds, entries }: ReportedTraffic): C
     table(columns, byKind, [['all kinds', entries]]),
     titled('Bytes sent to each owner', ownerTables(entries, sentKinds)),
     note(
-      'The bytes are those of all models, by the owner at the other end of each encrypted connection. That owner may pass them on to other owners of the agreement. ',
+      'The bytes are those of all models, by the owner at the other end of each encrypted connection. Owners that have no connection to each other send through a third, so these bytes can include those of others, and can be passed on. ',
       seats.map(({ node, since, uncleanStops }) => [
         `Seat ${node} has counted since ${timeText(since)}`,
         uncleanStops > 0

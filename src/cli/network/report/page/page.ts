@@ -70,7 +70,7 @@ const modelSection = (model: StudiedModel, study: Study): Content => [
 ];
 
 function modelSummary(model: StudiedModel): Content {
-  const { result, isNamedBest, sites, pooled } = model;
+  const { result, measured, sites, pooled } = model;
   const figures = pooled.slice(0, 1).map(({ metric, rows, owners, together, alone }) => {
     const which = owners.length === sites.length ? 'all sites' : `${owners.length} of ${sites.length} sites`;
     return [
@@ -79,7 +79,7 @@ function modelSummary(model: StudiedModel): Content {
       ['. ', shortMark('stated')],
     ];
   });
-  return [standingText(model), ' ', result && shortMark(isNamedBest ? 'proven' : 'measured'), figures];
+  return [standingText(model), ' ', result && shortMark(measured?.isFinished ? 'proven' : 'measured'), figures];
 }
 
 function outgoingSummary({ report }: Study): Content {

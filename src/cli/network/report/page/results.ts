@@ -1,5 +1,5 @@
 /** The results of each site and of all together, beside training alone. Pure. */
-import { isHigherBetter, METRIC_NAMES, type MetricName, metricLabel } from '../../../../api/index.ts';
+import { classSummaryOf, isHigherBetter, METRIC_NAMES, type MetricName, metricLabel } from '../../../../api/index.ts';
 import { count, measure } from '../../../../client/numbers.ts';
 import type { Estimate } from '../../../../ml/learning/index.ts';
 import { px, valueAxis, valueScale } from '../../../../ui/index.ts';
@@ -24,7 +24,7 @@ import {
 /** Each of these gets a table of its own. */
 const MAIN: readonly MetricName[] = ['accuracy', 'auc', 'r2', 'rmse', 'mae', 'perplexity'];
 const WIDTH = 220;
-const MARGIN = 16;
+const MARGIN = 20;
 
 type Figures = Pick<SiteResult, 'metrics' | 'intervals'>;
 
@@ -109,13 +109,13 @@ function forestColumn(rows: readonly Row[], metric: MetricName): Column<Row> {
   const ends = (one: Estimate | undefined): number[] =>
     one ? [one.value, one.low ?? one.value, one.high ?? one.value] : [];
   const values = rows.flatMap(({ together, alone }) => [...ends(together), ...ends(alone)]);
-  const axis = valueAxis({ curves: [values], marked: [], isScore: isHigherBetter(metric), showsAll: true, steps: 5 });
+  const axis = valueAxis({ curves: [values], marked: [], isScore: isHigherBetter(metric), showsAll: true, steps: 4 });
   const scale = valueScale(axis, [MARGIN, WIDTH - MARGIN]);
   const x = (value: number): string => px(scale(value));
   const drawn = (one: Estimate | undefined, look: 'first' | 'second', y: number): Content =>
     one &&
     html`<path class="${look}" d="M${x(one.low ?? one.value)} ${y}H${x(one.high ?? one.value)}"/><circle class="dot ${look}" cx="${x(one.value)}" cy="${y}" r="2.6"/>`;
-  const legend = html`<circle class="dot first" cx="52" cy="8" r="2.6"/><text x="60" y="12">together</text><circle class="dot second" cx="128" cy="8" r="2.6"/><text x="136" y="12">alone</text>`;
+  const legend = html`<circle class="dot first" cx="42" cy="7" r="2.6"/><text x="50" y="11">together</text><circle class="dot second" cx="132" cy="7" r="2.6"/><text x="140" y="11">alone</text>`;
   const ticks = axis.ticks.map(
     ({ value, text }) => html`<text x="${x(value)}" y="28" text-anchor="middle">${text}</text>`,
   );
@@ -144,11 +144,12 @@ function metricTable(model: StudiedModel, own: string, metric: MetricName): Cont
 }
 
 function furtherTable({ sites, spec }: StudiedModel, metrics: readonly MetricName[]): Content {
+  const classes = spec?.data?.schema?.classes;
   const cellOf = (metric: MetricName, figures: Figures | undefined): Content =>
     estimateText(metric, figures && estimateIn({ metrics: figures.metrics }, metric));
   const columns = metrics.map(
     (metric): Column<Site> => ({
-      head: capitalized(metricLabel(metric)),
+      head: capitalized(metricLabel(metric, classes && classSummaryOf(classes.length, classes))),
       kind: 'number',
       cell: ({ result }) => [
         cellOf(metric, result),

@@ -14,6 +14,7 @@ td ul{margin:0}
 code{font:.86em/1.35 ui-monospace,Menlo,Consolas,"DejaVu Sans Mono",monospace}
 .setting{display:inline-block;margin-right:1.4em}
 .note{color:#4a525c;font-size:.88rem;margin:.3rem 0}
+div+.note,table+.note{break-before:avoid}
 .box{border:1px solid #b9c0c8;border-radius:4px;padding:.4rem 1rem;margin:1rem 0;break-inside:avoid}
 .box h3{margin-top:.5rem}
 .box tr:last-child>*{border:0}
@@ -26,8 +27,11 @@ thead th{border-bottom:1px solid #1b1f24;vertical-align:bottom;overflow-wrap:nor
 tr,figure,.together{break-inside:avoid}
 .facts th{width:12rem;font-weight:600}
 .number{text-align:right;white-space:nowrap;font-variant-numeric:tabular-nums}
-.name{min-width:7.5rem}
-.picture{width:14rem;min-width:11rem;vertical-align:middle;padding:0 0 0 .4rem}
+.name{width:11rem;min-width:7rem}
+.number+.text{padding-left:.8rem}
+.picture{width:14rem;min-width:11rem;padding:0 0 0 .4rem}
+td.picture{vertical-align:middle}
+th.picture text{font-size:13px}
 .total td{font-weight:600;border-top:1px solid #1b1f24}
 .interval{color:#4a525c;font-weight:400}
 sup{font-weight:400;line-height:0;padding-left:.1em}
@@ -37,7 +41,7 @@ sup{font-weight:400;line-height:0;padding-left:.1em}
 .measured{color:#124a85;background:#e8f0fa}
 .stated{color:#7d3f00;border-style:dashed}
 figure{margin:.8rem 0}
-figcaption{color:#4a525c;font-size:.88rem}
+figcaption{margin-top:.2rem;color:#4a525c;font-size:.88rem}
 svg{display:block;width:100%;height:auto}
 svg text{fill:#3a424c;font-size:10px;font-weight:400}
 .grid{fill:none;stroke:#dde1e6}

@@ -110,15 +110,27 @@ describe('the page of a report', () => {
     const report = await madeUpReport({ owners });
     const model = { ...report.measured.models[0]!, isFinished: false };
     const running = { ...report, measured: { ...report.measured, models: [model] } };
-    expect(textOf(await studyOf(running))).toContain('The run has not finished. After 200 rounds');
-    const new_ = {
+    expect(textOf(await studyOf(running))).toContain('had ended after 200 rounds with version 500, but this site');
+    const [versions] = report.signed.versions;
+    const early = { model: 'sepsis', last: versions!.result as never };
+    const signed = { ...report.signed, versions: [early] };
+    const measured = { ...report.measured, models: [{ ...model, rounds: undefined }] };
+    expect(textOf(await studyOf({ ...report, signed, measured }))).toContain('has not finished. After 50 rounds');
+    const untrained = {
       ...report,
       measured: { ...report.measured, models: [] },
       signed: { ...report.signed, versions: [] },
     };
-    expect(textOf(await studyOf(new_))).toContain('no certified version');
+    expect(textOf(await studyOf(untrained))).toContain('no certified version');
     expect(await shown({ hasCommonRounds: false })).toContain(
       'Version 500 is the certified one that this site has chosen',
+    );
+  });
+
+  it('says whose rows are held out', async () => {
+    expect(await shown({})).toMatch(/Each site sets aside random rows[\s\S]*its metrics on its own test rows/);
+    expect(await shown({ data: { source: { builtin: 'digits' } } })).toMatch(
+      /can read: digits[\s\S]*the shared test rows/,
     );
   });
 
