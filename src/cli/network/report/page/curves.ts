@@ -106,5 +106,8 @@ function testFigure({ measured }: StudiedModel): Content {
 export function curvesPart(model: StudiedModel): Content {
   const figures = [validationFigure(model), testFigure(model)].filter((one) => one !== undefined);
   if (figures.length === 0) return [heading('Curves'), paragraph('This site has no curves of this model.')];
-  return [heading('Curves', 'measured'), figures];
+  return [
+    heading('Curves', 'measured', ...(model.measured?.rounds?.common.length ? (['stated'] as const) : [])),
+    figures,
+  ];
 }

@@ -182,7 +182,7 @@ function methodText({ spec }: StudiedModel): string {
   );
 }
 
-export function resultsPart(model: StudiedModel, { report, agreement }: Study): Content {
+export function resultsPart(model: StudiedModel, { report, agreement, chain }: Study): Content {
   const { sites, spec, measured } = model;
   const known = METRIC_NAMES.filter((metric) => sites.some(({ result }) => result?.metrics[metric] !== undefined));
   if (known.length === 0) return [heading('Results'), paragraph('No site has told any results yet.')];
@@ -194,7 +194,11 @@ export function resultsPart(model: StudiedModel, { report, agreement }: Study): 
   const warnings = measured?.warnings ?? [];
   return [
     heading('Results', 'measured', 'stated'),
-    paragraph(methodText(model)),
+    paragraph(
+      methodText(model),
+      (chain.length > 1 || agreement.models.length > 1) &&
+        ' If this model or its settings were chosen after seeing results on the same test rows, its figures are too optimistic.',
+    ),
     main.map((metric) => metricTable(model, report.owner, metric)),
     further.length > 0 && furtherTable(model, further),
     spec?.code === undefined &&

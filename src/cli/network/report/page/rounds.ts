@@ -37,7 +37,8 @@ function rangesOf(stretches: readonly Stretch[], roundsIn: (stretch: Stretch) =>
 function timeline(ranges: readonly Range[], all: number): Content {
   const bars = ranges.map((range) => {
     const [x, width] = [(WIDTH * (range.from - 1)) / all, (WIDTH * (range.to - range.from + 1)) / all];
-    return html`<rect class="${isWhole(range) ? 'counted' : 'partly'}" x="${px(x)}" width="${px(Math.max(0.5, width))}" height="10"/>`;
+    const height = Math.max(1, (10 * range.rounds) / (range.to - range.from + 1));
+    return html`<rect class="${isWhole(range) ? 'counted' : 'partly'}" x="${px(x)}" y="${px(10 - height)}" width="${px(Math.max(0.5, width))}" height="${px(height)}"/>`;
   });
   return html`<svg viewBox="0 0 ${WIDTH} 10" aria-hidden="true"><rect class="absent" width="${WIDTH}" height="10"/>${bars}</svg>`;
 }
@@ -58,7 +59,7 @@ function recordText(stretches: readonly Stretch[]): string {
     unseen.length === 0
       ? 'It has seen every round itself.'
       : `It has not seen these rounds one by one, or no longer has that record: ${unseen.map(spanText).join(', ')}. ` +
-        'For them, it knows only the totals before and after. A pale bar means some of those rounds.';
+        'For them, it knows only the totals before and after. A lower, pale bar means some of those rounds.';
   return `The ranges are the record of this site, and add up to these totals. ${seen}`;
 }
 
