@@ -86,24 +86,27 @@ const heldOutRowsText = ({ data }: ModelSpec): string =>
 function trainingText(spec: ModelSpec, owners: number): string {
   if (!hasCommonRounds(spec))
     return 'Without common rounds. Each site trains, and decides by itself which weights of the others it merges into its own.';
-  const shares = weighsByRows(spec)
-    ? `by the numbers of rows that they state, with at most ${percent(maxShareOf(spec.learning.commonRounds, owners))} for one site`
-    : 'with equal shares';
+  const maxShare = maxShareOf(spec.learning.commonRounds, owners);
+  const limit = maxShare < 1 ? `, with at most ${percent(maxShare)} for one site` : '';
+  const shares = weighsByRows(spec) ? `by the numbers of rows that they state${limit}` : 'with equal shares';
   return `In common rounds (federated averaging). All sites train from the same weights, and average the results ${shares}.`;
 }
 
 const privacyText = ({ learning: { privacy } }: ModelSpec): string =>
   privacy === undefined
-    ? 'No differential privacy was agreed. The software sends no rows, but the weights that it sends can reveal information about them.'
+    ? 'No differential privacy was agreed. Murmuration sends no rows, but the weights that it sends can reveal information about them.'
     : `Differential privacy for each row of a site, with epsilon ${privacy.epsilon} and delta ${privacy.delta}. A model that starts again spends this budget again.`;
 
 function seenText(spec: ModelSpec): string {
-  const rows = spec.code !== undefined || hasOwnProbe(spec.data) ? 'its own' : 'the shared';
+  const rows = hasOwnProbe(spec.data) ? 'its own' : 'the shared';
+  const losses = hasCommonRounds(spec) ? [`its losses on ${rows} validation rows`] : [];
+  const figures = spec.code
+    ? ['and the metrics that its code measures.']
+    : [...losses, `and its metrics on ${rows} test rows.`];
   const seen = [
     'The weights that each site has trained',
     ...(weighsByRows(spec) ? ['its number of rows'] : []),
-    ...(hasCommonRounds(spec) ? [`its losses on ${rows} validation rows`] : []),
-    `and its metrics on ${rows} test rows.`,
+    ...figures,
   ];
   return seen.join(', ');
 }

@@ -83,7 +83,7 @@ function validationFigure({ measured, spec, rounds }: StudiedModel): Content {
   });
 }
 
-function testFigure({ measured }: StudiedModel): Content {
+function testFigure({ measured, spec }: StudiedModel): Content {
   const { testCurve = [], rounds: history } = measured ?? {};
   const metric = OWNER_METRICS.find((name) => testCurve.some(({ metrics }) => metrics[name] !== undefined));
   if (metric === undefined) return undefined;
@@ -95,11 +95,11 @@ function testFigure({ measured }: StudiedModel): Content {
   return figure({
     lines: [{ name: 'This site', look: 'second', points }],
     x: inRounds ? 'Round' : 'Updates',
-    y: `${capitalized(metricLabel(metric))} on the test rows`,
+    y: `${capitalized(metricLabel(metric))} ${spec?.code ? 'as the code measures it' : 'on the test rows'}`,
     isScore: isHigherBetter(metric),
     chosen: undefined,
     caption:
-      'The weights in training on the test rows of this site. They are measured every few seconds, so a point can be of an earlier round than it is drawn at.',
+      'The weights in training at this site. They are measured every few seconds, so a point can be of an earlier round than it is drawn at.',
   });
 }
 

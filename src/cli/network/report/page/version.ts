@@ -63,7 +63,7 @@ export function versionPart(model: StudiedModel, study: Study): Content {
       ],
     ]),
     note(
-      'Versions are numbered by the steps of training at which they were due. The content identifier is a hash that covers all weights. ',
+      'Versions are numbered by the progress of training at which they were due. The content identifier is a hash that covers all weights. ',
       rounds === undefined
         ? 'Each signer has fetched them, and has checked that their loss on its rows is plausible. '
         : 'Each signer has checked that they are the result of a round on which a quorum has agreed. ',
