@@ -86,6 +86,7 @@ function modelLines({ name, result, last, rounds, isNamedBest }: ProvenModel): s
     certificate ? `Signed by ${certificate.signedBy.join(', ')}, under agreement ${certificate.agreement}.` : '';
   const details = [
     signers(result),
+    isNamedBest ? '' : 'The site has chosen it among the certified versions. That choice is not signed.',
     last.cid === result.cid
       ? ''
       : `Version ${last.number} ${isNamedBest ? 'names it as the best' : 'is certified too'}. ${signers(last)}`,

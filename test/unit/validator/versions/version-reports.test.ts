@@ -67,3 +67,27 @@ it('waits at most once for a version without a role, and never for a lost one', 
   for (let i = 0; i < 2; i++) await reports.measure([digits()], new AbortController().signal);
   expect(stored.manifest.mock.calls.map(([cid]) => cid)).toEqual([best.cid, other.cid, best.cid]);
 });
+
+it('gives a final result its intervals only once the copy that is trained alone is finished', async () => {
+  const run = { description: {}, sha256: { spec: 'a', data: 'b', validation: 'c' } };
+  const stored = {
+    best: () => ({ cid: version(2).cid, age: 200, updates: 200 }),
+    ...{ pinned: () => undefined, candidate: () => undefined, certified: () => [] },
+    manifest: async () => ({ v: 2, age: 200, ...run }),
+    read: async () => ({ tensors: [] }),
+  };
+  const analyze = async () => ({ rows: 40, metrics: { accuracy: 0.9 }, baseline: { metrics: {} } });
+  const task = { run, learner: { analyze }, alone: 'unfinished' as unknown };
+  const options = { stored: stored as never, task: () => task as never, hasStopped: () => true };
+  const reports = new VersionReports({ ...options, monotonic: () => 0, log: silent });
+  const { spec } = digits();
+  const learning = { ...spec.learning, commonRounds: {} };
+  const model = { ...digits(), spec: { ...spec, learning, data: { ...spec.data!, partition: 'own' as const } } };
+  const sharedRows = async () => {
+    for (let i = 0; i < 2; i++) await reports.measure([model], new AbortController().signal);
+    return reports.of(model).best?.certainty?.rows;
+  };
+  expect(await sharedRows()).toBeUndefined();
+  task.alone = { rows: 40, metrics: {} };
+  expect(await sharedRows()).toBe(40);
+});
