@@ -98,9 +98,9 @@ it('stops at once when aborted before the start, and is ready only with a charte
   await late.stopped;
 });
 
-it('stops training before it saves and closes its servers, and the network last, also after a failed start', async () => {
+it('stops training before it saves and closes its servers, then the network, and then counts its bytes, also after a failed start', async () => {
   const order =
-    'audits workers forgeries learning code versions adapters bases receipts curves reputation gateway http serving pipelines uploads replicas history network';
+    'audits workers forgeries learning code versions adapters bases receipts curves reputation gateway http serving pipelines uploads replicas history network traffic';
   const stopped: string[] = [];
   const write = (line: string): void => {
     const { msg, service } = JSON.parse(line);
