@@ -5,7 +5,7 @@ import type { Connection } from '../cluster/connection.ts';
 import { clientKind, listedKinds } from '../cluster/list.ts';
 import { fetchJson } from '../pod/exchange.ts';
 
-export { TRAFFIC_KINDS, type TrafficKind } from '../../api/index.ts';
+export { TRAFFIC_KINDS } from '../../api/index.ts';
 
 export interface Traffic {
   /** The validators that have counted, also former seats. `since` is in ISO 8601. Each unclean stop may have lost a few seconds. */

@@ -48,7 +48,7 @@ export class Link extends AbstractMultiaddrConnection {
   carryOnMessages(webSocket: WebSocket, below: Duplex): void {
     this.#maxWriteBytes = WEBSOCKET_LIMITS.maxPayload;
     this.carryOn(createWebSocketStream(webSocket));
-    // Pings and empty frames never reach the limits of the gate and of buyers.
+    // Control frames and empty frames never reach the limits of the gate and of buyers.
     below.on('data', () => {
       if (this.socket.bytesRead > FREE_BYTES + MAX_BYTES_PER_CONTENT * this.#contentBytes)
         this.abort(new Error('too many frames without content'));

@@ -229,7 +229,7 @@ describe('the port of a seat', () => {
       const tooMuch: readonly ((socket: WebSocket) => unknown)[] = [
         (socket) => socket.send(Buffer.alloc(WEBSOCKET_LIMITS.maxPayload + 1), { fin: false }),
         (socket) => socket.send(Buffer.alloc(20_000)),
-        (socket) => Array.from({ length: 2000 }, () => socket.ping(Buffer.alloc(125))),
+        (socket) => Array.from({ length: 2000 }, () => socket.pong(Buffer.alloc(125))),
       ];
       for (const send of tooMuch) {
         const socket = new WebSocket(`ws://127.0.0.1:${port}`).on('error', () => undefined);
