@@ -1,5 +1,5 @@
 /** The results of each site and of all together, beside training alone. Pure. */
-import { classSummaryOf, isHigherBetter, METRIC_NAMES, type MetricName, metricLabel } from '../../../../api/index.ts';
+import { isHigherBetter, METRIC_NAMES, type MetricName, metricLabel } from '../../../../api/index.ts';
 import { count, measure } from '../../../../client/numbers.ts';
 import type { Estimate } from '../../../../ml/learning/index.ts';
 import { px, valueAxis, valueScale } from '../../../../ui/index.ts';
@@ -149,7 +149,7 @@ function furtherTable({ sites, spec }: StudiedModel, metrics: readonly MetricNam
     estimateText(metric, figures && estimateIn({ metrics: figures.metrics }, metric));
   const columns = metrics.map(
     (metric): Column<Site> => ({
-      head: capitalized(metricLabel(metric, classes && classSummaryOf(classes.length, classes))),
+      head: capitalized(metricLabel(metric)),
       kind: 'number',
       cell: ({ result }) => [
         cellOf(metric, result),
@@ -164,6 +164,8 @@ function furtherTable({ sites, spec }: StudiedModel, metrics: readonly MetricNam
     table<Site>([{ head: 'Site', kind: 'name', cell: ({ owner }) => owner }, ...columns], sites),
     note(
       'They have the same sources and reservations as those above, and are not pooled.',
+      classes !== undefined &&
+        (classes.length === 2 ? ` F1 is that of the class “${classes[1]}”.` : ' F1 is the mean of the classes.'),
       isCalibrated &&
         ' A model that is trained alone gets its probabilities calibrated, and the result of common rounds does not. That affects the loss.',
     ),
