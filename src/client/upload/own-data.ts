@@ -1,6 +1,6 @@
 /** Gives one validator its own data for one Model. See ADR 61. */
 import { createHmac, randomBytes } from 'node:crypto';
-import { mkdir, readFile, realpath, writeFile } from 'node:fs/promises';
+import { readFile, realpath } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import {
@@ -14,7 +14,7 @@ import {
   type TrainingSpec,
 } from '../../api/index.ts';
 import { deepEqual, defined } from '../../lib/base/index.ts';
-import { errorCode } from '../../lib/disk/index.ts';
+import { errorCode, realDisk, replaceFile } from '../../lib/disk/index.ts';
 import { type Client, Conflict, keyOf } from '../../lib/kube/index.ts';
 import {
   asOwn,
@@ -98,8 +98,7 @@ async function saltOf(receiver: string, { env }: ClientIo): Promise<Uint8Array> 
     });
     if (secret?.length !== SECRET_BYTES) {
       secret = randomBytes(SECRET_BYTES);
-      await mkdir(path.dirname(file), { recursive: true });
-      await writeFile(file, secret, { mode: 0o600 });
+      await replaceFile(realDisk, file, secret, { temporary: `${file}.${process.pid}.tmp` });
     }
     return createHmac('sha256', secret).update(receiver).digest();
   } catch (error) {

@@ -50,7 +50,7 @@ export function missingColumnAdvice(name: string, unused: readonly string[], mis
 }
 
 /** Only an abbreviation or a truth value is guessed: "illiterate" is much like "literate". */
-function spelledOut(value: string, known: readonly string[]): string | undefined {
+export function spelledOut(value: string, known: readonly string[]): string | undefined {
   const truthOf = (text: string): number => (/^[01](\.0+)?$/.test(text) ? Number(text) : booleanOf(text));
   const isShortFor = (short: string, long: string): boolean => /^\p{L}+$/u.test(short) && long.startsWith(short);
   const [only, other] = known.filter(

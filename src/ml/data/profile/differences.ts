@@ -1,15 +1,9 @@
 /** Finds what is odd in one owner's profile, by itself and beside those of the others. Pure. */
-import { folded } from '../names.ts';
+import { likelyFactor, spelledOut } from '../mapping/advice.ts';
 import { type ColumnProfile, MAX_SHARES, type NumberProfile, type Profile } from './profile.ts';
 
 /** Owners see different people. Beyond this 2-Wasserstein distance, in units of the smaller deviation, another unit is more likely. */
 const MAX_DISTANCE = 2.5;
-/** Another unit changes mean and deviation by the same factor. Their ratios may differ by this one. */
-const SAME_FACTOR = 1.6;
-/** A known conversion is suggested if it is within this factor of the ratio. */
-const NEAR_FACTOR = 1.25;
-/** Inches, pounds, months and days; glucose, cholesterol and creatinine in SI units; and prefixes. */
-const CONVERSIONS = [2.54, 2.20462, 12, 365.25, 18.016, 38.67, 88.42, 10, 100, 1000, 1e6];
 /** In percentage points. */
 const OTHER_SHARE = 25;
 
@@ -19,7 +13,12 @@ export type Difference = { readonly column: string } & (
   | { readonly is: 'constant'; readonly value: number | string; readonly isUsual: boolean }
   | { readonly is: 'apart'; readonly value: number; readonly percent: number }
   /** `factor` turns these numbers into those of the others, if one does. */
-  | { readonly is: 'range'; readonly own: NumberProfile; readonly theirs: NumberProfile; readonly factor?: number }
+  | {
+      readonly is: 'range';
+      readonly own: NumberProfile;
+      readonly theirs: NumberProfile;
+      readonly factor: number | undefined;
+    }
   /** Nobody else has `own`, and `theirs` are missing here. `pairs` are those that seem to be two spellings of one. */
   | {
       readonly is: 'categories';
@@ -64,8 +63,6 @@ function columnDifferences(own: ColumnProfile, others: readonly ColumnProfile[])
 const distance = (a: NumberProfile, b: NumberProfile): number =>
   Math.hypot(a.mean - b.mean, a.deviation - b.deviation) / Math.min(a.deviation, b.deviation);
 
-const isWithin = (factor: number, a: number, b: number): boolean => Math.abs(Math.log(a / b)) < Math.log(factor);
-
 const comparableIn = (others: readonly ColumnProfile[]): readonly NumberProfile[] =>
   others.flatMap(({ numbers }) => (numbers?.deviation && !numbers.apart ? numbers : []));
 
@@ -75,16 +72,7 @@ function otherRange(column: string, own: NumberProfile, others: readonly ColumnP
   const far = comparable.filter((other) => distance(own, other) > MAX_DISTANCE);
   const theirs = far.toSorted((a, b) => a.mean - b.mean)[Math.floor(far.length / 2)];
   if (theirs === undefined || 2 * far.length <= comparable.length) return [];
-  const ofDeviations = theirs.deviation / own.deviation;
-  const ratio = Math.abs(own.mean) > own.deviation ? theirs.mean / own.mean : ofDeviations;
-  const converted = { mean: own.mean * ratio, deviation: own.deviation * ratio };
-  if (!isWithin(SAME_FACTOR, ratio, ofDeviations) || distance(converted, theirs) > 1)
-    return [{ column, is: 'range', own, theirs }];
-  const [known] = CONVERSIONS.flatMap((one) => [one, 1 / one])
-    .filter((one) => isWithin(NEAR_FACTOR, one, ratio))
-    .sort((a, b) => Math.abs(Math.log(a / ratio)) - Math.abs(Math.log(b / ratio)));
-  const factor = Number(known?.toPrecision(5) ?? ratio.toPrecision(2));
-  return [{ column, is: 'range', own, theirs, factor }];
+  return [{ column, is: 'range', own, theirs, factor: likelyFactor(own, theirs) }];
 }
 
 const namesOf = ({ shares = [] }: ColumnProfile): readonly string[] => shares.map(({ name }) => name);
@@ -98,14 +86,11 @@ function unsharedCategories(column: ColumnProfile, others: readonly ColumnProfil
   if (own.length === 0) return [];
   const theirs = all.filter((name) => !ours.includes(name));
   const pairs = own.flatMap((name) => {
-    const [match, ...more] = theirs.filter((other) => isShortFor(name, other) || isShortFor(other, name));
-    return match === undefined || more.length > 0 ? [] : [[name, match] as const];
+    const match = spelledOut(name, theirs);
+    return match === undefined ? [] : [[name, match] as const];
   });
   return [{ column: column.name, is: 'categories', own, theirs, pairs }];
 }
-
-const isShortFor = (short: string, long: string): boolean =>
-  /^\p{L}/u.test(short) && folded(long).startsWith(folded(short));
 
 /** The class whose share differs most from that in the rows of all others. */
 function classShare(label: ColumnProfile, others: readonly Profile[]): readonly Difference[] {
