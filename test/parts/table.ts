@@ -220,6 +220,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'unit/validator/{joint,users}/*',
       'unit/cli/user/*',
       'scenario/{joint,study,two-owners,owners-refuse,one-vm}.long',
+      'scenario/firewalls/*',
     ],
     sources: [
       'src/network/joint',
