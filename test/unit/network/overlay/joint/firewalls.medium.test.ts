@@ -176,7 +176,10 @@ describe('the problem of a seat', () => {
     const us = await owners.peer('us', 'dials', undefined, settings);
     const seats = await Promise.all(cases.map(([host], index) => seat(`o${index}`, host)));
     await owners.charter([them], []);
-    await owners.charter([{ ...us, member: { ...us.member, addresses: [] } }], [...seats, at(them.abroad, 'a.sites.test')]);
+    await owners.charter(
+      [{ ...us, member: { ...us.member, addresses: [] } }],
+      [...seats, at(them.abroad, 'a.sites.test')],
+    );
 
     for (const [index, [, , words]] of cases.entries()) await expectProblem(us, seats[index]!, words);
     await expectProblem(us, them.abroad, 'the seat at a.sites.test:443 does not admit this one');
@@ -207,7 +210,10 @@ describe('the problem of a seat', () => {
     for (const [index, [files, words]] of steps.entries()) {
       secret(files, settings);
       // A change of the seats ends the backoff. With an address of its own, a seat may wait for the other to dial.
-      await owners.charter([{ ...us, member: { ...us.member, addresses: [] } }], [{ ...at(them.abroad, 'a.sites.test'), name: `a.${index}` }]);
+      await owners.charter(
+        [{ ...us, member: { ...us.member, addresses: [] } }],
+        [{ ...at(them.abroad, 'a.sites.test'), name: `a.${index}` }],
+      );
       if (words !== undefined) await expectProblem(us, them.abroad, words);
     }
     await connected(us, them);
