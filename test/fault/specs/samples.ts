@@ -1,6 +1,7 @@
 import { CHAIN_SAMPLES } from './chain-samples.ts';
 import { withCodeSamples } from './code-samples.ts';
 import { GRANT_SAMPLES } from './grant-samples.ts';
+import { mappingSamples } from './mapping-samples.ts';
 import { PIPELINE_SAMPLES } from './pipeline-samples.ts';
 import { withVllmSamples } from './vllm-samples.ts';
 import { WORKER_SAMPLES } from './worker-samples.ts';
@@ -249,6 +250,7 @@ const LISTED: Readonly<Record<string, Sample>> = {
     alongside: OWN_FILE,
   },
   'ValidatorNode.data.label': { valid: ['class', 'ümlaut "$(quoted)"'], nonsense: ['', '\n'], alongside: OWN_FILE },
+  ...mappingSamples('ValidatorNode', 'data.mapping', OWN_FILE),
   'ValidatorNode.data.dialect.separator': { valid: ['comma'], nonsense: ['NoSuchChoice'], alongside: OWN_FILE },
   'ValidatorNode.data.dialect.decimal': { valid: ['point'], nonsense: ['NoSuchChoice'], alongside: OWN_FILE },
   'ValidatorNode.data.dialect.header': { valid: ['present'], nonsense: ['NoSuchChoice'], alongside: OWN_FILE },
@@ -374,6 +376,8 @@ const LISTED: Readonly<Record<string, Sample>> = {
       { ...sample, alongside: withOwnFile },
     ]),
   ),
+  ...mappingSamples('Model', 'data.ownFiles.0.mapping', withOwnFile),
+  'Model.data.minRows': { valid: [30], alongside: withSchema },
   'Model.data.text': { valid: [['title', 'body']], nonsense: [[], ['']], alongside: withHub },
   'Model.data.source.builtin': { valid: ['spambase'], alongside: source('builtin') },
   'Model.data.source.url': {
