@@ -59,14 +59,7 @@ test('two owners train with their own copies of a script, and pull the same weig
   expect(accepted.stderr).toContain('nothing until you give it your own copy of the code');
 
   await copyFile(south.path(AGREEMENT), north.path(AGREEMENT));
-  const halfSigned = await readFile(north.path(AGREEMENT), 'utf8');
-  const isSigned = async () => (await readFile(north.path(AGREEMENT), 'utf8')).length > halfSigned.length;
-  const trained = await Promise.all([
-    north.next('--yes'),
-    eventually('north to sign', 90, isSigned)
-      .then(() => copyFile(north.path(AGREEMENT), south.path(AGREEMENT)))
-      .then(() => south.next()),
-  ]);
+  const trained = await Promise.all([north.next('--yes'), south.next()]);
   for (const { stderr } of trained) expect(stderr).toMatch(/round 15\/15 .*certified by 2 of 2/);
   expect(trained[1].stdout).toContain(String(/The common result is version \d+, CID \w+/.exec(trained[0].stdout)));
 
@@ -88,5 +81,8 @@ test('two owners train with their own copies of a script, and pull the same weig
   south.left.shift();
   await eventually('the successor', 90, async () => /\b20\b/.test((await south.run('status')).stdout));
   expect((await south.next()).stderr).toContain('round 20/20');
+
+  const fresh = await Promise.all([north.next(), south.next()]);
+  for (const { stderr } of fresh) expect(stderr).toMatch(/spirals-2 gets your code.*round 5\/5 .*certified by 2 of 2/s);
   expect([...north.left, ...south.left]).toEqual([]);
 });
