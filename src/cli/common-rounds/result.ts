@@ -85,11 +85,12 @@ function memberWarnings(member: Member, all: number): readonly string[] {
   ].filter((one) => typeof one === 'string');
 }
 
-function moreRoundsAdvice({ spec, status }: Model): string {
+function moreRoundsAdvice({ metadata, spec, status }: Model): string {
   if (!status?.commonRounds?.final) return 'The result is not final yet.';
   if (spec.learning.privacy !== undefined) return 'Once the privacy budget is spent, that takes a new Model.';
-  const field = spec.code === undefined ? 'learning.earlyStopping.patience' : 'code.rounds';
-  return `Raise ${field} for all owners: murmur network propose --model FILE`;
+  // A built-in model has stopped early, and would go on from weights that have been fitted to the others.
+  const flags = spec.code === undefined ? '--fresh' : `--set code.rounds=${2 * status.commonRounds.round}`;
+  return `Propose them to all owners: murmur network experiment --from ${metadata.name} ${flags}`;
 }
 
 /** Says so if the best version does worse on this owner's rows than no model. */
@@ -102,7 +103,8 @@ export function misfitWarnings(model: Model): readonly string[] {
       ? []
       : [best.lead]),
     { metric: 'auc', value: metrics.auc, baseline: 0.5 } as const,
-    { metric: 'r2', value: metrics.r2, baseline: 0 } as const,
+    // R² compares with the mean of the test rows themselves, which few rows make hard to beat.
+    ...(best?.lead === undefined ? [{ metric: 'r2', value: metrics.r2, baseline: 0 } as const] : []),
   ].map(({ metric, value, baseline }) => ({ metric, value: Number(value ?? baseline), baseline: Number(baseline) }));
   const worse = comparisons.find(({ metric, value, baseline }) =>
     isHigherBetter(metric) ? value < baseline : value > baseline,

@@ -7,12 +7,14 @@ import {
   asOwn,
   DataError,
   MIN_PROFILED_ROWS,
+  mappingFlags,
   misfitsOf,
   newCategories,
   ownSpec,
   type Profile,
   profileOf,
   readTable,
+  spelledOut,
   splitNotes,
   suggestSchema,
   tableSpecOf,
@@ -95,8 +97,13 @@ export async function ownCategories(model: AgreedModel, own: OwnFile, io: Io): P
   const added = await readAs(model, own, newCategories, io);
   return (TrainingSpec.parse(model.spec).data.schema?.columns ?? []).map((column, at) => {
     const more = [...(added[at] ?? [])];
+    const advice = more.flatMap((name) => {
+      const known = spelledOut(name, column.categories ?? []);
+      return known === undefined ? [] : mappingFlags.map(column.name, [name], known);
+    });
+    const instead = advice.length === 0 ? '' : ` For other spellings of the Model's, add ${advice.join(' ')}`;
     if (more.length > 0)
-      io.note(printable(`! ${own.file} adds these categories to ${column.name}: ${more.join(', ')}.`));
+      io.note(printable(`! ${own.file} adds these categories to ${column.name}: ${more.join(', ')}.${instead}`));
     return more;
   });
 }
@@ -149,13 +156,7 @@ export async function checkOwnFile(
         'Add some, or agree on a Model with learning.commonRounds, in which an owner may lack classes.',
       );
     }
-    const rows = `${own.file} has ${plural(table.rows, 'row')} for model ${model.name}`;
-    if (table.rows < (data.minRows ?? 0))
-      throw failed(
-        `${rows}, which needs at least ${data.minRows}.`,
-        'Add rows, or agree on a Model with a lower data.minRows.',
-      );
-    io.note(`${rows}.`);
+    io.note(`${own.file} has ${plural(table.rows, 'row')} for model ${model.name}.`);
     if (table.rows < MIN_PROFILED_ROWS && spec.learning.privacy === undefined)
       io.note('! With so few rows, the weights and figures that other owners get in training describe single people.');
     if (absent.length > 0 && hasOwnProbe(data))

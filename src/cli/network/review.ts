@@ -209,6 +209,7 @@ export function changesOf(before: Agreement, after: Agreement): string[] {
   return [
     ...compare('owner', owners(before), owners(after)),
     ...compare('model', specs(before), specs(after)),
+    ...after.models.flatMap((model) => (specs(before).has(model.name) ? [] : besideNearest(model, before))),
     ...compare('chain', chains(before), chains(after)),
     ...restarted.map(({ name }) => `model ${name} starts again, once you have deleted its present Model`),
     ...restarted.flatMap((model) => {
@@ -216,6 +217,19 @@ export function changesOf(before: Agreement, after: Agreement): string[] {
       return epsilon === undefined ? [] : `model ${model.name} spends epsilon ${epsilon} on top of what it has spent`;
     }),
   ];
+}
+
+/** A further Model is mostly an earlier one with other settings, of which a review shows only a few. It does show the whole schema. */
+function besideNearest({ name, spec }: AgreedModel, { models }: Agreement): string[] {
+  const [nearest] = models
+    .map((other) => ({ other: other.name, lines: differences(other.spec, spec, []) }))
+    .sort((a, b) => a.lines.length - b.lines.length);
+  if (nearest === undefined) return [];
+  const { other, lines } = nearest;
+  if (lines.length === 0) return [`model ${name} has the settings of ${other}`];
+  const settings = lines.filter((line) => !/^(data\.schema|code\.tensors)\b/.test(line));
+  const rest = settings.length < lines.length ? ['its schema or its tensors differ'] : [];
+  return [...settings, ...rest].map((line) => `model ${name}, beside ${other}: ${line}`);
 }
 
 function differences(old: unknown, now: unknown, path: readonly string[]): string[] {

@@ -2,13 +2,14 @@
 import { API_VERSION, FLEET_NAME_MAX, nodeName } from '../../api/index.ts';
 import { type Connection, withConnection } from '../../client/cluster/connection.ts';
 import { listFleets } from '../../client/cluster/list.ts';
-import { reasonOf, usageError } from '../../client/errors.ts';
+import { CommandError, reasonOf, usageError } from '../../client/errors.ts';
 import { type AgreedModel, type Card, modelsInTheWay } from '../../network/joint/index.ts';
 import type { Io } from '../io.ts';
 import { type Cluster, confirmSending, findCluster, startCluster } from '../train/cluster.ts';
 import { newFleet } from '../train/fleet.ts';
 import { applyManifest, deleteManifest, type ManifestObject } from '../up/manifest.ts';
 import type { ApprovalFlags } from './approval.ts';
+import { type JointNetwork, readNetwork } from './joint-network.ts';
 import { findOwnNetwork, newNetwork, waitForCard, writeNetwork } from './own-network.ts';
 import { type ProxyFlags, readProxy, removeProxy } from './seat-proxy.ts';
 import { type ExposureFlags, exposureOf } from './single-exposure.ts';
@@ -35,13 +36,16 @@ export async function withSeat<T>(
     throw usageError(`The name ${name} has more than ${FLEET_NAME_MAX} characters.`, 'Invite with a shorter --name.');
   const cluster = await findCluster(flags, io);
   const { seat, note } = exposureOf(nodeName(name, 0), flags, cluster.embedded !== undefined);
-  const network = newNetwork(name, flags.owner, [seat]);
+  const given = newNetwork(name, flags.owner, [seat]);
   const wanted = await readProxy(flags, io);
   if (note !== undefined) io.note(note);
   await startCluster(cluster, io);
   return withConnection(cluster.flags, io, async (connection) => {
     const { client, namespace } = connection;
     const present = await findOwnNetwork(connection, name, flags.owner);
+    // As with `init`, what the flags do not name stays as it is.
+    const seats = (flags.address ?? flags.expose) === undefined ? present?.spec.seats : undefined;
+    const network = seats === undefined ? given : newNetwork(name, flags.owner, seats);
     const fleets = (await hasFleet(connection, model, io)) ? [] : [fleetOf(name, cluster)];
     await confirmSending(cluster, { ...flags, namespace }, io);
     try {
@@ -66,6 +70,19 @@ export async function withSeat<T>(
       throw error;
     }
   });
+}
+
+/** The Network that an earlier run has created, if any. What is wrong with the cluster is left to `withSeat`, so that a file is checked first. */
+export async function earlierNetwork(name: string, flags: SingleSeatFlags, io: Io): Promise<JointNetwork | undefined> {
+  try {
+    const cluster = await findCluster(flags, io);
+    if (cluster.isNew) return undefined;
+    await startCluster(cluster, io);
+    return await withConnection(cluster.flags, io, (connection) => readNetwork(connection, name));
+  } catch (error) {
+    if (error instanceof CommandError) return undefined;
+    throw error;
+  }
 }
 
 /** Other clusters than those of murmur charge for what a fleet asks for, so there it has the default size. */

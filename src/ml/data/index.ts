@@ -45,6 +45,7 @@ export {
 } from './instances.ts';
 export { concatTables, memoryTable } from './joined-tables.ts';
 export { concatLabels, labelsAt } from './label-arrays.ts';
+export { spelledOut } from './mapping/advice.ts';
 export { flagsOfMapping, mappingFlags } from './mapping/flags.ts';
 export { type MappedLabelOptions, mappedLabelOf } from './mapping/mapped-label.ts';
 export { UNUSED_MAPPING } from './mapping/mapped-table.ts';

@@ -96,22 +96,15 @@ test('when it gives its code, it is told that its rows need more rounds', async 
   const { out, err } = await train('late');
   expect((await modelOf('late'))?.status?.bestVersion?.cid).toBe(before);
   expect(out + err).toContain('More rounds need a new agreement');
-  expect(out).toContain('More rounds are needed for your rows to count. Raise code.rounds');
+  expect(out).toContain('More rounds are needed for your rows to count.');
+  expect(out).toContain(`murmur ${MORE_ROUNDS}`);
 });
 
 test('more rounds are agreed through the hub, and the rows of all count in them', async () => {
-  await writeModel(6);
-  await run('late', 'network propose --model @regions.yaml --yes');
-  for (const owner of FOUNDERS.toReversed()) {
-    await eventually(
-      `the proposal to reach ${owner}`,
-      60,
-      async () => (await json(owner, 'network status')).pending[0],
-    );
-    await run(owner, 'network approve --yes');
-  }
-  for (const owner of ALL)
-    await eventually('more rounds', 60, async () => (await modelOf(owner))?.spec.code?.rounds === 6);
-  await Promise.all(ALL.map(train));
-  await expectFedAvg(ALL, [3, 3, 3, 3, 4, 4]);
+  await Promise.all([
+    run('late', `${MORE_ROUNDS} --yes`),
+    ...FOUNDERS.map((owner) => run(owner, 'network experiment --yes')),
+  ]);
+  await run('hub', 'network status --out @study.json');
+  await expectFedAvg(ALL, [3, 3, 3, 3, 4, 4, 4, 4]);
 });

@@ -8,16 +8,24 @@ import { deepEqual } from '../../../lib/base/index.ts';
 import type { Profile } from '../../../ml/data/index.ts';
 import { type AgreedModel, type Card, fromAgreed, printable } from '../../../network/joint/index.ts';
 import { roundsBetweenOwners } from '../../common-rounds/choice.ts';
+import { mappingWords } from '../../data/mapping.ts';
 import type { Io } from '../../io.ts';
 import { checkedCosts, progressText } from '../../network/approval.ts';
 import { readInvitation, readModels, writeOwnFile } from '../../network/files.ts';
 import { signGiven } from '../../network/given-agreements.ts';
 import { readNetwork } from '../../network/joint-network.ts';
 import { checkOwnCode, codeFor, modelOfCode, type OwnCodeFlags } from '../../network/own-code.ts';
-import { type OwnFileFlags, ownCategories, ownClasses, ownFileOf, suggestSpec } from '../../network/own-table.ts';
+import {
+  type OwnFile,
+  type OwnFileFlags,
+  ownCategories,
+  ownClasses,
+  ownFileOf,
+  suggestSpec,
+} from '../../network/own-table.ts';
 import { modelOf } from '../../network/proposal.ts';
 import { modelLines } from '../../network/review.ts';
-import { type SingleSeatFlags, withSeat } from '../../network/single-seat.ts';
+import { earlierNetwork, type SingleSeatFlags, withSeat } from '../../network/single-seat.ts';
 import { agreementFrom, modelObject, schemaOf, widened } from '../../network/study/common-model.ts';
 import { profileLines } from '../../network/study/comparison.ts';
 import {
@@ -68,7 +76,9 @@ export async function networkInvite(flags: InviteFlags, io: Io): Promise<void> {
   const costs = await checkedCosts({ models: [made] }, async () => 'not asked');
   // A Model that was made from the code fits it.
   const checked =
-    made.spec.code === undefined || flags.model !== undefined ? await checkOwn(made, flags, [], io) : NO_TABLE;
+    made.spec.code === undefined || flags.model !== undefined
+      ? await checkOwn(made, ownFileOf(flags), flags, [], io)
+      : NO_TABLE;
   // The one other owner of a Model without common rounds may run release 0.5.0, which refuses further fields.
   const isReadable = partners !== undefined || hasCommonRounds(ModelSpec.parse(fromAgreed(made.spec)));
   const profile = isReadable ? sharedProfile(made, checked, flags) : undefined;
@@ -83,7 +93,7 @@ export async function networkInvite(flags: InviteFlags, io: Io): Promise<void> {
     };
     await writeNotes(connection, name, { invitation, reading: ownFileOf(flags).reading });
     const file = await writeOwnFile(out, `${JSON.stringify(invitation, null, 2)}\n`, decodeInvitation, io);
-    const contains = `your public keys and address, and the Model${schemaOf(made) ? ' with its schema' : ''}${profile ? STATISTICS : ''}`;
+    const contains = `your public keys${hasAddress(card) ? ' and address' : ''}, and the Model${schemaOf(made) ? ' with its schema' : ''}${profile ? STATISTICS : ''}`;
     await recordMailed(connection, name, { file, contains, to: partners ?? ['the invited owner'] });
     io.note(['', ...modelLines(made, costs.get(made.uid), 1 + (partners?.length ?? 1)), ''].map(printable).join('\n'));
     showProfile(made, profile, io);
@@ -130,20 +140,30 @@ export async function networkAccept(path: string, flags: AcceptFlags, io: Io): P
   const invitation = await readInvitation(path, io);
   const { card: theirs, model: offered, partners } = invitation;
   checkInvited(invitation, flags.owner);
-  if ((partners?.length ?? 1) === 1 && (flags.address ?? flags.expose) === undefined && !hasAddress(theirs)) {
+  const earlier = await earlierNetwork(offered.name, flags, io);
+  const [seat] = earlier?.object.spec.seats ?? [];
+  const isExposed = (flags.address ?? flags.expose ?? seat?.address ?? seat?.service) !== undefined;
+  if ((partners?.length ?? 1) === 1 && !isExposed && !hasAddress(theirs)) {
     throw usageError(
       `${theirs.owner} has no address, so it has to reach you.`,
       'Add --address HOST:30401 or --expose LoadBalancer, or ask for an invitation with one of them.',
     );
   }
   const costs = await checkedCosts({ models: [offered] }, async () => 'not asked');
-  const own = ownFileOf(flags);
+  const remembered = earlier && noteOf(earlier, 'reading');
+  const own = ownFileOf(flags, remembered);
+  if (remembered?.mapping !== undefined && own.reading.mapping !== undefined)
+    io.note(
+      printable(
+        `With the flags of your earlier run, ${own.file} is read with ${mappingWords(own.reading.mapping).join(' ')}`,
+      ),
+    );
   const isCode = (await codeFor(offered, flags.file, io)) !== undefined;
   const classes = isCode ? [] : ownClasses(offered, flags.addClasses, io);
   const categories = isCode ? [] : await ownCategories(widened(offered, [{ categories: [], classes }]), own, io);
   const model = widened(offered, [{ categories, classes }]);
   const others = invitation.profile === undefined ? [] : [{ owner: theirs.owner, profile: invitation.profile }];
-  const checked = await checkOwn(model, flags, others, io);
+  const checked = await checkOwn(model, own, flags, others, io);
   const profile = invitation.profile && sharedProfile(model, checked, flags);
   if (partners !== undefined)
     io.note(['', ...modelLines(model, costs.get(model.uid), 1 + partners.length), ''].map(printable).join('\n'));
@@ -201,7 +221,7 @@ async function writeAnswer(
   const to = [card.owner, ...partners.filter((owner) => owner !== flags.owner)];
   const added =
     [...answer.categories.flat(), ...answer.classes].length === 0 ? '' : ', the categories and classes that you add';
-  const contains = `your public keys and address${added}${answer.profile ? STATISTICS : ''}`;
+  const contains = `your public keys${hasAddress(answer.card) ? ' and address' : ''}${added}${answer.profile ? STATISTICS : ''}`;
   await recordMailed(connection, model.name, { file, contains, to });
   if (flags.output === 'json')
     return printJson(io.out, 'InvitationAnswer', {
@@ -214,7 +234,9 @@ async function writeAnswer(
   io.out.write(
     `Your authority is ${answer.card.authority}. The other owners should see this key when they sign.\n` +
       `Wrote ${out}. It binds you to nothing, and has no rows, but ${contains}.\n` +
-      (warnings.length === 0 ? '' : 'To follow one of the warnings above, first run this again with its flag.\n') +
+      (warnings.length === 0
+        ? ''
+        : 'To follow one of the warnings above, first run this again with its flag. The earlier flags for your file stay.\n') +
       `If ${to.join(', ')} may see that, send the file to ${card.owner}. When its agreement has arrived, run:\n` +
       `  ${trainCommand([agreementFile(model.name)], flags, connection)}\n`,
   );
@@ -232,9 +254,15 @@ function showProfile(model: AgreedModel, profile: Profile | undefined, io: Io): 
   if (profile !== undefined) io.note([...profileLines(profile, schemaOf(model) ?? {}), ''].join('\n'));
 }
 
-async function checkOwn(model: AgreedModel, flags: OwnFlags, others: OwnerProfiles, io: Io): Promise<CheckedTable> {
+async function checkOwn(
+  model: AgreedModel,
+  own: OwnFile,
+  flags: OwnFlags,
+  others: OwnerProfiles,
+  io: Io,
+): Promise<CheckedTable> {
   const source = await codeFor(model, flags.file, io);
-  if (source === undefined) return compareOwnFile(model, ownFileOf(flags), others, io);
+  if (source === undefined) return compareOwnFile(model, own, others, io);
   await checkOwnCode(model, source, flags, io);
   return NO_TABLE;
 }

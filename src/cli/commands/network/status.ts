@@ -137,8 +137,8 @@ function resultText(result: OwnerStatus['models'][number] | undefined): string {
     ];
     return `${metricText(name, together)}${remarks.length === 0 ? '' : ` (${remarks.join('; ')})`}`;
   };
-  const { auc, r2 = 0 } = together;
-  const isUseless = bestVersion !== undefined && ((auc ?? 0.5) < 0.5 || r2 < 0);
+  const { auc, r2 } = together;
+  const isUseless = bestVersion !== undefined && ((high.auc ?? auc ?? 0.5) < 0.5 || (high.r2 ?? r2 ?? 0) < 0);
   const figures = [...new Set([metric, ...(auc === undefined ? [] : ['auc' as const])])].map(figure).join(', ');
   return `${figures}, ${weights}${rows === undefined ? '' : ` on ${plural(rows, 'row')}`}${isUseless ? ': worse than guessing' : ''}`;
 }

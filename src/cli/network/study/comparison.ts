@@ -146,7 +146,7 @@ function differenceText(difference: Difference, schema: DataSchema, add: string)
       const fix =
         factor === undefined || isTime
           ? 'Check its unit and meaning.'
-          : `If the unit differs, check this factor and ${add} ${mappingFlags.factor(column, String(factor))}`;
+          : `If the unit differs and this guess is right, ${add} ${mappingFlags.factor(column, String(factor))}`;
       return `column ${column} has values around ${spreadText(own, isTime)}, but others have ${spreadText(theirs, isTime)}. ${fix}`;
     }
     case 'categories': {

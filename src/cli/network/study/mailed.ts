@@ -8,6 +8,7 @@ import type { OwnerProfiles } from './formats.ts';
 import { type Notes, noteOf, writeNotes } from './notes.ts';
 
 const MAX_FILES = 32;
+const REPLACED = ' (replaced by a later file of this name)';
 
 export type MailedFile = Notes['mailed'][number];
 
@@ -25,6 +26,10 @@ export async function recordMailed(
   { file, ...mailed }: Omit<MailedFile, 'bytes'>,
 ): Promise<void> {
   const entry = { file: basename(file), ...mailed, bytes: (await stat(file)).size };
-  const earlier = mailedFiles(await readNetwork(connection, network)).filter((one) => !deepEqual(one, entry));
+  const earlier = mailedFiles(await readNetwork(connection, network))
+    .filter((one) => !deepEqual(one, entry))
+    .map((one) =>
+      one.file === entry.file && !one.contains.endsWith(REPLACED) ? { ...one, contains: one.contains + REPLACED } : one,
+    );
   await writeNotes(connection, network, { mailed: [...earlier, entry].slice(-MAX_FILES) });
 }

@@ -12,8 +12,8 @@ const MIN_LIKENESS = 0.5;
 const SAME_FACTOR = 1.6;
 /** A known conversion is suggested if it is within this factor of the ratio. */
 const NEAR_FACTOR = 1.25;
-/** Inches, pounds, months and days; glucose, cholesterol and creatinine in SI units; and prefixes. */
-const CONVERSIONS = [2.54, 2.20462, 12, 365.25, 18.016, 38.67, 88.42, 10, 100, 1000, 1e6];
+/** Inches, pounds, months, days, hours and minutes; glucose, cholesterol and creatinine in SI units; and prefixes. */
+const CONVERSIONS = [2.54, 2.20462, 12, 365.25, 24, 60, 18.016, 38.67, 88.42, 10, 100, 1000, 1e6];
 
 const lettersOf = (name: string): string => folded(name.slice(0, MAX_VALUE_LENGTH)).replaceAll(/[^\p{L}\p{N}]/gu, '');
 

@@ -1,5 +1,5 @@
 /** Computes the profile of a table. A group of fewer than MIN_ROWS rows is treated as if it were not there, so no share reveals its size. Pure. */
-import { columnsOf, momentsOf, sampledRows, withoutOutliers } from '../bins/column-statistics.ts';
+import { columnsOf, momentsOf, sampledRows } from '../bins/column-statistics.ts';
 import { suggestBins } from '../bins/suggest-bins.ts';
 import type { Dataset } from '../dataset.ts';
 import { startsOf, valueWidthOf } from '../features.ts';
@@ -9,6 +9,9 @@ import { type ColumnProfile, MAX_SHARES, MIN_PROFILED_ROWS, type NumberProfile, 
 
 /** A value lies apart if it has this share of the cells, and is this many deviations from the others, which take this many values. */
 const APART = { share: 0.02, deviations: 3.5, values: 8 } as const;
+
+/** In deviations of the values without the most extreme ones. */
+const FAR_DEVIATIONS = 10;
 
 type Statistics = Omit<ColumnProfile, 'name'>;
 
@@ -68,18 +71,36 @@ function sharesOf(groups: readonly { readonly name: string; readonly count: numb
   return { shares: listed.map(({ name, count }) => ({ name, percent: percentOf(count, all) })) };
 }
 
-/** Mean and deviation are rounded to the second digit of the deviation. @param origin what was subtracted from the values */
-function numbersOf(values: Float32Array, origin: number): NumberProfile {
+function countsOf(values: Float32Array): ReadonlyMap<number, number> {
   const counts = new Map<number, number>();
   for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1);
+  return counts;
+}
+
+/** A few values far from all others, such as nine ages of 999, could be worked out from mean and deviation, and would spoil the scaling. */
+function withoutFewFar(values: Float32Array): Float32Array {
+  const sorted = values.toSorted();
+  const few = Math.min(MIN_ROWS - 1, Math.floor(values.length / 4));
+  const { mean, deviation } = momentsOf(sorted.subarray(few, values.length - few));
+  const [low = 0, high = 0] = [sorted[few], sorted.at(-1 - few)];
+  const counts = countsOf(values);
+  const isFar = (value: number): boolean =>
+    (value < low || value > high) && Math.abs(value - mean) > FAR_DEVIATIONS * deviation;
+  return values.filter((value) => !isFar(value) || (counts.get(value) ?? 0) >= MIN_ROWS);
+}
+
+/** Mean and deviation are rounded to the second digit of the deviation. @param origin what was subtracted from the values */
+function numbersOf(all: Float32Array, origin: number): NumberProfile {
+  const values = withoutFewFar(all);
+  const counts = countsOf(values);
   const [commonest, count] = [...counts].reduce((most, one) => (one[1] > most[1] ? one : most));
   const value = Number(commonest.toPrecision(7)) + origin;
   const others = values.filter((one) => one !== commonest);
-  if (count >= MIN_ROWS && others.length < MIN_ROWS) return { mean: value, deviation: 0 };
-  const { mean, deviation } = momentsOf(withoutOutliers(values));
+  if (others.length < MIN_ROWS && (count >= MIN_ROWS || others.length === 0)) return { mean: value, deviation: 0 };
+  const { mean, deviation } = momentsOf(values);
   const step = 10 ** (Math.floor(Math.log10(deviation)) - 1);
   const rounded = (number: number): number => Number((Math.round(number / step) * step).toPrecision(15)) || 0;
-  const rest = momentsOf(withoutOutliers(others));
+  const rest = momentsOf(others);
   const isApart =
     count >= Math.max(MIN_ROWS, APART.share * values.length) &&
     counts.size > APART.values &&

@@ -37,6 +37,26 @@ export function unusedColumns(options: UnlabelledOptions): IsIgnored | undefined
   return alsoReading(options.keep?.columns ?? [], alsoReadingLabels(options, isUnused));
 }
 
+/** As in training, a day above 12 shows the order of a column of dates. One that shows both orders has none. @returns by place */
+async function ordersShown(
+  table: CellTable,
+  { below, above }: HeaderSplit,
+  places: readonly number[],
+): Promise<ReadonlyMap<number, DateOrder>> {
+  const open = places.filter((at) => below.some(({ cells }) => needsOrder(cells[at] ?? '')));
+  if (open.length === 0) return new Map();
+  const seen = open.map(() => new Set<DateOrder | undefined>());
+  for await (const records of table.records())
+    for (const { row, cells } of records)
+      if (row > above) for (const [i, at] of open.entries()) seen[i]?.add(orderOf(cells[at] ?? ''));
+  return new Map(
+    open.flatMap((at, i) => {
+      const [order, other] = [...(seen[i] ?? [])].filter((one) => one !== undefined);
+      return order === undefined || other !== undefined ? [] : [[at, order] as const];
+    }),
+  );
+}
+
 /** @throws DataError that names the row and the fix */
 export async function* tableRecords(stored: CellTable, options: UnlabelledOptions): AsyncGenerator<UnlabelledRecord> {
   const { name: file, dialect } = stored;
@@ -54,6 +74,10 @@ export async function* tableRecords(stored: CellTable, options: UnlabelledOption
   const needed = places.reduce((most, at) => Math.max(most, at + 1), 0);
   for (const note of [...header.notes, ...timeUnitNotes(table)]) options.onNote(note);
   const shownColumns = places.map((at) => shownName(header.names?.[at] || String(at + 1)));
+  const unordered = places.filter(
+    (_, i) => columns[i]?.kind === 'date' && !(options.dialect?.dates ?? columns[i].dates),
+  );
+  const shownOrders = await ordersShown(table, header, unordered);
   const guessed = new GuessedCells();
   let rows = 0;
   let last: TableRecord | undefined;
@@ -71,7 +95,7 @@ export async function* tableRecords(stored: CellTable, options: UnlabelledOption
       const instance = columns.map((column, i): Cell => {
         const at = places[i] ?? 0;
         const cell = spelledAsCategory(cells[at] ?? '', column);
-        const dates = options.dialect?.dates ?? column.dates;
+        const dates = options.dialect?.dates ?? column.dates ?? shownOrders.get(at);
         const problem = writeCell(
           cell,
           dates === column.dates ? column : { ...column, ...(dates && { dates }) },

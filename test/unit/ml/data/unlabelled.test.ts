@@ -103,6 +103,10 @@ describe('a table to predict', () => {
   it('is refused if the order of day and month is unknown', async () => {
     const trained = 'day,label\n2024-01-31,0\n2024-02-01,1\n';
     await expect(read(trained, 'day\n3/4/2024\n')).rejects.toThrow(/Row 2 .* the day or the month can come first/);
+    expect(await read(trained, 'day\n3/4/2024\n4/25/2024\n')).toEqual(
+      await read(trained, 'day\n2024-03-04\n2024-04-25\n'),
+    );
+    await expect(read(trained, 'day\n3/4/2024\n4/25/2024\n25/4/2024\n')).rejects.toThrow(/Row 2 .* can come first/);
     expect((await read(trained, 'day\n3/4/2024\n', { dialect: { dates: 'dayFirst' } })).instances).toEqual([
       ['2024-04-03T00:00:00.000Z'],
     ]);

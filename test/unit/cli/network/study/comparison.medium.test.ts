@@ -101,6 +101,14 @@ it('shows no group of fewer than ten rows in a profile, whatever its size', asyn
   expect(JSON.stringify(await withRare(10))).toMatch(/"F","percent":3.*"mean":70\.7.*"empty":3.*"yes","percent":3/);
 });
 
+it('leaves a few far values out of the statistics, and still names their flag', async () => {
+  const { check } = await study();
+  const { profile, warnings } = await check(patients(150, 2, (row, at) => ({ ...row, age: at < 9 ? 999 : row.age })));
+  const rest = (await check(patients(150, 2, (row, at) => ({ ...row, age: at < 9 ? '' : row.age })))).profile;
+  expect({ ...profile?.columns[0]?.numbers, quantiles: [] }).toEqual({ ...rest?.columns[0]?.numbers, quantiles: [] });
+  expect(warnings).toEqual([expect.stringContaining('--unknown age=999')]);
+});
+
 it('scales by the rows of all owners, as one table with all of them would', async () => {
   const { check, north, schema, io } = await study();
   const children = (row: Patient): object => ({ ...row, age: Math.round(row.age / 6) });

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { ModelSpec, tabularLearningOf } from '../../../../../src/api/index.ts';
 import { modelOf } from '../../../../../src/cli/network/proposal.ts';
+import { changesOf } from '../../../../../src/cli/network/review.ts';
 import { type ExperimentWishes, nextModel } from '../../../../../src/cli/network/study/next-model.ts';
 import { type Agreement, agreedSpecOf } from '../../../../../src/network/joint/index.ts';
 import { a, b, first } from '../../../network/joint/owners.ts';
@@ -35,6 +36,17 @@ it('starts a further Model with a free name if asked', () => {
   expect(fresh('risk')).toMatchObject({ name: 'risk-2', uid: 'new' });
   expect(fresh('risk', 'risk-2').name).toBe('risk-3');
   expect(fresh('covid-19').name).toBe('covid-19-2');
+});
+
+it('shows the signers how a further Model differs from the earlier one', () => {
+  const current = withModels('risk');
+  const { uid, name, spec } = next({ 'learning.clip': 'none', 'architecture.preset': 'logistic' }, { fresh: true });
+  expect(changesOf(current, { ...current, models: [...current.models, { uid, name, spec }] })).toEqual([
+    'model risk-2 is added',
+    'model risk-2, beside risk: architecture.preset was "tabular", and becomes "logistic"',
+    'model risk-2, beside risk: learning.clip was "auto", and becomes "none"',
+    'model risk-2, beside risk: its schema or its tensors differ',
+  ]);
 });
 
 it('asks for --fresh for another preset, which then gets no bins', () => {

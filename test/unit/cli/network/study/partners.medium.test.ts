@@ -60,6 +60,18 @@ it('makes one agreement from answers in any order, with the categories and the s
   expect(mailedBy(second)).toEqual(['ward-b-answer.json to a, c']);
 });
 
+it('keeps the flags for the file and the address when accept is repeated', async () => {
+  const { second, read } = await answered();
+  const accept = 'accept ward-invitation.json b.csv --owner b --yes';
+  await second.murmur(`${accept} --address b.example:30402`);
+  expect((await second.murmur(`${accept} --unknown chol=220`)).err).toMatch(
+    /read with --unknown chol=220 --map sex:f=/,
+  );
+  expect(JSON.parse(await read('ward-b-answer.json')).categories.flat()).toEqual([]);
+  expect(second.network?.spec.seats?.[0]?.address).toBe('b.example:30402');
+  expect((await second.murmur(`${accept} --no-mapping`)).err).toMatch(/adds these .* add --map sex:f=female/);
+});
+
 it('starts without a partner that does not answer, as its message says', async () => {
   const { inviter } = await answered();
   expect((await inviter.murmur('train ward-b-answer.json a.csv --yes')).err).toMatch(
@@ -72,7 +84,7 @@ it('starts without a partner that does not answer, as its message says', async (
 
 it('signs nothing for answers that do not fit, and refuses other owners and too few rows', async () => {
   const { inviter, second, third, change, ofThird } = await answered({ invite: ' --min-rows 250' });
-  expect(ofThird.err).toContain('has 200 rows for model ward, which needs at least 250');
+  expect(ofThird.err).toContain('data.minRows is 250, but only 200 rows');
   expect(third.network).toBeUndefined();
   expect((await third.murmur('accept ward-invitation.json c.csv --owner d')).err).toContain(
     'is for b, c, and not for d',
