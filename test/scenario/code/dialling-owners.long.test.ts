@@ -8,6 +8,7 @@ import { listedKinds } from '../../../src/client/cluster/list.ts';
 import { numpyPython } from '../../code/python.ts';
 import { eventually, freePort, Home } from '../cluster.ts';
 
+const MORE_ROUNDS = 'network experiment --from regions --set code.rounds=8';
 const SCRIPT = 'test/scenario/code/regions.py';
 const [FOUNDERS, ALL] = [
   ['hub', 'east', 'west'],

@@ -82,10 +82,12 @@ async function agreeOnExperiment(
   flags: Flags,
   io: Io,
 ): Promise<Agreement> {
-  const { current, pending } = resolveAgreements(network.record);
+  const { current, pending, chain } = resolveAgreements(network.record);
   if (current === undefined)
     throw failed(`Network ${network.name} has no agreement in force.`, 'First run murmur network train.');
-  const isUnderWay = pending.length === 0 && (await isUnfinished(connection, current));
+  const previous = chain.at(-2)?.agreement;
+  const isExperiment = previous !== undefined && !deepEqual(previous.models, current.models);
+  const isUnderWay = isExperiment && pending.length === 0 && (await isUnfinished(connection, current));
   if ([flags.set, flags.fresh, flags.name, flags.from].every((one) => one === undefined))
     return isUnderWay
       ? current
@@ -97,7 +99,6 @@ async function agreeOnExperiment(
       modelOf(manifest, before, () => uidAfter(before, manifest.metadata.name)).model,
     );
   };
-  const previous = resolveAgreements(network.record).chain.at(-2)?.agreement;
   const canFollow = previous?.models.some(({ name }) => name === (flags.from ?? name)) === true;
   if (isUnderWay && previous !== undefined && canFollow && isWished(current, previous)) return current;
   const same = pending.find(({ agreement }) => isWished(agreement, current));
@@ -109,10 +110,10 @@ async function agreeOnExperiment(
   return proposal.agreement;
 }
 
-/** Whether the agreement in force is that of an experiment which an interrupted run has left. */
+/** Whether the newest Model still trains or lacks our file, as an interrupted run leaves it. */
 async function isUnfinished({ client, namespace }: Connection, current: Agreement): Promise<boolean> {
   const agreed = newestModel(current);
-  if (current.number === 1 || agreed === undefined) return false;
+  if (agreed === undefined) return false;
   const model = await client.find(listedKinds.models, { namespace, name: agreed.name });
   if (model === undefined || !hasInput(model)) return true;
   return model.spec.code === undefined ? !hasStopped(model) : codeEndingOf(model) === undefined;
