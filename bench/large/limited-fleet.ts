@@ -70,6 +70,10 @@ export class LimitedFleet implements AsyncDisposable {
     return `http://${(await this.home.find(Pod, `${NAME}-${index}`))?.status?.podIP}:8080`;
   }
 
+  diskBytesOf(index: number): number {
+    return this.#pods[index]?.usedDiskBytes ?? 0;
+  }
+
   /** Of the largest validator, with mapped files. */
   get peakMemoryBytes(): number {
     return Math.max(...this.#pods.map((process) => peakRssOf({ process })));

@@ -57,14 +57,16 @@ export async function lostVolume(fleet: LimitedFleet, copies: number, signal: Ab
   const isWhole = async (): Promise<boolean> =>
     (await shardsOf(fleet)).every(({ status }) => (status?.availableReplicas ?? 0) >= copies);
   await fleet.until(isWhole);
-  const victim = Number((await shardsOf(fleet))[0]?.status?.holders?.[0]?.node.slice(NAME.length + 1));
+  const [shard] = await shardsOf(fleet);
+  const victim = Number(shard?.status?.holders?.[0]?.node.slice(NAME.length + 1));
   const url = await fleet.urlOf(victim === 0 ? 1 : 0);
   const expected = await complete(url, signal);
   const start = performance.now();
   fleet.loseVolume(victim);
   let [asked, failed, isRepaired] = [0, 0, false];
   const repair = async (): Promise<void> => {
-    await fleet.until(async () => !(await isWhole()));
+    // A small shard can be back before a status has shown its loss.
+    await fleet.until(async () => !(await isWhole()) || fleet.diskBytesOf(victim) >= Number(shard?.status?.bytes));
     await fleet.until(isWhole);
     isRepaired = true;
   };
