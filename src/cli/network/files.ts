@@ -1,6 +1,6 @@
 /** Reads and writes cards and files of agreements. They come from other owners, so their size is checked before they are read. */
 import { createReadStream } from 'node:fs';
-import { realpath, writeFile } from 'node:fs/promises';
+import { chmod, realpath, stat, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { failed, fileReason, usageError } from '../../client/errors.ts';
@@ -93,6 +93,8 @@ export async function writeOwnFile(
   }
   // Owners that share a folder read the file while another adds its signature.
   const real = await realpath(path);
+  const { mode } = await stat(real);
   await replaceFile(realDisk, real, Buffer.from(text), { temporary: `${real}.${process.pid}.tmp` }).catch(refuse);
+  await chmod(real, mode);
   return path;
 }

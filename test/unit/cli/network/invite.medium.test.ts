@@ -1,4 +1,4 @@
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { chmod, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
@@ -86,8 +86,10 @@ it('adds nothing to the schema of a private Model', async () => {
 
 it('makes the same agreement when both owners repeat their commands', async () => {
   const { out } = await theirs.murmur(ACCEPT, 'yes');
+  await chmod(join(folder, 'ward-agreement.json'), 0o640);
   await ours.murmur(INVITE);
   expect(await theirs.murmur(ACCEPT, 'yes')).toMatchObject({ code: 0, out });
+  expect((await stat(join(folder, 'ward-agreement.json'))).mode & 0o777).toBe(0o640);
 });
 
 it('does not sign an answer that changes the Model, even with --yes', async () => {
