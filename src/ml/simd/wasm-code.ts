@@ -67,6 +67,8 @@ export const i16x8 = {
 };
 
 export const i32x4 = {
+  add: (a: Code, b: Code): Code => [...a, ...b, ...simd(0xae)],
+  sub: (a: Code, b: Code): Code => [...a, ...b, ...simd(0xb1)],
   shl: (a: Code, bits: number): Code => [...a, ...i32.const(bits), ...simd(0xab)],
   shr_u: (a: Code, bits: number): Code => [...a, ...i32.const(bits), ...simd(0xad)],
   trunc_sat_f32x4_s: (a: Code): Code => [...a, ...simd(0xf8)],

@@ -96,17 +96,17 @@ function largestOf(base: Float32Array, other: Float32Array): number {
 }
 
 function round(into: Int32Array, base: Float32Array, other: Float32Array, factor: number): void {
-  for (let at = 0; at < into.length; at++)
+  const { length } = into;
+  for (let at = 0; at < length; at++)
     into[at] = Math.floor(((other[at] as number) - (base[at] as number)) * factor + 0.5);
 }
 
 /** @returns whether all are finite */
 function restore(into: Float32Array, base: Float32Array, total: Int32Array, divisor: number): boolean {
+  const { length } = into;
+  for (let at = 0; at < length; at++) into[at] = (base[at] as number) + (total[at] as number) / divisor;
+  // Within the first loop, each check would wait for its division.
   let zero = 0;
-  for (let at = 0; at < into.length; at++) {
-    const weight = Math.fround((base[at] as number) + (total[at] as number) / divisor);
-    into[at] = weight;
-    zero += weight - weight;
-  }
+  for (let at = 0; at < length; at++) zero += (into[at] as number) - (into[at] as number);
   return zero === 0;
 }

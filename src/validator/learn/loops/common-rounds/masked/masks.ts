@@ -10,6 +10,7 @@ import {
   hkdfSync,
   type KeyObject,
 } from 'node:crypto';
+import { free } from '../../../../../lib/base/index.ts';
 import { type Ring, wordsOf } from './rings.ts';
 
 export const KEY_BYTES = 32;
@@ -73,8 +74,11 @@ export class TurnKey {
         const ciphers = streams.map(({ sign, key }) => ({ sign, cipher: createCipheriv('aes-256-ctr', key, counter) }));
         for (let at = 0; at < words.length; at += PIECE_WORDS) {
           const piece = words.subarray(at, at + PIECE_WORDS);
-          for (const { sign, cipher } of ciphers)
-            ring(piece, wordsOf(cipher.update(zeros.subarray(0, piece.byteLength))), sign);
+          for (const { sign, cipher } of ciphers) {
+            const stream = cipher.update(zeros.subarray(0, piece.byteLength));
+            ring(piece, wordsOf(stream), sign);
+            if (stream.length === stream.buffer.byteLength) free(stream);
+          }
         }
       };
     };

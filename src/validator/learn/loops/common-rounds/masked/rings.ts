@@ -1,13 +1,11 @@
 /** The integers that masked sums add. A vector is an array of little-endian words of 32 bits. Pure. */
+import { kernels } from '../weights/kernels.ts';
 
 /** Adds a vector to another of the same length, or subtracts it. */
 export type Ring = (into: Int32Array, from: Int32Array, sign: 1 | -1) => void;
 
 /** Integers modulo 2³², for the changes of weights. */
-export const NARROW: Ring = (into, from, sign) => {
-  const { length } = into;
-  for (let at = 0; at < length; at++) into[at] = (into[at] as number) + Math.imul(sign, from[at] as number);
-};
+export const NARROW: Ring = (into, from, sign) => kernels().addWords(into, from, sign);
 
 const WIDE_WORDS = 8;
 export const WIDE_BYTES = 4 * WIDE_WORDS;

@@ -10,6 +10,7 @@ import {
   f32x4,
   f64x2,
   i32,
+  i32x4,
   instantiate,
   local,
   repeat,
@@ -25,6 +26,8 @@ const BLOCK_BYTES = 4 * BLOCK;
 const [BASE, OTHER, SUMS, FACTORS] = [0, BLOCK_BYTES, 2 * BLOCK_BYTES, 4 * BLOCK_BYTES];
 /** The bytes of two numbers. */
 const [FLOATS, DOUBLES] = [8, 16];
+/** The bytes of four integers. */
+const WORDS = 16;
 
 export type Readable = Pick<StoredFile, 'read'>;
 
@@ -44,6 +47,8 @@ export interface Kernels {
   addProducts(count: number, ofSums: number, ofFactors: number, ofOther: number): void;
   /** The sums as the bytes of float32. They take the place of `other`. */
   rounded(): Uint8Array;
+  /** into += sign from, modulo 2³², for arrays of any length. It overwrites `base` and `other`. */
+  addWords(into: Int32Array, from: Int32Array, sign: 1 | -1): void;
 }
 
 let loaded: Kernels | undefined;
@@ -65,8 +70,12 @@ function load(memory: WasmMemory): Kernels {
   const addChange = loop(memory, [DOUBLES, FLOATS, FLOATS], addTo(first, doubles(i32.const(FACTORS)), change));
   const addSquares = loop(memory, [DOUBLES, FLOATS, FLOATS], addTo(first, change, change));
   const addProducts = loop(memory, [DOUBLES, DOUBLES, FLOATS], addTo(first, doubles(second), floats(third)));
+  const ofWords = (operation: (a: Code, b: Code) => Code) =>
+    loop(memory, [WORDS, WORDS], v128.store(first, 0, operation(v128.load(first, 0), v128.load(second, 0))));
+  const [plus, minus] = [ofWords(i32x4.add), ofWords(i32x4.sub)];
 
   const all = new Uint8Array(memory.buffer);
+  const words = new Int32Array(memory.buffer, BASE, 2 * BLOCK);
   const factors = new Float64Array(memory.buffer, FACTORS, BLOCK);
   let count = 0;
   const reader = (address: number) => (file: Readable, offset: number, bytes: number) => {
@@ -91,6 +100,15 @@ function load(memory: WasmMemory): Kernels {
     rounded() {
       narrow(OTHER, SUMS, pairs());
       return all.subarray(OTHER, OTHER + 4 * count);
+    },
+    addWords(into, from, sign) {
+      for (let at = 0; at < into.length; at += BLOCK) {
+        const block = into.subarray(at, at + BLOCK);
+        words.set(block);
+        words.set(from.subarray(at, at + BLOCK), BLOCK);
+        (sign === 1 ? plus : minus)(BASE, OTHER, Math.ceil(block.length / 4));
+        block.set(words.subarray(0, block.length));
+      }
     },
   };
 }

@@ -38,6 +38,13 @@ describe('the rings', () => {
     );
   });
 
+  it.each([1, 7, 32_768, 70_001])('add a narrow vector of %i words, and touch nothing beside it', (length) => {
+    const [a, b] = [3, 5].map((seed) => Int32Array.from({ length: length + 2 }, (_, at) => (at + seed) * 0x9e3779b1));
+    const expected = a!.map((one, at) => (at === 0 || at > length ? one : one - b![at]!));
+    NARROW(a!.subarray(1, -1), b!.subarray(1, -1), -1);
+    expect(Buffer.compare(bytesOf(a!), bytesOf(expected))).toBe(0);
+  });
+
   it('round a wide number up, by less than 2⁻⁷²', () => {
     fc.assert(
       fc.property(fc.double({ min: -1e51, max: 1e51, noNaN: true }), (number) => {
