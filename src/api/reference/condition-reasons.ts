@@ -165,6 +165,8 @@ const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
       REASONS.ApiKeyUnreadable,
       REASONS.WaitingForCode,
       REASONS.VersionsRejected,
+      REASONS.StoppedForHarm,
+      REASONS.NothingTrained,
       ...UNTRAINABLE,
     ],
   },

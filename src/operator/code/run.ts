@@ -39,9 +39,13 @@ function isRecordedAsFinished(model: Model): boolean {
   return finished === runDigest(model) || (finished !== undefined && isBudgetSpent(model));
 }
 
+/** Whether the status records that common rounds have ended without a result. No version will come. */
+const isUntrained = ({ status }: Model): boolean => status?.commonRounds?.endedUntrained === true;
+
 /** Whether the status records that the last version of the present spec is certified, and that version is not lost; or that it never will be. */
 export const isFinished = (model: Model): boolean =>
-  isRecordedAsFinished(model) && (model.status?.code?.uncertified === true || hasResult(model));
+  (isRecordedAsFinished(model) && (model.status?.code?.uncertified === true || hasResult(model))) ||
+  (isUntrained(model) && model.status?.code?.finished === runDigest(model));
 
 /** The next `status.code`. A run stays finished while validators restart or join, whatever they report. */
 export function codeStatus(world: RunWorld): CodeStatus {
@@ -50,7 +54,8 @@ export function codeStatus(world: RunWorld): CodeStatus {
   const rounds = { ...roundsStatus(model, reports), ...sitesStatus(world) };
   const leftOut = isFinished(model) ? (model.status?.code?.leftOut ?? []) : leftOutAtEnd(world);
   const uncertified = isFinished(model) ? model.status?.code?.uncertified === true : haveGivenUp(reports);
-  if (leftOut === undefined || (!uncertified && (!hasResult(model) || needsNewVersion(world)))) return rounds;
+  const awaitsVersion = !uncertified && !isUntrained(model) && (!hasResult(model) || needsNewVersion(world));
+  if (leftOut === undefined || awaitsVersion) return rounds;
   const limited = isFinished(model) ? (model.status?.code?.limited ?? []) : limitedAtEnd(world);
   return {
     ...rounds,
@@ -87,7 +92,9 @@ const limitedAtEnd = (world: RunWorld): string[] =>
  * @returns the names of those that have not ended it; undefined while the run goes on
  */
 function leftOutAtEnd(world: RunWorld): string[] | undefined {
-  const ended = currentReports(world).filter(({ report }) => report.hasEnded || report.dispute?.hasGivenUp);
+  const ended = currentReports(world).filter(
+    ({ report }) => report.hasEnded || report.dispute?.hasGivenUp || report.commonRounds?.endedUntrained,
+  );
   const others = world.learners
     .filter(counts)
     .map(({ node }) => node)

@@ -1,5 +1,6 @@
 /** What the status of a Model says about its code. Pure. */
 import { REASONS } from '../../api/index.ts';
+import { withEarlyEnd } from '../model/common-rounds-status.ts';
 import type { Findings } from '../model/findings.ts';
 import { whyNothingToPull } from '../model/lost-conditions.ts';
 import type { ModelPart } from '../model/part.ts';
@@ -25,9 +26,7 @@ export function codePart(world: CodeWorld, reported: RunWorld): ModelPart {
     status: { code },
     warning: unknownNodesWarning(world),
     condition: () => gpuCondition(world, code.sites ?? [], isOver),
-    whyNotReady: (found) =>
-      whyNotReady(world, found, isOver) ??
-      (code.uncertified && found.versions.version === undefined ? uncertifiedCondition('Ready', found) : undefined),
+    whyNotReady: (found) => whyNotReady(world, found, isOver) ?? whyEndedWithoutVersion(code, found),
     learning: (found) =>
       isOver ? endCondition(code, found) : (awaitedOwnersCondition(found.reports) ?? learningCondition(world, found)),
   };
@@ -82,6 +81,13 @@ function whyNotReady(world: CodeWorld, found: Findings, isOver: boolean): Desire
   if (canPull || working.some(isTraining)) return undefined;
   const waiting = falseCondition('Ready', REASONS.InProgress, 'No validator has evaluated the first weights yet.');
   return withoutVersion ?? blocked ?? waiting;
+}
+
+function whyEndedWithoutVersion(code: ReturnType<typeof codeStatus>, found: Findings): DesiredCondition | undefined {
+  if (code.finished === undefined || found.versions.version !== undefined) return undefined;
+  if (code.uncertified) return uncertifiedCondition('Ready', found);
+  const end = found.commonRounds?.endedUntrained && withEarlyEnd(endCondition(code, found), found);
+  return end ? { ...end, type: 'Ready' } : undefined;
 }
 
 const isTraining = ({ report }: RecentReport): boolean =>

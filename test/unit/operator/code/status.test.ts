@@ -350,3 +350,34 @@ describe('the sites of a run', () => {
     expect(judged(model, four({})).status.warnings).toEqual([expect.stringContaining('no effect for e')]);
   });
 });
+
+describe('common rounds of code that end without a result', () => {
+  const common = (rounds = 20) => ({ ...codeSpec({ rounds }), learning: { commonRounds: {} } });
+  const untrained = (more = {}) => ({
+    commonRounds: { round: 0, members: [], endedUntrained: true as const, ...more },
+  });
+  const twice = (learners: readonly Learner[]): Judged => judged(judged(modelWith(common()), learners), learners);
+
+  it.each([
+    ['NothingTrained', untrained()],
+    ['StoppedForHarm', untrained({ summed: { harmful: 3, stoppedForHarm: true } })],
+  ])('free their pods, and keep the reason %s when the validators have closed the run', (reason, said) => {
+    const pods = started(fleet(modelWith({ ...common(), learning: { commonRounds: {}, secureSum: true } })));
+    const ended = judged(judged(pods.model, four(said)), four(said));
+    const model = judged(ended, four({ hasEnded: true }));
+    expect(verbs({ ...pods, model })).toEqual(Array(4).fill('delete'));
+    expect(charterCode(model)?.isFinished).toBe(true);
+    expect(states(model)).toEqual([`False ${reason}`, `False ${reason}`]);
+    const problems = problemsOf({ models: [model], fleets: [], nodes: [], shards: [] }, NOW);
+    expect(problems.map((one) => one.reason)).toEqual([reason]);
+  });
+
+  it('are not ended by the word of one validator', () => {
+    expect(twice(four({}, untrained())).status.code).not.toHaveProperty('finished');
+  });
+
+  it('begin anew with another spec', () => {
+    const model = judged(edited(twice(four(untrained())), common(30)), four({ ...untrained(), generation: 1 }));
+    expect(verbs(fleet(model))).toContain('create');
+  });
+});
