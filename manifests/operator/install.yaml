@@ -6435,6 +6435,25 @@ spec:
                       - judged
                       - lasting
                       - versions
+                awaitedVoters:
+                  description: Voters that skip versions after a crash or a long stop, while none can be certified without them.
+                  maxItems: 4
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        maxLength: 253
+                        description: The validator. In a joint network, it is the name of its owner.
+                      votesFrom:
+                        type: integer
+                        minimum: 0
+                        description: The number of the first version that it votes on again.
+                        format: int64
+                    required:
+                      - name
+                      - votesFrom
                 privacy:
                   description: How much of the budget of learning.privacy is spent.
                   type: object

@@ -13,6 +13,7 @@ export { type ListenAddress, listenHost, parseListenAddress } from './listen-add
 export { FILE_PATH } from './metadata.ts';
 export { type Architecture, type ArchitectureSource, LAYERS, Layers, PRESETS } from './model/architecture.ts';
 export { Unaudited, unauditedBySpec, WorkStatus, whyUnaudited } from './model/audit.ts';
+export { AwaitedVoter, awaitedVotersText, MAX_AWAITED_VOTERS } from './model/awaited-voters.ts';
 export { BackupReport, backupFolderOf, MAX_BACKUP_MESSAGE, SavedVersion } from './model/backup.ts';
 export type { ClassWeights } from './model/class-weights.ts';
 export * from './model/classes.ts';

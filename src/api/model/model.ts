@@ -6,6 +6,7 @@ import { immutable, integer, type Transition, text, withRules } from '../rules.t
 import { UNSTORED_DEFAULT } from '../structural.ts';
 import { architecture } from './architecture.ts';
 import { auditRules } from './audit.ts';
+import { AwaitedVoter, MAX_AWAITED_VOTERS } from './awaited-voters.ts';
 import { backup } from './backup.ts';
 import { ClassSummary } from './classes.ts';
 import { code, codeRules, codeStatus, codeTransition } from './code.ts';
@@ -327,6 +328,11 @@ const modelStatus = z.object({
     .max(MAX_REFUSALS)
     .optional()
     .describe('Who refuses whose weights or versions, the gravest first. With code, it stays after the run.'),
+  awaitedVoters: z
+    .array(AwaitedVoter)
+    .max(MAX_AWAITED_VOTERS)
+    .optional()
+    .describe('Voters that skip versions after a crash or a long stop, while none can be certified without them.'),
   privacy: privacyStatus.optional().describe('How much of the budget of learning.privacy is spent.'),
   workers: workersStatus.optional().describe('With learning.workers: where workers connect, and what they do.'),
   updates: count.optional().describe('Largest number of training updates on any validator.'),

@@ -3,6 +3,7 @@
  * function of the listed objects and the time.
  */
 import {
+  type AwaitedVoter,
   type ClassSummary,
   type Condition,
   type Conditioned,
@@ -110,6 +111,7 @@ export interface ModelLine extends VersionsOfModel {
   readonly unaudited?: Pick<Condition, 'reason' | 'message'>;
   /** Settings of the spec that are probably not intended. */
   readonly warnings?: readonly string[];
+  readonly awaitedVoters?: readonly AwaitedVoter[];
   /** Set while its validators are scaled to zero. */
   readonly scaledToZero?: true;
   /** Which of its fleets is suspended or scaled to zero, and the command that starts it. */
@@ -299,6 +301,7 @@ function modelLine(model: Model, { nodes, shards }: Listed, now: number): ModelL
             training: isTrainingServed(model) || undefined,
             validators: serving.validators,
           }),
+    awaitedVoters: status?.awaitedVoters,
     unaudited: whyUnaudited(model),
     warnings: warnings.length === 0 ? undefined : warnings,
     scaledToZero: findCondition(model, MODEL_CONDITIONS.Ready)?.reason === REASONS.ScaledToZero || undefined,

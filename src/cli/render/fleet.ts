@@ -1,6 +1,7 @@
 /** Formats the state of fleets as text. Pure. */
 
 import {
+  awaitedVotersText,
   commonRoundsText,
   headlineOf,
   isHigherBetter,
@@ -107,12 +108,12 @@ function detailsText(model: ModelLine, width: number): readonly string[] {
     const used = `${count(spentSteps)} of ${plural(steps, 'step')}${declaredByCode ? ', as the code declares' : ''}`;
     lines.push(`  privacy   epsilon ${spentEpsilon} of ${epsilon} at delta ${delta}  (${used})`);
   }
+  const isWaiting = model.state.phase === 'Waiting' && pretrained?.download === undefined;
+  const waits = new Set([isWaiting ? model.state.message : undefined, awaitedVotersText(model.awaitedVoters)]);
   // A URL or a command that is cut cannot be copied. The cause of a blocked Model is among the problems.
   return [
     ...lines.map((line) => cut(line, width)),
-    ...(model.state.phase === 'Waiting' && pretrained?.download === undefined
-      ? [`  waiting   ${printable(model.state.message)}`]
-      : []),
+    ...[...waits].flatMap((why) => (why === undefined ? [] : `  waiting   ${printable(why)}`)),
     ...(model.stopped === undefined ? [] : [`  stopped   ${printable(model.stopped)}`]),
     ...(serving?.url === undefined ? [] : [`  URL       ${serving.url}`]),
   ];

@@ -11,6 +11,7 @@ import {
 import { DELETION_WARNING } from '../reconcile/deletion-warning.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
+import { withAwaitedVoters } from './awaited-voters.ts';
 import { backupCondition } from './backup-condition.ts';
 import { withAwaitedMembers, withEarlyEnd } from './common-rounds-status.ts';
 import { convergedCondition } from './converged-condition.ts';
@@ -47,7 +48,7 @@ export function modelConditions(
   const ready = failure ?? notStored(found) ?? trainingCondition(found, serving, parts);
   return [
     ready,
-    withEarlyEnd(withAwaitedMembers(learningCondition(found, parts), found), found),
+    withEarlyEnd(withAwaitedMembers(withAwaitedVoters(learningCondition(found, parts), found), found), found),
     convergedCondition(found),
     replicated,
     isServed(found.model.spec) ? serving : undefined,

@@ -20,6 +20,7 @@ import { defaultVersionOf, effectiveSpec, isServed } from '../objects/effective-
 import { updateConditions } from '../reconcile/conditions.ts';
 import { formatMeasurement, mean } from '../reconcile/numbers.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
+import { awaitedVotersOf } from './awaited-voters.ts';
 import { commonRoundsStatus } from './common-rounds-status.ts';
 import { isReplicated, modelConditions } from './conditions.ts';
 import { classesStatus, dataStatus } from './data-status.ts';
@@ -103,6 +104,7 @@ export function modelStatus(
       ? { service: serviceName(model.metadata.name), url: predictUrl(model, pretrained) }
       : {};
   const refusals = refusalsOf(world);
+  const awaitedVoters = awaitedVotersOf(reports);
   const agreedUid = agreedUidOf(model);
   const warnings = [...parts.flatMap((part) => part.warning ?? []), ...modelWarnings(model)].slice(0, 8);
   const total = world.hasNoShards ? 0 : shardCountOf(model, shards);
@@ -136,6 +138,7 @@ export function modelStatus(
           ...classesStatus(reports, before),
           ...heldOutStatus(reports, before),
           ...(refusals.length > 0 && { refusals }),
+          ...(awaitedVoters.length > 0 && { awaitedVoters }),
           ...goal,
         }
       : {}),

@@ -38,7 +38,7 @@ export function jointReportOf(report: Report, options: JointReportOptions): Repo
   const summed = options.models.filter(({ spec }) => hasSecureSum(spec)).map(({ uid }) => uid);
   const audits = report.audits?.filter(({ model, peerId }) => models.includes(model) && isForeign?.(peerId)) ?? [];
   const shared = (model: ModelReport): ModelReport => {
-    const { uid, age, certified, isDone, split, rounds, problem } = model;
+    const { uid, age, certified, isDone, split, rounds, problem, votesFrom } = model;
     const votes = votingAge(uid);
     return {
       uid,
@@ -52,6 +52,7 @@ export function jointReportOf(report: Report, options: JointReportOptions): Repo
       ...(split && { split }),
       // With `code`, the others must know whether to wait for our rounds. They do not learn why there are none.
       ...(rounds !== undefined && problem && { problem: { reason: REASONS.WaitingForCode, message: '' } }),
+      ...(votesFrom !== undefined && { votesFrom }),
       ...(votes === undefined ? {} : { votingAge: votes }),
     };
   };

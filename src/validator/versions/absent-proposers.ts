@@ -27,6 +27,9 @@ export function absentProposers(uid: string, { self, voters, rules, reportOf }: 
   const going = voters.filter(
     ({ peerId }) => peerId === self || (!absent.has(peerId) && reportOf(peerId)?.shortensTurns),
   );
-  const votes = { weight: weightOf(going), voters: going.length };
-  return isQuorum(votes, weightOf(voters), rules) && isMajority(going, voters) ? absent : new Set();
+  return canCertify(going, voters, rules) ? absent : new Set();
 }
+
+/** Whether the votes of some voters make a certificate. */
+export const canCertify = (some: Presence['voters'], all: Presence['voters'], rules: QuorumRules): boolean =>
+  isQuorum({ weight: weightOf(some), voters: some.length }, weightOf(all), rules) && isMajority(some, all);

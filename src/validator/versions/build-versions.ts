@@ -99,7 +99,10 @@ export const versionsService = ({ charter }: Pick<ValidatorContext, 'charter'>, 
       run: (until) => versions.reports.measure(charter()?.models ?? [], until),
     },
   ],
-  modelReport: ({ uid }) => (versions.awaitsCertificate(uid) ? { awaitsCertificate: true } : {}),
+  modelReport: (model) => ({
+    ...(versions.awaitsCertificate(model.uid) && { awaitsCertificate: true }),
+    ...versions.describeVoting(model),
+  }),
   blocksInUse: () => versions.inUse(),
   stop: () => versions.stop(),
 });

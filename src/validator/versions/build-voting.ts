@@ -86,6 +86,7 @@ export function buildVoting(components: VotingComponents, opened: AsyncDisposabl
     signer,
     stakeKey,
     votedBefore: (uid) => doppelganger.votedUpTo(uid, stakeKey()),
+    votesFrom: (uid) => doppelganger.votesFrom(uid),
     sign: (vote) => doppelganger.sign(vote),
     onOwnVote: (vote) => {
       doppelganger

@@ -58,8 +58,8 @@ export class DoppelgangerProtection {
   readonly #inTurn = oneAtATime();
   /** The last vote of each model that was signed or looked up. */
   readonly #last = new Map<string, HeardVote>();
-  /** Models for which it was logged when this validator votes again. */
-  readonly #announced = new Set<string>();
+  /** By model, the height at which this validator votes again, while it skips those below. */
+  readonly #votesFrom = new Map<string, number>();
 
   constructor(options: DoppelgangerOptions) {
     this.#options = options;
@@ -105,7 +105,12 @@ export class DoppelgangerProtection {
   /** Forgets a model that is gone, as a restart would. The signer still knows its votes. */
   forget(model: string): void {
     this.#last.delete(model);
-    this.#announced.delete(model);
+    this.#votesFrom.delete(model);
+  }
+
+  /** The first height at which this validator votes again. Undefined unless it is skipping heights. */
+  votesFrom(model: string): number | undefined {
+    return this.#votesFrom.get(model);
   }
 
   /** The highest age of a model for which the key may have voted; undefined while that is not known. */
@@ -137,9 +142,10 @@ export class DoppelgangerProtection {
       );
     const { name, everyAge } = this.#options.model(model) ?? { name: model, everyAge: 1 };
     const listening = upTo + past.listen * everyAge;
-    if (age <= listening && !this.#announced.has(model)) {
-      this.#announced.add(model);
-      const next = (Math.floor(listening / everyAge) + 1) * everyAge;
+    const next = (Math.floor(listening / everyAge) + 1) * everyAge;
+    if (age > listening) this.#votesFrom.delete(model);
+    else if (this.#votesFrom.get(model) !== next) {
+      this.#votesFrom.set(model, next);
       this.#options.log.info({ model: name }, `votes again from age ${next} on`);
     }
     if (age > listening && recorded === null) await this.#save({ ...past, models: { ...past.models, [model]: upTo } });
@@ -188,7 +194,7 @@ export class DoppelgangerProtection {
     listen: number,
   ): Promise<DoppelgangerState> {
     this.#options.floor.reset();
-    this.#announced.clear();
+    this.#votesFrom.clear();
     const models = Object.fromEntries(this.#options.models().map((uid) => [uid, null]));
     return this.#save({ v: 1, publicKey, record, listen, models });
   }
@@ -224,6 +230,7 @@ export class DoppelgangerProtection {
       `This validator has stopped voting, because another signer uses its stake key ${past.publicKey}: it has voted for age ${vote.age} of ` +
       'a model. Stop the other one, which may run in another cluster, or give this validator a new key. Then delete the pod of this validator.';
     log.error({ ...vote, publicKey: past.publicKey }, message);
+    this.#votesFrom.clear();
     problems.set(PROBLEM, { reason: REASONS.KeyUsedElsewhere, message });
     await this.#save({ ...past, elsewhere: { model: vote.model, age: vote.age } });
   }

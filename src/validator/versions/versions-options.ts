@@ -22,6 +22,8 @@ export interface VotingKey {
   readonly stakeKey: () => string;
   /** Highest age of a model for which the stake key may have voted before this start; undefined while that is not known. */
   readonly votedBefore: (uid: string) => Promise<number | undefined>;
+  /** See ModelReport.votesFrom. */
+  readonly votesFrom: (uid: string) => number | undefined;
   /** A vote of the local stake key came from a peer. */
   readonly onOwnVote: (vote: Pick<Vote, 'network' | 'model' | 'age' | 'version'>) => void;
   /** Signs through the signer. @throws as `DoppelgangerProtection.sign` */

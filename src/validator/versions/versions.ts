@@ -1,7 +1,7 @@
 import { hasCommonRounds } from '../../api/index.ts';
 import type { Snapshot } from '../../ml/learning/index.ts';
 import { parseBlockCid, versionOfDigest } from '../../network/chunks/index.ts';
-import type { Charter } from '../../network/membership/index.ts';
+import type { Charter, Member } from '../../network/membership/index.ts';
 import {
   type CharterModel,
   factorsOfHeight,
@@ -26,6 +26,7 @@ import type { StoredVersions } from '../replicas/stored-versions.ts';
 import { Wakeup } from '../wakeup.ts';
 import { absentProposers } from './absent-proposers.ts';
 import { askLatest } from './ask-latest.ts';
+import { awaitedVoters } from './awaited-voters.ts';
 import { catchUp } from './catch-up.ts';
 import { decidableHeight } from './decidable-height.ts';
 import { NotVotingError } from './doppelganger.ts';
@@ -233,6 +234,23 @@ export class Versions {
     return version !== undefined && (!this.#hasManifest(version) || this.#waits.isWaiting(version));
   }
 
+  /** Whether this validator skips heights, and whether versions wait for those that do. */
+  describeVoting({ uid, spec }: CharterModel): Pick<ModelReport, 'votesFrom' | 'awaitedVoters'> {
+    const { key, overlay } = this.#options;
+    const own = key?.votesFrom(uid);
+    const reported = (peer: string): number | undefined => {
+      const report = this.#reportOf(peer, uid);
+      return report && (report.votesFrom ?? 0);
+    };
+    const awaited = awaitedVoters({
+      voters: this.#voters(uid),
+      rules: spec.versions,
+      certified: this.latest(uid)?.age ?? 0,
+      votesFrom: (peer) => (peer === overlay.peerId ? (own ?? 0) : reported(peer)),
+    });
+    return { ...(own !== undefined && { votesFrom: own }), ...(awaited.length > 0 && { awaitedVoters: awaited }) };
+  }
+
   /** To be called about once a second: repeats and ends votes. */
   tick(): void {
     this.#certifier.tick();
@@ -326,13 +344,17 @@ export class Versions {
   }
 
   #absent(uid: string): ReadonlySet<string> {
-    const { overlay, charter, topology } = this.#options;
+    const { overlay, topology } = this.#options;
     const rules = this.#model(uid)?.spec.versions;
     if (rules === undefined) return new Set();
-    const members = topology().voters(uid);
-    // The weights of seats are not capped.
-    const voters = charter()?.joint === undefined ? cappedWeights(members) : members;
+    const voters = this.#voters(uid);
     return absentProposers(uid, { self: overlay.peerId, voters, rules, reportOf: (peer) => topology().report(peer) });
+  }
+
+  /** With the weights that count in certificates. Those of seats are not capped. */
+  #voters(uid: string): readonly Member[] {
+    const members = this.#options.topology().voters(uid);
+    return this.#options.charter()?.joint === undefined ? cappedWeights(members) : members;
   }
 
   /** In common rounds a quorum has signed each age, so it opens heights at once, also in a joint network. */

@@ -1,11 +1,13 @@
 import { z } from 'zod';
 import {
+  AwaitedVoter,
   BackupReport,
   BaseVersion,
   ClassSummary,
   CommonRoundsStatus,
   HeldOutReport,
   LayerRange,
+  MAX_AWAITED_VOTERS,
   MAX_HISTORY,
   MAX_LISTED_VERSIONS,
   MAX_REFUSALS,
@@ -138,6 +140,8 @@ const report = z.object({
           .exactOptional(),
         ownDataAge: count.exactOptional(),
         votingAge: count.exactOptional(),
+        votesFrom: count.exactOptional(),
+        awaitedVoters: z.array(AwaitedVoter).max(MAX_AWAITED_VOTERS).exactOptional(),
         awaitedOwners: z.array(z.string().max(63)).max(reportLimits.owners).exactOptional(),
         refuses: z.array(RefusedPeer).max(MAX_REFUSALS).exactOptional(),
         dispute: DisputeReport.exactOptional(),

@@ -1,4 +1,5 @@
 import type {
+  AwaitedVoter,
   BackupReport,
   BaseVersion,
   ClassSummary,
@@ -103,6 +104,10 @@ export interface ModelReport {
   readonly losses?: readonly { readonly cid: string; readonly loss: number }[];
   /** Only in reports to other owners: the age up to which heights are open on the sender. */
   readonly votingAge?: number;
+  /** While doppelganger protection makes the sender skip heights: the first one that it votes on again. It is only shown. */
+  readonly votesFrom?: number;
+  /** The voters that skip heights, if no version can be certified without them. */
+  readonly awaitedVoters?: readonly AwaitedVoter[];
   /** Only from seats, with `code`: the owners without working code, if no version can be certified without them. */
   readonly awaitedOwners?: readonly string[];
   /** Whose weights or versions it refuses. Other owners are not told of those within its fleet. */

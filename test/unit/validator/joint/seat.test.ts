@@ -188,6 +188,12 @@ describe('reports of a seat', () => {
     ]);
   });
 
+  it('say from which height a seat votes again, also with learning.secureSum', () => {
+    const models = [digits({ learning: { commonRounds: {}, secureSum: true } })];
+    const shared = jointReportOf(ofModel({ votesFrom: 4000 }), { joint, models, votingAge: () => 5, evidence: {} });
+    expect(shared.models[0]?.votesFrom).toBe(4000);
+  });
+
   it('fit into a message with the most owners and models', () => {
     const models = Array.from({ length: 16 }, (_, i) => ({ uid: `${uid}${i}`, metrics, alone: metrics }));
     const owners = Array.from({ length: 15 }, (_, i) => ({ name: `owner-${i}`, connected: 3, models }));

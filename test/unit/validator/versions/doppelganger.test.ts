@@ -100,6 +100,20 @@ class World {
 }
 
 describe('the stake key of a validator', () => {
+  it('says after a crash from which height it votes again, until it does', async () => {
+    const world = new World();
+    const volume = new Volume();
+    const first = await world.start(volume, { since: world.seconds - 60 });
+    await world.live(first.own, 1, 1);
+    expect(first.own.votesFrom('digits')).toBeUndefined();
+    const { own } = await world.start(volume);
+    await own.prepare(KEY);
+    expect(await world.live(own, 3, 2)).toEqual([]);
+    expect(own.votesFrom('digits')).toBe(12_500);
+    expect(await world.live(own, 1, 2)).toEqual([12_500]);
+    expect(own.votesFrom('digits')).toBeUndefined();
+  });
+
   it('votes at once where the operator has just made it, and after a restart', async () => {
     const world = new World();
     const volume = new Volume();

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { seeded } from '../../../../../src/lib/base/random.ts';
-import { Fleet, MODEL } from './fleet.ts';
+import { Fleet, MODEL, RULES } from './fleet.ts';
 
 /** Each validator is away until its second, and its run ends at height 100 then. @returns the age of the certificate of each */
 async function certifiedAges(fleet: Fleet, dead: number[], endsAt: readonly number[]): Promise<readonly unknown[]> {
@@ -49,4 +49,25 @@ describe('the last weights of a run', () => {
     expect(await certifiedAges(fleet, [], [300, 300])).toEqual([expected, expected]);
     expect(fleet.validators[1]!.certifier.votedAge(MODEL)).toBe(expected ?? 900);
   });
+});
+
+test('a needed voter that skips four heights delays the last version by four turns for each', async () => {
+  const fleet = new Fleet({
+    count: 3,
+    change: (index, { sign }) => ({
+      rules: () => ({ ...RULES, quorum: '1/1' }),
+      sign: (vote) =>
+        index === 0 && vote.age < 500
+          ? Promise.reject(Object.assign(new Error('refused'), { code: 'DoubleVote' }))
+          : sign(vote),
+    }),
+  });
+  const latest = () => fleet.validators[0]!.certifier.latest(MODEL);
+  while (latest() === undefined && fleet.time < 600_000) {
+    for (const { certifier } of fleet.validators) certifier.conclude(MODEL, 100);
+    await fleet.seconds(1);
+  }
+  expect(latest()?.age).toBe(500);
+  expect(fleet.time).toBeGreaterThanOrEqual(160_000);
+  expect(fleet.time).toBeLessThanOrEqual(200_000);
 });
