@@ -1,6 +1,16 @@
 /** Summarises a Network. `murmur network status` has the details. Pure. */
 import type { JointNetwork } from '../../api/index.ts';
 
+/** The last contact with an owner that is there is younger than this, even with the delays of reports and of the status. */
+const RECENT_MS = 40_000;
+
+/** Another owner that our seats have lost, or have not heard from for a while. */
+interface SilentOwner {
+  readonly name: string;
+  /** Milliseconds since the last contact, which the status rounds down to 10 s. */
+  readonly silentFor: number;
+}
+
 export interface NetworkLine {
   readonly namespace: string;
   readonly name: string;
@@ -10,14 +20,25 @@ export interface NetworkLine {
   readonly agreement?: number;
   /** Owners that we hear from and all owners, such as `2/3`. */
   readonly connected?: string;
+  /** They count as connected for a minute, and for good while no operator updates the status. */
+  readonly silent?: readonly SilentOwner[];
   /** Number of agreements that lack signatures. */
   readonly pending: number;
 }
 
-export const networkLine = ({ metadata, spec, status }: JointNetwork): NetworkLine => ({
-  namespace: metadata.namespace ?? '',
-  name: metadata.name,
-  owner: spec.owner,
-  ...(status?.agreement && { agreement: status.agreement.number, connected: status.connected ?? '' }),
-  pending: status?.pendingCount ?? 0,
-});
+/** @param now milliseconds since the epoch */
+export function networkLine({ metadata, spec, status }: JointNetwork, now: number): NetworkLine {
+  const silent = (status?.owners ?? []).flatMap(({ name, connected, indirect, blocked, lastContact }) => {
+    if (lastContact === undefined || blocked) return [];
+    const silentFor = Math.max(0, now - Date.parse(lastContact));
+    return (connected > 0 || indirect) && silentFor < RECENT_MS ? [] : { name, silentFor };
+  });
+  return {
+    namespace: metadata.namespace ?? '',
+    name: metadata.name,
+    owner: spec.owner,
+    ...(status?.agreement && { agreement: status.agreement.number, connected: status.connected ?? '' }),
+    ...(silent.length > 0 && { silent }),
+    pending: status?.pendingCount ?? 0,
+  };
+}

@@ -211,7 +211,10 @@ export function fleetState(listed: Listed, now: number, where?: string): FleetSt
   const fleets = listed.fleets.map(fleetLine).sort(byName);
   const validators = listed.nodes.map(validatorLine).sort(byName);
   const problems = problemsOf(listed, now);
-  const networks = (listed.networks ?? []).filter(isJointNetwork).map(networkLine).sort(byName);
+  const networks = (listed.networks ?? [])
+    .filter(isJointNetwork)
+    .map((network) => networkLine(network, now))
+    .sort(byName);
   const chains = (listed.networks ?? []).flatMap(chainLines).sort(byName);
   const verdict = verdictOf(models, validators, problems);
   return {

@@ -120,9 +120,13 @@ function detailsText(model: ModelLine, width: number): readonly string[] {
 }
 
 /** `Network ward: agreement 2, 3/3 owners connected. See: murmur network status ward` */
-function networkText({ name, agreement, connected, pending }: NetworkLine): string {
+function networkText({ name, agreement, connected, silent = [], pending }: NetworkLine): string {
+  const contacts = silent.map((one) => `${one.name} ${duration(one.silentFor)} ago`).join(', ');
+  const lastHeard = contacts === '' ? '' : ` (last heard from ${printable(contacts)})`;
   const inForce =
-    agreement === undefined ? 'no agreement in force' : `agreement ${agreement}, ${connected} owners connected`;
+    agreement === undefined
+      ? 'no agreement in force'
+      : `agreement ${agreement}, ${connected} owners connected${lastHeard}`;
   return `Network ${name}: ${inForce}${pending === 0 ? '' : `, ${plural(pending, 'agreement')} pending`}. See: murmur network status ${name}`;
 }
 

@@ -33,6 +33,20 @@ describe('a Network in the state of a namespace', () => {
     );
   });
 
+  it.each([
+    ['nothing of one that is there', { connected: 1 }, 20, ''],
+    ['nothing of one that is heard through others', { connected: 0, indirect: true }, 20, ''],
+    ['one whose connection is lost', { connected: 0 }, 20, ' (last heard from south 20 s ago)'],
+    ['one that is connected in an old status', { connected: 1 }, 300, ' (last heard from south 5 min ago)'],
+  ])('says of the owners that still count as connected: %s', (_, fields, seconds, remark) => {
+    const lastContact = new Date(now - 1000 * seconds).toISOString();
+    const owners = [{ name: 'south', weight: 1, seats: 1, models: [], lastContact, ...fields }];
+    const status = { agreement: { id: 'a', number: 2, digest: 'b' }, connected: '3/3', owners };
+    expect(fleetText(fleetState(listedWith([], status), now), 200)).toContain(
+      `Network default: agreement 2, 3/3 owners connected${remark}. See: murmur network status default`,
+    );
+  });
+
   it('is no problem while it waits for its first agreement, and the page asks for no Model', () => {
     const waiting = ['Ready', 'Agreed', 'Settled'].map((type) => condition(type, 'False', 'WaitingForSignatures'));
     expect(reasonsOf(...waiting)).toEqual([]);
