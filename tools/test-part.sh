@@ -61,6 +61,8 @@ trap 'exit 130' INT TERM
 apart() {
   local log=$1
   shift
+  # the caller may read the log before the command has started
+  : > "$log"
   set -m
   "$@" > "$log" 2>&1 < /dev/null &
   set +m
