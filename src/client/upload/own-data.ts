@@ -61,10 +61,11 @@ export async function giveOwnData(options: OwnDataOptions, io: ClientIo): Promis
   const spec = specWithOwnData(model);
   const file = path.resolve(io.folder, options.file);
   const salt = await saltOf(`${namespace}/${options.model}/${node}`, io);
-  const packed = await packUpload(file, { salt, labels: spec.data.labels?.file, signal: io.signal });
   const before = ownFileOf(spec.data, node);
-  const { mapping, ...plain } = { ...before, ...defined(options.reading ?? {}), node, cid: packed.source.cid };
-  const entry = (mapping?.header ?? mapping?.columns) === undefined ? plain : { ...plain, mapping };
+  const { mapping, ...plain } = { ...before, ...defined(options.reading ?? {}), node };
+  const needsMapping = (mapping?.header ?? mapping?.columns) !== undefined;
+  const packed = await packUpload(file, { salt, needsMapping, labels: spec.data.labels?.file, signal: io.signal });
+  const entry = { ...plain, cid: packed.source.cid, ...(needsMapping && { mapping }) };
   if (hasOwnProbe(spec.data) || spec.data.minRows !== undefined)
     await check(file, { name: options.model, spec }, entry, io);
   if (hasSecureSum(spec) && before !== undefined && !deepEqual(before, entry) && model.status?.commonRounds?.round) {

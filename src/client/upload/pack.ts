@@ -9,6 +9,8 @@ export interface PackOptions {
   readonly labels?: string | undefined;
   /** Secret bytes, at most 64, for the own data of one validator. It never passes such an upload on. */
   readonly salt?: Uint8Array | undefined;
+  /** Whether validators must refuse the file without a mapping. */
+  readonly needsMapping?: boolean | undefined;
   readonly onProgress?: ((bytes: number, of: number) => void) | undefined;
   readonly signal: AbortSignal;
 }
@@ -24,7 +26,7 @@ export interface PackedUpload extends Upload {
 /** Hashes a file, or a folder as a tar. It writes nothing, and holds one chunk at a time. @throws CommandError */
 export async function packUpload(
   location: string,
-  { labels, salt, onProgress, signal }: PackOptions,
+  { labels, salt, needsMapping, onProgress, signal }: PackOptions,
 ): Promise<PackedUpload> {
   const file = path.basename(path.resolve(location));
   const files = [{ name: file, ...(await openLocalData(location)) }];
@@ -42,6 +44,7 @@ export async function packUpload(
   const upload = await describeUpload(
     files.map(({ name, read }) => ({ name, parts: counted(read()) })),
     salt,
+    needsMapping,
   );
   return {
     ...upload,

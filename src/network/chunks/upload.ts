@@ -38,6 +38,8 @@ const manifestSchema = z.strictObject({
   files: z.array(fileSchema).min(1).max(2),
   /** Marks the own data of one validator, and keeps others from confirming a guess of them by the CID. */
   salt: bytesUpTo(64).optional(),
+  /** The file is only right with its mapping, which older CRDs drop. Their release refuses this field, and so the file. */
+  needsMapping: z.literal(true).optional(),
 });
 export type UploadManifest = z.output<typeof manifestSchema>;
 
@@ -72,8 +74,9 @@ export async function* uploadChunks(parts: Parts): AsyncGenerator<Uint8Array> {
 export async function describeUpload(
   files: readonly { readonly name: string; readonly parts: Parts }[],
   salt?: Uint8Array,
+  needsMapping = false,
 ): Promise<Upload> {
-  const manifest: UploadManifest = { v: 1, files: [], ...(salt && { salt }) };
+  const manifest: UploadManifest = { v: 1, files: [], ...(salt && { salt }), ...(needsMapping && { needsMapping }) };
   for (const { name, parts } of files) {
     const chunks: CID[] = [];
     let bytes = 0;

@@ -7,7 +7,7 @@ const POLL_MS = 100;
 
 /** Reads uploads for training. A chunk that turns out to be damaged is waited for like one that has not arrived. */
 export function uploadOpener(store: UploadStore, replication: Replication, sleep: World['sleep']): OpenUpload {
-  return async (upload, name, { signal, onPart, isOwn = false }) => {
+  return async (upload, name, { signal, onPart, isOwn = false, hasMapping = false }) => {
     const untilWhole = async (): Promise<void> => {
       replication.check();
       while (!store.isWhole(upload)) {
@@ -28,10 +28,16 @@ export function uploadOpener(store: UploadStore, replication: Replication, sleep
       }
     };
     await untilWhole();
-    const { files = [], salt } = (await store.manifest(upload)) ?? {};
+    const { files = [], salt, needsMapping } = (await store.manifest(upload)) ?? {};
     // Reports quote cells of shared data, and their embeddings are passed on.
     if (salt !== undefined && !isOwn)
       throw new DataError('DataUnreachable', 'The upload has the own data of a validator. Name it in data.own only.');
+    if (needsMapping && !hasMapping)
+      throw new DataError(
+        'DataUnreachable',
+        'The file was sent with a mapping, which data.ownFiles no longer has. A rollback of the CRDs drops it. ' +
+          'Send the file again with murmur own-data and all flags of its mapping, such as --factor.',
+      );
     const file = files.find((each) => name === undefined || each.name === name);
     if (file === undefined) {
       const names = files.map((each) => each.name).join(' and ');

@@ -65,7 +65,7 @@ export interface SourceContext {
 export type OpenUpload = (
   cid: string,
   file: string | undefined,
-  options: Pick<OpenOptions, 'signal' | 'onPart'> & { readonly isOwn?: boolean },
+  options: Pick<OpenOptions, 'signal' | 'onPart'> & { readonly isOwn?: boolean; readonly hasMapping?: boolean },
 ) => Promise<{ readonly size: number; readonly parts: AsyncIterable<Uint8Array> }>;
 
 /** The file at an s3:// or hf:// URL, or else all files below it. @throws DataError */

@@ -136,6 +136,17 @@ describe('own data for a Model', () => {
     expect(await read()).toEqual({ rows: 'second' });
   });
 
+  it('are not read once the Model has lost their mapping, until they are sent again', async () => {
+    const { give, read, model } = await network();
+    const mapping = { columns: [{ name: 'age', factor: '12' }] };
+    await give('first', { reading: { mapping } });
+    const ownFiles = model.spec.data.ownFiles?.map(({ node, cid }) => ({ node, cid }));
+    model.spec = TrainingSpec.parse({ data: { ...WITH_REFERENCE, ownFiles } });
+    await expect(read()).rejects.toThrow('again with murmur own-data and all flags of its mapping');
+    await give('first', { reading: { mapping } });
+    expect(await read()).toEqual({ rows: 'first', mapping });
+  });
+
   it('are not named in the Model if its CRD would drop their mapping', async () => {
     const { give, model } = await network(WITH_REFERENCE, { knowsMapping: false });
     await expect(give(ROWS, { reading: { mapping: { header: ['a'] } } })).rejects.toThrow('data.ownFiles.mapping');

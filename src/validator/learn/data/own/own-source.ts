@@ -21,6 +21,13 @@ export interface OwnSource {
 
 export type OwnSourceOptions = Partial<Pick<ValidatorOptions, 'name' | 'ownData' | 'ownReading'>>;
 
+/** Lets an upload be opened that was sent with a mapping. */
+function withMapping(context: SourceContext): SourceContext {
+  const { uploads } = context;
+  if (uploads === undefined) return context;
+  return { ...context, uploads: (cid, file, options) => uploads(cid, file, { ...options, hasMapping: true }) };
+}
+
 /** The file that the Model names for this validator, or else that of its ValidatorNode. Undefined if it has none or needs none. */
 export function ownSourceOf(
   model: TrainingModel,
@@ -35,7 +42,7 @@ export function ownSourceOf(
     return {
       reading: defined({ label, dialect, mapping }),
       mark: async () => cid,
-      load: (context) => loadOwnUpload(cid, labels, fix, context),
+      load: (context) => loadOwnUpload(cid, labels, fix, mapping === undefined ? context : withMapping(context)),
     };
   }
   if (data.partition !== 'own' || ownData === undefined) return undefined;
