@@ -1,4 +1,4 @@
-import { writeFile } from 'node:fs/promises';
+import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
@@ -52,4 +52,8 @@ test('network train ends with one private version, although an owner loses steps
     const [full, shorter] = status!.commonRounds!.members;
     expect(shorter!.rounds).toBeLessThan(full!.rounds);
   }
+  await run(north, 'network report --out @report.html');
+  const { measured } = JSON.parse(await readFile(path('report.json'), 'utf8'));
+  expect(measured.models[0].privacy).toEqual({ spentEpsilon: expect.closeTo(8, 1), spentSteps: STEPS });
+  await run(south, 'network verify @report.html');
 });

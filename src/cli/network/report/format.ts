@@ -66,6 +66,8 @@ const measuredModel = z.strictObject({
   result: result.optional(),
   warnings: z.array(text).max(16),
   rounds: roundHistorySchema.optional(),
+  /** What this site has spent of `learning.privacy`. */
+  privacy: z.strictObject({ spentEpsilon: figure.min(0), spentSteps: count }).optional(),
   testCurve: z.array(z.strictObject({ updates: count, metrics: figures.metrics })).max(1024),
 });
 export type MeasuredModel = z.output<typeof measuredModel>;

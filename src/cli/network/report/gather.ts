@@ -132,6 +132,7 @@ async function gatherModel(
   const { signed, result, rounds } = (model.status?.version && (await provenVersions(agreed, gathering))) ?? {};
   const heard = heardOf(network, network.object.spec.owner, name);
   const canMeasure = seat !== undefined && result !== undefined && model.spec.code === undefined;
+  const spent = model.status?.privacy;
   const measured = {
     model: name,
     isFinished: model.status?.commonRounds?.final === true && rounds?.hasEnded === true,
@@ -139,6 +140,7 @@ async function gatherModel(
       ? await ownResult(seat, { model: name, cid: result.cid }, heard, io.signal)
       : { result: heard, warnings: [] }),
     rounds: hasCommonRounds(model.spec) ? await historyOf(name, rounds, gathering) : undefined,
+    ...(spent && { privacy: { spentEpsilon: Number(spent.spentEpsilon), spentSteps: spent.spentSteps } }),
     testCurve: seat === undefined ? [] : await testCurveOf(seat, name, io.signal),
   };
   return { measured, signed };

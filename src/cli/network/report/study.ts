@@ -58,6 +58,8 @@ export async function studyOf(given: Report): Promise<Study> {
       result: owner === given.owner ? measured?.result : stated.find((one) => one.owner === owner),
     }));
     const spec = specOf(agreed);
+    if (measured?.privacy !== undefined && spec !== undefined && spec.learning.privacy === undefined)
+      throw new InvalidReportError(`it has a spent epsilon for model ${agreed.name}, for which no privacy was agreed`);
     const pooled = isSummed(agreed)
       ? signedFigures(model, chain, spec)
       : pooledOf(sites, proven.models[at]?.result?.cid, spec);

@@ -11,7 +11,7 @@ import {
   tabularLearningOf,
   weighsByRows,
 } from '../../../../api/index.ts';
-import { measure, plural } from '../../../../client/numbers.ts';
+import { count, measure, plural } from '../../../../client/numbers.ts';
 import { isRecord } from '../../../../lib/base/index.ts';
 import { heldOutText } from '../../../train/held-out.ts';
 import type { StudiedModel } from '../study.ts';
@@ -100,6 +100,26 @@ const privacyText = ({ code, learning: { privacy } }: ModelSpec): string =>
   privacy === undefined
     ? 'No differential privacy was agreed. Murmuration sends no rows, but the weights that it sends can reveal information about them.'
     : `Differential privacy for each row of a site, with epsilon ${privacy.epsilon} and delta ${privacy.delta}. A model that starts again spends this budget again.${code === undefined ? '' : " Each site's code declares that it adds the noise. Its steps are counted, but the noise cannot be checked."}`;
+
+/** Nothing for a Model without `learning.privacy`. */
+export function spentPart({ spec, measured }: StudiedModel): Content {
+  const [agreed, spent] = [spec?.learning.privacy, measured?.privacy];
+  if (agreed === undefined) return undefined;
+  const title = heading('The privacy budget that this site has spent', 'measured');
+  if (spent === undefined)
+    return [title, paragraph(`Its cluster has no count. Assume all of epsilon ${agreed.epsilon}.`)];
+  return [
+    title,
+    paragraph(
+      `Epsilon ${spent.spentEpsilon} of the agreed ${agreed.epsilon}, at delta ${agreed.delta}, in ${count(spent.spentSteps)} of ${plural(agreed.steps, 'step')}.`,
+      spec?.code !== undefined && ' That holds only if its code has added the noise that it declares.',
+    ),
+    note(
+      'This site states that figure, and no signature proves it. Steps count before they are taken, so it is an upper bound. Each other site has a budget of its own. ',
+      'The epsilons of other models on the same rows add to it, also those of models that were removed or started again.',
+    ),
+  ];
+}
 
 const SUM_TEXT =
   'Each site masks what it sends, so that the masks cancel only in the sum of all sites. All other sites together could still work out the part of one. ' +

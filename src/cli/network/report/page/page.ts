@@ -9,7 +9,7 @@ import { MalformedError } from '../../../../lib/codec/index.ts';
 import { reportDigest } from '../format.ts';
 import { notProvenIn, standingText } from '../standing.ts';
 import type { StudiedModel, Study } from '../study.ts';
-import { agreedPart } from './agreed-model.ts';
+import { agreedPart, spentPart } from './agreed-model.ts';
 import { agreementSection } from './agreement.ts';
 import { curvesPart } from './curves.ts';
 import { type Content, facts, html, key, list, mark, paragraph, shortMark, timeText, trusted } from './markup.ts';
@@ -63,6 +63,7 @@ ${trusted(`${DATA_START}\n${data.replace(/.{1,120}/g, '$&\n')}${DATA_END}`)}
 
 const modelSection = (model: StudiedModel, study: Study): Content => [
   agreedPart(model, study.agreement.owners.length),
+  spentPart(model),
   versionPart(model, study),
   resultsPart(model, study),
   roundsPart(model),

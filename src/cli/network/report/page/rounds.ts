@@ -64,6 +64,14 @@ function summedRemarks(rounds: DecidedRounds): readonly string[] {
   ].filter((remark) => typeof remark === 'string');
 }
 
+const newRowsRemarks = ({ newRowsAfter }: DecidedRounds): readonly string[] =>
+  newRowsAfter === undefined
+    ? []
+    : [
+        `A site has brought new rows into the run, which last happened after round ${newRowsAfter}. ` +
+          'It had replaced its file or its mapping, joined late, or lost its volume. The signed record names neither the site nor the cause.',
+      ];
+
 function recordText(stretches: readonly Stretch[]): string {
   if (stretches.length === 0) return 'This site has no record of single rounds.';
   const unseen = rangesOf(stretches, ({ from, to, isSeen }) => (isSeen ? 0 : to - from + 1));
@@ -115,7 +123,9 @@ export function roundsPart({ rounds, sites, measured, result }: StudiedModel): C
   return [
     heading(TITLE, 'proven', 'measured'),
     table(columns, members),
-    [...members.flatMap(remarksOf), ...summedRemarks(rounds)].map((remark) => paragraph(remark)),
+    [...members.flatMap(remarksOf), ...summedRemarks(rounds), ...newRowsRemarks(rounds)].map((remark) =>
+      paragraph(remark),
+    ),
     note(
       `An owner counts in a round if its trained weights went into the average${rounds.summed ? '. The secure sum hides its share of it' : ', and its share is their part of it'}. `,
       `The totals are signed with the last version. ${recordText(stretches)}`,

@@ -30,6 +30,8 @@ export interface Options {
   readonly hasCommonRounds?: boolean;
   /** What the last decision of a Model with `learning.secureSum` says. */
   readonly summed?: object;
+  /** The age at which an owner last got new rows. */
+  readonly rowsAge?: number;
   /** Changes the results of the owner at this place. */
   readonly result?: (result: SiteResult, at: number) => SiteResult | undefined;
 }
@@ -104,7 +106,7 @@ export async function madeUpReport(options: Options = {}): Promise<Report> {
   const weights = (round: number) => ({ digest: '0'.repeat(64), age: round * steps, members: [...owners, text] });
   const certified = (round: number, more: Partial<Provenance>) => {
     const state = {
-      ...{ round, firstAge: 0, result: weights(round), comparedAge: 0, rowsAge: 0 },
+      ...{ round, firstAge: 0, result: weights(round), comparedAge: 0, rowsAge: options.rowsAge ?? 0 },
       ...{ best: { ...weights(50), loss: 0.43 }, due: { ...weights(round), loss: 0.47 } },
       members: [...members, ...(options.text === undefined ? [] : [{ name: text, rounds: 0, share: 0, refused: 1 }])],
       ...('code' in model.spec && { isOver: true }),

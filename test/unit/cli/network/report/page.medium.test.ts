@@ -110,6 +110,27 @@ describe('the page of a report', () => {
     expect(text).toContain('no longer has that record: 91–120.');
   });
 
+  it('has the epsilon that this site has spent, apart from what is proven', async () => {
+    const withSpent = async (options: Options) => {
+      const report = await madeUpReport({ owners, ...options });
+      const models = [{ ...report.measured.models[0]!, privacy: { spentEpsilon: 1.874, spentSteps: 400 } }];
+      return studyOf({ ...report, measured: { ...report.measured, models } });
+    };
+    const options = { data: { source: { builtin: 'digits' } }, learning: { privacy: { epsilon: '3' } } };
+    expect(textOf(await withSpent(options))).toMatch(
+      /has spent Measured at this site\nEpsilon 1.874 of the agreed 3, at delta 0.00001, in 400 of 1\s000 steps.*no signature proves it/s,
+    );
+    expect(await shown(options)).toContain('has no count. Assume all of epsilon 3.');
+    await expect(withSpent({})).rejects.toThrow('no privacy was agreed');
+  });
+
+  it('says after which round a site last got new rows', async () => {
+    const study = await madeUpStudy({ owners, rowsAge: 300 });
+    expect(study.report.proven).toMatchObject({ models: [{ rounds: { newRowsAfter: 30 } }] });
+    expect(textOf(study)).toContain('last happened after round 30.');
+    expect(await shown({})).not.toContain('last happened');
+  });
+
   it('says so if a run has not finished, has no version, or has no common rounds', async () => {
     const report = await madeUpReport({ owners });
     const model = { ...report.measured.models[0]!, isFinished: false };

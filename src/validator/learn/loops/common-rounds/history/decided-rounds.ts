@@ -13,6 +13,8 @@ export interface DecidedRounds {
   /** The round that gave the best weights, who counted in it, and their common validation loss or metric of `code.best`. */
   readonly best?: { readonly round: number; readonly members: readonly string[]; readonly figure?: number };
   readonly members: readonly Participation[];
+  /** The rounds that were over when a member last said that it had new rows. Absent if none has since the start. */
+  readonly newRowsAfter?: number;
   /** With `learning.secureSum`. */
   readonly summed?: NonNullable<CommonRoundsStatus['summed']>;
 }
@@ -36,6 +38,9 @@ export function decidedRoundsOf(manifest: Manifest, spec: unknown): DecidedRound
       },
     }),
     members,
+    ...(state.rowsAge > state.firstAge && {
+      newRowsAfter: trainedRounds({ ...state, result: { ...state.result, age: state.rowsAge } }, rules),
+    }),
     ...(rules.masks && { summed: summedOf(state) }),
   };
 }
