@@ -6,8 +6,8 @@ import { mappingFlags } from './flags.ts';
 
 /** Longer cells are no other spelling of a category. */
 const MAX_VALUE_LENGTH = 100;
-/** Names are alike if this share of their pairs of letters is. */
-const MIN_LIKENESS = 0.5;
+/** Fewer letters are a part of many names. */
+const MIN_SHORT_NAME = 3;
 /** Another unit changes mean and deviation by the same factor. Their ratios may differ by this one. */
 const SAME_FACTOR = 1.6;
 /** A known conversion is suggested if it is within this factor of the ratio. */
@@ -15,30 +15,34 @@ const NEAR_FACTOR = 1.25;
 /** Inches, pounds, months, days, hours and minutes; glucose, cholesterol and creatinine in SI units; and prefixes. */
 const CONVERSIONS = [2.54, 2.20462, 12, 365.25, 24, 60, 18.016, 38.67, 88.42, 10, 100, 1000, 1e6];
 
-const lettersOf = (name: string): string => folded(name.slice(0, MAX_VALUE_LENGTH)).replaceAll(/[^\p{L}\p{N}]/gu, '');
+const wordsOf = (name: string): readonly string[] =>
+  folded(name.slice(0, MAX_VALUE_LENGTH).replaceAll(/(?<=\p{Ll})(?=\p{Lu})/gu, ' ')).match(/[\p{L}\p{N}]+/gu) ?? [];
 
-/** From 0 to 1. */
-function likeness(one: string, other: string): number {
-  const [a, b] = [lettersOf(one), lettersOf(other)];
-  if (a === '' || b === '') return 0;
-  if (a.startsWith(b) || b.startsWith(a)) return 1;
-  const pairsOf = (text: string) => new Set(Array.from(text.slice(1), (_, at) => text.slice(at, at + 2)));
-  const [some, others] = [pairsOf(a), pairsOf(b)];
-  return (2 * [...some].filter((pair) => others.has(pair)).length) / Math.max(1, some.size + others.size);
+/** Whether a name is the other, its beginning or one of its words. Shared letters say nothing: "height" is much like "weight". */
+function isShortName(short: readonly string[], long: readonly string[]): boolean {
+  const [part, whole] = [short.join(''), long.join('')];
+  if (part.length < MIN_SHORT_NAME) return part !== '' && part === whole;
+  return long.includes(part) || (whole.startsWith(part) && !/^\p{N}/u.test(whole.slice(part.length)));
 }
 
-/** The candidate that is most like a name, unless another is as much. */
+/** The only candidate with a related name. */
 function likeliest(name: string, candidates: readonly string[]): string | undefined {
-  const [best, next] = candidates.map((one) => ({ one, score: likeness(name, one) })).sort((a, b) => b.score - a.score);
-  return best !== undefined && best.score >= MIN_LIKENESS && best.score !== next?.score ? best.one : undefined;
+  const words = wordsOf(name);
+  const [only, other] = candidates.filter((one) => {
+    const theirs = wordsOf(one);
+    return isShortName(words, theirs) || isShortName(theirs, words);
+  });
+  return other === undefined ? only : undefined;
 }
 
 /** @param unused the columns of the file that the Model does not take */
 export function renameAdvice(name: string, unused: readonly string[]): string {
   const named = unused.filter((one) => one !== '');
-  const mine = likeliest(name, named) ?? (named.length === 1 ? named[0] : undefined);
-  const flag = escapeInvisible(mappingFlags.rename(mine?.slice(0, 253) ?? 'NAME', name));
-  return `If it ${mine === undefined ? 'has another name' : `is column "${escapeInvisible(mine.slice(0, 60))}"`}, use ${flag}.`;
+  const mine = likeliest(name, named);
+  const flag = mappingFlags.rename(mine?.slice(0, 253) ?? 'NAME', name);
+  if (mine !== undefined) return escapeInvisible(`If it is column "${mine.slice(0, 60)}", use ${flag}.`);
+  const choice = named.length === 0 ? '' : `, where NAME is one of ${listed(named)}`;
+  return escapeInvisible(`If it has another name, use ${flag}${choice}.`);
 }
 
 /** @param missing `data.missing` of the Model */
@@ -68,6 +72,14 @@ export function mapAdvice(column: string, values: readonly string[], known: read
   const flags = rules.map(({ value, to = 'NAME' }) => mappingFlags.map(column, [value], to)).join(' ');
   const choice = rules.every(({ to }) => to !== undefined) ? '' : `, where NAME is one of ${listed(known)}`;
   return escapeInvisible(`For ${values.length === 1 ? 'another spelling' : 'other spellings'}, use ${flags}${choice}.`);
+}
+
+/** For such values that the owner knows to be none of them. Empty if all seem to be other spellings. */
+export function acceptAdvice(column: string, values: readonly string[], known: readonly string[]): string {
+  const further = values.filter((value) => value.length <= MAX_VALUE_LENGTH && spelledOut(value, known) === undefined);
+  if (further.length === 0) return '';
+  const flags = further.map((value) => mappingFlags.unknown(column, value)).join(' ');
+  return escapeInvisible(` To take them as empty cells without this warning, use ${flags}.`);
 }
 
 interface Moments {

@@ -2,7 +2,7 @@
 import type { Dataset, ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { categoryOf, isExtended } from '../features.ts';
-import { mapAdvice } from '../mapping/advice.ts';
+import { acceptAdvice, mapAdvice } from '../mapping/advice.ts';
 import { mappingFlags } from '../mapping/flags.ts';
 import { indexOfName } from '../names.ts';
 import type { SourceColumn } from '../schema.ts';
@@ -151,7 +151,9 @@ function categoryCheck(
         .map(([cell]) => cell);
       const misfit =
         `Column ${name} has unknown categories in ${Math.round((100 * unknown) / cells)} % of the rows, which count as ${result}. ` +
-        `${mapAdvice(column.name ?? name, frequent, categories)}${frequent.some((cell) => /[^ -~]/.test(cell)) ? CHECK_ENCODING : ''}`;
+        mapAdvice(column.name ?? name, frequent, categories) +
+        acceptAdvice(column.name ?? name, frequent, categories) +
+        (frequent.some((cell) => /[^ -~]/.test(cell)) ? CHECK_ENCODING : '');
       return { misfit };
     },
   };

@@ -140,7 +140,7 @@ describe('the advice', () => {
       same,
     ],
     ['an invisible joiner', csv(CLEAN).replace('chol', 'ch\u200col'), "--rename 'ch\\u200col=chol'", same],
-    ['another label', csv(CLEAN).replace('ill', 'sick'), '--rename sick=ill', same],
+    ['another label', csv(CLEAN).replace('ill', 'isIll'), '--rename isIll=ill', same],
     ['no column', all(({ chol: _, ...row }) => row), '--absent chol', withoutChol],
     ['empty cells', all(withoutChol), '--absent chol', withoutChol],
     ['zeros', all((row) => ({ ...row, weight: 0 })), '--unknown weight=0', (row) => ({ ...row, weight: '' })],
@@ -162,6 +162,31 @@ describe('the advice', () => {
     const file = all((row) => ({ ...row, chol: (Number(row.chol) / 38.67).toFixed(2) }));
     for (const flags of ['', '--factor chol=1000'])
       expect(flagsIn((await mapped(file, flags)).misfits.join())).toEqual(['--factor chol=38.67']);
+  });
+
+  it.each([
+    ['weight', 'id'],
+    ['weight', 'height'],
+    ['weight', 'w'],
+    ['chol', 'chol2'],
+    ['ill', 'sick'],
+  ])('lists the columns without choosing, if the file lacks %s and has %s', async (name, other) => {
+    await expect(read(csv(CLEAN).replace(name, other))).rejects.toThrow(
+      `use --rename NAME=${name}, where NAME is one of ${other}.`,
+    );
+  });
+
+  it('chooses none of two related names', async () => {
+    const file = all(({ chol, ...row }) => ({ chol_hdl: chol!, total_chol: chol!, ...row }));
+    await expect(read(file)).rejects.toThrow('where NAME is one of chol_hdl, total_chol.');
+  });
+
+  it('ends the warning about a category that the Model lacks', async () => {
+    const file = all((row, at) => (at % 5 ? row : { ...row, sex: 'diverse' }));
+    const flags = flagsIn((await read(file)).misfits.join()).filter((flag) => !flag.includes('NAME'));
+    expect(flags).toEqual(['--unknown sex=diverse']);
+    const { table } = await read(file.replaceAll('diverse', ''));
+    expect(await mapped(file, flags.join(' '))).toMatchObject({ table, misfits: [] });
   });
 
   it('guesses no class from a grade', async () => {
