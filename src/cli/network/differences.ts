@@ -1,4 +1,5 @@
 /** How two agreed specs differ. Pure. */
+import { isTabular, ModelSpec, tabularLearningOf, withValue } from '../../api/index.ts';
 import { cut, deepEqual, isRecord } from '../../lib/base/index.ts';
 import type { AgreedModel } from '../../network/joint/index.ts';
 
@@ -13,6 +14,20 @@ export function differences(old: unknown, now: unknown, path: readonly string[] 
   }
   const shown = (value: unknown): string => (value === undefined ? 'unset' : cut(JSON.stringify(value), 400));
   return [`${path.join('.')} was ${shown(old)}, and becomes ${shown(now)}`];
+}
+
+/** With the values of the preset in place of the general defaults that they overrule. */
+function inEffect(spec: AgreedModel['spec']): unknown {
+  const parsed = ModelSpec.safeParse(spec).data;
+  if (parsed === undefined || !isTabular(parsed)) return spec;
+  const { batchSize, optimizer } = tabularLearningOf(parsed.learning);
+  return withValue(withValue(spec, 'learning.batchSize', batchSize), 'learning.optimizer', optimizer);
+}
+
+/** How the settings in effect differ. Specs that differ only in how they are written still get a line. */
+export function specDifferences(old: AgreedModel['spec'], now: AgreedModel['spec']): string[] {
+  const lines = differences(inEffect(old), inEffect(now));
+  return lines.length > 0 ? lines : differences(old, now);
 }
 
 /** The Models that differ in the fewest fields come first, and of those the later ones. */

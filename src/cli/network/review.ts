@@ -30,7 +30,7 @@ import { rowLines } from '../chain/transact.ts';
 import { reviewRows } from '../common-rounds/lines.ts';
 import { table } from '../render/table.ts';
 import { heldOutText } from '../train/held-out.ts';
-import { differences, nearestFirst } from './differences.ts';
+import { differences, nearestFirst, specDifferences } from './differences.ts';
 import { type ModelCost, PROCESS_BYTES } from './model-cost.ts';
 import { exposureWarnings, presenceText, sumSentences } from './sum-review.ts';
 import { privacyOf, totalLines } from './totals.ts';
@@ -207,10 +207,16 @@ function schemaLines({ columns = [], target, ...labels }: DataSchema): string[] 
 
 /** Everything that a successor changes, one line for each. */
 export function changesOf(before: Agreement, after: Agreement): string[] {
-  const compare = <T>(what: string, old: ReadonlyMap<string, T>, now: ReadonlyMap<string, T>): string[] =>
+  const compare = <T>(
+    what: string,
+    old: ReadonlyMap<string, T>,
+    now: ReadonlyMap<string, T>,
+    linesOf: (was: T, is: T) => string[] = differences,
+  ): string[] =>
     [...new Set([...old.keys(), ...now.keys()])].flatMap((name) => {
-      if (!old.has(name) || !now.has(name)) return `${what} ${name} is ${old.has(name) ? 'removed' : 'added'}`;
-      return differences(old.get(name), now.get(name)).map((line) => `${what} ${name}: ${line}`);
+      const [was, is] = [old.get(name), now.get(name)];
+      if (was === undefined || is === undefined) return `${what} ${name} is ${old.has(name) ? 'removed' : 'added'}`;
+      return linesOf(was, is).map((line) => `${what} ${name}: ${line}`);
     });
   const owners = ({ owners }: Agreement) =>
     new Map(owners.map((one) => [one.owner, { ...one, factor: factorOf(one) }]));
@@ -221,7 +227,7 @@ export function changesOf(before: Agreement, after: Agreement): string[] {
   );
   return [
     ...compare('owner', owners(before), owners(after)),
-    ...compare('model', specs(before), specs(after)),
+    ...compare('model', specs(before), specs(after), specDifferences),
     ...after.models.flatMap((model) => (specs(before).has(model.name) ? [] : besideNearest(model, before))),
     ...compare('chain', chains(before), chains(after)),
     ...restarted.map(({ name }) => `model ${name} starts again, once you have deleted its present Model`),
@@ -236,7 +242,7 @@ export function changesOf(before: Agreement, after: Agreement): string[] {
 function besideNearest(model: AgreedModel, { models }: Agreement): string[] {
   const [nearest] = nearestFirst(model, models);
   if (nearest === undefined) return [];
-  const [name, other, lines] = [model.name, nearest.name, differences(nearest.spec, model.spec)];
+  const [name, other, lines] = [model.name, nearest.name, specDifferences(nearest.spec, model.spec)];
   if (lines.length === 0) return [`model ${name} has the settings of ${other}`];
   const settings = lines.filter((line) => !/^(data\.schema|code\.tensors)\b/.test(line));
   const rest = settings.length < lines.length ? ['its schema or its tensors differ'] : [];

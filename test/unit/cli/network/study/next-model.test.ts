@@ -45,8 +45,21 @@ it('shows the signers how a further Model differs from the earlier one', () => {
     'model risk-2 is added',
     'model risk-2, beside risk: architecture.preset was "tabular", and becomes "logistic"',
     'model risk-2, beside risk: learning.clip was "auto", and becomes "none"',
+    'model risk-2, beside risk: learning.batchSize was 128, and becomes 32',
+    'model risk-2, beside risk: learning.optimizer.weightDecay was "0.01", and becomes unset',
     'model risk-2, beside risk: its schema or its tensors differ',
   ]);
+});
+
+it.each([
+  ['learning.optimizer.learningRate', '0.01', 'learning.optimizer.learningRate was "0.05", and becomes "0.01"'],
+  ['learning.optimizer.weightDecay', '0.1', 'learning.optimizer.weightDecay was "0.01", and becomes "0.1"'],
+  ['learning.batchSize', '64', 'learning.batchSize was 128, and becomes 64'],
+  ['learning.optimizer.weightDecay', '0.01', 'learning.optimizer.weightDecay was unset, and becomes "0.01"'],
+])('shows %s=%s as one change', (path, value, line) => {
+  const current = withModels('risk');
+  const { uid, name, spec } = next({ [path]: value });
+  expect(changesOf(current, { ...current, models: [{ uid, name, spec }] })).toEqual([`model risk: ${line}`]);
 });
 
 it('asks for --fresh for another preset, which then gets no bins', () => {
