@@ -5,6 +5,7 @@ import {
   hasSecureSum,
   isJudgedLocally,
   type OwnReading,
+  type Privacy,
   TrainingSpec,
 } from '../../api/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
@@ -27,6 +28,7 @@ import {
   suggestSchema,
   tableSpecOf,
 } from '../../ml/data/index.ts';
+import { budgetOf } from '../../ml/learning/index.ts';
 import { type AgreedModel, printable } from '../../network/joint/index.ts';
 import { type MappingFlags, mappingOf } from '../data/mapping.ts';
 import { type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
@@ -53,7 +55,14 @@ export function ownFileOf(flags: OwnFileFlags, earlier: OwnReading = {}): OwnFil
   return { file: flags.file, reading: defined({ label, dialect, mapping: mappingOf(flags, earlier.mapping) }) };
 }
 
-const FEW_PRIVATE_ROWS = 10;
+/** Rows for each unit of noise in the mean of a run's steps. That gives about ten rows in a step with the defaults and an epsilon of 3. */
+const ROWS_PER_NOISE = 250;
+
+/** The noise multiplier grows with the sampling rate, so the rows in a step alone do not tell whether a site has enough. */
+function fewestPrivateRows(privacy: Privacy): number {
+  const noise = budgetOf(privacy).noiseMultiplier / Number(privacy.samplingRate) / Math.sqrt(privacy.steps);
+  return Number((ROWS_PER_NOISE * noise).toPrecision(2));
+}
 
 type SuggestFlags = InspectFlags & { readonly minRows?: number; readonly isReserved?: boolean };
 
@@ -189,9 +198,10 @@ export async function checkOwnFile(
           ? '! With so few rows, your part of each sum describes single people, and only the parts of the others hide it.'
           : '! With so few rows, the weights and figures that other owners get in training describe single people.',
       );
-    if (table.rows * Number(spec.learning.privacy?.samplingRate ?? Number.NaN) < FEW_PRIVATE_ROWS)
+    const fewest = spec.learning.privacy === undefined ? 0 : fewestPrivateRows(spec.learning.privacy);
+    if (table.rows < fewest)
       io.note(
-        `! A step has fewer than ${FEW_PRIVATE_ROWS} of your rows, so it is mostly noise. All owners count the same, so this can ruin the model of all. Agree on a higher learning.privacy.samplingRate.`,
+        `! With this learning.privacy, what a site learns from fewer than about ${plural(fewest, 'row')} is mostly noise. All owners count the same, so this can ruin the model of all. Use more rows, or agree on an invitation with a higher epsilon or without this site.`,
       );
     if (absent.length > 0 && hasOwnProbe(data))
       io.note(`! ${lack} The model learns them from other owners, and your figures say nothing about them.`);

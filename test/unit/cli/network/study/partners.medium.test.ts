@@ -94,6 +94,31 @@ it('starts without a partner that does not answer, as its message says', async (
   expect((await inviter.murmur('train ward-b-answer.json a.csv --yes')).err).toContain('waits for b.');
 });
 
+it('warns a site with too few rows for the privacy budget, until the advice is followed', async () => {
+  const { inviter, third, write } = await answered();
+  const schema = { columns: [{ name: 'age', offset: '58', factor: '0.08' }], classes: ['no', 'yes'] };
+  const data = { partition: 'own', label: 'ill', schema, source: { builtin: 'spambase' } };
+  const invite = async (privacy: object, partners = 'b,c') => {
+    const spec = { data, learning: { privacy } };
+    await write('m.yaml', JSON.stringify({ apiVersion: API_VERSION, kind: 'Model', metadata: { name: 'ward' }, spec }));
+    const { code, err } = await inviter.murmur(`${INVITE.replace('a.csv', 'b.csv')} ${partners} --model m.yaml`);
+    expect([code, /mostly noise/.test(err)], err).toEqual([0, false]);
+  };
+  const warningFor = async (file: string) => {
+    const { code, err } = await third.murmur(`accept ward-invitation.json ${file} --owner c --yes`);
+    expect(code, err).toBe(0);
+    return /fewer than about (\d+) rows is mostly noise/.exec(err)?.[1];
+  };
+  await invite({ epsilon: '3' });
+  expect([await warningFor('c.csv'), await warningFor('b.csv')]).toEqual(['480', undefined]);
+  // A step now has 50 of the 200 rows, and nearly as much noise.
+  await invite({ epsilon: '3', samplingRate: '0.25' });
+  expect(await warningFor('c.csv')).toBe('380');
+  await invite({ epsilon: '8', samplingRate: '0.25' });
+  expect(await warningFor('c.csv')).toBeUndefined();
+  await invite({ epsilon: '3' }, 'b');
+});
+
 it('signs nothing for answers that do not fit, and refuses other owners and too few rows', async () => {
   const { inviter, second, third, change, ofThird } = await answered({ invite: ' --min-rows 250' });
   expect(ofThird.err).toContain('data.minRows is 250, but only 200 rows');
