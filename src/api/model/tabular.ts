@@ -5,7 +5,7 @@ import { chosen } from './explicit.ts';
 import type { Learning } from './learning.ts';
 import { DEFAULT_OPTIMIZER } from './optimizer.ts';
 
-const OPTIMIZER = { ...DEFAULT_OPTIMIZER, weightDecay: '0.01' } as const;
+export const TABULAR_OPTIMIZER = { ...DEFAULT_OPTIMIZER, weightDecay: '0.01' } as const;
 const BATCH_SIZE = 128;
 
 export const isTabular = ({ architecture }: { readonly architecture: Pick<Architecture, 'preset'> }): boolean =>
@@ -15,5 +15,5 @@ export const isTabular = ({ architecture }: { readonly architecture: Pick<Archit
 export const tabularLearningOf = (learning: Learning): Learning => ({
   ...learning,
   batchSize: chosen(learning, 'batchSize') ?? BATCH_SIZE,
-  optimizer: deepEqual(learning.optimizer, DEFAULT_OPTIMIZER) ? OPTIMIZER : learning.optimizer,
+  optimizer: deepEqual(learning.optimizer, DEFAULT_OPTIMIZER) ? TABULAR_OPTIMIZER : learning.optimizer,
 });

@@ -8,6 +8,7 @@ import { chosen, GENERAL_DEFAULTS } from './explicit.ts';
 import { fieldAgainstRounds, WITNESS_DEFAULTS } from './learning.ts';
 import { isTraining, ModelSpec, type TrainingSpec } from './model.ts';
 import { DEFAULT_OPTIMIZER, HEAD_OPTIMIZER } from './optimizer.ts';
+import { isTabular, TABULAR_OPTIMIZER } from './tabular.ts';
 
 const OPTIMIZER = 'learning.optimizer';
 
@@ -53,6 +54,7 @@ function changedDefaults(spec: ModelSpec, written: unknown): readonly string[] {
   const { optimizer } = spec.learning;
   if (preset === 'pegasos' || deepEqual(optimizer, DEFAULT_OPTIMIZER)) return [];
   const isHead = pretrained !== undefined && pretrained.lora === undefined;
+  const decay = isHead ? HEAD_OPTIMIZER.weightDecay : isTabular(spec) ? TABULAR_OPTIMIZER.weightDecay : undefined;
   const lost = (field: string, usual: string): string =>
     `${OPTIMIZER}.${field} is "0" instead of "${usual}", since other fields of optimizer are set: set it to the one that you want.`;
   return [
@@ -60,7 +62,7 @@ function changedDefaults(spec: ModelSpec, written: unknown): readonly string[] {
     ...(pretrained?.lora === undefined && optimizer.name === 'sgd' && optimizer.momentum === undefined
       ? [lost('momentum', DEFAULT_OPTIMIZER.momentum)]
       : []),
-    ...(isHead && optimizer.weightDecay === undefined ? [lost('weightDecay', HEAD_OPTIMIZER.weightDecay)] : []),
+    ...(decay !== undefined && optimizer.weightDecay === undefined ? [lost('weightDecay', decay)] : []),
   ];
 }
 

@@ -143,6 +143,11 @@ test.each<[object, string[], object]>([
   [{ optimizer: { momentum: '0.9' } }, ['optimizer.learningRate'], PLAIN],
   [{ optimizer: { learningRate: '0.1' } }, ['optimizer.momentum', 'optimizer.weightDecay'], HEAD],
   [
+    { optimizer: { learningRate: '0.1', momentum: '0.9' } },
+    ['optimizer.weightDecay'],
+    { ...PLAIN, architecture: { preset: 'tabular' } },
+  ],
+  [
     { optimizer: { name: 'adam', learningRate: '0.05', momentum: '0.9' } },
     ['optimizer.learningRate', 'optimizer.momentum'],
     PLAIN,
