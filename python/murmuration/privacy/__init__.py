@@ -14,10 +14,11 @@ if TYPE_CHECKING:
 # What `learning.privacy` gives with an epsilon of 3 and its defaults.
 _TERMS_ALONE = {"noiseMultiplier": 1.217, "clip": 1.0, "samplingRate": 0.02}
 
-_FEW_ROWS = 10
+# The rows that a step needs for each unit of the noise multiplier, which grows with the sampling rate.
+_ROWS_PER_NOISE = 8
 _TOO_NOISY = (
-    f"A step has fewer than {_FEW_ROWS} rows here, so it is mostly noise. All sites count the same, so this one "
-    "can ruin the model of all. Raise samplingRate of learning.privacy, or train without this site."
+    "This site has so few rows that its steps are mostly noise. All sites count the same, so this one can ruin "
+    "the model of all. Use more rows, raise epsilon of learning.privacy, or train without this site."
 )
 
 _loaders: list["PrivateLoader"] = []
@@ -53,8 +54,9 @@ def private(
     from .steps import PrivateSteps
 
     check_single_process()
-    steps = PrivateSteps(model, optimizer, _terms(), dataset, loss_reduction, batch_first)
-    if steps.sampling_rate * len(dataset) < _FEW_ROWS:
+    terms = _terms()
+    steps = PrivateSteps(model, optimizer, terms, dataset, loss_reduction, batch_first)
+    if steps.sampling_rate * len(dataset) < _ROWS_PER_NOISE * terms["noiseMultiplier"]:
         warn(_TOO_NOISY)
     _loaders.append(PrivateLoader(dataset, steps, collate_fn, bool(public_evaluation)))
     return _loaders[0]

@@ -83,9 +83,11 @@ def test_weights_that_the_last_step_has_not_left_are_not_sent(validator: Scripte
     assert (result.weights, "bias has changed outside of a private step" in result.fields["error"]) == ({}, True)
 
 
-@pytest.mark.parametrize(("rate", "is_warned"), [(0.25, False), (0.2, True)])
-def test_a_site_with_few_rows_in_a_step_is_warned(validator: ScriptedValidator, rate: float, is_warned: bool) -> None:
-    started = begin(validator, script(), privacy={**TERMS, "samplingRate": rate})
+@pytest.mark.parametrize(("rate", "noise", "is_warned"), [(0.25, 1.25, False), (0.2, 1.25, True), (0.5, 2.6, True)])
+def test_a_site_with_few_rows_for_the_noise_is_warned(
+    validator: ScriptedValidator, rate: float, noise: float, is_warned: bool
+) -> None:
+    started = begin(validator, script(), privacy={**TERMS, "samplingRate": rate, "noiseMultiplier": noise})
     assert any("mostly noise" in one for one in started.fields.get("warnings", [])) == is_warned
 
 
