@@ -1,4 +1,7 @@
-/** The same study with and without masks, from the same first weights and with the same batches. */
+/**
+ * The same study with and without masks, from the same first weights and with the same batches.
+ * A control shows what a difference in the last bit does to plain rounds: it has the next learning rate that 32 bits can hold.
+ */
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type CommonRoundsStatus, TrainingSpec } from '../../src/api/index.ts';
@@ -15,6 +18,9 @@ import { tensorsOfVersion } from '../skewed/code-model.ts';
 /** FedAvg without limits or defences, which masks do not have either. */
 export const PLAIN = { commonRounds: { maxShare: '1' }, clip: 'none' };
 export const WITH_MASKS = { commonRounds: {}, secureSum: true };
+
+/** The optimizer of the preset, whose rate is 0.05. */
+const NUDGED = { name: 'sgd', learningRate: '0.050000004', momentum: '0.9', weightDecay: '0.01' };
 
 const LOOK_MS = 500;
 const LIMIT_MS = 900_000;
@@ -37,18 +43,27 @@ export async function compareOnTables(
     const run = (learning: object) =>
       train(files, { ...suggested, learning: { ...suggested.learning, ...learning } }, seed);
     const [plain, masked] = [await run(PLAIN), await run(WITH_MASKS)];
+    const control = await run({ ...PLAIN, optimizer: NUDGED });
     const both = (of: (rounds: CommonRoundsStatus) => unknown): string => `${of(plain.rounds)}, ${of(masked.rounds)}`;
-    const difference = (which: 'best' | 'last'): string =>
+    const difference = (which: 'best' | 'last', other = masked): string =>
       plain[which]
-        .reduce((most, one, at) => Math.max(most, Math.abs(one - (masked[which][at] ?? Number.NaN))), 0)
+        .reduce((most, one, at) => Math.max(most, Math.abs(one - (other[which][at] ?? Number.NaN))), 0)
         .toExponential(0);
     rows.push([
       ...[String(seed), both(({ round }) => round), both(({ best }) => best?.round), both(({ best }) => best?.loss)],
-      ...[difference('best'), difference('last')],
+      ...[difference('best'), difference('last'), difference('last', control)],
     ]);
   }
   return grid(
-    ['seed', 'rounds: plain, masked', 'best round', 'its loss', 'best weights differ by', 'last weights'],
+    [
+      'seed',
+      'rounds: plain, masked',
+      'best round',
+      'its loss',
+      'best weights differ by',
+      'last weights',
+      'of the control',
+    ],
     rows,
   );
 }
