@@ -2,6 +2,7 @@ import { setTimeout } from 'node:timers/promises';
 import type { Random } from '../../src/lib/base/index.ts';
 import { Namespace } from '../../src/lib/kube/index.ts';
 import type { Stage } from '../apiserver/operator/stage.ts';
+import { patient } from '../time-limits.ts';
 import type { JumpingClock } from './clock.ts';
 import type { Fault } from './fault.ts';
 import type { Asked, Verb } from './parse-request.ts';
@@ -167,7 +168,8 @@ export const otherFaults: Readonly<Record<string, Begin>> = {
     },
     16_000,
   ),
-  'an operator that starts anew': repeatedly(6_000, ({ stage }) => stage.restart()),
+  // On a busy machine, an operator needs longer to start and to get something done.
+  'an operator that starts anew': (scene) => repeatedly(patient(6_000), ({ stage }) => stage.restart())(scene),
   'a wall clock that jumps': (scene) => {
     const end = repeatedly(3_000, ({ clock, random }) => clock.stand((random() < 0.5 ? -1 : 1) * 3_600_000))(scene);
     return async () => {

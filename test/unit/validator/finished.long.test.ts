@@ -7,6 +7,7 @@ import { patient } from '../../time-limits.ts';
 import { LOAN_DATA, loans } from '../ml/data/own/loans.ts';
 import { hasHistory, validatorOf } from '../releases/sources.ts';
 import { digits, eventually, Flock } from './flock.ts';
+import { copyLive } from './live-copy.ts';
 
 type Egg = Awaited<ReturnType<Flock['hatch']>>;
 
@@ -114,7 +115,7 @@ describe('runs that have ended', { timeout: patient(400_000) }, () => {
 
   test('take no step after a crash while the other validator is away', async () => {
     const copy = join(a.folder, 'crashed');
-    await cp(stateOf(a), copy, { recursive: true });
+    copyLive(stateOf(a), copy);
     for (const { name } of [a, b]) await flock.stop(name);
     await rm(stateOf(a), { recursive: true });
     await cp(copy, stateOf(a), { recursive: true });

@@ -1,8 +1,9 @@
-import { cpSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import { expect, it } from 'vitest';
 import { patients, WARD_DATA } from '../../ml/learning/wards.ts';
 import { digits, eventually } from '../flock.ts';
+import { copyLive } from '../live-copy.ts';
 import { Consortium, type Owner } from './consortium.ts';
 
 const model = digits({
@@ -28,7 +29,7 @@ it('tells the operators of three owners that versions wait for one that has cras
   const { folder, name } = c.birds[0];
   const copy = (): void => {
     rmSync(`${folder}.crashed`, { recursive: true, force: true });
-    cpSync(folder, `${folder}.crashed`, { recursive: true, filter: (file) => !file.endsWith('.sock') });
+    copyLive(folder, `${folder}.crashed`);
   };
   await expect.poll(copy).toBeUndefined();
   await c.flock.stop(name);

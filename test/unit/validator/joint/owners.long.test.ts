@@ -1,4 +1,4 @@
-import { cpSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -16,6 +16,7 @@ import { patients, WARD_DATA } from '../../ml/learning/wards.ts';
 import { versionCid } from '../../network/trust/fixtures.ts';
 import { report } from '../fixtures.ts';
 import { digits, eventually } from '../flock.ts';
+import { copyLive } from '../live-copy.ts';
 import { type Traffic, tapTraffic, tracesOf } from '../traffic.ts';
 import { Consortium, JOINT_ID, type Owner } from './consortium.ts';
 
@@ -60,7 +61,7 @@ async function goOn(owners: readonly Owner[], above = newestHeight()): Promise<v
 /** Copies the folder of a running validator. It fails if a file is deleted meanwhile. */
 function backUp(folder: string): void {
   rmSync(`${folder}.backup`, { recursive: true, force: true });
-  cpSync(folder, `${folder}.backup`, { recursive: true, filter: (file) => !file.endsWith('.sock') });
+  copyLive(folder, `${folder}.backup`);
 }
 
 // The tests follow one another on one network, since starting validators takes most of the time.
