@@ -2,7 +2,7 @@ import { ANNOTATIONS } from '../../api/index.ts';
 import { type Connection, withConnection } from '../../client/cluster/connection.ts';
 import { listedKinds } from '../../client/cluster/list.ts';
 import { failed } from '../../client/errors.ts';
-import type { Existing } from '../../lib/kube/index.ts';
+import { type Existing, retryOnConflict } from '../../lib/kube/index.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { printJson } from '../render/json.ts';
@@ -23,8 +23,8 @@ const fleetsOf = async ({ client, namespace }: Connection, io: Io) =>
 
 const withFleet = (flags: UpgradeFlags, io: Io, act: (fleet: Fleet, scope: Connection) => Promise<string>) =>
   withConnection(flags, io, async (scope) => {
-    const fleet = chooseFleet(await fleetsOf(scope, io), flags.fleet, scope.namespace);
-    io.out.write(`${await act(fleet, scope)}\n`);
+    const find = async (): Promise<Fleet> => chooseFleet(await fleetsOf(scope, io), flags.fleet, scope.namespace);
+    io.out.write(`${await retryOnConflict(async () => act(await find(), scope))}\n`);
   });
 
 /** Patches the fleet. Fails with a conflict if it has changed since it was read. */

@@ -11,7 +11,7 @@ import type { Connection } from '../../client/cluster/connection.ts';
 import { clientKind, listedKinds } from '../../client/cluster/list.ts';
 import { failed, timedOut, usageError } from '../../client/errors.ts';
 import { duration } from '../../client/numbers.ts';
-import { ConfigMap, Conflict, type Existing, NotFound } from '../../lib/kube/index.ts';
+import { ConfigMap, type Existing, NotFound, retryOnConflict } from '../../lib/kube/index.ts';
 import {
   type Agreement,
   type Card,
@@ -110,17 +110,11 @@ export async function changeSpec(
   change: (spec: Network['spec']) => object,
 ): Promise<void> {
   const key = { namespace, name };
-  for (let attempt = 1; ; attempt++) {
+  await retryOnConflict(async () => {
     const { metadata, spec } = await client.get(NetworkKind, key);
-    try {
-      const options = { fieldManager: 'murmur', resourceVersion: metadata.resourceVersion };
-      await client.patch(NetworkKind, key, { spec: change(spec) }, options);
-      return;
-    } catch (error) {
-      // The operator has written the status meanwhile.
-      if (!(error instanceof Conflict) || attempt === 5) throw error;
-    }
-  }
+    const options = { fieldManager: 'murmur', resourceVersion: metadata.resourceVersion };
+    await client.patch(NetworkKind, key, { spec: change(spec) }, options);
+  });
 }
 
 export interface WaitOptions<T> {

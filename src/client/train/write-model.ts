@@ -1,13 +1,19 @@
 /** Writes the Model that names an upload, in a way that can be undone. */
 import type { Model } from '../../api/index.ts';
 import { deepEqual, isRecord } from '../../lib/base/index.ts';
-import { AlreadyExists, type Client, Conflict, type Existing, type KubeObject, keyOf } from '../../lib/kube/index.ts';
+import {
+  AlreadyExists,
+  type Client,
+  type Existing,
+  type KubeObject,
+  keyOf,
+  retryOnConflict,
+} from '../../lib/kube/index.ts';
 import { listedKinds } from '../cluster/list.ts';
 import { usageError } from '../errors.ts';
 
 const { models } = listedKinds;
 const fieldManager = 'murmur-train';
-const MAX_ATTEMPTS = 5;
 
 export interface WrittenModel {
   readonly model: Model;
@@ -69,16 +75,12 @@ async function whileOurs(
   undo: (now: Existing<Model>) => Promise<string>,
 ): Promise<string> {
   const { name, uid } = written.metadata;
-  for (let attempt = 1; ; attempt++) {
+  return await retryOnConflict(async () => {
     const now = await client.find(models, keyOf(written));
     if (now === undefined || now.metadata.uid !== uid || !deepEqual(sourceOf(now), sourceOf(written)))
       return `Somebody else has changed or deleted the Model ${name} meanwhile.`;
-    try {
-      return `The Model ${name} ${await undo(now)}.`;
-    } catch (error) {
-      if (!(error instanceof Conflict) || attempt === MAX_ATTEMPTS) throw error;
-    }
-  }
+    return `The Model ${name} ${await undo(now)}.`;
+  });
 }
 
 /** The merge patch that undoes `patch`. */

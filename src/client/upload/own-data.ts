@@ -16,7 +16,7 @@ import {
 } from '../../api/index.ts';
 import { deepEqual, defined } from '../../lib/base/index.ts';
 import { errorCode, realDisk, replaceFile } from '../../lib/disk/index.ts';
-import { type Client, Conflict, keyOf } from '../../lib/kube/index.ts';
+import { type Client, keyOf, retryOnConflict } from '../../lib/kube/index.ts';
 import {
   asOwn,
   checkRowCount,
@@ -36,8 +36,6 @@ import { packUpload } from './pack.ts';
 import { type SendOptions, sendUpload } from './send.ts';
 
 const SECRET_BYTES = 32;
-/** The operator writes the Model's status all the time. */
-const MAX_CONFLICTS = 10;
 const NEW_ROWS_SHOW =
   'The secure sum does not hide a change of your rows alone. The others see that you have new ones, and the sums before and after differ by them.';
 
@@ -166,29 +164,25 @@ async function writeEntry(
   node: string,
   change: (now: OwnFile | undefined) => OwnFile | undefined,
 ): Promise<void> {
-  for (let conflicts = 0; ; conflicts++) {
+  await retryOnConflict(async () => {
     const { metadata, spec } = await client.get(listedKinds.models, keyOf(model));
     const now = ownFileOf(spec.data, node);
     const entry = change(now);
     if (deepEqual(now, entry)) return;
     const all = [...(spec.data?.ownFiles ?? []).filter((other) => other.node !== node), ...(entry ? [entry] : [])];
     const patch = { metadata: { uid: model.metadata.uid }, spec: { data: { ownFiles: all.length > 0 ? all : null } } };
-    try {
-      const options = { fieldManager: 'murmur-own-data', resourceVersion: metadata.resourceVersion };
-      // CRDs that drop the mapping would have the validator read its file without it.
-      if (entry?.mapping !== undefined) {
-        const tried = await client.patch(listedKinds.models, keyOf(model), patch, { ...options, dryRun: true });
-        if (ownFileOf(tried.spec.data, node)?.mapping === undefined)
-          throw failed(
-            'This cluster does not know data.ownFiles.mapping.',
-            'Upgrade Murmuration and its CRDs to 0.6.0 or later.',
-          );
-      }
-      const written = await client.patch(listedKinds.models, keyOf(model), patch, options);
-      if (deepEqual(ownFileOf(written.spec.data, node), entry)) return;
-      throw failed('This cluster does not know data.ownFiles.', 'Upgrade Murmuration and its CRDs to 0.4.0 or later.');
-    } catch (error) {
-      if (!(error instanceof Conflict) || conflicts === MAX_CONFLICTS) throw error;
+    const options = { fieldManager: 'murmur-own-data', resourceVersion: metadata.resourceVersion };
+    // CRDs that drop the mapping would have the validator read its file without it.
+    if (entry?.mapping !== undefined) {
+      const tried = await client.patch(listedKinds.models, keyOf(model), patch, { ...options, dryRun: true });
+      if (ownFileOf(tried.spec.data, node)?.mapping === undefined)
+        throw failed(
+          'This cluster does not know data.ownFiles.mapping.',
+          'Upgrade Murmuration and its CRDs to 0.6.0 or later.',
+        );
     }
-  }
+    const written = await client.patch(listedKinds.models, keyOf(model), patch, options);
+    if (deepEqual(ownFileOf(written.spec.data, node), entry)) return;
+    throw failed('This cluster does not know data.ownFiles.', 'Upgrade Murmuration and its CRDs to 0.4.0 or later.');
+  });
 }

@@ -47,6 +47,7 @@ export type {
 } from './client/calls.ts';
 export { Client, type ClientOptions } from './client/client.ts';
 export { type ClusterConfig, InCluster, SERVICE_ACCOUNT } from './client/cluster-config.ts';
+export { retryOnConflict } from './client/conflicts.ts';
 export { connectorTo, proxyText } from './client/connector.ts';
 export type { RequestMeter } from './client/exchange.ts';
 export { type Fence, LeaseFence, open } from './client/fence.ts';

@@ -1,8 +1,14 @@
-import { describe, expect, it } from 'vitest';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { ValidatorFleet } from '../../../src/api/index.ts';
+import { upgradePause } from '../../../src/cli/commands/upgrade.ts';
 import { upgradesText } from '../../../src/cli/render/upgrades.ts';
 import { earlierRevision, returnTo } from '../../../src/cli/upgrade/earlier-spec.ts';
 import { chooseFleet, fleetUpgrade } from '../../../src/cli/upgrade/fleet-upgrade.ts';
+import { FakeApi } from './fake-api.ts';
+import { fakeIo } from './fake-io.ts';
 
 const SINCE = '2026-11-21T12:00:00Z';
 const NOW = Date.parse('2026-11-21T12:05:00Z');
@@ -27,6 +33,24 @@ function fleet(spec: object, revisions: readonly (readonly [string, object])[], 
   });
   return { ...parsed, status: { defaultImage: 'm:2', revisions: recorded, ...status } };
 }
+
+it('murmur upgrade pause reads the fleet again if the operator has written its status meanwhile', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'murmur-upgrade-'));
+  onTestFinished(() => rm(folder, { recursive: true }));
+  const path = '/apis/murmuration.dev/v1alpha1/namespaces/garden/validatorfleets';
+  let reads = 0;
+  const at = (version: number) => {
+    const one = fleet({}, []);
+    return { ...one, metadata: { ...one.metadata, uid: 'u', resourceVersion: String(version) } };
+  };
+  await using api = await FakeApi.start({
+    [`GET ${path}`]: () => ({ metadata: { resourceVersion: '9' }, items: [at(++reads)] }),
+    [`PATCH ${path}/flock`]: (_, body) => (JSON.parse(body).metadata.resourceVersion === '3' ? at(4) : 409),
+  });
+  const io = fakeIo({ env: { HOME: folder }, folder });
+  await upgradePause({ kubeconfig: await api.kubeconfig(folder), namespace: 'garden' }, io);
+  expect([reads, io.written.out()]).toEqual([3, expect.stringContaining('Updates of flock are paused.')]);
+});
 
 describe('murmur upgrade undo', () => {
   it('returns to what validators ran before the last upgrade, or to the revision that is asked for', () => {
