@@ -1,5 +1,7 @@
 """Under torchrun, the first rank speaks to the validator, and shares each task with the others."""
 
+import atexit
+import contextlib
 import functools
 import os
 from collections.abc import Mapping
@@ -31,6 +33,9 @@ class Ranks:
     def gather(self, value: T) -> list[T]:
         """Returns the values of all ranks."""
         return [value]
+
+    def close(self) -> None:
+        """Ends the threads of the connection to the other ranks. No other method may follow."""
 
 
 class _TorchRanks(Ranks):
@@ -67,8 +72,24 @@ class _TorchRanks(Ranks):
         self._distributed.all_gather_object(values, value, group=self._group)
         return values
 
+    def close(self) -> None:
+        # The script may have destroyed all groups. The threads end only with the last reference.
+        with contextlib.suppress(ValueError):
+            self._distributed.destroy_process_group(self._group)
+        del self._group
+
 
 @functools.cache
 def ranks_of_process() -> Ranks:
     """Returns the ranks that torchrun has started, or a single one without torchrun."""
     return _TorchRanks() if int(os.environ.get("WORLD_SIZE", "1")) > 1 else Ranks()
+
+
+@atexit.register
+def _close_ranks() -> None:
+    """A thread of Gloo that frees a tensor while Python shuts down aborts its rank, and torchrun then kills the others.
+
+    It is registered on import, so that it runs after the handlers that report how the script has ended.
+    """
+    if ranks_of_process.cache_info().currsize > 0:
+        ranks_of_process().close()

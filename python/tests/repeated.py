@@ -45,7 +45,7 @@ def run_twice(
                 trained = validator.train(first, round).weights
                 assert trained, validator.log
                 shown["trained"].append(str(trained))
-            assert validator.stop() == 0
+            assert validator.stop() == 0, validator.log
         for name, value in map(json.loads, re.findall(r"^shown (.*)", validator.log, re.MULTILINE)):
             shown.setdefault(name, []).append(value)
         return Process(shown, set(first), validator.log)
