@@ -7,6 +7,7 @@ import { addChain } from './program/chain-commands.ts';
 import { addDown, addStatus, addSystemd, addTop, addUi, addUp } from './program/cluster-commands.ts';
 import { clusterFlagsAnywhere } from './program/cluster-flags.ts';
 import { addEvidence } from './program/evidence-commands.ts';
+import { groupFlags } from './program/flag-groups.ts';
 import { addGovern } from './program/govern-commands.ts';
 import { addHelp, debugAnywhere, pointToHelp } from './program/help.ts';
 import { addJob } from './program/job-commands.ts';
@@ -25,10 +26,22 @@ import { addUser } from './program/user-commands.ts';
 import { addPromote, addRollback, addVersions } from './program/version-commands.ts';
 import { addWorker } from './program/worker-commands.ts';
 
+/** The commands, under their headings in --help. */
+const COMMANDS: Readonly<Record<string, readonly ((program: Command, io: Io) => void)[]>> = {
+  'Train a model:': [addTrain, addData, addOwnData, addPlot],
+  'Use a model:': [addPredict, addChat, addEmbed, addEvaluate, addPull, addSearch],
+  'Choose the version that answers:': [addVersions, addRollback, addPromote],
+  'Train with others:': [addNetwork, addWorker, addUser, addEvidence],
+  'Run a cluster:': [addUp, addDown, addSystemd, addUpgrade, addDrain, addKey],
+  'Watch it, and find what is wrong:': [addStatus, addTop, addUi, addDoctor, addLogs, addPeers, addSupportBundle],
+  'Buy and sell training (experimental):': [addChain, addStake, addJob, addProvenance, addGovern],
+  'Run in pods:': [addOperator, addValidator, addSigner, addCode, addCheckGpu, addCluster],
+};
+
 /** The program `murmur`, ready to parse. Parsing rejects with a CommanderError instead of ending the process. */
 export function createProgram(io: Io): Command {
   const program = new Command('murmur')
-    .description('Runs fleets of validators that train models together, on Kubernetes.')
+    .description('Federated learning without a server: fleets of validators train models together, on Kubernetes.')
     .version(releaseVersion(), '-V, --version', 'print the version')
     .option('--debug', 'print stack traces and log more')
     .configureOutput({
@@ -44,52 +57,14 @@ export function createProgram(io: Io): Command {
     ['murmur train FILE', 'train a model on your own file'],
     ['murmur status', 'show models, validators and problems'],
   ]);
-  program.commandsGroup('Commands:');
-  addTrain(program, io);
-  addUp(program, io);
-  addDown(program, io);
-  addSystemd(program, io);
-  addStatus(program, io);
-  addTop(program, io);
-  addUi(program, io);
-  addUpgrade(program, io);
-  addDoctor(program, io);
-  addLogs(program, io);
-  addPeers(program, io);
-  addDrain(program, io);
-  addSupportBundle(program, io);
-  addData(program, io);
-  addOwnData(program, io);
-  addPredict(program, io);
-  addEvaluate(program, io);
-  addEmbed(program, io);
-  addChat(program, io);
-  addPlot(program, io);
-  addSearch(program, io);
-  addPull(program, io);
-  addVersions(program, io);
-  addRollback(program, io);
-  addPromote(program, io);
-  addUser(program, io);
-  addWorker(program, io);
-  addNetwork(program, io);
-  addChain(program, io);
-  addStake(program, io);
-  addJob(program, io);
-  addGovern(program, io);
-  addProvenance(program, io);
-  addKey(program, io);
-  addEvidence(program, io);
-  program.commandsGroup('Run in pods:');
-  addOperator(program, io);
-  addValidator(program, io);
-  addSigner(program, io);
-  addCode(program, io);
-  addCheckGpu(program, io);
-  addCluster(program, io);
+  for (const [heading, commands] of Object.entries(COMMANDS)) {
+    program.commandsGroup(heading);
+    for (const add of commands) add(program, io);
+  }
   program.commandsGroup('More:');
   addHelp(program);
   addCompletion(program, io);
+  groupFlags(program);
   pointToHelp(program, 'murmur');
   debugAnywhere(program);
   clusterFlagsAnywhere(program);

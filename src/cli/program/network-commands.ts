@@ -35,10 +35,11 @@ export function addNetwork(program: Command, io: Io): void {
     ['murmur network sign ward.json', 'each owner signs it'],
     ['murmur network join ward.json', 'each owner joins, with all signatures'],
   ]);
-  addStudy(network, io);
-  addFounding(network, io);
-  addRunning(network, io);
-  addProofs(network, io);
+  addStudy(network.commandsGroup('A study:'), io);
+  addFounding(network.commandsGroup('An agreement, step by step:'), io);
+  addRunning(network.commandsGroup('A network that runs:'), io);
+  addProofs(network.commandsGroup('Reports:'), io);
+  network.commandsGroup('More:').helpCommand(true);
 }
 
 function addFounding(network: Command, io: Io): void {

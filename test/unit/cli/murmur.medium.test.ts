@@ -88,6 +88,16 @@ describe('murmur --help', () => {
     for (const command of commands) expect(end.out).toContain(command.split(' ')[0]);
   });
 
+  it.each(['', 'network', 'train', 'data', 'network invite', 'network accept', 'chain connect'])(
+    'has no long list under one heading in `murmur %s`',
+    async (command) => {
+      const { out } = await murmur([...command.split(' ').filter(Boolean), '--help']);
+      const lengths = out.split('\n\n').map((group) => group.match(/^ {2}\S/gm)?.length ?? 0);
+      expect(lengths.reduce((sum, length) => sum + length)).toBeGreaterThan(20);
+      expect(Math.max(...lengths)).toBeLessThan(20);
+    },
+  );
+
   it.each(commands)('shows examples of `%s` before anything else', async (command) => {
     const end = await murmur([...command.split(' '), '--help']);
     expect(end.code).toBe(0);
