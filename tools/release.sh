@@ -5,7 +5,8 @@
 #   release.sh image IMAGE ARCH      builds an image on a machine of this architecture, and pushes it with the tag VERSION-ARCH
 #   release.sh free-disk             deletes toolchains of a runner hosted by GitHub, to make room for a large image
 #   release.sh join IMAGE 'ARCH...'  gives these images one tag, VERSION, and prints the name and the digest
-#   release.sh files FOLDER          writes the chart, the npm package and its SBOM
+#   release.sh files FOLDER          writes the chart, install.yaml, the Python wheel, the npm package and its SBOM
+#   release.sh manifest              prints install.yaml
 #   release.sh chart FOLDER          pushes the chart in this folder
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
@@ -21,6 +22,8 @@ check() {
 package.json $(sed -n 's/^  "version": "\(.*\)",$/\1/p' package.json)
 charts/murmuration/Chart.yaml $(sed -n 's/^version: //p' charts/murmuration/Chart.yaml)
 charts/murmuration/Chart.yaml $(sed -n 's/^appVersion: "\(.*\)"$/\1/p' charts/murmuration/Chart.yaml)
+python/pyproject.toml $(sed -n 's/^version = "\(.*\)"$/\1/p' python/pyproject.toml)
+manifests/operator/install.yaml $(sed -n 's/^ *image: murmuration://p' manifests/operator/install.yaml)
 LIST
   [[ -n $REGISTRY ]] || die "No registry is named." \
     "Set the variable REGISTRY of the repository to where the images belong, such as registry.example/team."
@@ -60,10 +63,28 @@ join() {
   printf 'name=%s\ndigest=%s\n' "$name" "$(docker buildx imagetools inspect "$name:$version" --format '{{.Manifest.Digest}}')"
 }
 
+# All that the chart installs by default, with the image of the release. Validators run the image of the operator.
+manifest() {
+  check
+  printf '%s\n' "# Murmuration $version, for Kubernetes 1.30 or later: kubectl apply --server-side -f install.yaml"
+  { cat manifests/operator/install.yaml && echo --- && cat manifests/operator/admission/policy.yaml; } |
+    IMAGE=$REGISTRY/murmuration:$version perl -ne 's/^( *image: )murmuration:.*/$1$ENV{IMAGE}/; print unless /^# Generated /'
+}
+
+# wheel SCRATCH FOLDER: builds from a copy, which gets the licence, and has nothing of an earlier build
+wheel() {
+  mkdir "$1"
+  cp -R python/murmuration python/pyproject.toml LICENSE NOTICE "$1"
+  python3 -m pip wheel --quiet --disable-pip-version-check --no-deps --wheel-dir "$2" "$1" ||
+    die "The Python wheel could not be built, see above." "It needs Python 3.10 or newer with pip, which fetches setuptools."
+}
+
 files() {
   local folder helm aside=$REPO/.work/release
+  check
   mkdir -p "$1"
   folder=$(cd "$1" && pwd)
+  manifest > "$folder/install.yaml"
   helm=$("$TOOLS/get.sh" helm)
   # The chart of a release names its images, so that it can be installed without any value.
   rm -rf "$aside"
@@ -71,6 +92,7 @@ files() {
   cp -R charts/murmuration "$aside"
   REGISTRY=$REGISTRY perl -pi -e 's/^  registry: ""$/  registry: $ENV{REGISTRY}/' "$aside/murmuration/values.yaml"
   "$helm" package "$aside/murmuration" --destination "$folder"
+  wheel "$aside/python" "$folder"
   rm -rf "$aside"
   mv "$folder/murmuration-$version.tgz" "$folder/murmuration-chart-$version.tgz"
   "$TOOLS/build.sh"
@@ -80,13 +102,15 @@ files() {
 }
 
 chart() {
-  local helm
+  local helm plain=''
   helm=$("$TOOLS/get.sh" helm)
-  log_in "$helm" registry login
-  "$helm" push "$1/murmuration-chart-$version.tgz" "oci://$REGISTRY/charts"
+  # Docker speaks HTTP to a registry on loopback by itself. Helm has to be told.
+  if [[ $REGISTRY =~ ^(localhost|127\.0\.0\.1)[:/] ]]; then plain=--plain-http; fi
+  log_in "$helm" registry login ${plain:+"$plain"}
+  "$helm" push "$1/murmuration-chart-$version.tgz" "oci://$REGISTRY/charts" ${plain:+"$plain"}
 }
 
 case ${1:-} in
-  check | image | free-disk | join | files | chart) "$@" ;;
-  *) die "usage: tools/release.sh check | image IMAGE ARCH | free-disk | join IMAGE ARCHS | files FOLDER | chart FOLDER" ;;
+  check | image | free-disk | join | manifest | files | chart) "$@" ;;
+  *) die "usage: tools/release.sh check | image IMAGE ARCH | free-disk | join IMAGE ARCHS | manifest | files FOLDER | chart FOLDER" ;;
 esac

@@ -1,6 +1,6 @@
 # Publishes a release when a tag such as v0.1.0 is pushed. CONTRIBUTING.md says which variables it needs.
-#   images, chart      in the registry
-#   npm package, SBOM  as files of the release
+#   images, chart                                         in the registry
+#   chart, install.yaml, Python wheel, npm package, SBOM  as files of the release
 # All have signed provenance: gh attestation verify FILE --repo OWNER/NAME
 name: release
 on:
@@ -135,7 +135,7 @@ jobs:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - name: Package the chart, the npm package and its SBOM
+      - name: Write the chart, install.yaml, the Python wheel, the npm package and its SBOM
         run: tools/release.sh files release
       - uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
         if: ${{ !github.event.repository.private }}

@@ -1,9 +1,10 @@
 import { execFile } from 'node:child_process';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { parseAllDocuments } from 'yaml';
 
 let folder: string;
 beforeEach(async () => {
@@ -37,6 +38,32 @@ it('refuses a tag that is not the version of the sources', async () => {
   const { version } = JSON.parse(await readFile('package.json', 'utf8'));
   await release(`v${version}`, 'check');
   await expect(release('v99.0.0', 'check')).rejects.toThrow(/The tag is v99\.0\.0, but package\.json has the version/);
+});
+
+it.each(['charts/murmuration/Chart.yaml', 'python/pyproject.toml', 'manifests/operator/install.yaml'])(
+  'refuses a tag if only %s has another version',
+  async (file) => {
+    const { version } = JSON.parse(await readFile('package.json', 'utf8'));
+    const scripts = ['tools/release.sh', 'tools/lib.sh', 'tools/versions.env'];
+    const versioned = ['package.json', 'charts/murmuration/Chart.yaml', 'python/pyproject.toml', 'manifests/operator'];
+    for (const path of [...scripts, ...versioned]) await cp(path, join(folder, path), { recursive: true });
+    await writeFile(join(folder, file), (await readFile(file, 'utf8')).replaceAll(version, '0.0.1'));
+    const env = { HOME: folder, PATH: process.env.PATH, TAG: `v${version}`, REGISTRY: 'registry.example/team' };
+    await expect(promisify(execFile)(join(folder, 'tools/release.sh'), ['check'], { env })).rejects.toThrow(
+      `but ${file} has the version 0.0.1.`,
+    );
+  },
+);
+
+it('writes one manifest with the released image, the CRDs and the admission policy', async () => {
+  const { version } = JSON.parse(await readFile('package.json', 'utf8'));
+  const { said } = await release(`v${version}`, 'manifest');
+  expect(said.match(/(?<=^ *image: ).+/gm)).toEqual([`registry.example/team/murmuration:${version}`]);
+  const kinds = parseAllDocuments(said).map((document) => (document.errors.length > 0 ? '' : document.get('kind')));
+  expect(kinds).not.toContain('');
+  expect(kinds).toEqual(
+    expect.arrayContaining(['CustomResourceDefinition', 'Namespace', 'Deployment', 'ValidatingAdmissionPolicy']),
+  );
 });
 
 it('pushes an image for each architecture with SBOM and provenance', async () => {
