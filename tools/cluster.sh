@@ -2,11 +2,13 @@
 # cluster.sh create NAME: creates a kind cluster with three nodes and prints the path of
 # its kubeconfig. Does nothing if the cluster exists and is healthy, and recreates an
 # unhealthy one. cluster.sh delete NAME. cluster.sh exists NAME: exit code 0 or 1.
+# KIND_NODES=1 asks for another number of nodes.
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 action=${1:-} cluster=${2:-}
 [[ -n $cluster ]] || die "usage: tools/cluster.sh create|delete|exists NAME"
 kubeconfig=$CACHE/kubeconfig-$cluster
+nodes=${KIND_NODES:-3}
 
 containers() { # names of the nodes of this cluster only, by kind's own label
   docker ps "$@" --filter "label=io.x-k8s.kind.cluster=$cluster" --format '{{.Names}}'
@@ -28,12 +30,12 @@ ready_nodes() {
   kubectl get nodes --request-timeout=3s --no-headers 2> /dev/null | grep -cw Ready || true
 }
 
-# usable SECONDS: succeeds if three nodes are ready within that time
+# usable SECONDS: succeeds if all nodes are ready within that time
 usable() {
   local begun
   begun=$(date +%s)
   [[ -s $kubeconfig ]] || return 1
-  until [[ $(ready_nodes) == 3 ]]; do
+  until [[ $(ready_nodes) == "$nodes" ]]; do
     (($(date +%s) - begun < $1)) || return 1
     sleep 1
   done
@@ -46,8 +48,7 @@ kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
 nodes:
 - role: control-plane
-- role: worker
-- role: worker
+$(for ((nth = 1; nth < nodes; nth++)); do echo '- role: worker'; done)
 kubeadmConfigPatches:
 - |
   kind: KubeletConfiguration
@@ -93,7 +94,7 @@ create() {
   raise_inotify_limits
   image=$("$TOOLS/node-image.sh")
   config > "$CACHE/kind-$cluster.yaml"
-  patiently "creating kind cluster \"$cluster\" of three nodes" "$CACHE/log/kind-$cluster.log" \
+  patiently "creating kind cluster \"$cluster\"" "$CACHE/log/kind-$cluster.log" \
     kind create cluster --name "$cluster" --image "$image" --config "$CACHE/kind-$cluster.yaml" --wait 180s ||
     { kind delete cluster --name "$cluster" > /dev/null 2>&1 || true
       die "kind could not create the cluster \"$cluster\" from $image." "Run it again; if that does not help, read $CACHE/log/kind-$cluster.log"; }
