@@ -78,7 +78,7 @@ LIMITS
 
 create() {
   "$TOOLS/docker.sh" start > /dev/null
-  local image
+  local image node
   if [[ -n $(containers -a) ]]; then
     if usable 2; then return; fi
     # after a restart of the daemon, nodes need a while to become ready
@@ -88,7 +88,7 @@ create() {
     if usable 45 && kubectl wait --for=condition=Ready pods --all -n kube-system --timeout=60s > /dev/null 2>&1; then return; fi
     say "cluster \"$cluster\" does not respond: recreating it"
     kind delete cluster --name "$cluster" > /dev/null 2>&1 || true
-    containers -a | xargs -r docker rm -f -v > /dev/null
+    for node in $(containers -a); do docker rm -f -v "$node" > /dev/null; done
   fi
   rm -f "$kubeconfig"
   raise_inotify_limits

@@ -35,7 +35,7 @@ install_docker() {
 
 close_descriptors() {
   local fd
-  for fd in /proc/"$BASHPID"/fd/*; do
+  for fd in /proc/self/fd/*; do
     fd=${fd##*/}
     if ((fd > 2)); then eval "exec $fd>&-"; fi
   done
@@ -81,7 +81,7 @@ start() {
 stop() {
   ours || { rm -f "$pidfile"; return 0; }
   local pid others
-  others=$(docker ps --format '{{.Names}}' 2> /dev/null | head -3 | paste -sd ' ')
+  others=$(docker ps --format '{{.Names}}' 2> /dev/null | head -3 | paste -sd ' ' -)
   if [[ -n $others ]]; then
     say "the Docker daemon keeps running for: $others"
     return

@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # Functions for the scripts in this folder: paths, progress and error messages, and locks
 # so that parallel scripts build things only once.
-# The scripts for `make up` and `make test` (this file, node.sh, deps.sh, build.sh,
-# test.sh, suites.sh) also have to work with bash 3.2 and the commands of macOS.
+# All scripts that `make up`, `make down` and `make test` can reach have to work with bash 3.2
+# and the commands of macOS. test/unit/workflows/portable.test.ts finds and checks them.
 set -euo pipefail
 
 TOOLS=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)

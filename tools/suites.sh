@@ -17,7 +17,13 @@ parts() { node "$REPO/test/parts/main.ts" "$@"; }
 
 # as_step NAME: passes on the output of a run, with NAME before its sum. So only the last
 # line of the whole output looks like a sum.
-as_step() { sed -u "s/^[0-9]* passed, .* skipped\$/-- $1: &/"; }
+as_step() {
+  local line
+  while IFS= read -r line || [[ -n $line ]]; do
+    case $line in [0-9]*' passed, '*' skipped') line="-- $1: $line" ;; esac
+    printf '%s\n' "$line"
+  done
+}
 
 # begin_run RUN: locks and empties the folder for results, $reports
 begin_run() {

@@ -157,7 +157,7 @@ describe('loadData', () => {
   });
 
   it('checks the digest of a large file, and closes the file if it differs', async () => {
-    const descriptors = () => readdirSync('/proc/self/fd').length;
+    const descriptors = () => readdirSync('/dev/fd').length;
     const fetch = answering(200, '1,0\n'.repeat(100));
     const before = descriptors();
     const spec = data({ source: { url }, sha256: '0'.repeat(64) });
