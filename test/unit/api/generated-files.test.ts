@@ -59,6 +59,13 @@ describe('a CustomResourceDefinition', () => {
     });
   });
 
+  // `kubectl apply` without --server-side keeps the whole object in an annotation, and all annotations may have 256 KiB together.
+  test.each(kinds)('of %s can be applied on the client side, with room for the labels of Helm and others', (kind) => {
+    // Go writes these characters as six, such as \u003c.
+    const json = JSON.stringify(customResourceDefinition(kind)).replace(/[<>&]/g, '\\u0000');
+    expect(Buffer.byteLength(json)).toBeLessThan((256 - 8) * 1024);
+  });
+
   test('of a fleet can be scaled', () => {
     expect(customResourceDefinition('ValidatorFleet').spec.versions[0]!.subresources).toEqual({
       status: {},
