@@ -1,17 +1,21 @@
 #!/usr/bin/env bash
-# apt.sh PACKAGE...: installs Debian packages. Needs root. Parallel calls wait for each other.
+# apt.sh PACKAGE...: installs Debian packages. Needs root, or under CI sudo without a password.
+# Parallel calls wait for each other.
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 install() {
-  local apt=(apt-get -y -q -o DPkg::Lock::Timeout=120 -o Dpkg::Use-Pty=0)
-  export DEBIAN_FRONTEND=noninteractive
-  # do not let the package start a Docker daemon: docker.sh starts it with its own flags
-  RUNLEVEL=1 "${apt[@]}" install --no-install-recommends "$@" && return
+  # RUNLEVEL: do not let the package start a Docker daemon, since docker.sh starts it with its own flags
+  local apt=(env DEBIAN_FRONTEND=noninteractive RUNLEVEL=1 apt-get -y -q -o DPkg::Lock::Timeout=120 -o Dpkg::Use-Pty=0)
+  [[ $(id -u) == 0 ]] || apt=(sudo -n "${apt[@]}")
+  "${apt[@]}" install --no-install-recommends "$@" && return
   "${apt[@]}" update
-  RUNLEVEL=1 "${apt[@]}" install --no-install-recommends "$@"
+  "${apt[@]}" install --no-install-recommends "$@"
 }
 
-if ! command -v apt-get > /dev/null || [[ $(id -u) != 0 ]]; then
+# On somebody's own machine, a test does not use sudo, even where it could.
+may_install() { [[ $(id -u) == 0 ]] || { [[ ${CI:-} == true ]] && sudo -n true 2> /dev/null; }; }
+
+if ! command -v apt-get > /dev/null || ! may_install; then
   say "cannot install $* here: that needs apt-get and root"
   exit 1
 fi

@@ -17,7 +17,12 @@ unpack() {
   cd "$aside"
   apt-get download prometheus || { apt-get update && apt-get download prometheus; }
   dpkg-deb -x prometheus_*.deb .
-  rm -rf prometheus_*.deb "$home"
+  # Later releases of Debian and Ubuntu have a package of its own for it.
+  if [[ ! -x usr/bin/promtool ]]; then
+    apt-get download promtool
+    dpkg-deb -x promtool_*.deb .
+  fi
+  rm -rf ./*.deb "$home"
   mv "$aside" "$home"
 }
 

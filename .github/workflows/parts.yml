@@ -39,6 +39,7 @@ jobs:
           persist-credentials: false
           # The upgrade tests run earlier releases.
           fetch-depth: 0
+      - run: tools/runner.sh
       - run: make test-full PART="$PART"
         env:
           PART: ${{ matrix.part }}

@@ -42,4 +42,5 @@ jobs:
           persist-credentials: false
           # The upgrade tests run earlier releases.
           fetch-depth: 0
+      - run: tools/runner.sh
       - run: make test-cluster

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { type RunningCluster, startCluster } from '../../src/embedded/start-cluster.ts';
+import { missing } from '../missing-program.ts';
 import { limit, patient } from '../time-limits.ts';
 
 interface End {
@@ -23,7 +24,7 @@ const run = (command: string, words: readonly string[], env: NodeJS.ProcessEnv):
   });
 
 const found = await run('kubectl', ['version', '--client'], { PATH: process.env.PATH ?? '', HOME: tmpdir() });
-if (found.code !== 0) test.skip('kubectl on the embedded cluster (there is no kubectl on PATH)');
+if (found.code !== 0) test.skip(missing('kubectl on the embedded cluster (there is no kubectl on PATH)'));
 
 const POD = `
 apiVersion: v1

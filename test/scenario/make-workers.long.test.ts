@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { missing } from '../missing-program.ts';
 import { eventually, freePort, Home } from './cluster.ts';
 
 const run = promisify(execFile);
@@ -28,7 +29,8 @@ describe('make workers', () => {
   test('leaves a fleet that a worker reaches through a forwarded port', async ({ skip }) => {
     const env = { ...home.env, KUBECONFIG: join(home.folder, 'cache', 'kubeconfig-workers-owner') };
     const options = { env, cwd: home.folder };
-    skip(spawnSync('kubectl', ['version', '--client'], options).status !== 0, 'there is no kubectl on PATH');
+    if (spawnSync('kubectl', ['version', '--client'], options).status !== 0)
+      skip(missing('there is no kubectl on PATH'));
     const murmur = (...words: string[]) => run(process.execPath, [MAIN, ...words], options);
     const start = (program: string, words: string[]): void => {
       const child = spawn(program, words, { ...options, stdio: 'ignore' });

@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { parseAllDocuments } from 'yaml';
+import { missing } from '../../missing-program.ts';
 
 const run = promisify(execFile);
 const LIMITS = { maxBuffer: 1 << 26, timeout: 900_000 } as const;
@@ -14,7 +15,7 @@ export async function findHelm(): Promise<Helm> {
     const { stdout } = await run('tools/get.sh', ['helm'], LIMITS);
     return { found: true, path: stdout.trim() };
   } catch (cause) {
-    return { found: false, why: cause instanceof Error ? cause.message : String(cause) };
+    return { found: false, why: missing(cause instanceof Error ? cause.message : String(cause)) };
   }
 }
 

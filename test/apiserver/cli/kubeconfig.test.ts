@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { missing } from '../../missing-program.ts';
 import { patient } from '../../time-limits.ts';
 import { cases } from '../../unit/client/cluster/kubeconfig-cases.ts';
 import { Stage, serverPair } from '../../unit/client/cluster/kubeconfig-stage.ts';
@@ -11,7 +12,7 @@ import { Stage, serverPair } from '../../unit/client/cluster/kubeconfig-stage.ts
 const kubectlFile = [process.env.KUBEBUILDER_ASSETS ?? '', ...(process.env.PATH ?? '').split(delimiter)]
   .map((folder) => join(folder, 'kubectl'))
   .find((file) => existsSync(file));
-if (kubectlFile === undefined) it.skip('kubeconfigs beside kubectl (there is no kubectl on PATH)');
+if (kubectlFile === undefined) it.skip(missing('kubeconfigs beside kubectl (there is no kubectl on PATH)'));
 const main = fileURLToPath(new URL('../../../src/cli/main.ts', import.meta.url));
 
 let stage: Stage;

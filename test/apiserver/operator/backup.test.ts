@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { ConfigMap, type KubeObject, Secret } from '../../../src/lib/kube/index.ts';
 import { Model, Network, ValidatorFleet, ValidatorNode } from '../../../src/operator/kinds.ts';
+import { missing } from '../../missing-program.ts';
 import { fleet, has, model, node, type Stage, setStage, untilSettled } from './stage.ts';
 
 const run = promisify(execFile);
@@ -14,7 +15,7 @@ const found = await run('kubectl', ['version', '--client'], { env: { PATH: path 
   () => true,
   () => false,
 );
-if (!found) it.skip('docs/operations/backup.md (there is no kubectl on PATH)');
+if (!found) it.skip(missing('docs/operations/backup.md (there is no kubectl on PATH)'));
 
 let stage: Stage;
 let folder: string;

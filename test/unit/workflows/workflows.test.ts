@@ -27,6 +27,14 @@ describe.each(readdirSync(folder))('the workflow %s', (file) => {
     for (const uses of others) expect(uses).toMatch(/^[\w-]+\/[\w-]+@[0-9a-f]{40}$/);
   });
 
+  it('prepares the runner before tests that need more than npm', () => {
+    for (const { steps = [] } of jobs) {
+      const commands = steps.map(({ run = '' }) => run);
+      const tests = commands.findIndex((command) => /\bmake test-/.test(command));
+      if (tests >= 0) expect(commands.slice(0, tests)).toContain('tools/runner.sh');
+    }
+  });
+
   it('lets no job write that does not ask for it', () => {
     expect(Object.values(workflow.permissions)).not.toContain('write');
   });

@@ -6,6 +6,7 @@ import { LAYERS, PRESETS } from '../../../../src/api/index.ts';
 import { seeded } from '../../../../src/lib/base/random.ts';
 import { graphOf, type ModelDescription, type NamedTensor } from '../../../../src/ml/learning/index.ts';
 import { InferenceModel } from '../../../../src/ml/learning/runtime/inference-model.ts';
+import { missing } from '../../../missing-program.ts';
 import { StoredModel } from '../../client/pull/stored-model.ts';
 import { wasm } from '../../ml/learning/fleet.ts';
 import { MODELS, VOCABULARY } from './exported-models.ts';
@@ -16,7 +17,7 @@ const run = promisify(execFile);
 /** The path of a python3 with Keras and ONNX Runtime, or the reason why there is none. */
 const found = await run('tools/python-runtimes.sh', { timeout: 900_000 }).then(
   ({ stdout }) => ({ python: stdout.trim() }),
-  (cause: Error) => ({ why: cause.message }),
+  (cause: Error) => ({ why: missing(cause.message) }),
 );
 if ('why' in found) it.skip(`models in Keras and ONNX Runtime (not installed: ${found.why})`);
 const python = 'python' in found ? found.python : '';

@@ -2,6 +2,7 @@ import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
+import { missing } from '../../../missing-program.ts';
 
 /** The folder with prometheus and promtool, or the reason why they are missing. */
 export type Programs = { readonly folder: string } | { readonly why: string };
@@ -12,7 +13,7 @@ export async function findPrometheus(): Promise<Programs> {
     const { stdout } = await promisify(execFile)('tools/prometheus.sh', { timeout: 600_000 });
     return { folder: stdout.trim() };
   } catch (cause) {
-    return { why: cause instanceof Error ? cause.message : String(cause) };
+    return { why: missing(cause instanceof Error ? cause.message : String(cause)) };
   }
 }
 

@@ -9,14 +9,15 @@ import { vi } from 'vitest';
 import type { Grant } from '../../../../src/api/index.ts';
 import { grantsOf, openBucket } from '../../../../src/ml/downloads/index.ts';
 import { freePort } from '../../../free-port.ts';
+import { isCi } from '../../../missing-program.ts';
 import { patient } from '../../../time-limits.ts';
 import { granted, secretRef, signal } from './granted.ts';
 
 const BUCKET = 'lake';
 const KEYS = { AWS_ACCESS_KEY_ID: 'tester', AWS_SECRET_ACCESS_KEY: 'onlyForTheseTests' };
 
-/** Tests are skipped on a machine that cannot install it. */
-export const CAN_RUN_SEAWEEDFS = spawnSync('micromamba', ['--version']).status === 0;
+/** Tests are skipped on a machine that cannot install it. Under CI they run, and fail there. */
+export const CAN_RUN_SEAWEEDFS = isCi() || spawnSync('micromamba', ['--version']).status === 0;
 
 export interface SeaweedFs {
   readonly endpoint: string;

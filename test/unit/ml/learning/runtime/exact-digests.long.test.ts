@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, describe, expect, it } from 'vitest';
+import { missing } from '../../../../missing-program.ts';
 import { patient } from '../../../../time-limits.ts';
 
 const run = promisify(execFile);
@@ -32,7 +33,7 @@ describe('exact steps and answers have the known digests', () => {
     it(`on emulated arm64 with ${flags.join(' ')}`, async ({ skip }) => {
       skip(process.arch === 'arm64', 'the other tests run on arm64 here');
       const { stdout } = await run('tools/qemu-arm64.sh').catch((cause: Error) =>
-        skip(`no emulator: ${cause.message}`),
+        skip(missing(`no emulator: ${cause.message}`)),
       );
       await expectKnown(stdout.trim(), flags);
     });

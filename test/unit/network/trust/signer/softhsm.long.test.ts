@@ -9,6 +9,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { SignerClient, startSigner, type Vote, verifyVote } from '../../../../../src/network/trust/index.ts';
 import { PinGuard } from '../../../../../src/network/trust/signer/pin-guard.ts';
 import { type Cryptoki, pkcs11Signer } from '../../../../../src/network/trust/signer/pkcs11.ts';
+import { missing } from '../../../../missing-program.ts';
 import { patient } from '../../../../time-limits.ts';
 import { versionCid } from '../fixtures.ts';
 
@@ -17,7 +18,7 @@ const module = '/usr/lib/softhsm/libsofthsm2.so';
 /** The folder of the package pkcs11js, or the reason why it or SoftHSM is missing. */
 const found = await promisify(execFile)('tools/softhsm.sh', { timeout: 600_000 }).then(
   ({ stdout }) => ({ addon: join(stdout.trim(), 'node_modules/pkcs11js') }),
-  (cause: Error) => ({ why: cause.message }),
+  (cause: Error) => ({ why: missing(cause.message) }),
 );
 if ('why' in found) it.skip(`stake keys in SoftHSM (not installed: ${found.why})`);
 
