@@ -1,5 +1,5 @@
 # All targets install what they need. See `make help`.
-.PHONY: help up joint market workers down build lint unit coverage contracts apiserver-test fault-test test test-cluster test-full test-changed e2e
+.PHONY: help up joint market workers down build docs lint unit coverage contracts apiserver-test fault-test test test-cluster test-full test-changed e2e
 .DEFAULT_GOAL := help
 SHELL := bash
 
@@ -39,6 +39,9 @@ down: ## Remove everything that the targets above created
 
 build: ## Compile src/ to dist/
 	@tools/build.sh
+
+docs: ## Build the manual as a site with a sidebar and a search, in site/dist
+	@tools/docs.sh
 
 lint: ## Check style and types, and find unused code
 	@tools/deps.sh
