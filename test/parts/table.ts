@@ -294,7 +294,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
     sources: ['src/operator', 'src/lib/kube', 'src/lib/metrics', 'crds'],
   },
   commands: {
-    about: 'the packed package, the embedded cluster with kubectl and Prometheus, and the workflows',
+    about:
+      'the packed package, the site of the manual, the embedded cluster with kubectl and Prometheus, and the workflows',
     tests: [
       'package/*',
       'apiserver/cli/{kubeconfig,train-role}',
@@ -306,6 +307,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'src/client',
       'src/embedded',
       'src/ui',
+      'site',
+      'tools/docs.sh',
       'bin',
       'tools/image/bundle.ts',
       'package-lock.json',
