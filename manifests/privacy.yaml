@@ -33,3 +33,4 @@ spec:
       network: mail
       data:
         configMap: private-mail
+        dialect: {separator: comma, decimal: point, encoding: utf-8, header: absent} # so that no private row decides it

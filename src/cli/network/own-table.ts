@@ -26,6 +26,7 @@ import {
   spelledOut,
   splitNotes,
   suggestSchema,
+  surveyDialect,
   tableSpecOf,
 } from '../../ml/data/index.ts';
 import { budgetOf } from '../../ml/learning/index.ts';
@@ -229,7 +230,9 @@ function readAs<T>(model: AgreedModel, own: OwnFile, read: Parameters<typeof wit
   return withFile({ file: own.file, spec: { format: data.format } }, io, async (file, name, _, context) => {
     try {
       const spec = { ...tableSpecOf(data, task), isPrivate: learning.privacy !== undefined };
-      const { reading } = own;
+      // `network train` will write these fields.
+      const { usual } = spec.isPrivate ? await surveyDialect(file, name, asOwn(spec, own.reading), context) : {};
+      const reading = { ...own.reading, ...(usual && { dialect: { ...usual, ...own.reading.dialect } }) };
       return await read(
         file,
         name,

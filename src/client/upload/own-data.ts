@@ -21,9 +21,13 @@ import {
   asOwn,
   checkRowCount,
   DataError,
+  type DataFile,
   DEFAULT_DATA_LIMITS,
+  detectionWarnings,
+  dialectFlag,
   type LoadedFile,
   loadLocalData,
+  surveyDialect,
   tableSpecOf,
   UNUSED_MAPPING,
 } from '../../ml/data/index.ts';
@@ -63,7 +67,10 @@ export async function giveOwnData(options: OwnDataOptions, io: ClientIo): Promis
   const { mapping, ...plain } = { ...before, ...defined(options.reading ?? {}), node };
   const needsMapping = (mapping?.header ?? mapping?.columns) !== undefined;
   const packed = await packUpload(file, { salt, needsMapping, labels: spec.data.labels?.file, signal: io.signal });
-  const entry = { ...plain, cid: packed.source.cid, ...(needsMapping && { mapping }) };
+  const given = { ...plain, cid: packed.source.cid, ...(needsMapping && { mapping }) };
+  // The same file again changes nothing.
+  const isFixed = spec.learning.privacy === undefined || deepEqual(before, given);
+  const entry = isFixed ? given : await withUsualDialect(file, spec, given, io);
   if (hasOwnProbe(spec.data) || spec.data.minRows !== undefined)
     await check(file, { name: options.model, spec }, entry, io);
   if (hasSecureSum(spec) && before !== undefined && !deepEqual(before, entry) && model.status?.commonRounds?.round) {
@@ -121,14 +128,48 @@ async function saltOf(receiver: string, { env }: ClientIo): Promise<Uint8Array> 
   }
 }
 
+const contextOf = () => ({ limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() });
+
+/** Writes down the format of a private table, so that no row can change it. An unusual one is left to its owner. */
+async function withUsualDialect(file: string, spec: TrainingSpec, entry: OwnFile, io: ClientIo): Promise<OwnFile> {
+  const own = asOwn(tableSpecOf(spec.data, spec.task), entry);
+  const { usual, others } = await withLocalData(file, spec, io, (data) =>
+    surveyDialect(data, path.basename(file), own, contextOf()),
+  );
+  const dialect = { ...usual, ...entry.dialect };
+  // The flag replaces all fields of the last one.
+  if (Object.keys(others).length > 0)
+    for (const warning of detectionWarnings({ ...entry.dialect, ...others })) io.note(`! ${warning}`);
+  if (Object.keys(usual).length === 0) return entry;
+  io.note(`With learning.privacy, this file and later ones are read with ${dialectFlag(dialect)}`);
+  return { ...entry, dialect };
+}
+
 /** Reads the file as the validator will, so that a wrong export does not replace a good one. With a reference file, it only counts the rows. */
 async function check(
   file: string,
   { name, spec }: { readonly name: string; readonly spec: TrainingSpec },
   { label, dialect, mapping }: OwnReading,
-  { signal, note }: ClientIo,
+  io: ClientIo,
 ): Promise<void> {
   const { checkData } = await import('../../ml/learning/index.ts');
+  const model = { uid: name, name, spec, probeSeed: 0 };
+  const [dataName, ownReading] = [path.basename(file), { label, dialect, mapping }];
+  await withLocalData(file, spec, io, async (data) => {
+    if (!hasOwnProbe(spec.data))
+      return checkRowCount(data, dataName, asOwn(tableSpecOf(spec.data, spec.task), ownReading), contextOf());
+    const notes = await checkData({ model, data, dataName, ownReading }, io.signal);
+    for (const unused of notes.filter((one) => one.startsWith(UNUSED_MAPPING))) io.note(`! ${printable(unused)}`);
+  });
+}
+
+/** @throws CommandError if the file cannot be read */
+async function withLocalData<T>(
+  file: string,
+  spec: TrainingSpec,
+  { signal }: ClientIo,
+  read: (data: DataFile) => Promise<T>,
+): Promise<T> {
   let loaded: LoadedFile | undefined;
   try {
     loaded = await loadLocalData(await realpath(file), spec.data.labels?.file, 'Check its permissions.', {
@@ -136,14 +177,7 @@ async function check(
       fetch,
       signal,
     });
-    const model = { uid: name, name, spec, probeSeed: 0 };
-    const [dataName, ownReading] = [path.basename(file), { label, dialect, mapping }];
-    if (!hasOwnProbe(spec.data)) {
-      const own = asOwn(tableSpecOf(spec.data, spec.task), ownReading);
-      return await checkRowCount(loaded.file, dataName, own, { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() });
-    }
-    const notes = await checkData({ model, data: loaded.file, dataName, ownReading }, signal);
-    for (const unused of notes.filter((one) => one.startsWith(UNUSED_MAPPING))) note(`! ${printable(unused)}`);
+    return await read(loaded.file);
   } catch (error) {
     if (!(error instanceof DataError)) throw error;
     throw failed(

@@ -54,6 +54,7 @@ export { checkRowCount } from './own/count-rows.ts';
 export { misfitsOf } from './own/misfits.ts';
 export { newCategories } from './own/new-categories.ts';
 export { ownFingerprint } from './own/own-fingerprint.ts';
+export { detectionWarnings, dialectFlag, surveyDialect } from './own/private-dialect.ts';
 export { Refusal } from './problems.ts';
 export { type Difference, differencesOf } from './profile/differences.ts';
 export { withPooledScaling } from './profile/pooled-scaling.ts';

@@ -11,6 +11,7 @@ import type { CellTable } from '../text/cell-table.ts';
 import { nameOfColumn } from '../text/column-names.ts';
 import { type CsvOptions, openedTable, readCells } from '../text/csv.ts';
 import { type DateOrder, dateOf, isListed, isMissing, isNullWord, needsOrder, orderOf } from '../text/values.ts';
+import { detectedDialect, detectionWarnings } from './private-dialect.ts';
 
 /** With `data.missing`, unknown categories count as empty cells. More than this share of them is worth a warning. */
 const MAX_UNKNOWN_SHARE = 0.1;
@@ -28,7 +29,7 @@ type OwnOptions = CsvOptions & Pick<TableSpec, 'mapping' | 'isPrivate'>;
 /** Sees all cells of a column, and then says how to read it. */
 interface ColumnCheck {
   add(cell: string): void;
-  finish(name: string): { readonly dates?: DateOrder; readonly misfit?: string };
+  finish(name: string): { readonly dates?: DateOrder; readonly isDetected?: boolean; readonly misfit?: string };
 }
 
 /** @throws DataError that names the row and the fix */
@@ -53,7 +54,11 @@ export async function readOwnCells(source: CellTable, wanted: OwnOptions, contex
     return dates === undefined ? column : { ...column, dates };
   });
   const table = await readCells(source, { ...wanted, schema: { ...schema, columns } }, context);
-  return { ...table, mapping, misfits: found.flatMap(({ misfit }) => misfit ?? []) };
+  const misfits = found.flatMap(({ misfit }) => misfit ?? []);
+  if (wanted.isPrivate !== true) return { ...table, mapping, misfits };
+  const dates = found.find(({ isDetected }) => isDetected)?.dates;
+  const detected = { ...detectedDialect(source, wanted, names !== undefined), ...(dates && { dates }) };
+  return { ...table, mapping, misfits: [...misfits, ...detectionWarnings(detected)] };
 }
 
 /** @param startsEmpty whether the first rows have no value in the column */
@@ -121,9 +126,11 @@ function dateCheck(column: SourceColumn, { own, dialect, isPrivate }: OwnOptions
       }
       // Monthly dates that are read the wrong way round become the first days of one month.
       const isDoubtful = assumed === undefined ? days.size > 0 : days.size > months.size;
-      if ((stated ?? shown) !== undefined || !isDoubtful) return { dates };
+      const isDetected =
+        (stated ?? agreed) === undefined && !isExtended(column) && (shown !== undefined || days.size > 0);
+      if ((stated ?? shown) !== undefined || !isDoubtful) return { dates, isDetected };
       const misfit = `Column ${name} is read as ${dates}, but has no day above 12, so day and month may be swapped. ${SET_DATES}`;
-      return { dates, misfit };
+      return { dates, isDetected, misfit };
     },
   };
 }

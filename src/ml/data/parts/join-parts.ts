@@ -75,6 +75,8 @@ export async function joinParts(parts: TableParts, options: Options): Promise<Ce
     dialect,
     head: await headOf(records()),
     hasNames: names !== undefined,
+    written: first.table.written,
+    hasParts: true,
     above: 0,
     timeUnits,
     get notes() {

@@ -20,6 +20,9 @@ export interface CellTable {
   readonly storedNames?: readonly string[];
   /** With given sets: which of GIVEN_SETS a record that was read is in. */
   readonly setOf?: (row: number) => number;
+  /** For text: its format so far, in the terms of `data.dialect`. With parts, it is that of the first. */
+  readonly written?: (() => Readonly<Record<'separator' | 'decimal' | 'encoding', string | undefined>>) | undefined;
+  readonly hasParts?: boolean;
   /** Whether all text so far could be decoded. Then a replacement character, U+FFFD, is one that the file has. */
   readonly isValidText: () => boolean;
   /** Reads all records from the start, in groups. @throws DataError */

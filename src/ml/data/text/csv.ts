@@ -142,6 +142,11 @@ export async function openCsv(
     get notes() {
       return notesOn(form, dialect);
     },
+    written: () => ({
+      separator: separatorName(dialect.separator),
+      decimal: dialect.decimal,
+      encoding: form.isAssumed ? WESTERN : form.encoding,
+    }),
     isValidText: () => form.isDamaged !== true,
     records: () => recordsOf(source, form, dialect.separator, context),
   };
@@ -180,7 +185,7 @@ export function openedTable(table: CellTable, wanted: CsvOptions, context: ReadC
 }
 
 /** Empties the texts that are stated to mean a missing cell, so that they are not taken for names of columns. */
-function withoutListed(record: TableRecord, texts: readonly string[] | undefined): TableRecord {
+export function withoutListed(record: TableRecord, texts: readonly string[] | undefined): TableRecord {
   if (texts === undefined) return record;
   return {
     ...record,

@@ -44,9 +44,11 @@ async function network(data: object = WITH_REFERENCE, { knowsMapping = true, lea
     client: { get, patch, list: async () => ({ items }) },
     tunnels: { to: async (pod: string) => all.find(({ name }) => name === pod)!.port },
   } as unknown as OwnDataOptions['connection'];
-  const io = { env: { MURMURATION_CACHE: folder }, folder, now: () => 0, wait: async () => {}, note() {} };
+  const notes: string[] = [];
+  const note = (line: string) => void notes.push(line);
+  const io = { env: { MURMURATION_CACHE: folder }, folder, now: () => 0, wait: async () => {}, note };
   return {
-    ...{ east, west, model },
+    ...{ east, west, model, notes },
     async give(rows: string, options: Partial<OwnDataOptions> = {}, until = signal) {
       await writeFile(path.join(folder, 'rows.csv'), rows);
       return giveOwnData(
@@ -63,6 +65,33 @@ async function network(data: object = WITH_REFERENCE, { knowsMapping = true, lea
     },
   };
 }
+
+describe('a private table', () => {
+  const learning = { privacy: { epsilon: '3' } };
+  const USUAL = { separator: 'comma', decimal: 'point', encoding: 'utf-8', header: 'present' };
+
+  it('gets the usual dialect in writing, which later rows cannot change', async () => {
+    const { give, read, notes } = await network(WITH_REFERENCE, { learning });
+    await give('dose,label\n"1,250",0\n"2,500",1\n');
+    expect((await read()).dialect).toEqual(USUAL);
+    await give('dose,label\n"1,250",0\n"2,500",1\n"3,5",1\n');
+    expect((await read()).dialect).toEqual(USUAL);
+    expect(notes.filter((note) => note.includes('--dialect'))).toEqual([
+      expect.stringContaining('read with --dialect separator=comma decimal=point encoding=utf-8 header=present'),
+    ]);
+  });
+
+  it('gets an unusual dialect only from its owner, who is told the flag', async () => {
+    const { give, read, notes } = await network(WITH_REFERENCE, { learning });
+    const rows = '1,5;0\n2,5;1\n';
+    await give(rows);
+    expect((await read()).dialect).toEqual({ encoding: 'utf-8' });
+    const [, flag = ''] = /^! .* --dialect (.*?),/.exec(notes.splice(0)[0]!) ?? [];
+    await give(rows, { reading: { dialect: Object.fromEntries(flag.split(' ').map((pair) => pair.split('='))) } });
+    expect((await read()).dialect).toEqual({ ...USUAL, separator: 'semicolon', decimal: 'comma', header: 'absent' });
+    expect(notes.filter((note) => note.startsWith('!'))).toEqual([]);
+  });
+});
 
 describe('own data for a Model', () => {
   it('replace those of a secure sum only with --yes', async () => {
