@@ -165,6 +165,11 @@ export const workersStatus = z.object({
       budget: tokens.describe('The budget of a period.'),
       spent: tokens.describe('What the workers of all Models of the network have earned in this period.'),
       owed: tokens.describe('What they have earned and not been paid yet.'),
+      pending: tokens
+        .optional()
+        .describe(
+          'The pay of tasks that are not in owed yet: they are being computed or checked, or exceed the budget. Absent while a validator has not answered.',
+        ),
     })
     .optional()
     .describe('With admit: Enlisted. Amounts are in tokens.'),

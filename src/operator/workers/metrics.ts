@@ -9,12 +9,14 @@ export function workerMetrics(gauges: Gauges): ModelSeries {
   });
   const pay = gauges.add({
     name: 'murmuration_model_worker_tokens',
-    help: "Tokens for the enlisted workers of a model's network, by kind: budget, spent (in this period) or owed.",
+    help: "Tokens for the enlisted workers of a model's network, by kind: budget, spent (in this period), owed or pending.",
     labels: [...OF_MODEL, 'kind'],
   });
   return (show, labels, { status }) => {
-    for (const kind of ['budget', 'spent', 'owed'] as const)
-      show(pay, { ...labels, kind }, status?.workers?.pay && Number(status.workers.pay[kind]));
+    for (const kind of ['budget', 'spent', 'owed', 'pending'] as const) {
+      const amount = status?.workers?.pay?.[kind];
+      show(pay, { ...labels, kind }, amount === undefined ? undefined : Number(amount));
+    }
     for (const state of ['invited', 'connected', 'working', 'dropped'] as const)
       show(workers, { ...labels, state }, status?.workers?.[state]);
   };

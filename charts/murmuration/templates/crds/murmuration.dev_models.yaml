@@ -4120,6 +4120,10 @@ spec:
                           type: string
                           maxLength: 100
                           description: What they have earned and not been paid yet.
+                        pending:
+                          description: "The pay of tasks that are not in owed yet: they are being computed or checked, or exceed the budget. Absent while a validator has not answered."
+                          type: string
+                          maxLength: 100
                       required:
                         - budget
                         - spent

@@ -29,6 +29,12 @@ export class Allowances {
   /** When a validator was last asked in vain, counted in calls of `renew`. */
   readonly #failedIn = new Map<string, number>();
   #round = 0;
+  #pending: bigint | undefined;
+
+  /** The pay of tasks that the ledger lacks: they are being computed or checked, or exceed the budget. Undefined while a validator has not said. */
+  get pending(): bigint | undefined {
+    return this.#pending;
+  }
 
   /** The most that hosts may have promised beyond the ledger. */
   get promised(): bigint {
@@ -48,6 +54,7 @@ export class Allowances {
     const hosts = validators.filter(({ name }) => modelsOf(name).length > 0);
     const validMs = Math.max(VALID.minMs, VALID.rounds * pollMs(view.periodSeconds));
     let { ledger } = hiring;
+    const begun = new Map<string, bigint>();
     for (const { name, ask } of [...this.#formerHosts(validators, hosts), ...hosts]) {
       const [models, free] = [modelsOf(name), freeOf({ ...hiring, ledger })];
       const elsewhere = sum([...this.#claims].flatMap(([other, claim]) => (other === name ? [] : claim)));
@@ -68,6 +75,7 @@ export class Allowances {
           earning.map(([key]) => most(0n, (reply.totals[key] ?? 0n) - (counted.accounts[key]?.earned ?? 0n))),
         );
         this.#claims.set(name, most(allowance - (spentOf(counted) - spentOf(ledger)), uncounted + reply.reserved));
+        begun.set(name, uncounted + reply.reserved);
         this.#failedIn.delete(name);
         ledger = counted;
       } catch (error) {
@@ -79,6 +87,11 @@ export class Allowances {
         this.#failedIn.set(name, this.#round);
       }
     }
+    // A former host that was not asked in this round may still use all of its allowance.
+    const amounts = validators.flatMap(({ name }) =>
+      this.#failedIn.has(name) ? [] : (begun.get(name) ?? this.#claims.get(name) ?? []),
+    );
+    this.#pending = amounts.length === validators.length ? sum(amounts) : undefined;
     return ledger;
   }
 

@@ -101,7 +101,7 @@ export class Employer {
     const ledger = withWaiting(inPeriod(counted, view.period, budget), admissionOf(world).waiting);
     if (known === undefined || textOf(ledger) !== textOf(known)) await this.#record.save(textOf(ledger));
     this.#saved = { ledger };
-    const hiring = { ...world, ledger };
+    const hiring = { ...world, ledger, pending: this.#allowances.pending };
     const calls = hiringCalls(hiring);
     this.state = { hiring, problem };
     this.#isDone =

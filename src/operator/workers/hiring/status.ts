@@ -8,7 +8,7 @@ import { least, owedOf, spentOf } from './ledger.ts';
 
 export function payStatus({ hired, model }: WorkersWorld): WorkersStatus['pay'] {
   if (hired?.hiring === undefined) return hired && model.status?.workers?.pay;
-  const { view, ledger, models } = hired.hiring;
+  const { view, ledger, models, pending } = hired.hiring;
   const digest = models.find(({ place }) => place.modelUid === modelUid(model))?.digest;
   const offer = view.offers.find((one) => one.model === digest && one.price > 0n);
   const tokens = (amount: bigint): string => formatAmount(amount, view.token.decimals);
@@ -17,6 +17,7 @@ export function payStatus({ hired, model }: WorkersWorld): WorkersStatus['pay'] 
     budget: tokens(hired.hiring.terms?.budget ?? 0n),
     spent: tokens(spentOf(ledger)),
     owed: tokens(owedOf(ledger, view.deposits)),
+    ...(pending !== undefined && { pending: tokens(pending) }),
   };
 }
 

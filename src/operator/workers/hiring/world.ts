@@ -19,6 +19,8 @@ export interface Hiring {
   readonly network: string;
   readonly view: WorkersView;
   readonly ledger: Ledger;
+  /** See Allowances.pending. */
+  readonly pending?: bigint | undefined;
   /** Undefined once the spec no longer names this contract. Debts are still paid. */
   readonly terms: WorkTerms | undefined;
   readonly models: readonly HiringModel[];

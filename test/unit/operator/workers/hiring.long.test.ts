@@ -17,7 +17,7 @@ import type { CharterModel } from '../../../../src/network/membership/index.ts';
 import { workersPart } from '../../../../src/operator/workers/charter.ts';
 import type { Entry } from '../../../../src/operator/workers/entries.ts';
 import { Employer, type HiringRound } from '../../../../src/operator/workers/hiring/employer.ts';
-import { hiringProblem } from '../../../../src/operator/workers/hiring/status.ts';
+import { hiringProblem, payStatus } from '../../../../src/operator/workers/hiring/status.ts';
 import type { WorkersWorld } from '../../../../src/operator/workers/world.ts';
 import { Payroll } from '../../../../src/validator/workers/payroll.ts';
 
@@ -117,6 +117,10 @@ class Market {
     }));
     const part = workersPart(entries, () => '0', 0, this.employer.state);
     return part.content!({ models, members: [], placements: [] }, { recorded, newest: [] }).models[0]!;
+  }
+
+  get pay() {
+    return payStatus({ model, hired: this.employer.state } as WorkersWorld);
   }
 
   get problem() {
@@ -277,6 +281,22 @@ describe('the pay of enlisted workers', () => {
       market.restart();
       for (const periods of [0, 1, 0]) await market.step(periods);
       expect([market.paid, market.employer.reserved, market.employer.isOwing]).toEqual([30n, 0n, isOwing]);
+    });
+
+    it('is pending in the status while its task is checked, and unknown while the host is silent', async () => {
+      const market = await open();
+      expect(market.pay).toMatchObject({ owed: '0', pending: '0' });
+      const release = market.payrolls[0]!.reserve(ANN, 10n);
+      market.given = given;
+      for (const periods of [0, 1, 1]) await market.step(periods);
+      expect(market.pay).toMatchObject({ owed: '0', pending: '10' });
+      release(true);
+      await market.step();
+      expect(market.pay).toMatchObject({ owed: '10', pending: '0' });
+      market.restart();
+      market.fault = 'answer';
+      await market.step();
+      expect(market.pay).toEqual({ budget: '0', spent: '10', owed: '10' });
     });
 
     it('waits for a new budget where it exceeds the rest of the last one', async () => {
