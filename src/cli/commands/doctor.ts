@@ -1,8 +1,11 @@
+import { KINDS, type Network } from '../../api/index.ts';
 import { type Connection, withConnection } from '../../client/cluster/connection.ts';
+import { clientKind, listFleets } from '../../client/cluster/list.ts';
 import { CommandError, failed, reasonOf, usageError } from '../../client/errors.ts';
 import { plural } from '../../client/numbers.ts';
 import type { ChainFlags } from '../chain/connect.ts';
 import { examineContracts } from '../chain/examine-contracts.ts';
+import { checkRollback, rollbackTarget } from '../doctor/check-rollback.ts';
 import { examine } from '../doctor/examine.ts';
 import { type Finding, findingsOf } from '../doctor/finding.ts';
 import { readFacts, readInstalled } from '../doctor/read-facts.ts';
@@ -11,9 +14,13 @@ import type { Io } from '../io.ts';
 import { findingsText } from '../render/findings.ts';
 import { printJson } from '../render/json.ts';
 
+type DoctorFlags = ChainFlags & GpuFlags & { readonly rollback?: string };
+
 /** Checks what fleets need from the cluster. @throws CommandError (code 1) if something must be fixed */
-export async function doctor(flags: ChainFlags & GpuFlags, io: Io): Promise<void> {
+export async function doctor(flags: DoctorFlags, io: Io): Promise<void> {
   if (flags.image !== undefined && flags.gpu === undefined) throw usageError('--image is for --gpu.', 'Add --gpu.');
+  if (flags.rollback !== undefined && flags.gpu !== undefined)
+    throw usageError('--rollback and --gpu are different checks.', 'Run one after the other.');
   const findings = await collectFindings(flags, io);
   if (flags.output === 'json') printJson(io.out, 'Findings', { findings });
   else io.out.write(`${findingsText(findings).join('\n')}\n`);
@@ -22,10 +29,18 @@ export async function doctor(flags: ChainFlags & GpuFlags, io: Io): Promise<void
 }
 
 /** A cluster that does not answer is a finding too. */
-async function collectFindings(flags: ChainFlags & GpuFlags, io: Io): Promise<readonly Finding[]> {
+async function collectFindings(flags: DoctorFlags, io: Io): Promise<readonly Finding[]> {
+  const release = flags.rollback === undefined ? undefined : rollbackTarget(flags.rollback);
   try {
     return await withConnection(flags, io, async (connection) => {
       if (flags.gpu !== undefined) return gpuFindings(connection, flags, io);
+      if (release !== undefined) {
+        const { client, namespace } = connection;
+        const listed = await listFleets(client, namespace, io.signal);
+        // Networks that may not be listed must not pass for none.
+        const { items } = await client.list(clientKind<Network>(KINDS.Network), { namespace, signal: io.signal });
+        return checkRollback(release, { ...listed, networks: items }, namespace);
+      }
       const facts = await readFacts(connection, io);
       const networks = 'value' in facts.networks ? facts.networks.value : [];
       const contracts = await Promise.all(networks.map((one) => examineContracts(connection, one, flags, io)));

@@ -16,10 +16,12 @@ export function addDoctor(program: Command, io: Io): void {
       'instead, run a Job that compares each GPU backend with the CPU (default: as the first fleet with GPUs)',
     )
     .option('--image <image>', "image of that Job (default: the fleet's, else murmuration-gpu beside the operator's)")
+    .option('--rollback <release>', 'instead, list the objects that are in the way of going back to this release')
     .option('--rpc <url>', 'endpoint for checking the contracts (default: MURMURATION_RPC, else that of the Network)');
   withExamples(withOutput(withCluster(doctor)), [
     ['murmur doctor -n vision', 'whether fleets can run in a namespace'],
     ['murmur doctor --gpu', 'whether a GPU computes correctly, and how fast'],
+    ['murmur doctor --rollback 0.5.0', 'what to change before you go back'],
     ['murmur doctor -o json', 'as JSON (docs/reference/cli.md describes the fields)'],
   ]).action(async (flags) => (await import('../commands/doctor.ts')).doctor(flags, io));
 }
