@@ -3,7 +3,7 @@
 // It imports only the modules base, disk and api. The command line starts it.
 import type { ClusterOptions, RunningCluster } from './start-cluster.ts';
 
-export { inheritedEnv } from './kubelet/pod/inherited-env.ts';
+export { inheritedEnv, proxyDigestOf } from './kubelet/pod/inherited-env.ts';
 export { userEnv } from './kubelet/pod/user-env.ts';
 export { identityOf, isOfThisBoot } from './kubelet/system-process.ts';
 export { removeCluster } from './remove-cluster.ts';

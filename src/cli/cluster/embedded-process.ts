@@ -5,6 +5,7 @@ import { open, readFile, rename, rm, statfs } from 'node:fs/promises';
 import { failed } from '../../client/errors.ts';
 import { compiledFolder } from '../../client/folders.ts';
 import { duration } from '../../client/numbers.ts';
+import { proxyDigestOf } from '../../embedded/index.ts';
 import { systemClock } from '../../lib/base/index.ts';
 import { makeFolderSync } from '../../lib/disk/index.ts';
 import type { Io } from '../io.ts';
@@ -27,31 +28,43 @@ export interface Started {
   readonly server: string;
   /** The systemd unit that runs it, if any. */
   readonly unit?: string;
-  /** created: a new cluster. restarted: started again with its data. upgraded: restarted with this version. unchanged: it was running. */
-  readonly outcome: 'created' | 'restarted' | 'upgraded' | 'unchanged';
+  /**
+   * created: a new cluster. restarted: started again with its data. upgraded: restarted with this version. reconfigured: restarted
+   * with other proxies. unchanged: it was running.
+   */
+  readonly outcome: 'created' | 'restarted' | 'upgraded' | 'reconfigured' | 'unchanged';
 }
 
-/** Makes sure that the cluster runs this version of the program and that its API server answers. @throws CommandError */
+/**
+ * Makes sure that the cluster runs this version of the program and that its API server answers.
+ * @param setsProxies whether a running cluster must have the proxies of this command
+ * @throws CommandError
+ */
 export async function ensureProcess(
   paths: ClusterPaths,
   image: string,
   io: ProcessIo,
   say: (line: string) => void,
+  setsProxies = false,
 ): Promise<Started> {
   const ofSystemd = await waitForUnit(paths, image, io);
   if (ofSystemd !== undefined) return { ...ofSystemd, outcome: 'unchanged' };
   const before = await runningProcess(paths);
-  if (before?.image === image) {
+  const hasOtherProxies = setsProxies && before?.proxies !== undefined && before.proxies !== proxyDigestOf(io.env);
+  if (before?.image === image && !hasOtherProxies) {
     return { server: await waitForServer(paths, before.pid, io), outcome: 'unchanged' };
   }
+  const change = before?.image === image ? 'reconfigured' : 'upgraded';
   if (before !== undefined) {
-    say('restarting the cluster with this version of murmur');
+    say(
+      `restarting the cluster with ${change === 'upgraded' ? 'this version of murmur' : 'the proxies of this shell'}`,
+    );
     await stopProcess(paths, io);
   }
   const isNew = !clusterExists(paths);
   makeFolderSync(paths.folder);
   const pid = await startProcess(paths, io.env);
-  const outcome = before !== undefined ? 'upgraded' : isNew ? 'created' : 'restarted';
+  const outcome = before !== undefined ? change : isNew ? 'created' : 'restarted';
   return { server: await waitForServer(paths, pid, io), outcome };
 }
 

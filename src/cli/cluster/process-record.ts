@@ -16,6 +16,8 @@ const recordSchema = z.object({
   unit: z.string().optional(),
   /** The image of its pods. It changes with every version of the program. */
   image: z.string(),
+  /** The digest of the proxies and certificates of its pods. */
+  proxies: z.string().optional(),
   /** URL of the API server, once it answers. */
   server: z.string().optional(),
 });

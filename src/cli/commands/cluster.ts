@@ -1,6 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { failed } from '../../client/errors.ts';
-import { identityOf, startCluster } from '../../embedded/index.ts';
+import { identityOf, proxyDigestOf, startCluster } from '../../embedded/index.ts';
 import { aborted, systemClock } from '../../lib/base/index.ts';
 import { makeFolderSync } from '../../lib/disk/index.ts';
 import { type ClusterPaths, clusterPaths } from '../cluster/embedded-paths.ts';
@@ -37,6 +37,7 @@ export async function cluster({ name, stop, debug }: ClusterCommandFlags, io: Io
     identity: identityOf(process.pid, place.folder),
     unit: io.env[UNIT_VARIABLE],
     image,
+    proxies: proxyDigestOf(io.env),
   };
   const other = await takeOver(place, record, io);
   if (other !== undefined) {

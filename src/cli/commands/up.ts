@@ -31,7 +31,7 @@ export async function up(flags: UpFlags, io: Io): Promise<void> {
   const settings = await choose(requested, flags, io, toolOptions(io, signal));
   const { steps, outcome } =
     settings.cluster === 'embedded'
-      ? embeddedSteps(settings, objects, io, signal)
+      ? embeddedSteps({ ...settings, setsProxies: true }, objects, io, signal)
       : upSteps(settings, flags, objects, io, signal);
   try {
     await runSteps(steps, io, (reason) => abort.abort(reason));

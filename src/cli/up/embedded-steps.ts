@@ -18,7 +18,7 @@ import type { Step } from './show-steps.ts';
 
 /** Returns the steps in the order in which they are shown, and their outcome. */
 export function embeddedSteps(
-  settings: Pick<Settings, 'name'>,
+  settings: Pick<Settings, 'name'> & { readonly setsProxies?: boolean },
   objects: readonly ManifestObject[],
   io: Io,
   signal: AbortSignal,
@@ -41,12 +41,13 @@ export function embeddedSteps(
     step('cluster', [cluster], io, signal, async ({ say = () => undefined }, _begin, note) => {
       const short = (await runningProcess(paths)) === undefined ? resourceWarning(objects) : undefined;
       if (short !== undefined) note(short);
-      const started = await ensureProcess(paths, image, processIo, say);
+      const started = await ensureProcess(paths, image, processIo, say, settings.setsProxies);
       cluster.resolve(started);
       const state = {
         created: '',
         restarted: '; restarted with its data',
         upgraded: '; updated to this version',
+        reconfigured: '; restarted with the proxies of this shell',
         unchanged: '',
       }[started.outcome];
       const runner = started.unit === undefined ? '' : `; run by ${started.unit}`;

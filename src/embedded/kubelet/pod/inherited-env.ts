@@ -1,4 +1,9 @@
+import { createHash } from 'node:crypto';
+
 type Environment = Readonly<Record<string, string | undefined>>;
+
+/** Additional certificates, such as those of a TLS-inspecting proxy. */
+const CERTIFICATES = ['NODE_EXTRA_CA_CERTS', 'NODE_USE_SYSTEM_CA', 'SSL_CERT_FILE', 'SSL_CERT_DIR'];
 
 /** Only the variables that any process needs on this machine. */
 const INHERITED: ReadonlySet<string> = new Set([
@@ -9,11 +14,7 @@ const INHERITED: ReadonlySet<string> = new Set([
   // Library paths.
   'LD_LIBRARY_PATH',
   'DYLD_LIBRARY_PATH',
-  // Additional certificates, such as those of a TLS-inspecting proxy.
-  'NODE_EXTRA_CA_CERTS',
-  'NODE_USE_SYSTEM_CA',
-  'SSL_CERT_FILE',
-  'SSL_CERT_DIR',
+  ...CERTIFICATES,
   // The private addresses that may be downloaded from.
   'MURMURATION_ALLOWED_ADDRESSES',
 ]);
@@ -26,6 +27,12 @@ export function inheritedEnv(env: Environment): Readonly<Record<string, string>>
   const plain = Object.entries(env).filter(([name]) => INHERITED.has(name));
   const all = [...plain, ...Object.entries(proxiesOf(env))];
   return Object.fromEntries(all.filter((entry): entry is [string, string] => entry[1] !== undefined));
+}
+
+/** Changes with the proxies and certificates that pods get. It is a digest, since the URL of a proxy can have a password. */
+export function proxyDigestOf(env: Environment): string {
+  const settings = [proxiesOf(env), CERTIFICATES.map((name) => env[name] ?? '')];
+  return createHash('sha256').update(JSON.stringify(settings)).digest('hex');
 }
 
 /**
