@@ -14,7 +14,8 @@ export const miniSearch = {
     prefix: (term: string, at: number, terms: readonly string[]): boolean => term.length > 3 || at === terms.length - 1,
     fuzzy: (term: string): number | false => (term.length > 5 ? 1 : false),
     boost: { title: 4, titles: 2, text: 2 },
-    /** Who asks how to do something wants the guide before a measurement or the notes of one release. */
-    boostDocument: (id: string): number => (/^\/(benchmarks\/|upgrades\/|market\/|architecture)/.test(id) ? 0.5 : 1),
+    /** Who asks how to do something wants the guide before a list of fields, a measurement or the notes of one release. */
+    boostDocument: (id: string): number =>
+      /^\/(benchmarks|upgrades|market|reference|repository|architecture)\b/.test(id) ? 0.5 : 1,
   },
 };
