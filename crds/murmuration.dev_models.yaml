@@ -3403,6 +3403,11 @@ spec:
                     - cid
                     - short
                     - age
+                stalePromotion:
+                  description: "serving.gate.promoted, if it has no effect: it was set before its version existed, or that was lost."
+                  type: integer
+                  minimum: 0
+                  format: int64
                 serving:
                   description: How the model is served.
                   type: object

@@ -115,6 +115,7 @@ export {
   SizeEstimate,
 } from './model/pretrained.ts';
 export { BATCH_NORMALIZATION_REFUSED, BUDGET_FIELDS, type Privacy, privacy as privacySchema } from './model/privacy.ts';
+export { stalePromotionOf } from './model/promotion.ts';
 export { gravestRefusals, MAX_REFUSALS, PeerRefusal, REFUSALS_FIX, refusalsText } from './model/refusals.ts';
 export { weighsByRows } from './model/row-weights.ts';
 export type { DataSchema } from './model/schema.ts';

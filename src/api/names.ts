@@ -55,6 +55,8 @@ export const ANNOTATIONS = {
   rolledBackTo: 'murmuration.dev/rolled-back-to',
   /** On a Model: `latest`, if that was its `serving.version` before the rollback. It returns to it afterwards. */
   rolledBackFrom: 'murmuration.dev/rolled-back-from',
+  /** On a Model: the CID of the version that `serving.gate.promoted` means, where that number alone is stale. */
+  promotedVersion: 'murmuration.dev/promoted-version',
   /** On a Model: each new value wakes the sleeping fleets that train or serve it. */
   wake: 'murmuration.dev/wake',
   /** On a Model: each new value wakes the fleets that a request would wake. */

@@ -236,6 +236,9 @@ const modelStatus = z.object({
     .describe(
       'The best version since the last change, while serving.gate keeps it from answering. See condition Promoted.',
     ),
+  stalePromotion: count
+    .optional()
+    .describe('serving.gate.promoted, if it has no effect: it was set before its version existed, or that was lost.'),
   serving: z
     .object({
       policy: z.string().max(16).optional().describe('Which weights answer: best, latest or pinned.'),

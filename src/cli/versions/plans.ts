@@ -1,5 +1,12 @@
 /** What a rollback and a promotion change in a Model. Pure. See ADR 97. */
-import { ANNOTATIONS, agreedUidOf, isTrained, type Model, type StoredVersionStatus } from '../../api/index.ts';
+import {
+  ANNOTATIONS,
+  agreedUidOf,
+  isTrained,
+  type Model,
+  type StoredVersionStatus,
+  stalePromotionOf,
+} from '../../api/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import { heldBackText, versionText } from './figures.ts';
@@ -144,17 +151,29 @@ const recordedPolicyOf = ({ metadata }: Model): string | undefined =>
 const returnsToLatest = (model: Model): boolean =>
   isRolledBack(model) && recordedPolicyOf(model) === 'latest' && model.spec.serving?.gate === undefined;
 
-/** Removes the pin, and the marks of a rollback. @param promoted the number of a version that is to pass the gate */
-export function unpinPatch(model: Model, promoted?: number): ModelPatch {
+type Version = Pick<StoredVersionStatus, 'cid' | 'age'>;
+
+/** If the spec has the number of the version already, as a stale one, only its CID shows that it is meant now. */
+const promotionMarks = (model: Model, { cid, age }: Version): Record<string, string> =>
+  stalePromotionOf(model) === age ? { [ANNOTATIONS.promotedVersion]: cid } : {};
+
+const annotating = (annotations: Record<string, string | null>): Pick<ModelPatch, 'metadata'> =>
+  Object.keys(annotations).length > 0 ? { metadata: { annotations } } : {};
+
+/** Removes the pin, and the marks of a rollback. @param promoted a version that is to pass the gate */
+export function unpinPatch(model: Model, promoted?: Version): ModelPatch {
   const marks = [ANNOTATIONS.rolledBackTo, ANNOTATIONS.rolledBackFrom].filter(
     (key) => model.metadata.annotations?.[key] !== undefined,
   );
   return {
-    ...(marks.length > 0 && { metadata: { annotations: Object.fromEntries(marks.map((key) => [key, null])) } }),
+    ...annotating({
+      ...Object.fromEntries(marks.map((key) => [key, null])),
+      ...(promoted && promotionMarks(model, promoted)),
+    }),
     spec: {
       serving: {
         version: returnsToLatest(model) ? 'latest' : 'best',
-        ...(promoted !== undefined && { gate: { promoted } }),
+        ...(promoted !== undefined && { gate: { promoted: promoted.age } }),
       },
     },
   };
@@ -175,7 +194,10 @@ export function planPromotion(model: Model, options: PromotionOptions): Plan {
     checkExpected(model, heldBack, options);
     return {
       says: [...heldBackText(model), `Promoting version ${heldBack.age}.`],
-      patch: { spec: { serving: { gate: { promoted: heldBack.age } } } },
+      patch: {
+        ...annotating(promotionMarks(model, heldBack)),
+        spec: { serving: { gate: { promoted: heldBack.age } } },
+      },
       goal: { is: 'best', from: heldBack.age },
     };
   }
@@ -201,14 +223,14 @@ function planUnpinning(model: Model, pin: string, options: PromotionOptions): Pl
   if (best === undefined) return { says: [`${ending}. The Model has no version yet.`], patch: unpinPatch(model) };
   return {
     says: [`${ending}, and promoting version ${versionText(model, best)}.`],
-    patch: unpinPatch(model, model.spec.serving?.gate && best.age),
+    patch: unpinPatch(model, model.spec.serving?.gate && best),
     goal: { is: 'best', from: best.age },
   };
 }
 
 function checkExpected(
   { metadata: { name } }: Model,
-  version: Pick<StoredVersionStatus, 'cid' | 'age'> | undefined,
+  version: Version | undefined,
   { expected, where }: PromotionOptions,
 ): void {
   if (expected === undefined || (version !== undefined && [version.cid, String(version.age)].includes(expected)))

@@ -37,6 +37,7 @@ const THROTTLE_MS = 500;
 const REFUSED_RETRY_MS = 10_000;
 
 const importantFields = (status: ModelStatus): unknown => [
+  status.stalePromotion,
   status.alone === undefined,
   status.version?.cid,
   status.servedVersion?.cid,

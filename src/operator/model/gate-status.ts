@@ -25,6 +25,7 @@ export interface GateOptions {
   readonly newest: ModelStatus['version'];
   readonly servedVersion: ModelStatus['servedVersion'];
   readonly isDataChanged: boolean;
+  readonly stalePromotion: number | undefined;
 }
 
 export interface GateStatus {
@@ -45,7 +46,7 @@ export function gateStatus(world: ModelWorld, options: GateOptions): GateStatus 
     const message = `serving.version pins version ${model.spec.serving.version}, so the gate has no say. It applies again with serving.version best.`;
     return { promoted: open(message) };
   }
-  const nothingHeld = open(`No version is held back.${aboutFutureNumber(model, newest)}`);
+  const nothingHeld = open(`No version is held back.${aboutStaleNumber(options)}`);
   if (newest === undefined) return { promoted: nothingHeld };
   // The gate is part of `serving`, so only reports about this very generation count.
   const reports = recentReports(world).filter(
@@ -106,7 +107,7 @@ function heldCondition(
   majority: FindMajority,
   options: GateOptions,
 ): DesiredCondition {
-  const { newest, servedVersion } = options;
+  const { servedVersion } = options;
   const state = majority(({ heldBack }) => heldBack?.state)?.claim;
   const isMeasured =
     majority(({ heldBack }) => (heldBack && heldBack.state !== 'measuring') || undefined) !== undefined;
@@ -118,7 +119,7 @@ function heldCondition(
   if (state === 'passed') return undecided(`Version ${age} has passed the gate, and is about to answer.`);
 
   const figures = comparison === undefined ? '' : `: ${figuresOf(comparison, approved)}`;
-  const rest = `${answers}${aboutFutureNumber(model, newest) || aboutPastNumber(model)}`;
+  const rest = `${answers}${aboutStaleNumber(options) || aboutPastNumber(model)}`;
   const promote = `murmur promote ${model.metadata.name} -n ${model.metadata.namespace}`;
   const anyway = `Check the new ${changed}, or serve it anyway: ${promote}`;
   if (state === 'worse')
@@ -147,11 +148,13 @@ function figuresOf(
   );
 }
 
-/** A number above that of the newest version is probably a mistake, and would let a later version pass unchecked. */
-function aboutFutureNumber({ spec }: Model, newest: ModelStatus['version']): string {
-  const { promoted = 0 } = spec.serving?.gate ?? {};
-  if (promoted <= (newest?.age ?? 0)) return '';
-  return ` serving.gate.promoted is ${promoted}, but no version has this number yet. Remove it, or the versions from there on pass unchecked.`;
+function aboutStaleNumber({ stalePromotion: stale, newest }: GateOptions): string {
+  if (stale === undefined) return '';
+  const why =
+    stale > (newest?.age ?? 0)
+      ? 'no version has this number yet'
+      : 'it was set before the present versions reached this number';
+  return ` serving.gate.promoted is ${stale}, but ${why}. It lets no version pass, so remove it.`;
 }
 
 function aboutPastNumber({ spec }: Model): string {

@@ -1,5 +1,5 @@
 /** The part of a Model's status that is about its stored versions and their roles. Pure. */
-import { isBestChosen, type ModelStatus, type ServingPolicy, shortCid } from '../../api/index.ts';
+import { isBestChosen, type ModelStatus, type ServingPolicy, shortCid, stalePromotionOf } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
 import type { DesiredCondition } from '../reconcile/conditions.ts';
 import { gateStatus } from './gate-status.ts';
@@ -10,7 +10,10 @@ import { knownVersions, listVersions } from './version-list.ts';
 import type { VersionStatus } from './version-status.ts';
 import type { ModelWorld } from './world.ts';
 
-export type ServedStatus = Pick<ModelStatus, 'servedVersion' | 'bestVersion' | 'heldBack' | 'versions'>;
+export type ServedStatus = Pick<
+  ModelStatus,
+  'servedVersion' | 'bestVersion' | 'heldBack' | 'stalePromotion' | 'versions'
+>;
 
 type Version = NonNullable<ModelStatus['servedVersion']>;
 
@@ -42,7 +45,9 @@ export function servedStatus(world: ModelWorld, options: ServedOptions): Served 
   const answer = servedAmong(world, known, policy);
   const served = answer === UNCERTIFIED ? undefined : answer;
   const servedVersion = served && versionOf(served, served.metrics);
+  const stalePromotion = stalePromotionOf(world.model);
   const { heldBack, promoted } = gateStatus(world, {
+    stalePromotion,
     policy,
     newest,
     servedVersion,
@@ -52,7 +57,13 @@ export function servedStatus(world: ModelWorld, options: ServedOptions): Served 
   const listed = listVersions(known, roles, world.model);
   const isBeforeFirst = policy.kind === 'best' && newest === undefined && versions.lostVersion === undefined;
   return {
-    status: defined({ servedVersion, bestVersion, heldBack, versions: listed.length === 0 ? undefined : [...listed] }),
+    status: defined({
+      servedVersion,
+      bestVersion,
+      heldBack,
+      stalePromotion,
+      versions: listed.length === 0 ? undefined : [...listed],
+    }),
     promoted,
     isTrainingServed: answer === UNCERTIFIED || isBeforeFirst,
   };

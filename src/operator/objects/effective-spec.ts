@@ -5,6 +5,7 @@ import {
   DEFAULT_CODE_TIMEOUT_SECONDS,
   type ModelSpec,
   type SpecOrigin,
+  stalePromotionOf,
   withVersionCids,
 } from '../../api/index.ts';
 import type { Model } from '../kinds.ts';
@@ -30,11 +31,21 @@ export function defaultVersionOf({ status }: Model, remembered?: string): Defaul
  * so an upgrade does not change the specs of older Models.
  */
 export function effectiveSpec(model: Model, defaultVersion: DefaultVersion = defaultVersionOf(model)): ModelSpec {
-  const { suspend: _, ...complete } = withVersionCids(completeSpec(model.spec, originOf(model)), model.status);
+  const { suspend: _, ...complete } = withVersionCids(
+    completeSpec(withoutStalePromotion(model), originOf(model)),
+    model.status,
+  );
   const spec = withTokenization(isSuspended(model) ? { ...complete, suspend: true } : complete, model);
   // Whoever sets a gate wants certified versions to answer.
   if (spec.serving?.version !== undefined || (defaultVersion === 'latest' && !spec.serving?.gate)) return spec;
   return { ...spec, serving: { ...spec.serving, version: 'best' } };
+}
+
+function withoutStalePromotion(model: Model): ModelSpec {
+  const { spec } = model;
+  if (spec.serving?.gate === undefined || stalePromotionOf(model) === undefined) return spec;
+  const { promoted: _, ...gate } = spec.serving.gate;
+  return { ...spec, serving: { ...spec.serving, gate } };
 }
 
 /** Whether the operator chooses `data.tokenization`. All owners of a signed Model need the same, and a restored adapter keeps its own. */

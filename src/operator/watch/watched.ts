@@ -5,6 +5,7 @@ import {
   LABELS,
   namedVersions,
   resolveVersion,
+  stalePromotionOf,
   USER_ENTRY_LABELS,
 } from '../../api/index.ts';
 import {
@@ -172,6 +173,7 @@ export const relevant = {
       spec.code && status?.privacy?.spentSteps,
       pretrained,
       namedVersions(spec).map((name) => resolveVersion(status, name)),
+      stalePromotionOf(model),
       urgentPartOf(charterHistoryOf(model)),
       // When a pin on 800 is removed, the best version 700 answers again. Its charter is needed at once; see membership/renewal.ts.
       spec.serving?.gate && status?.servedVersion?.cid === status?.bestVersion?.cid,

@@ -1,10 +1,12 @@
 import { Registry } from 'prom-client';
 import { describe, expect, it } from 'vitest';
 import { Model } from '../../../../src/api/index.ts';
+import { planPromotion } from '../../../../src/cli/versions/plans.ts';
 import type { HeldBackReport, ModelReport } from '../../../../src/network/overlay/index.ts';
 import { operatorMetrics } from '../../../../src/operator/context/metrics.ts';
 import { modelEvents } from '../../../../src/operator/model/events.ts';
 import type { ModelWorld } from '../../../../src/operator/model/status.ts';
+import { effectiveSpec } from '../../../../src/operator/objects/effective-spec.ts';
 import { charterHistoryOf } from '../../../../src/operator/objects/version-history.ts';
 import { NOW } from '../cluster.ts';
 import {
@@ -163,4 +165,43 @@ it('lets the charter vouch for a pinned version without a gate, if that is known
       status: { versions: [{ cid: 'old', age: 100, voters }] },
     } as never);
   expect([pinning(3)?.approved, pinning(undefined)]).toEqual([{ version: 'old', age: 100 }, undefined]);
+});
+
+describe('the number in serving.gate.promoted', () => {
+  const promoting = { serving: { gate: { promoted: BAD.age } } };
+  const toValidators = (model: Model) => effectiveSpec(model).serving?.gate;
+  const retrained = (model: Model) => {
+    const { generation = 1 } = model.metadata;
+    return judged(judged(model, four({ ...PASSING, generation })), four(holding('worse', generation)));
+  };
+  const promoted = judged(edited(held, promoting), four({ ...keeping([BAD, GOOD]), approves: BAD.age, generation: 2 }));
+  const anew = retrained(modelWith(promoting));
+
+  it('reaches validators if its version was there when it was set', () => {
+    expect([edited(held, promoting), promoted].map(toValidators)).toEqual(Array(2).fill({ promoted: BAD.age }));
+  });
+
+  it.each([
+    ['in a Model that is made anew', () => anew],
+    ['that did not exist when it was set', () => retrained(edited(open, promoting))],
+    ['after a loss', () => retrained(judged(promoted, four({ inventory: [], generation: 2 })))],
+  ])('does not promote a version with that number %s', (_, make) => {
+    const model = make();
+    expect([model.status.heldBack?.age, toValidators(model)]).toEqual([BAD.age, {}]);
+    expect(messageOf(model, 'Promoted')).toContain('It lets no version pass, so remove it.');
+  });
+
+  it('counts again after it was removed', () => {
+    const removed = judged(edited(anew, { serving: { gate: {} } }), four(holding('worse', 2)));
+    expect(messageOf(removed, 'Promoted')).not.toContain('serving.gate.promoted');
+    expect(toValidators(edited(removed, promoting))).toEqual({ promoted: BAD.age });
+  });
+
+  it('counts again after murmur promote, but not with the CID of another version', () => {
+    const { patch } = planPromotion(anew, { where: '', now: NOW });
+    const marked = (annotations: object) => ({ ...anew, metadata: { ...anew.metadata, annotations } }) as typeof anew;
+    const model = judged(marked(patch!.metadata!.annotations), four(holding('worse')));
+    expect([model.status.stalePromotion, toValidators(model)]).toEqual([undefined, { promoted: BAD.age }]);
+    expect(toValidators(marked({ 'murmuration.dev/promoted-version': GOOD.cid }))).toEqual({});
+  });
 });
