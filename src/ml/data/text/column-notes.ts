@@ -79,6 +79,48 @@ export function leadingZeroNotes(
   return others.length === 0 ? notes : [...notes, `These columns lose leading zeros too: ${listedInFull(others)}.`];
 }
 
+/** date, visit_date, BirthDay or created_at, but not update or candidates. */
+const DATE_NAME =
+  /(?:^|[^a-z])(?:(?:birth|start|end)?(?:date|day)|dates|datetime|timestamp|dob|datum|fecha)(?:$|[^a-z])|[_ ](?:at|on)$/;
+/** Excel's numbers of days in 1908 and 2100. Lower ones are more likely years, or days of a month. */
+const [FIRST_DAY, LAST_DAY] = [3000, 73_051];
+/** Excel's number of 1 January 1970. */
+const EPOCH_DAY = 25_569;
+const DAY_MS = 86_400_000;
+const COMPACT_DATE = /^((?:19|20)\d\d)(0[1-9]|1[0-2])(0[1-9]|[12]\d|3[01])$/;
+
+/** The date that a number stands for in Excel or as in 20240131, written like 2024-01-31. */
+function dateInNumber(cell: string): string | undefined {
+  if (COMPACT_DATE.test(cell)) return cell.replace(COMPACT_DATE, '$1-$2-$3');
+  const day = Number(/^(\d+)(?:[.,]\d+)?$/.exec(cell)?.[1]);
+  if (!(day >= FIRST_DAY && day <= LAST_DAY)) return undefined;
+  return new Date((day - EPOCH_DAY) * DAY_MS).toISOString().slice(0, 10);
+}
+
+/** For the columns of numbers. Prices can be in the range of Excel's days, so the name must be that of a date too. */
+export function numberedDateNotes(
+  columns: readonly { readonly name: string; readonly at: number }[],
+  first: readonly TableRecord[],
+): readonly string[] {
+  const found = columns.flatMap(({ name, at }) => {
+    if (!DATE_NAME.test(name.replace(/(?<=[a-z])(?=[A-Z])/g, ' ').toLowerCase())) return [];
+    const numbers = first.map(({ cells }) => cells[at] ?? '').filter((cell) => /\d/.test(cell));
+    // Exports write 0 or 99999999 for a date that is not known.
+    const dates = numbers.filter((cell) => dateInNumber(cell) !== undefined);
+    return dates[0] !== undefined && dates.length >= 0.9 * numbers.length ? [{ name, cell: dates[0] }] : [];
+  });
+  const [example, ...others] = found;
+  if (example === undefined) return [];
+  const { name, cell } = example;
+  const notation = COMPACT_DATE.test(cell) ? '' : " in Excel's day numbers";
+  return [
+    `Column ${name} is read as a quantity, but seems to have dates: ${quotedCell(cell)} is ${dateInNumber(cell)}${notation}. To use them as dates, write them like 2024-01-31.`,
+    ...(others.length > 0
+      ? [`These columns seem to have dates too: ${listedInFull(others.map((one) => one.name))}.`]
+      : []),
+  ];
+}
+
 /** Limits of the sample in which leaks are looked for. */
 const MAX_ROWS = 1000;
 const MAX_FEATURES = 1_000_000;

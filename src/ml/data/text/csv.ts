@@ -13,7 +13,7 @@ import { WordLists } from '../words/word-lists.ts';
 import type { CellTable } from './cell-table.ts';
 import type { Separator, TableRecord } from './cells.ts';
 import { nameOfColumn } from './column-names.ts';
-import { leadingZeroNotes, leakNotes } from './column-notes.ts';
+import { leadingZeroNotes, leakNotes, numberedDateNotes } from './column-notes.ts';
 import { type Dialect, declaredSeparator, dialectOf, recordsIn } from './dialect.ts';
 import { type TextFormat, WESTERN } from './encoding.ts';
 import { inferColumns } from './infer-columns.ts';
@@ -319,7 +319,11 @@ function finished({ source, layout, wanted }: Opened, columns: readonly SourceCo
     kind === 'number' ? [{ name: nameOf(i), at: layout.features[i] as number }] : [],
   );
   // First, because a report has room for a few notes only.
-  const warnings = [...leakNotes(table, columns, nameOf), ...leadingZeroNotes(numeric, whole)];
+  const warnings = [
+    ...leakNotes(table, columns, nameOf),
+    ...leadingZeroNotes(numeric, whole),
+    ...numberedDateNotes(numeric, whole),
+  ];
   return {
     ...table,
     ...(warnings.length > 0 && { notes: [...warnings, ...(table.notes ?? [])] }),

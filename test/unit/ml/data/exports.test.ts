@@ -22,6 +22,34 @@ test('all columns that lose leading zeros are named', async () => {
   expect(notes).toContain('These columns lose leading zeros too: d, e.');
 });
 
+describe('dates that were exported as numbers', () => {
+  const withCells = (name: string, ...cells: string[]) =>
+    read(`${name},y\n${cells.map((cell, row) => `${cell},${row % 2}\n`).join('')}`);
+
+  test.each([
+    ['date', ['45322', '45400'], `"45322" is 2024-01-31 in Excel's day numbers`],
+    ['VisitDate', ['45322.75', '45400.5'], '"45322.75" is 2024-01-31'],
+    ['created_at', ['20240131', '20231201'], '"20240131" is 2024-01-31.'],
+  ])('stay a quantity in the column %s, and get a note', async (name, cells, words) => {
+    const { notes = [], schema } = await withCells(name, ...cells);
+    expect([schema?.columns[0]?.kind, notes.join()]).toEqual(['number', expect.stringContaining(words)]);
+  });
+
+  test('are dates once the advice is followed', async () => {
+    const { notes = [], schema } = await withCells('date', '2024-01-31', '2024-04-18');
+    expect([schema?.columns[0]?.kind, notes.join()]).toEqual(['date', expect.not.stringContaining('seems to have')]);
+  });
+
+  test.each([
+    ['salary', '45322', '45400'],
+    ['updates', '45322', '45400'],
+    ['date', '1999', '2024'],
+    ['day', '1', '31'],
+  ])('are not seen in a column %s with %s and %s', async (name, ...cells) => {
+    expect(String((await withCells(name, ...cells)).notes)).not.toContain('seems to have dates');
+  });
+});
+
 describe('durations', () => {
   const [ns, us] = [file('duration_ns.parquet'), file('duration_us.parquet')];
 
