@@ -4,7 +4,7 @@ import type { EventFormat } from '../openai/event-stream.ts';
 import { modelNameIn } from '../openai/requests.ts';
 import type { Answer, Call } from '../types.ts';
 import { Blocks } from './blocks.ts';
-import { chatBodyOf, tokenizeBodyOf } from './request.ts';
+import { chatBodyOf, onlyFillsCache, tokenizeBodyOf } from './request.ts';
 
 type Ask = (call: Call) => Promise<Answer>;
 
@@ -36,7 +36,7 @@ export async function messageAnswer(call: Call, chat: Ask): Promise<Answer> {
   refuseReceipt(call, '/v1/messages');
   const answer = await chat({ ...call, body: chatBodyOf(call.body) });
   if (answer.status !== 200) return answer;
-  const events = eventsOf(modelNameIn(call.body), chunksOf(answer));
+  const events = eventsOf(modelNameIn(call.body), chunksOf(answer), onlyFillsCache(call.body));
   if (answer.events !== undefined) return { ...answer, events };
   let step = await events.next();
   while (step.done !== true) step = await events.next();
@@ -50,8 +50,12 @@ export async function countAnswer(call: Call, tokenize: Ask): Promise<Answer> {
   return { ...answer, body: JSON.stringify({ input_tokens: JSON.parse(answer.body).count }) };
 }
 
-/** @returns the whole message */
-async function* eventsOf(model: string, chunks: AsyncIterable<ChatChunk>): AsyncGenerator<object, object> {
+/** @param isEmpty leaves out all that was generated @returns the whole message */
+async function* eventsOf(
+  model: string,
+  chunks: AsyncIterable<ChatChunk>,
+  isEmpty: boolean,
+): AsyncGenerator<object, object> {
   const head = { id: newId('msg'), type: 'message', role: 'assistant', model };
   const blocks = new Blocks();
   let ending: Readonly<Record<'stop_reason' | 'stop_sequence', string | null>> = {
@@ -61,9 +65,10 @@ async function* eventsOf(model: string, chunks: AsyncIterable<ChatChunk>): Async
   let usage: object | undefined;
   for await (const chunk of chunks) {
     const isFirst = usage === undefined;
-    usage = usageOf(chunk);
+    usage = { ...usageOf(chunk), ...(isEmpty && { output_tokens: 0 }) };
     if (isFirst) yield { type: 'message_start', message: { ...head, content: [], ...ending, usage } };
-    for (const choice of chunk.choices) {
+    if (isEmpty) ending = { stop_reason: 'max_tokens', stop_sequence: null };
+    for (const choice of isEmpty ? [] : chunk.choices) {
       const { content, reasoning_content: thought = '', tool_calls: calls = [] } = choice.delta ?? choice.message ?? {};
       yield* blocks.add('thinking', thought);
       yield* blocks.add('text', content ?? '');

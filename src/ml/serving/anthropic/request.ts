@@ -10,8 +10,9 @@ import {
   toolName,
 } from '../openai/chat-fields.ts';
 import { generation } from '../openai/completion-request.ts';
-import { arrayOf, common, parsed } from '../openai/requests.ts';
-import { effort, templateFields } from '../openai/template-fields.ts';
+import { arrayOf, common, objectIn, ParameterError, parsed } from '../openai/requests.ts';
+import { effort, effortVariables, templateFields } from '../openai/template-fields.ts';
+import { contextManagement, firstEffectiveEdit } from './context-edits.ts';
 
 const MAX_BLOCKS = 256;
 
@@ -61,6 +62,8 @@ const toolChoice = z.discriminatedUnion('type', [
   z.object({ type: z.literal('tool'), name: toolName, ...serial }),
 ]);
 
+const format = z.object({ type: z.literal('json_schema'), schema: jsonSchema });
+
 const prompt = z.object({
   ...common,
   system: texts.optional(),
@@ -71,11 +74,16 @@ const prompt = z.object({
   output_config: z
     .strictObject({
       effort: effort.nullish(),
-      format: z.object({ type: z.literal('json_schema'), schema: jsonSchema }).nullish(),
+      format: format.nullish(),
     })
     .optional(),
+  // The earlier name of `output_config.format`.
+  output_format: format.optional(),
+  context_management: contextManagement.optional(),
+  // It cannot change an answer.
+  speed: z.enum(['standard', 'fast']).optional(),
   chat_template_kwargs: templateFields.shape.chat_template_kwargs,
-  max_tokens: z.int().min(1).optional(),
+  max_tokens: z.int().min(0).optional(),
   // Prefixes are cached without being asked.
   cache_control: z.unknown().optional(),
 });
@@ -96,11 +104,15 @@ export function chatBodyOf(body: string): string {
   return JSON.stringify({
     ...promptFieldsOf(given),
     ...sampling.parse(given),
-    max_tokens: given.max_tokens,
+    // A chat has at least one token. See `onlyFillsCache`.
+    max_tokens: given.max_tokens === 0 ? 1 : given.max_tokens,
     stop: given.stop_sequences,
     stream_options: { include_usage: true, continuous_usage_stats: true },
   });
 }
+
+/** Whether a valid request asks for no tokens. The one that its chat gets is then left out of the answer. */
+export const onlyFillsCache = (body: string): boolean => objectIn(body).max_tokens === 0;
 
 /** From `/v1/messages/count_tokens` to `/tokenize`. @throws BadInputError */
 export const tokenizeBodyOf = (body: string): string => JSON.stringify(promptFieldsOf(parsed(body, prompt)));
@@ -108,9 +120,24 @@ export const tokenizeBodyOf = (body: string): string => JSON.stringify(promptFie
 function promptFieldsOf(given: z.output<typeof prompt>): object {
   const { model, system, messages, tools, tool_choice: choice, output_config: output, chat_template_kwargs } = given;
   const level = output?.effort ?? undefined;
+  const format = output?.format ?? given.output_format;
+  const turns = joined(messages);
+  const edit = firstEffectiveEdit(
+    given.context_management,
+    turns,
+    Buffer.byteLength(JSON.stringify([system, messages, tools])),
+  );
+  if (edit !== undefined)
+    throw new ParameterError(
+      'context_management',
+      `The edit ${edit} could change this conversation, which is not supported. Remove it from "context_management".`,
+    );
+  const { type: thinking = 'adaptive' } = given.thinking ?? {};
+  // Only `enabled` demands a thought. An effort alone goes to the template, so a model that does not think answers too.
+  const wish = thinking === 'adaptive' && level && { ...effortVariables(level), ...chat_template_kwargs };
   return {
     model,
-    messages: [...(system ? [{ role: 'system', content: system }] : []), ...messages.flatMap(chatMessagesOf)],
+    messages: [...(system ? [{ role: 'system', content: system }] : []), ...turns.flatMap(chatMessagesOf)],
     tools: tools.map(({ type: _, input_schema: parameters, ...rest }) => ({
       type: 'function',
       function: { ...rest, parameters },
@@ -118,17 +145,33 @@ function promptFieldsOf(given: z.output<typeof prompt>): object {
     tool_choice:
       choice.type === 'tool' ? { type: 'function', function: choice } : choice.type.replace('any', 'required'),
     parallel_tool_calls: choice.disable_parallel_tool_use !== true,
-    response_format: output?.format && { type: 'json_schema', json_schema: output.format },
-    reasoning_effort: { enabled: level ?? 'medium', adaptive: level, disabled: 'none' }[
-      given.thinking?.type ?? 'adaptive'
-    ],
-    chat_template_kwargs,
+    response_format: format && { type: 'json_schema', json_schema: format },
+    reasoning_effort: { enabled: level ?? 'medium', adaptive: undefined, disabled: 'none' }[thinking],
+    chat_template_kwargs: wish || chat_template_kwargs,
     ...(messages.at(-1)?.role === 'assistant' && { continue_final_message: true }),
   };
 }
 
+type Message = z.output<typeof message>;
+
+interface Turn {
+  readonly role: Message['role'];
+  readonly content: Message['content'][number][];
+}
+
+/** In this API, messages of one role in a row are one turn. Some templates refuse them otherwise. */
+function joined(messages: readonly Message[]): readonly Turn[] {
+  const turns: Turn[] = [];
+  for (const { role, content } of messages) {
+    const last = turns.at(-1);
+    if (last?.role === role) last.content.push(...content);
+    else turns.push({ role, content: [...content] });
+  }
+  return turns;
+}
+
 /** In a chat, each result of a tool is a message of its own. */
-function chatMessagesOf({ role, content: blocks }: z.output<typeof message>): readonly object[] {
+function chatMessagesOf({ role, content: blocks }: Turn): readonly object[] {
   const content = blocks.flatMap((block) => (block.type === 'text' ? block.text : [])).join('\n');
   if (role === 'assistant') {
     const thoughts = blocks.flatMap((block) => (block.type === 'thinking' ? block.thinking : []));

@@ -16,6 +16,11 @@ export const templateFields = z.object({
   continue_final_message: z.boolean().optional(),
 });
 
+export const effortVariables = (level: z.output<typeof effort>) => ({
+  reasoning_effort: level,
+  enable_thinking: level !== 'none' && level !== 'minimal',
+});
+
 /** Undefined if none of them is given. @throws ParameterError */
 export function templateSettingsOf(given: z.output<typeof templateFields>): CompletionRequest['template'] {
   const { reasoning_effort: level, chat_template_kwargs: variables, continue_final_message: continues } = given;
@@ -32,11 +37,11 @@ export function templateSettingsOf(given: z.output<typeof templateFields>): Comp
   // The text "false" would switch thinking on.
   if (typeof (variables?.enable_thinking ?? false) !== 'boolean')
     throw new ParameterError('chat_template_kwargs', '"enable_thinking" must be true or false, without quotes.');
-  const thinks = level !== undefined && level !== 'none' && level !== 'minimal';
+  const ofEffort = level && effortVariables(level);
   return {
     addGenerationPrompt,
     continues,
-    variables: { ...(level && { reasoning_effort: level, enable_thinking: thinks }), ...variables },
-    needsThinking: thinks,
+    variables: { ...ofEffort, ...variables },
+    needsThinking: ofEffort?.enable_thinking === true,
   };
 }

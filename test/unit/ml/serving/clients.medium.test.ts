@@ -49,6 +49,84 @@ it.each(['whole', 'streamed'])("Anthropic's client calls a tool, with %s answers
   expect(prompts[1]).toMatchObject({ messages: SECOND_TURN });
 });
 
+describe("Anthropic's API", () => {
+  async function ask(fields: object, isStreamed = false) {
+    const requests: Parameters<Generate>[0][] = [];
+    const { baseURL } = await clientOf((request, ...rest) => {
+      requests.push(request);
+      return script({ text: 'Noon.' })(request, ...rest);
+    });
+    const { messages } = new Anthropic({ baseURL: new URL(baseURL).origin, apiKey: 'unused', maxRetries: 0 }).beta;
+    const body = { model: 'm', max_tokens: 20, messages: [QUESTION], ...fields };
+    const answer = await (isStreamed ? messages.stream(body).finalMessage() : messages.create(body));
+    return { answer, request: requests[0]! };
+  }
+  const editing = (...edits: object[]) => ({ context_management: { edits } });
+  const turn = (id: string) => [
+    {
+      role: 'assistant',
+      content: [
+        { type: 'thinking', thinking: 'Hm.' },
+        { type: 'tool_use', id, name: 'tide', input: {} },
+      ],
+    },
+    { role: 'user', content: [{ type: 'tool_result', tool_use_id: id, content: 'noon' }] },
+  ];
+  const long = { messages: [QUESTION, ...['a', 'b', 'c', 'd'].flatMap(turn)] };
+
+  it('joins messages of one role in a row', async () => {
+    const said = (role: string, content: string) => ({ role, content });
+    const messages = [said('user', 'a'), said('user', 'b'), said('assistant', 'c'), said('assistant', 'd'), QUESTION];
+    expect((await ask({ messages })).request.prompt).toMatchObject({
+      messages: [said('user', 'a\nb'), said('assistant', 'c\nd'), QUESTION],
+    });
+  });
+
+  it.each([
+    { speed: 'standard' },
+    editing(),
+    editing({ type: 'clear_thinking_20251015', keep: 'all' }),
+    editing({ type: 'clear_thinking_20251015', keep: { type: 'thinking_turns', value: 4 } }),
+    editing({ type: 'clear_tool_uses_20250919' }, { type: 'compact_20260112' }),
+  ])('asks the same with %j', async (fields) => {
+    expect((await ask({ ...long, ...fields })).request).toEqual((await ask(long)).request);
+  });
+
+  it.each([
+    { type: 'clear_thinking_20251015' },
+    { type: 'clear_tool_uses_20250919', trigger: { type: 'tool_uses', value: 2 } },
+    { type: 'compact_20260112', trigger: { type: 'input_tokens', value: 10 } },
+  ])('refuses the edit %j, which would change the conversation', (edit) =>
+    expect(ask({ ...long, ...editing(edit) })).rejects.toThrow(`The edit ${edit.type} could change`),
+  );
+
+  it.each([
+    [undefined, false],
+    [{ type: 'adaptive' }, false],
+    [{ type: 'enabled', budget_tokens: 1024 }, true],
+  ])('with an effort and thinking %j, demands a thought: %s', async (thinking, needsThinking) => {
+    expect((await ask({ thinking, output_config: { effort: 'high' } })).request.template).toMatchObject({
+      needsThinking,
+      variables: { reasoning_effort: 'high', enable_thinking: true },
+    });
+  });
+
+  it('takes a format by its earlier name', async () => {
+    const schema = { type: 'object' };
+    expect((await ask({ output_format: { type: 'json_schema', schema } })).request.format).toMatchObject({ schema });
+  });
+
+  it.each([false, true])('only reads the prompt with max_tokens 0 (streamed: %s)', async (isStreamed) => {
+    const { answer, request } = await ask({ max_tokens: 0 }, isStreamed);
+    expect(request.sampling.maxTokens).toBe(1);
+    expect(answer).toMatchObject({
+      content: [],
+      stop_reason: 'max_tokens',
+      usage: { input_tokens: 1, output_tokens: 0 },
+    });
+  });
+});
+
 describe("Vercel's AI SDK", () => {
   const settings = (baseURL: string) => ({
     model: createOpenAI({ baseURL, apiKey: 'unused' })('m'),
