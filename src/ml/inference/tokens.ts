@@ -18,6 +18,8 @@ const DEFAULT_MAX_TOKENS = 1024;
 const DEFAULT_MAX_TOKENS_WITH_THOUGHT = 4096;
 /** A prompt with more characters for each token of the context is refused without tokenizing it, which would block the thread. */
 const MAX_CHARACTERS_PER_TOKEN = 16;
+/** Encoders have short contexts, and clients count the tokens of longer texts to split them. */
+const MAX_COUNTED_CHARACTERS = 65_536;
 
 export interface EncoderInput {
   /** Its place in the request. */
@@ -101,11 +103,35 @@ export function tokenized(
   model: DecoderModel,
   { text = model, learned }: Pick<Prompting, 'text' | 'learned'>,
 ): Tokenized {
-  const tokens = tokensOf(request, text, { learned });
-  const unknown = tokens.find((token) => token >= model.vocabulary);
+  return withPieces(tokensOf(request, text, { learned }), model.vocabulary, model.tokenizer);
+}
+
+/** The same for an encoder. A text is not truncated, so that its count shows whether it fits. @throws BadInputError */
+export function tokenizedByEncoder({ prompt }: PromptRequest, model: EncoderModel): Tokenized {
+  const { tokens, maxTokens, tokenization } = model;
+  if (tokens === undefined) throw new BadInputError('This model reads images, and has no tokens.');
+  if ('messages' in prompt) throw new BadInputError('This model does not chat. Send a text in "prompt".');
+  // Only the tokenizer knows where WordPiece puts spaces.
+  if ('tokens' in prompt)
+    return {
+      ...withPieces(prompt.tokens, tokens.vocabulary, tokens),
+      text: tokens.decode(prompt.tokens, { keepsSpecial: true }),
+    };
+  const most = Math.max(MAX_COUNTED_CHARACTERS, MAX_CHARACTERS_PER_TOKEN * maxTokens);
+  if (prompt.text.length > most)
+    throw new BadInputError(`The text has ${prompt.text.length} characters. Send at most ${most} at a time.`);
+  return withPieces(tokens.encode(prompt.text, prompt.isBare === true, tokenization), tokens.vocabulary, tokens);
+}
+
+function withPieces(
+  ids: readonly number[],
+  vocabulary: number,
+  tokenizer: Pick<DecoderModel['tokenizer'], 'bytesOf'>,
+): Tokenized {
+  const unknown = ids.find((token) => token >= vocabulary);
   if (unknown !== undefined)
-    throw new BadInputError(`There is no token ${unknown}. Use tokens from 0 to ${model.vocabulary - 1}.`);
-  return { ids: tokens, pieces: tokens.map((token) => Buffer.from(model.tokenizer.bytesOf(token)).toString('latin1')) };
+    throw new BadInputError(`There is no token ${unknown}. Use tokens from 0 to ${vocabulary - 1}.`);
+  return { ids, pieces: ids.map((token) => Buffer.from(tokenizer.bytesOf(token)).toString('latin1')) };
 }
 
 function charactersOf(messages: readonly ChatMessage[], tools: readonly ToolDefinition[]): number {
@@ -126,13 +152,15 @@ export function promptOf(
   const room = Math.min(model.contextLength, fitting) - prompt.length;
   // An exact completion must not end sooner on a validator with less memory.
   const most = model.isExact ? model.contextLength - prompt.length : room;
-  const maxTokens = request.sampling.maxTokens ?? Math.max(1, Math.min(most, usual));
+  const { minTokens = 0 } = request.sampling;
+  const maxTokens = request.sampling.maxTokens ?? Math.max(1, minTokens, Math.min(most, usual));
   if (maxTokens > room) {
     const size = `The prompt has ${prompt.length} tokens and the completion up to ${maxTokens}`;
+    const limit = minTokens > Math.max(0, room) ? 'min_tokens and max_tokens' : 'max_tokens';
     throw new BadInputError(
       prompt.length + maxTokens > model.contextLength
-        ? `${size}, but the context of the model has ${model.contextLength}. Shorten the prompt, or lower max_tokens.`
-        : `${size}, but this validator has memory for ${fitting}. Shorten the prompt, lower max_tokens, or raise resources.requests.memory and resources.limits.memory of the validators.`,
+        ? `${size}, but the context of the model has ${model.contextLength}. Shorten the prompt, or lower ${limit}.`
+        : `${size}, but this validator has memory for ${fitting}. Shorten the prompt, lower ${limit}, or raise resources.requests.memory and resources.limits.memory of the validators.`,
       { code: 'context_length_exceeded' },
     );
   }

@@ -39,7 +39,7 @@ export interface PretrainedPredictor {
     onPiece: (piece: CompletionPiece) => void,
     options: CallOptions,
   ): Promise<CompletionPiece>;
-  /** The tokens that a language model would read. */
+  /** The tokens that the model would read. */
   tokenize(request: PromptRequest, options: CallOptions): Promise<Tokenized>;
   /** Frees the memory once the calls that were made before are answered. */
   unload(): void;
@@ -145,6 +145,8 @@ export interface Tokenized {
   readonly ids: readonly number[];
   /** The bytes of each token. Each byte is one character. */
   readonly pieces: readonly string[];
+  /** The text of tokens that were given, if it is not just their pieces in a row. */
+  readonly text?: string;
 }
 
 export interface Tools {

@@ -34,7 +34,8 @@ export function wrongRoute(model: CharterModel, verb: Verb, needsReceipt = false
   if (verb === 'rerank') return cannotRerank(model, needsReceipt);
   const { name, spec } = model;
   const { task = 'classification' } = spec;
-  if (task === 'generation' && isAboutTokens(verb)) return undefined;
+  const hasTokenizer = task === 'generation' || task === 'embedding' || spec.architecture.pretrained !== undefined;
+  if (hasTokenizer && isAboutTokens(verb)) return undefined;
   const verbs: readonly OpenAiVerb[] =
     task === 'embedding' ? ['embeddings'] : task === 'generation' ? ['chat', 'completions'] : [];
   if (verb === 'predict' ? verbs.length === 0 : verbs.includes(verb)) return undefined;

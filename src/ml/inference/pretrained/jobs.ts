@@ -9,7 +9,7 @@ import { pipelineRunner } from '../runners/pipeline-runner.ts';
 import { oldestTokenization } from '../runners/repeatable.ts';
 import type { OpenBase, Runner, RunningBase } from '../runners/runner.ts';
 import { sidecarRunner } from '../runners/sidecar-runner.ts';
-import { tokenized } from '../tokens.ts';
+import { tokenized, tokenizedByEncoder } from '../tokens.ts';
 import type { BaseInfo, BaseUse, Encoded, Pass, PassResult, Through, Work } from '../types.ts';
 import type { Command, Notice, Result } from './protocol.ts';
 
@@ -147,6 +147,7 @@ async function resultOf(
     const job = { ...work, ...prompting, adapter, scope, signal, onPiece };
     return constraints.using(base.model, job, (constraint) => base.generate({ ...job, constraint }));
   }
+  if (work.kind === 'tokenize' && base.kind === 'encoder') return tokenizedByEncoder(work.request, base.model);
   if (work.kind !== 'encode' || base.kind !== 'encoder') throw new TypeError(`The ${base.kind} cannot ${work.kind}.`);
   const { output, isExact = false } = use;
   const classifier = output === 'logits' ? base.model.classifier : undefined;

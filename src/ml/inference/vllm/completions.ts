@@ -33,6 +33,7 @@ export function completionBody(request: SampleRequest, model: string, salt: stri
     stream: true,
     stream_options: { include_usage: true },
     max_tokens: Math.max(1, sampling.maxTokens),
+    min_tokens: sampling.minTokens,
     temperature: sampling.temperature,
     top_p: Math.max(MIN_TOP_P, sampling.topP ?? 1),
     top_k: sampling.topK,

@@ -30,8 +30,8 @@ export interface Tokenizer extends Pick<Encoding, 'pair'> {
   encodeSections(
     ...given: [...Parameters<Encoding['encodeSections']>, tokenization?: Tokenization | undefined]
   ): readonly number[];
-  /** Leaves out special tokens. */
-  decode(ids: readonly number[]): string;
+  /** Leaves out special tokens, unless it is told to keep them. */
+  decode(ids: readonly number[], options?: { readonly keepsSpecial: boolean }): string;
   /** The UTF-8 of a token within a text, which may be a part of a character. Empty for an unknown id. */
   bytesOf(id: number): Uint8Array;
   idOf(token: string): number | undefined;
@@ -58,7 +58,6 @@ export async function loadTokenizer(checkpoint: Checkpoint): Promise<Tokenizer> 
     ? encodingBy({ ...config, tokenizer_class: undefined })
     : byClass;
   const encodingIn = (tokenization: Tokenization | undefined): Encoding => (tokenization === 2 ? byClass : encoding);
-  const decoding = { skip_special_tokens: true, clean_up_tokenization_spaces: false };
   return {
     config,
     addedTokens: tokenizer.added_tokens,
@@ -72,7 +71,13 @@ export async function loadTokenizer(checkpoint: Checkpoint): Promise<Tokenizer> 
     encodeSections: (sections, place, reserved, tokenization) =>
       blamingFile(() => encodingIn(tokenization).encodeSections(sections, place, reserved)),
     pair: (...given) => blamingFile(() => encoding.pair(...given)),
-    decode: (ids) => (ids.length === 0 ? '' : tokenizer.decode([...ids], decoding)),
+    decode: (ids, options) =>
+      ids.length === 0
+        ? ''
+        : tokenizer.decode([...ids], {
+            skip_special_tokens: options?.keepsSpecial !== true,
+            clean_up_tokenization_spaces: false,
+          }),
     bytesOf: tokenBytes('decoder' in definition ? definition.decoder : null, tokenizer, library),
     idOf: (token) => tokenizer.token_to_id(token),
     highestId: () => blamingFile(() => [...tokenizer.get_vocab(true).values()].reduce((a, b) => Math.max(a, b), 0)),

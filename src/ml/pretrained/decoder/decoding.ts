@@ -21,6 +21,9 @@ export class Decoding {
   readonly #prompt: readonly number[];
   readonly #endTokens: readonly number[];
   readonly #maxTokens: number;
+  readonly #minTokens: number;
+  /** Those that cannot be chosen before `minTokens`. As in vLLM, that also holds if they would not end the completion. */
+  readonly #lateTokens: readonly number[];
   readonly #sampler: Sampler;
   readonly #stream: TextStream | ByteStream;
   readonly #stops: StopTexts;
@@ -43,6 +46,8 @@ export class Decoding {
     checkTokens(model, 'logit_bias', Object.keys(sampling.logitBias ?? {}).map(Number));
     this.#prompt = prompt;
     this.#endTokens = sampling.ignoresEnd === true ? [] : model.endTokens;
+    this.#minTokens = sampling.minTokens ?? 0;
+    this.#lateTokens = model.endTokens;
     this.#tokenizer = tokenizer;
     this.#thoughts = model.thinks === true ? new ThoughtParser(thoughtStateOf(prompt, tokenizer)) : undefined;
     this.#sampler = new Sampler(sampling, seeded(sampling.seed), model.isExact, prompt);
@@ -68,13 +73,17 @@ export class Decoding {
     this.#promptLogprobs = undefined;
     if (this.#maxTokens === 0) return { text: '', finishReason: 'length', ...ofPrompt };
     const token =
-      'token' in logits
-        ? logits.token
-        : this.#sampler.choose(this.#logprobs === undefined ? logits : logits.slice(), mask);
+      'token' in logits ? logits.token : this.#choose(this.#logprobs === undefined ? logits : logits.slice(), mask);
     this.tokens.push(token);
     const isEnd = this.#endTokens.includes(token);
     const ofToken = this.#logprobs && { logprobs: isEnd ? [] : [this.#logprobs.of(token, logits)] };
     return { ...this.#write(token, isEnd), ...ofToken, ...ofPrompt };
+  }
+
+  #choose(logits: Float32Array, mask?: Int32Array): number {
+    if (this.tokens.length < this.#minTokens)
+      for (const token of this.#lateTokens) logits[token] = Number.NEGATIVE_INFINITY;
+    return this.#sampler.choose(logits, mask);
   }
 
   #write(token: number, isEnd: boolean): GenerationStep {
@@ -101,7 +110,7 @@ export class Decoding {
   #answer(written: string, isEnd: boolean, isLast: boolean): GenerationStep {
     const { text: content = written, toolCalls = [] } = this.#calls?.push(written, isLast) ?? {};
     const hasCalls = this.#calls?.hasCalls === true;
-    const { text, stopText } = this.#stops.push(content, isLast || hasCalls);
+    const { text, stopText } = this.#stops.push(content, isLast || hasCalls, this.tokens.length > this.#minTokens);
     if (stopText !== undefined) return { text, stopText, finishReason: 'stop' };
     const step = { text, ...(toolCalls.length > 0 && { toolCalls }) };
     if (isEnd) return { ...step, finishReason: hasCalls ? 'tool_calls' : 'stop' };

@@ -76,12 +76,14 @@ export class StopTexts {
     this.#stops = stops.filter((stop) => stop !== '');
   }
 
-  push(more: string, isLast: boolean): { readonly text: string; readonly stopText?: string } {
+  /** @param canStop if false, a stop text that ends in `more` is ordinary text */
+  push(more: string, isLast: boolean, canStop = true): { readonly text: string; readonly stopText?: string } {
     const text = this.#held + more;
+    const startOf = (stop: string): number => text.indexOf(stop, this.#held.length - stop.length + 1);
     const [stopText] = this.#stops
-      .filter((stop) => text.includes(stop))
-      .sort((a, b) => text.indexOf(a) - text.indexOf(b));
-    if (stopText !== undefined) return { text: text.slice(0, text.indexOf(stopText)), stopText };
+      .filter((stop) => canStop && startOf(stop) >= 0)
+      .sort((a, b) => startOf(a) - startOf(b));
+    if (stopText !== undefined) return { text: text.slice(0, startOf(stopText)), stopText };
     let safe = isLast ? text.length : 0;
     while (safe < text.length && !this.#stops.some((stop) => stop.startsWith(text.slice(safe)))) safe++;
     this.#held = text.slice(safe);

@@ -124,6 +124,8 @@ export type DecoderText = Pick<
 export interface Sampling {
   /** Default: as many as the context allows. */
   readonly maxTokens?: number | undefined;
+  /** Neither an end token nor a stop text ends the completion within this many tokens. Not for use with a grammar. */
+  readonly minTokens?: number | undefined;
   /** 0 is greedy decoding. */
   readonly temperature: number;
   readonly topP?: number | undefined;

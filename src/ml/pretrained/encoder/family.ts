@@ -79,7 +79,7 @@ export interface ImageNetwork extends Network {
 }
 
 /** The part of an encoder that depends on its modality. */
-export interface Input extends Pick<EncoderModel, 'maxTokens' | 'feeds'> {
+export interface Input extends Pick<EncoderModel, 'maxTokens' | 'tokens' | 'feeds'> {
   readonly pooling: PoolingMode;
   readonly isNormalized: boolean;
   prepare(input: EncoderInput, tokenization: Tokenization): Promise<Preparation>;

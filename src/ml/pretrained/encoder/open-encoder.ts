@@ -71,6 +71,7 @@ export async function openEncoder(checkpoint: Checkpoint): Promise<EncoderModel>
     dimensions: sizes.size,
     ...(network.modality === 'text' && { vocabulary: network.vocabulary * (network.hasTokenTypes ? 2 : 1) }),
     maxTokens: input.maxTokens,
+    tokens: input.tokens,
     ...(classifier === undefined ? {} : { classifier }),
     // Scores before and after the mask and softmax, and the widest layers.
     activationBytes: (tokens) => 4 * tokens * (3 * sizes.heads * tokens + 3 * sizes.inner + 6 * sizes.size),

@@ -37,13 +37,21 @@ export async function textInput(checkpoint: Checkpoint, network: TextNetwork): P
     const { ids, types } = tokenizer.pair(first.slice(0, kept), second.slice(0, shared - kept));
     return known(ids).map((id, at) => (network.hasTokenTypes && types[at] === 1 ? id + vocabulary : id));
   };
-  const tokensOf = (text: string, tokenization: Tokenization): readonly number[] => {
-    const encode = (start: string): readonly number[] =>
-      tokenizer.encode(settings.isLowerCase ? start.toLowerCase() : start, { addSpecialTokens: false, tokenization });
-    return firstTokens(encode, text, maxTokens);
-  };
+  const encode = (text: string, tokenization: Tokenization): readonly number[] =>
+    tokenizer.encode(settings.isLowerCase ? text.toLowerCase() : text, { addSpecialTokens: false, tokenization });
+  const tokensOf = (text: string, tokenization: Tokenization): readonly number[] =>
+    firstTokens((start) => encode(start, tokenization), text, maxTokens);
   return {
     maxTokens,
+    tokens: {
+      vocabulary,
+      decode: tokenizer.decode,
+      bytesOf: tokenizer.bytesOf,
+      encode(text, isBare, tokenization) {
+        const ids = encode(text.toWellFormed(), tokenization);
+        return isBare ? ids : [...before, ...ids, ...after];
+      },
+    },
     pooling: settings.pooling,
     isNormalized: settings.isNormalized,
     async prepare(input, tokenization) {

@@ -2,7 +2,7 @@ import type { Lora } from '../../../api/index.ts';
 import type { Tokenization } from '../../../lib/base/index.ts';
 import type { NamedTensor } from '../../../lib/codec/index.ts';
 import type { GraphBuilder, Tensor, Value } from '../../graph/index.ts';
-import type { AdapterInput } from '../checkpoint/index.ts';
+import type { AdapterInput, Tokenizer } from '../checkpoint/index.ts';
 
 /** A text, a pair of texts, or the bytes of a PNG, JPEG or WebP file. */
 export type EncoderInput = string | readonly [string, string] | Uint8Array;
@@ -31,12 +31,22 @@ export interface EncoderValues {
   readonly blockInputs: readonly Value[];
 }
 
+/** The tokenizer of an encoder, with the model's own settings. */
+export interface EncoderTokens extends Pick<Tokenizer, 'decode' | 'bytesOf'> {
+  /** All ids are lower. */
+  readonly vocabulary: number;
+  /** Does not truncate. @param isBare leaves out the special tokens around the text */
+  encode(text: string, isBare: boolean, tokenization: Tokenization): readonly number[];
+}
+
 /** A model that maps texts or images to vectors, without its weights in memory. */
 export interface EncoderModel {
   readonly modality: 'text' | 'image';
   readonly dimensions: number;
   /** Only for texts: all ids in a PreparedInput are lower. */
   readonly vocabulary?: number;
+  /** Only for texts. */
+  readonly tokens?: EncoderTokens | undefined;
   /** The longest sequence. For images, the number of patches and the class token. */
   readonly maxTokens: number;
   /** Present if the checkpoint has a classifier. `activation` turns its logits into predictions. */

@@ -46,6 +46,7 @@ const choices = generation.extend({
   max_completion_tokens: z.int().min(1).optional(),
   response_format: responseFormat.optional(),
   ignore_eos: z.boolean().optional(),
+  min_tokens: z.int().min(0).optional(),
 });
 
 export const isTokens = (value: unknown): value is number[] =>
@@ -107,6 +108,15 @@ export function completionCallIn(body: string, verb: 'completions' | 'chat', see
     throw new ParameterError('n', `A request can have ${MAX_CHOICES} choices. Lower "n", or send fewer prompts.`);
   if (given.ignore_eos === true && (given.response_format ?? fields.tools) !== undefined)
     throw new ParameterError('ignore_eos', 'JSON and tool calls have an end. Remove "ignore_eos".');
+  const maxTokens = given.max_completion_tokens ?? given.max_tokens ?? sampling.maxTokens;
+  const { min_tokens: minTokens = 0 } = given;
+  if (minTokens > 0 && (given.response_format !== undefined || (fields.tools?.choice ?? 'none') !== 'none'))
+    throw new ParameterError('min_tokens', 'JSON and tool calls have an end. Remove "min_tokens".');
+  if (minTokens > (maxTokens ?? minTokens))
+    throw new ParameterError(
+      'min_tokens',
+      `"min_tokens" is above "max_tokens", which is ${maxTokens}. Raise that, or lower "min_tokens".`,
+    );
   const requestOf = (prompt: CompletionRequest['prompt'], choice: number): CompletionRequest => ({
     ...fields,
     prompt,
@@ -114,7 +124,8 @@ export function completionCallIn(body: string, verb: 'completions' | 'chat', see
     cacheSalt: given.cache_salt,
     sampling: {
       ...sampling,
-      maxTokens: given.max_completion_tokens ?? given.max_tokens ?? sampling.maxTokens,
+      maxTokens,
+      minTokens: given.min_tokens,
       temperature: given.temperature,
       topP: given.top_p,
       // Other servers take 0 or -1 for all tokens.

@@ -35,7 +35,9 @@ export async function completionAnswer(answering: Answering, verb: 'completions'
   const usageSoFar = (): object | null => (asked.repeatsUsage && !isSigned ? generations.usage : null);
   // A receipt names the oldest tokenization that gives the same answer. In two cases it names the one that was used instead: if the
   // request has parameters that release 0.4.0 refuses, and if a stream has several prompts, since only the first is tokenized by now.
-  const hasNewParameters = requests.some(({ template, sampling }) => (template ?? sampling.ignoresEnd) !== undefined);
+  const hasNewParameters = requests.some(
+    ({ template, sampling }) => (template ?? sampling.ignoresEnd ?? sampling.minTokens) !== undefined,
+  );
   const isUnknown = isStreamed && requests.length > asked.n;
   const repeatable = () =>
     isSigned && {

@@ -44,8 +44,8 @@ export async function detokenizeAnswer({ call, predictor, version, info }: Answe
   const { tokens } = parsed(call.body, ofTokens);
   if (tokens.length > info.contextLength)
     throw new ParameterError('tokens', `The context has ${info.contextLength} tokens. Send no more at a time.`);
-  const { pieces } = await predictor.tokenize({ prompt: { tokens } }, call);
-  const text = bytesOf(pieces.join('')).toString();
+  const found = await predictor.tokenize({ prompt: { tokens } }, call);
+  const text = found.text ?? bytesOf(found.pieces.join('')).toString();
   return { status: 200, body: JSON.stringify({ prompt: text, content: text }), served: labelOf(version) };
 }
 

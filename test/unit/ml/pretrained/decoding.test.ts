@@ -31,6 +31,34 @@ describe('decoding', () => {
     expect(decoding.accept(logits()).promptLogprobs).toMatchObject([{ token: 'a', logprob: null }, scored('b', 0.4)]);
   });
 
+  it('chooses no end token within minTokens, whatever its bias', () => {
+    const sampling = { temperature: 0, seed: 0, minTokens: 2, logitBias: { 1: 100 } };
+    const decoding = new Decoding({ ...model, endTokens: [1] }, [0], sampling);
+    const reasons = [1, 2, 3].map(() => decoding.accept(logits()).finishReason);
+    expect([decoding.tokens, reasons]).toEqual([
+      [2, 2, 1],
+      [undefined, undefined, 'stop'],
+    ]);
+  });
+
+  it.each([
+    [0, ['bc'], 'a'],
+    [2, ['bc'], 'a'],
+    [3, ['bc'], 'abca'],
+    [2, ['b', 'bcd'], 'abca'],
+  ])('with minTokens %d, stops at the first of %j that ends after them', (minTokens, stop, expected) => {
+    const decode = (ids: readonly number[]) => String.fromCharCode(...ids.map((id) => 97 + id));
+    const sampling = { temperature: 0, seed: 0, minTokens, stop };
+    const decoding = new Decoding({ ...model, tokenizer: { ...tokenizer, decode } }, [3], sampling);
+    let text = '';
+    for (const token of [0, 1, 2, 0, 1, 2]) {
+      const step = decoding.accept({ token });
+      text += step.text;
+      if (step.finishReason !== undefined) break;
+    }
+    expect(text).toBe(expected);
+  });
+
   it('penalizes repetitions of prompt and completion', () => {
     expect(tokensOf({ repetitionPenalty: 2 }, 3)).toEqual([2, 3, 1]);
   });

@@ -131,6 +131,12 @@ it('ignore_eos gives an answer its full length', async () => {
   expect([await tokensWith({}), await tokensWith({ ignore_eos: true })]).toEqual([1, 4]);
 });
 
+it('an answer with min_tokens is repeatable', async () => {
+  const body = JSON.stringify({ model: 'llama', prompt: 'Hi', seed: 7, min_tokens: 2, logit_bias: { 2: 100 } });
+  const answer = await signed(standOf('llama', { task: 'generation' }), { verb: 'completions', body });
+  expect([JSON.parse(answer.body).usage.completion_tokens, answer.receipt?.receipt.arithmetic]).toEqual([3, 3]);
+});
+
 it('a chat template with the date gives no receipts', async () => {
   const folder = join(scratch, 'dated');
   await cp(tinyFolder('llama'), folder, { recursive: true });

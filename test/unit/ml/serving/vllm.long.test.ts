@@ -191,6 +191,13 @@ it('goes on after an end token with ignore_eos', async () => {
   expect(seen('/v1/completions').at(-1)).not.toHaveProperty('stop_token_ids');
 });
 
+it('passes min_tokens on, with the end tokens that must wait for it', async () => {
+  const { engine, use, answers, seen } = await validator();
+  await answers();
+  await ask(engine.predictor(use), { minTokens: 3, maxTokens: 4 });
+  expect(seen('/v1/completions').at(-1)).toMatchObject({ min_tokens: 3, stop_token_ids: expect.any(Array) });
+});
+
 it('restarts a vLLM that stays unhealthy', async () => {
   const { answers, fault, until, tick, problem, world, seen } = await validator();
   await answers();

@@ -107,6 +107,36 @@ describe("a validator, with OpenAI's client", () => {
     });
   });
 
+  it('tokenizes for an embedding model what it reads, without cutting it, and back', async () => {
+    const post = (path: string, body: object) =>
+      client.post<{ tokens: number[]; count: number; max_model_len: number; prompt: string }>(`${url}/${path}`, {
+        body: { model: 'bert', ...body },
+      });
+    const text = 'the quick brown fox';
+    const { tokens, count, max_model_len: context } = await post('tokenize', { prompt: text });
+    expect(count).toBe((await client.embeddings.create({ model: 'bert', input: text })).usage.prompt_tokens);
+    expect((await post('tokenize', { content: text })).tokens).toEqual(tokens.slice(1, -1));
+    expect((await post('detokenize', { tokens })).prompt).toBe(`[CLS] ${text} [SEP]`);
+    expect((await post('tokenize', { prompt: 'a '.repeat(context) })).count).toBe(context + 2);
+    await expect(post('tokenize', { messages })).rejects.toThrow('400 This model does not chat');
+    await expect(post('tokenize', { prompt: 'a'.repeat(65_537) })).rejects.toThrow('400 The text has 65537');
+    await expect(post('detokenize', { tokens: [999_999] })).rejects.toThrow('400 There is no token 999999');
+  });
+
+  it('gives an answer at least min_tokens, or refuses it by name', async () => {
+    // The model is made to choose its end token.
+    const create = (more: object) => client.chat.completions.create({ ...chat, logit_bias: { 2: 100 }, ...more });
+    expect((await create({})).usage?.completion_tokens).toBe(1);
+    expect(await create({ min_tokens: 5 })).toMatchObject({
+      choices: [{ finish_reason: 'stop' }],
+      usage: { completion_tokens: 6 },
+    });
+    const tools = [{ type: 'function', function: { name: 'tide' } }];
+    for (const more of [{ min_tokens: 13 }, { response_format: { type: 'json_object' } }, { tools }])
+      await expect(create({ min_tokens: 5, ...more })).rejects.toMatchObject({ status: 400, param: 'min_tokens' });
+    await expect(create({ min_tokens: 100_000, max_completion_tokens: null })).rejects.toThrow('lower min_tokens');
+  });
+
   it.each(['tokenize', 'detokenize', 'v1/messages', 'v1/messages/count_tokens'])('asks for the key at /%s', (path) =>
     expect(
       client.withOptions({ apiKey: 'wrong' }).post(`${url}/${path}`, { body: { model: 'llama' } }),
