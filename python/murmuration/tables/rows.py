@@ -128,7 +128,9 @@ def _read_csv(path: Path, wanted: _Wanted, mapping: OwnMapping) -> Table:
     header = _header_of(records[0], wanted, mapping.header, path)
     places = _places(header, wanted)
     if any(wanted.names):
-        records = [record for record in records if record != header]
+        # Exports that were appended to each other can spell their header in different letter cases.
+        names = [name.lower() for name in header]
+        records = [record for record in records if [cell.lower() for cell in record] != names]
     for row, record in enumerate(records):
         if len(record) <= max(places) or any(record[len(header) :]):
             found = f"The row at index {row} of {path} has {len(record)} columns"

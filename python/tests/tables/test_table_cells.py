@@ -52,6 +52,11 @@ def test_a_csv_file_is_read_as_a_spreadsheet_saves_it(tmp_path: Path, encoding: 
     assert features(tmp_path / "rows.csv") == [[1234.5, 0, 1, 0]]
 
 
+def test_a_repeated_header_is_left_out_in_any_letter_case(tmp_path: Path) -> None:
+    (tmp_path / "rows.csv").write_text("city,price\nKöln,1\ncity,price\nKöln,2\nCity,PRICE\nKöln,3\n", encoding="utf-8")
+    assert [row[0] for row in features(tmp_path / "rows.csv")] == [1, 2, 3]
+
+
 def test_an_unknown_category_gets_a_warning() -> None:
     with pytest.warns(UserWarning, match="Column city has a category that the model does not know in 1 of 1 rows"):
         features([{"price": 1, "city": "Bonn"}])

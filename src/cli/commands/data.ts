@@ -8,8 +8,10 @@ import {
   asOwn,
   conversationFormOf,
   type Dataset,
+  HEADER_NOTE,
   isExtended,
   misfitsOf,
+  needsHeaderField,
   ownSpec,
   readConversations,
   readExamples,
@@ -269,9 +271,17 @@ async function readFile(wanted: Parameters<typeof withFile>[0], io: Io, hub?: st
   return withBase(await withFile(wanted, io, readExamples), io, hub);
 }
 
-/** As in `murmur train`, a table that preset tabular can take gets the extended encoding. */
+/** As in `murmur train`, a table that preset tabular can take gets the extended encoding, and an overlooked header is declared. */
 async function readForNewModel(flags: DataFlags, io: Io): Promise<{ readonly spec: TableSpec; readonly table: Table }> {
-  const { columnEncoding, ...basic } = withSplit(specOf(flags), flags);
+  const given = withSplit(specOf(flags), flags);
+  if (await withFile({ ...flags, spec: given }, io, needsHeaderField)) {
+    const { spec, table } = await readForNewModel(
+      { ...flags, dialect: [...(flags.dialect ?? []), 'header=present'] },
+      io,
+    );
+    return { spec, table: { ...table, notes: [...(table.notes ?? []), HEADER_NOTE] } };
+  }
+  const { columnEncoding, ...basic } = given;
   const read = async (spec: TableSpec): ReturnType<typeof readForNewModel> => {
     const table = await readFile({ ...flags, spec }, io);
     if (spec.classLabels !== undefined || !table.notes?.includes(UNUSED_CLASS_NAMES)) return { spec, table };

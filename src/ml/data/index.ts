@@ -29,9 +29,10 @@ export { decodePhoto } from './images/photo.ts';
 export { cubic, type Resampling, resampled } from './images/resample.ts';
 export { smallerPhoto } from './images/smaller-photo.ts';
 export { countClassRows } from './inspect/class-rows.ts';
+export { HEADER_NOTE } from './inspect/doubtful-headers.ts';
 export { formatToRead, inspectData } from './inspect/inspect-data.ts';
 export type { Inspection } from './inspect/inspection.ts';
-export { reviewTable } from './inspect/review-table.ts';
+export { needsHeaderField, reviewTable } from './inspect/review-table.ts';
 export { splitNotes } from './inspect/split-notes.ts';
 export {
   type Cell,

@@ -27,6 +27,9 @@ const shown = ({ row, cells }: TableRecord): string => `Row ${row} (${escapeInvi
 const hasOnlyWords = ({ cells }: TableRecord, { dialect }: CellTable): boolean =>
   cells.every((cell) => !['number', 'date'].includes(kindOf(cell, dialect.decimal)));
 
+/** For a new Model that gets `data.dialect.header`. */
+export const HEADER_NOTE = 'The first row is read as a header. If it is a record, set data.dialect.header to absent.';
+
 /** Whether the first row is a header although the readers take it for a record, as `text,spam` above the classes ham and spam. */
 export function hasOverlookedHeader(table: CellTable, given: CsvOptions): boolean {
   if (given.dialect?.header !== undefined) return false;

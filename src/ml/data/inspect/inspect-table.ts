@@ -11,7 +11,7 @@ import { isPlace } from '../text/text-columns.ts';
 import { countClassRows, LabelCounts } from './class-rows.ts';
 import { columnsIn, guessLabel } from './column-roles.ts';
 import { dependenceNotes } from './dependent-rows.ts';
-import { hasOverlookedHeader } from './doubtful-headers.ts';
+import { HEADER_NOTE, hasOverlookedHeader } from './doubtful-headers.ts';
 import { type Guess, guessSettings } from './guess-settings.ts';
 import type { Inspection, InspectOptions } from './inspection.ts';
 import { checkListLabel, listLabelNotes } from './list-labels.ts';
@@ -54,8 +54,7 @@ async function inspectWithHeader(
     return inspectRows(table, given, options, context);
   const dialect = { ...options.spec.dialect, header: 'present' } as const;
   const found = await inspectRows(table, { ...given, dialect }, options, context);
-  const note = 'The first row is read as a header. If it is a record, set data.dialect.header to absent.';
-  return { ...found, data: { ...found.data, dialect }, notes: [...found.notes, note] };
+  return { ...found, data: { ...found.data, dialect }, notes: [...found.notes, HEADER_NOTE] };
 }
 
 async function inspectRows(

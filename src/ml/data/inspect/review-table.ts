@@ -11,7 +11,7 @@ import { allBut } from '../text/text-columns.ts';
 import { TotalRows } from '../text/total-rows.ts';
 import { columnsIn } from './column-roles.ts';
 import { dependenceNotes } from './dependent-rows.ts';
-import { FurtherHeaders, firstRowNotes } from './doubtful-headers.ts';
+import { FurtherHeaders, firstRowNotes, hasOverlookedHeader } from './doubtful-headers.ts';
 import { sampleTable } from './sample-table.ts';
 import { besideTextNotes } from './unused-columns.ts';
 
@@ -84,4 +84,25 @@ export async function reviewTable(
     arrays: async () => ({}),
   });
   return reviewed;
+}
+
+/** Whether a new Model needs `data.dialect.header`, since the readers take the header of this file for a record. @throws DataError */
+export async function needsHeaderField(
+  file: DataFile,
+  name: string,
+  spec: TableSpec,
+  context: ReadContext,
+): Promise<boolean> {
+  let isOverlooked = false;
+  if ((spec.dialect?.header ?? spec.labels ?? spec.mapping) !== undefined) return false;
+  await readFile(file, name, spec, context, {
+    isIgnored: spec.text && allBut([...spec.text, spec.label ?? 'last']),
+    async table(table, wanted) {
+      isOverlooked = hasOverlookedHeader(table, wanted);
+      return {};
+    },
+    images: async () => ({}),
+    arrays: async () => ({}),
+  });
+  return isOverlooked;
 }

@@ -185,6 +185,14 @@ describe('a header in a table of words', () => {
     expect(found.classes).toHaveLength(2);
   });
 
+  it('is no class for murmur data either, and the Model says so', async () => {
+    const io = await homeWith({
+      'rows.csv': `soil,water,outcome\n${'clay,much,grows\nsand,little,wilts\n'.repeat(2)}`.repeat(2),
+    });
+    await data({ file: 'rows.csv' }, io);
+    expect(io.written.out()).toMatch(/8 rows, 2 columns, 2 classes.*read as a header.*dialect:\s+header: present/s);
+  });
+
   it.each(['label,text', 'text,label,', 'review,label', "'text','label'"])('gets a note as %s', async (header) => {
     const notes = await notesOf(`${part}\n${part.replace('text,label', header)}`, { label: 'label' });
     expect(notes).toMatch(/Row 32 \(.*\) looks like a further header/);
