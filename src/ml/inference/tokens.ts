@@ -115,7 +115,7 @@ export function tokenizedByEncoder({ prompt }: PromptRequest, model: EncoderMode
   if ('tokens' in prompt)
     return {
       ...withPieces(prompt.tokens, tokens.vocabulary, tokens),
-      text: tokens.decode(prompt.tokens, { keepsSpecial: true }),
+      decoded: tokens.decode(prompt.tokens, { keepsSpecial: true }),
     };
   const most = Math.max(MAX_COUNTED_CHARACTERS, MAX_CHARACTERS_PER_TOKEN * maxTokens);
   if (prompt.text.length > most)

@@ -146,7 +146,7 @@ export interface Tokenized {
   /** The bytes of each token. Each byte is one character. */
   readonly pieces: readonly string[];
   /** The text of tokens that were given, if it is not just their pieces in a row. */
-  readonly text?: string;
+  readonly decoded?: string;
 }
 
 export interface Tools {

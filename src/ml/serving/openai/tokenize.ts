@@ -45,7 +45,7 @@ export async function detokenizeAnswer({ call, predictor, version, info }: Answe
   if (tokens.length > info.contextLength)
     throw new ParameterError('tokens', `The context has ${info.contextLength} tokens. Send no more at a time.`);
   const found = await predictor.tokenize({ prompt: { tokens } }, call);
-  const text = found.text ?? bytesOf(found.pieces.join('')).toString();
+  const text = found.decoded ?? bytesOf(found.pieces.join('')).toString();
   return { status: 200, body: JSON.stringify({ prompt: text, content: text }), served: labelOf(version) };
 }
 
