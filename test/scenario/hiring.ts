@@ -85,7 +85,9 @@ export function hireStranger() {
       60,
       async () => condition(await home.find(Model, 'digits'), 'WorkersReady').status === 'True',
     );
-    expect((await status()).pay).toMatchObject({ price: '0.1', budget: '20', spent: '0', owed: '0' });
+    // `pending` is absent until all validators have answered.
+    const pay = { pending: '0', ...(await status()).pay };
+    expect(pay).toEqual({ price: '0.1', budget: '20', spent: '0', owed: '0', pending: '0' });
   });
 
   test('pays a stranger for its work', async () => {
