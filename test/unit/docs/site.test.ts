@@ -5,6 +5,7 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { faultsOf } from '../../../site/faults.ts';
 import { anchorOf } from '../../../site/markdown.ts';
 import { pagesOf } from '../../../site/pages.ts';
+import { miniSearch } from '../../../site/search.ts';
 import { sidebarsOf } from '../../../site/sidebar.ts';
 
 function repositoryWith(files: Readonly<Record<string, string>>): string {
@@ -76,4 +77,9 @@ describe('the pages of the site', () => {
   ])('with %s have the faults %j', (html, faults) => {
     expect(faultsOf(new Map(Object.entries({ '/a.html': html, '/b.html': '<h2 id="there">' })))).toEqual(faults);
   });
+});
+
+it('searches for the stems of the words that matter in a question', () => {
+  const terms = 'How do I upgrade upgrades upgrading access'.split(' ').map(miniSearch.options.processTerm);
+  expect(terms).toEqual([null, null, null, 'upgrad', 'upgrad', 'upgrad', 'access']);
 });
