@@ -4,14 +4,20 @@ import { command } from './cluster.ts';
 
 const root = new URL('../..', import.meta.url).pathname;
 
-/** The commands in a page that work with a running fleet. `top` needs a terminal. Other tests run those of pretrained models and of code. */
-async function commandsOf(page: string): Promise<readonly string[]> {
+/** The lines of a page that are indented as code, or follow a prompt. */
+export async function linesOf(page: string): Promise<readonly string[]> {
   const text = await readFile(`${root}/${page}`, 'utf8');
-  const lines = text
-    .split('\n')
-    .flatMap((line) => /^(?: {4}(?:\$ )?|\$ )((?:\.\/murmur|kubectl|helm) .*)$/.exec(line)?.[1] ?? []);
-  const elsewhere = /^\.\/murmur (top|predict tickets|pull spirals|train samples\/(text-|code\/))/;
-  return [...new Set(lines)].filter((line) => !elsewhere.test(line));
+  return text.split('\n').flatMap((line) => /^(?: {4}(?:\$ )?|\$ )(.*)$/.exec(line)?.[1] ?? []);
+}
+
+/** Commands that need a cluster without the operator and the fleet. tutorial.ts covers them. */
+export const INSTALLS = /^(docker|helm install|kubectl apply) /;
+
+/** The commands in a page that work with a running fleet. `top` needs a terminal. Other tests run those of code. */
+async function commandsOf(page: string): Promise<readonly string[]> {
+  const lines = (await linesOf(page)).filter((line) => /^(\.\/murmur|kubectl|helm) /.test(line));
+  const elsewhere = /^\.\/murmur (top|pull spirals|train samples\/code\/)/;
+  return [...new Set(lines)].filter((line) => !elsewhere.test(line) && !INSTALLS.test(line));
 }
 
 export const docs = (): void => {

@@ -5,6 +5,7 @@ import { operatorAway } from './operator-away.ts';
 import { recovery } from './recovery.ts';
 import { removal } from './removal.ts';
 import { rollout } from './rollout.ts';
+import { tutorial } from './tutorial.ts';
 import { users } from './users.ts';
 
 recovery();
@@ -13,4 +14,5 @@ users();
 rollout();
 operatorAway(120);
 removal();
+tutorial();
 byHand();

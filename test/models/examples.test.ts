@@ -18,10 +18,7 @@ const exclude = ['docs/tutorials/rollback.md', 'docs/tutorials/own-code.md'];
 const pages = await Promise.all(
   globSync('docs/{pretrained,tutorials}/*.md', { exclude }).map((page) => readFile(page, 'utf8')),
 );
-const [inReadme = ''] = /^## Start from a pretrained model$.*?^## /ms.exec(await readFile('README.md', 'utf8')) ?? [];
-const documented = [...pages, inReadme].flatMap(
-  (page) => page.match(/(?<=^ {4}(?:\$ )?)(?:\.\/murmur|kubectl) .*/gm) ?? [],
-);
+const documented = pages.flatMap((page) => page.match(/(?<=^ {4}(?:\$ )?)(?:\.\/murmur|kubectl) .*/gm) ?? []);
 
 describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
   let home: Home;
