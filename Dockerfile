@@ -45,12 +45,24 @@ RUN node tools/image/bundle.ts bundle
 
 # Node, its libraries and a shell: no package manager, nothing else to keep patched.
 FROM ${NODE_IMAGE} AS runtime
-COPY tools/image/runtime.sh tools/image/murmur.sh /usr/local/bin/
-RUN runtime.sh /runtime
+COPY tools/image/runtime.sh tools/image/murmur.sh tools/image/debian-licences.sh /usr/local/bin/
+RUN runtime.sh /runtime && debian-licences.sh /runtime
+
+FROM ${NODE_IMAGE} AS pip
+RUN apt-get update \
+ && apt-get install -y --no-install-recommends python3 python3-pip \
+ && rm -rf /var/lib/apt/lists/*
+
+# NOTICE says where the licences are.
+FROM pip AS licences
+COPY tools/image/licences.sh /usr/local/bin/
+COPY --from=packages /onnxruntime-node/package.json /onnxruntime.json
+RUN licences.sh /licences "$(node -p 'require("/onnxruntime.json").version')"
 
 # What all images have.
 FROM scratch AS program
 COPY --from=runtime /runtime /
+COPY --from=licences /licences /
 WORKDIR /app
 COPY --from=packages /app/node_modules node_modules
 COPY package.json LICENSE NOTICE ./
@@ -74,9 +86,9 @@ COPY --from=packages /onnxruntime-node node_modules/onnxruntime-node
 ENV ORT_DISABLE_TELEMETRY=1
 
 # What the native add-ons are compiled with.
-FROM ${NODE_IMAGE} AS addon-tools
+FROM pip AS addon-tools
 RUN apt-get update \
- && apt-get install -y --no-install-recommends g++ python3 python3-pip \
+ && apt-get install -y --no-install-recommends g++ \
  && rm -rf /var/lib/apt/lists/*
 COPY tools/image/tensorflow-addon.sh /usr/local/bin/
 WORKDIR /app
@@ -108,20 +120,21 @@ RUN trim.sh node_modules
 # The CUDA libraries that TensorFlow loads; the driver's comes from the node. All are of CUDA 12.9, which runs on drivers from 525 on.
 # TensorFlow's own extra `and-cuda` names ranges, from which pip takes parts of different releases.
 # TensorFlow compiles kernels such as Exp, Log and Sqrt at run time, with ptxas and libdevice from the package of nvcc.
-FROM addon-tools AS cuda
-RUN python3 -m pip download --no-deps --only-binary=:all: --python-version 311 --dest /tmp/wheels \
+FROM pip AS cuda
+RUN python3 -m pip download --no-cache-dir --no-deps --only-binary=:all: --python-version 311 --dest /tmp/wheels \
       --platform manylinux_2_28_x86_64 --platform manylinux_2_27_x86_64 --platform manylinux_2_25_x86_64 \
       --platform manylinux_2_18_x86_64 --platform manylinux_2_17_x86_64 --platform manylinux2014_x86_64 \
       nvidia-cublas-cu12==12.9.1.4 nvidia-cuda-cupti-cu12==12.9.79 nvidia-cuda-nvrtc-cu12==12.9.86 \
       nvidia-cuda-runtime-cu12==12.9.79 nvidia-cudnn-cu12==9.10.2.21 nvidia-cufft-cu12==11.4.1.4 \
       nvidia-curand-cu12==10.3.10.19 nvidia-cusolver-cu12==11.7.5.82 nvidia-cusparse-cu12==12.5.10.65 \
       nvidia-nccl-cu12==2.27.7 nvidia-cuda-nvcc-cu12==12.9.86 nvidia-nvjitlink-cu12==12.9.86 \
- && mkdir -p /cuda/lib \
+ && mkdir -p /cuda/lib /cuda/licenses \
  && for wheel in /tmp/wheels/*.whl; do python3 -m zipfile -e "$wheel" /tmp/files && rm "$wheel"; done \
  && install -D -m 755 /tmp/files/nvidia/cuda_nvcc/bin/ptxas /cuda/bin/ptxas \
  && install -D -m 644 /tmp/files/nvidia/cuda_nvcc/nvvm/libdevice/libdevice.10.bc /cuda/nvvm/libdevice/libdevice.10.bc \
  && rm -r /tmp/files/nvidia/cuda_nvcc \
  && find /tmp/files/nvidia -name '*.so*' -exec mv {} /cuda/lib/ \; \
+ && mv /tmp/files/*.dist-info /cuda/licenses/ \
  && rm -rf /tmp/wheels /tmp/files
 
 FROM runtime AS vulkan
@@ -129,7 +142,7 @@ RUN apt-get update \
  && apt-get install -y --no-install-recommends libvulkan1 vulkan-tools mesa-vulkan-drivers libegl1 libxext6 \
  && rm -rf /var/lib/apt/lists/*
 COPY tools/image/vulkan.sh /usr/local/bin/
-RUN vulkan.sh /runtime /vulkan
+RUN vulkan.sh /runtime /vulkan && debian-licences.sh /vulkan
 
 FROM murmuration AS murmuration-gpu
 COPY --from=vulkan /vulkan /

@@ -22,11 +22,6 @@ done
   cp -L "$library" "$root$library"
 done
 if [ -f /etc/ssl/certs/ca-certificates.crt ]; then cp -L /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/"; fi
-# The LGPL of glibc and libvips asks for a copy of its text, and of that of the GPL.
-mkdir -p "$root/usr/share/common-licenses"
-for text in /usr/share/common-licenses/*GPL-[23]*; do
-  if [ -f "$text" ]; then cp -L "$text" "$root/usr/share/common-licenses/"; fi
-done
 printf 'root:x:0:0::/:/sbin/nologin\nmurmur:x:65532:65532::/tmp:/sbin/nologin\n' > "$root/etc/passwd"
 printf 'root:x:0:\nmurmur:x:65532:\n' > "$root/etc/group"
 printf 'hosts: files dns\n' > "$root/etc/nsswitch.conf"

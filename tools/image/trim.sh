@@ -5,7 +5,11 @@
 set -eu
 find "$1" -type f \( -name '*.map' -o -name '*.d.ts' -o -name '*.d.mts' -o -name '*.d.cts' -o -name '*.ts' \
   -o -name '*_test.js' \) -delete
-# Licences and notices must be passed on with the code.
+# Licences and notices must be passed on with the code. A package without such a file has its copyright in the README.
+find "$1" -type f -iname readme.md | while read -r readme; do
+  folder=${readme%/*}
+  if [ -f "$folder/package.json" ] && ! ls "$folder" | grep -qiE 'licen[cs]e|copying'; then mv "$readme" "$folder/README"; fi
+done
 find "$1" -type f \( -name '*.md' -o -name '*.markdown' \) \
   ! -iname '*licen[cs]e*' ! -iname '*notice*' ! -iname 'copying*' -delete
 find "$1/@tensorflow" -path '*/dist/*' -type f \( -name '*.es2017*' -o -name '*.fesm*' -o -name '*.min.js' \) -delete

@@ -14,6 +14,19 @@ it('keeps the licences and notices of the packages in the image', () => {
   expect(readdirSync(join(modules, 'wasm-vips')).sort()).toEqual(kept);
 });
 
+it('keeps the README of a package that has no licence file', () => {
+  const modules = mkdtempSync(join(tmpdir(), 'murmuration-trim-'));
+  onTestFinished(() => rmSync(modules, { recursive: true }));
+  const packages = { '@tensorflow': [], bare: ['README.md'], licensed: ['README.md', 'LICENSE'] };
+  for (const [folder, names] of Object.entries(packages)) {
+    mkdirSync(join(modules, folder));
+    for (const name of [...names, 'package.json']) writeFileSync(join(modules, folder, name), '');
+  }
+  execFileSync('sh', ['tools/image/trim.sh', modules]);
+  expect(readdirSync(join(modules, 'bare')).sort()).toEqual(['README', 'package.json']);
+  expect(readdirSync(join(modules, 'licensed')).sort()).toEqual(['LICENSE', 'package.json']);
+});
+
 it.each(['LICENSE', 'NOTICE'])('copies %s into the image', (name) => {
   expect(readFileSync('Dockerfile', 'utf8')).toMatch(new RegExp(`^COPY .*\\b${name} `, 'm'));
   expect(readFileSync('.dockerignore', 'utf8').split('\n')).toContain(`!${name}`);
