@@ -25,9 +25,11 @@ export interface Outcome {
 }
 
 const FIXES: Readonly<Record<CheckedBackend, string>> = {
-  onnxruntime: 'Use the image murmuration-gpu, with 4Gi of memory.',
-  webgpu: 'Use the image murmuration-gpu, and a current driver with Vulkan: docs/operations/gpu.md.',
-  'tensorflow-gpu': 'Layer models need the image murmuration-gpu, and an NVIDIA driver: docs/operations/gpu.md.',
+  onnxruntime: 'It needs 4Gi of memory, and onnxruntime, which the image murmuration-gpu has.',
+  webgpu:
+    'It needs a GPU and a current driver with Vulkan. The image murmuration-gpu has the rest: docs/operations/gpu.md.',
+  'tensorflow-gpu':
+    'Layer models need an NVIDIA driver, and a GPU that docs/operations/gpu.md lists for TensorFlow. The image murmuration-gpu has the rest.',
   vllm: 'Correct vllm.image or vllm.resources, or update the driver: docs/operations/vllm.md.',
 };
 

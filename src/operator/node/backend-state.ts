@@ -5,6 +5,7 @@ import { gpuRequestedBy } from './gpu.ts';
 import type { NodeWorld } from './world.ts';
 
 const TYPE = NODE_CONDITIONS.BackendReady;
+const GPU_IMAGE = /(^|\/)murmuration-gpu([:@]|$)/;
 
 /**
  * Condition BackendReady: False if a GPU was asked for and is not used. A validator without a working GPU trains on the CPU, so Ready
@@ -39,27 +40,32 @@ export function backendCondition({
       `The GPU has failed or run out of memory, so transformers run on the CPU. Follow the log of the validator, then run: kubectl delete pod ${name}`,
     );
   }
-  if (backend === 'onnxruntime' || backend === 'webgpu-software') {
-    return falseCondition(
-      TYPE,
-      REASONS.GpuNotUsed,
-      `A GPU was asked for (${askedBy}), but transformers run on the CPU (backend ${backend}). They need the image murmuration-gpu, ` +
-        `a GPU in spec.resources.gpu, and a driver with Vulkan. The log has the cause: kubectl logs ${name} -c validator`,
+  const isRequested = askedBy.startsWith('spec.resources') || askedBy.startsWith('the limit');
+  return falseCondition(
+    TYPE,
+    REASONS.GpuNotUsed,
+    `A GPU was asked for (${askedBy}), but ${whyOnCpu(backend, validatorImage(pod) ?? 'the image', isRequested)} ` +
+      `The log has the cause: kubectl logs ${name} -c validator`,
+  );
+}
+
+/** What computes on the CPU, and what to change. It advises only what the validator does not have yet. */
+function whyOnCpu(backend: string, image: string, isRequested: boolean): string {
+  const isGpuImage = GPU_IMAGE.test(image);
+  const steps = [
+    ...(isRequested ? [] : ['Request a GPU in spec.resources.gpu.']),
+    ...(isGpuImage ? [] : ['Set spec.image to murmuration-gpu of the same release.']),
+  ];
+  if (backend === 'onnxruntime' || backend === 'webgpu-software')
+    return [`transformers run on the CPU (backend ${backend}).`, ...steps, 'The node needs a driver with Vulkan.'].join(
+      ' ',
     );
-  }
-  const problem = `A GPU was asked for (${askedBy}), but the validator trains on the CPU (backend ${backend})`;
-  if (backend !== 'tensorflow') {
-    const image = validatorImage(pod) ?? 'the image';
-    return falseCondition(
-      TYPE,
-      REASONS.GpuNotUsed,
-      `${problem}: TensorFlow for GPUs is not in ${image}, or cannot train. Set spec.image to murmuration-gpu of the same release. ` +
-        `The log has the cause: kubectl logs ${node.metadata.name} -c validator`,
-    );
-  }
-  const fix =
-    askedBy.startsWith('spec.resources') || askedBy.startsWith('the limit')
-      ? `Use the image murmuration-gpu, and see what TensorFlow says about the driver: kubectl logs ${node.metadata.name} -c validator`
-      : 'Request a GPU in spec.resources.gpu, and use the image murmuration-gpu.';
-  return falseCondition(TYPE, REASONS.GpuNotUsed, `${problem}: TensorFlow has found no GPU in the container. ${fix}`);
+  const cause =
+    backend === 'tensorflow'
+      ? 'TensorFlow has found no GPU in the container.'
+      : isGpuImage
+        ? 'TensorFlow for GPUs cannot train here.'
+        : `TensorFlow for GPUs is not in ${image}, or cannot train.`;
+  const hardware = 'The node needs an NVIDIA driver, and a GPU that docs/operations/gpu.md lists for TensorFlow.';
+  return [`the validator trains on the CPU (backend ${backend}): ${cause}`, ...steps, hardware].join(' ');
 }

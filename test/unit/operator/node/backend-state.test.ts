@@ -60,6 +60,16 @@ describe('condition BackendReady', () => {
     expect(`${status} ${reason}`).toBe(expected);
   });
 
+  it.each(['wasm', 'tensorflow', 'onnxruntime', 'webgpu-software'])(
+    'advises the GPU image on backend %s only if the pod has another',
+    (backend) => {
+      for (const image of ['murmuration-gpu:1', 'localhost:5000/team/murmuration-gpu@sha256:00'])
+        expect(judge({ ...gpu, image }, backend).message).not.toMatch(/murmuration-gpu|Request a GPU/);
+      const other = { ...gpu, image: 'murmuration-gpu/murmuration-tensorflow:1' };
+      expect(judge(other, backend).message).toContain('Set spec.image to murmuration-gpu');
+    },
+  );
+
   it('says what to change', () => {
     expect(judge(gpu, 'wasm').message).toMatch(/not in murmuration:0\.1\.0.*Set spec\.image to murmuration-gpu/);
     expect(judge(gpu, 'tensorflow').message).toContain('kubectl logs solo -c validator');
