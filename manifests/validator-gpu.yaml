@@ -1,6 +1,8 @@
 # Four validators with one GPU each. Requires nodes with NVIDIA GPUs, the device plugin (resource nvidia.com/gpu), and the image
 # murmuration-gpu, which includes TensorFlow and the CUDA libraries.
-#   kubectl apply -f manifests/validator-gpu.yaml
+# A cluster cannot pull that image by the name below. Put the registry that has it before the name, as this command does for
+# registry.example/team. For a release, that is the registry of the operator's image.
+#   sed 's|image: murmuration-gpu|image: registry.example/team/murmuration-gpu|' manifests/validator-gpu.yaml | kubectl apply -f -
 apiVersion: murmuration.dev/v1alpha1
 kind: Model
 metadata:
@@ -36,7 +38,7 @@ spec:
   template:
     spec:
       network: gpu
-      image: murmuration-gpu:0.6.0
+      image: murmuration-gpu:0.6.0 # EDIT: put your registry before the name
       resources:
         requests:
           cpu: "1"

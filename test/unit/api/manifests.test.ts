@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
@@ -73,6 +74,13 @@ describe('the manifests', () => {
     const gpu = ValidatorFleet.parse(only('validator-gpu.yaml', 'ValidatorFleet')).spec.template.spec;
     expect(gpu.resources.gpu).toEqual({ count: 1, resourceName: 'nvidia.com/gpu' });
     expect(gpu.image).toMatch(/^murmuration-gpu:/);
+  });
+
+  test('say how to give the GPU image a registry', () => {
+    const [, edit = ''] =
+      /^# +(sed .*) \| kubectl apply -f -$/m.exec(readFileSync('manifests/validator-gpu.yaml', 'utf8')) ?? [];
+    const [, fleet] = parseAllDocuments(execFileSync('sh', ['-c', edit], { encoding: 'utf8' }));
+    expect(fleet?.toJS().spec.template.spec.image).toMatch(/^registry\.example\/team\/murmuration-gpu:[\d.]+$/);
   });
 
   test.each(['seven.json', 'ten-digits.json'])('samples/%s holds rows of 64 pixels from 0 to 16', (file) => {
