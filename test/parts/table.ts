@@ -283,6 +283,11 @@ export const PARTS: Readonly<Record<string, Part>> = {
     tests: ['models/*'],
     sources: ['src/ml/pretrained', 'src/ml/inference', 'src/ml/serving/openai', 'samples'],
   },
+  rehearsal: {
+    about: 'a release, published to a registry on loopback and installed from it on kind',
+    tests: ['image/rehearsal/*'],
+    sources: ['tools/release.sh', 'tools/rehearsal.sh', 'manifests/operator', 'python/pyproject.toml', 'Dockerfile'],
+  },
   backends: {
     about: 'WebGPU on a software device, and the images with native TensorFlow and with a worker',
     tests: ['vulkan/*', 'image/*'],
