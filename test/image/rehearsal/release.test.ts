@@ -137,7 +137,9 @@ describe('a release', () => {
     await cluster.kubectl('delete', 'crd', '-l', 'app.kubernetes.io/name=murmuration', WAIT);
     await cluster.kubectl('delete', 'namespace', 'murmuration-system', WAIT);
 
-    await cluster.kubectl('apply', '--server-side', '-f', released('install.yaml'));
+    // Without a namespace, since the file has objects of two.
+    const apply = ['apply', '--server-side', '-f', released('install.yaml')];
+    await folder.printed(await tool('get', 'kubectl'), ...apply, '--kubeconfig', cluster.kubeconfig);
     expect(await cluster.list('validatingadmissionpolicybindings')).not.toEqual([]);
     await trains();
   });
