@@ -5,7 +5,7 @@
 # storage bucket, and node-gyp the headers of Node; this needs neither.
 set -eu
 package=node_modules/@tensorflow/$1
-python3 -m pip download --no-deps --only-binary=:all: --python-version 311 \
+python3 -m pip download --no-cache-dir --no-deps --only-binary=:all: --python-version 311 \
   --platform manylinux_2_27_x86_64 --platform manylinux2014_x86_64 --dest /tmp/wheel "$2"
 python3 -m zipfile -e /tmp/wheel/*.whl /tmp/wheel/files
 tensorflow=/tmp/wheel/files/tensorflow
@@ -13,6 +13,10 @@ mkdir -p "$package/deps/lib" "$package/lib/napi-v8"
 for name in cc framework; do
   mv "$tensorflow/libtensorflow_$name.so.2" "$package/deps/lib/"
 done
+# The licences, and the list of the GPUs for which it has kernels.
+cp "$tensorflow/THIRD_PARTY_NOTICES.txt" "$tensorflow/python/platform/build_info.py" "$package/deps/"
+cp -R /tmp/wheel/files/*.dist-info "$package/deps/"
+rm "$package"/deps/*.dist-info/RECORD
 # the linker looks for these two; the wheel has no libtensorflow.so of its own
 ln -s libtensorflow_cc.so.2 "$package/deps/lib/libtensorflow.so"
 ln -s libtensorflow_framework.so.2 "$package/deps/lib/libtensorflow_framework.so"
