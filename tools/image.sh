@@ -44,7 +44,9 @@ build() {
   start=$(date +%s)
   say "building image $tag"
   # the classic builder would make the stages with Python too, which no other target needs
-  sed '/ AS python-packages$/,/^USER /d' Dockerfile > "$CACHE/Dockerfile-$target"
+  local unused='/ AS python-packages$/,/^USER /d'
+  if [[ $target == murmuration-gpu ]]; then unused+=';/ AS tensorflow-addon$/,/^COPY --from=tensorflow-addon /d'; fi
+  sed "$unused" Dockerfile > "$CACHE/Dockerfile-$target"
   DOCKER_BUILDKIT=0 docker build --network host --file "$CACHE/Dockerfile-$target" --target "$target" --tag "$tag" \
     "${arguments[@]}" . > "$log" 2>&1 &
   pid=$!

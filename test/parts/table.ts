@@ -288,6 +288,11 @@ export const PARTS: Readonly<Record<string, Part>> = {
     tests: ['image/rehearsal/*'],
     sources: ['tools/release.sh', 'tools/rehearsal.sh', 'manifests/operator', 'python/pyproject.toml', 'Dockerfile'],
   },
+  gpu: {
+    about: 'the image murmuration-gpu without a device: its libraries, its licences, and training on the CPU',
+    tests: ['image/gpu'],
+    sources: ['Dockerfile', 'tools/image', 'tools/check-gpu-image.mjs', 'src/operator/node/backend-state.ts'],
+  },
   backends: {
     about: 'WebGPU on a software device, and the images with native TensorFlow and with a worker',
     tests: ['vulkan/*', 'image/*'],
