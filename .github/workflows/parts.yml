@@ -39,6 +39,11 @@ jobs:
           persist-credentials: false
           # The upgrade tests run earlier releases.
           fetch-depth: 0
+      - name: Free disk space for the GPU image
+        if: matrix.part == 'gpu'
+        run: tools/release.sh free-disk
+        env:
+          TAG: none
       - run: tools/runner.sh
       - run: make test-full PART="$PART"
         env:
