@@ -18,7 +18,7 @@ build() {
   fi
   local begun work programs rootfs rootfs_pid
   begun=$(date +%s)
-  say "no image registry can be reached: building Kubernetes from source, once, about $((1600 / $(nproc) / 60 + 1)) min"
+  say "no image registry can be reached: building Kubernetes from source, once, about $((1600 / $(getconf _NPROCESSORS_ONLN) / 60 + 1)) min"
   # the root file system waits on the network and the disk, the compiler on the processor
   PROGRESS_FILE='' "$TOOLS/airgap/rootfs.sh" node > /dev/null 2> "$CACHE/log/rootfs.log" &
   rootfs_pid=$!
@@ -41,7 +41,7 @@ build() {
   sweep "$file" 'kind-node-*'
   # older generations in the daemon, and names of steps; what is in use stays
   docker images --format '{{.Repository}}:{{.Tag}}' | grep -E '^murmuration/kind-(node|base):' | grep -vxF "$built" |
-    xargs -r docker rmi > /dev/null 2>&1 || true
+    xargs docker rmi > /dev/null 2>&1 || true
   say "built the node image in $(since "$begun")"
 }
 

@@ -52,8 +52,6 @@ const EXCUSED: readonly (readonly [file: string, part: string, why: string])[] =
   ['tools/lib.sh', 'flock -n', 'perl stands in for it'],
   ['tools/lib.sh', 'sha256=(sha256sum)', 'shasum stands in for it'],
   ['tools/docker.sh', 'exec setsid dockerd', 'a daemon is started only on Linux'],
-  ['tools/node-image.sh', '$(nproc)', 'the image is built only on Debian'],
-  ['tools/node-image.sh', 'xargs -r docker rmi', 'the image is built only on Debian'],
   ['src/cli/systemd/account.ts', 'getent', 'systemd is part of Linux'],
   ['test/scenario/nat.ts', 'unshare', 'it tries whether the program is there'],
 ];

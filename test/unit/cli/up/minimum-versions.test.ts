@@ -6,7 +6,11 @@ const versions = parseEnv(readFileSync('tools/versions.env', 'utf8'));
 const minorOf = (name: string): string => /v(\d+\.\d+)\./.exec(versions[name] ?? '')?.[1] ?? `no ${name}`;
 
 /** The first release of kind that can start the node images of a release of Kubernetes. Add a row for a new image. */
-const firstKind: Readonly<Record<string, string>> = { '1.37': '0.32' };
+const firstKind: Readonly<Record<string, string>> = { '1.35': '0.32' };
+
+it('gives users the minor release of Kubernetes that the tests run', () => {
+  expect(minorOf('KIND_NODE_IMAGE')).toBe(minorOf('KUBERNETES_VERSION'));
+});
 
 describe('the oldest programs that are taken from the PATH', () => {
   it('include no kind that cannot start the node image', () => {
