@@ -270,7 +270,10 @@ describe('the terms of a charter', () => {
     expect(planJoint(world({ models: [outdated] })).map((action) => 'patch' in action && action.patch)).toEqual([
       { spec: { learning: { batchSize: spec.learning.batchSize } } },
     ]);
-    expect(contentOf(world(), [outdated]).models).toMatchObject([{ spec: { serving, versions: { history: 7 } } }]);
+    // A number that no version has would be left out as stale.
+    const version = { cid: serving.version, short: 'bafy', age: 700, certifiedAt: '', bytes: 4, chunks: 1 };
+    const trained = { ...outdated, status: { version, agreedUid: 'agreed-digits' } };
+    expect(contentOf(world(), [trained]).models).toMatchObject([{ spec: { serving, versions: { history: 7 } } }]);
   });
 
   it('have the seats and no model of a first agreement that we have signed, if we collect its signatures', async () => {
