@@ -27,6 +27,7 @@ import {
   dialectFlag,
   type LoadedFile,
   loadLocalData,
+  otherDialectAdvice,
   surveyDialect,
   tableSpecOf,
   UNUSED_MAPPING,
@@ -70,7 +71,7 @@ export async function giveOwnData(options: OwnDataOptions, io: ClientIo): Promis
   const given = { ...plain, cid: packed.source.cid, ...(needsMapping && { mapping }) };
   // The same file again changes nothing.
   const isFixed = spec.learning.privacy === undefined || deepEqual(before, given);
-  const entry = isFixed ? given : await withUsualDialect(file, spec, given, io);
+  const entry = isFixed ? given : await withUsualDialect(file, spec, given, options.reading?.dialect !== undefined, io);
   if (hasOwnProbe(spec.data) || spec.data.minRows !== undefined)
     await check(file, { name: options.model, spec }, entry, io);
   if (hasSecureSum(spec) && before !== undefined && !deepEqual(before, entry) && model.status?.commonRounds?.round) {
@@ -130,12 +131,27 @@ async function saltOf(receiver: string, { env }: ClientIo): Promise<Uint8Array> 
 
 const contextOf = () => ({ limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() });
 
-/** Writes down the format of a private table, so that no row can change it. An unusual one is left to its owner. */
-async function withUsualDialect(file: string, spec: TrainingSpec, entry: OwnFile, io: ClientIo): Promise<OwnFile> {
+/**
+ * Writes down the format of a private table, so that no row can change it. An unusual one is left to its owner.
+ * @param isStated whether the dialect was given for this file, and not kept from the last one
+ * @throws CommandError if the file contradicts a dialect that was kept
+ */
+async function withUsualDialect(
+  file: string,
+  spec: TrainingSpec,
+  entry: OwnFile,
+  isStated: boolean,
+  io: ClientIo,
+): Promise<OwnFile> {
   const own = asOwn(tableSpecOf(spec.data, spec.task), entry);
-  const { usual, others } = await withLocalData(file, spec, io, (data) =>
+  const { usual, others, contrary } = await withLocalData(file, spec, io, (data) =>
     surveyDialect(data, path.basename(file), own, contextOf()),
   );
+  if (!isStated && entry.dialect !== undefined && Object.keys(contrary).length > 0)
+    throw failed(
+      otherDialectAdvice(path.basename(file), contrary, entry),
+      `Nothing was sent. To read it like your last file anyway, add ${dialectFlag(entry.dialect)}`,
+    );
   const dialect = { ...usual, ...entry.dialect };
   // The flag replaces all fields of the last one.
   if (Object.keys(others).length > 0)

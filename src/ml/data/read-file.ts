@@ -11,6 +11,7 @@ import { withEmbeddedImages } from './images/embedded-images.ts';
 import { hasGivenFolders } from './images/given-folders.ts';
 import type { ImageSource } from './images/image-files.ts';
 import { inModelNames, mappedTable, onlyForTables } from './mapping/mapped-table.ts';
+import { withDialectCause } from './own/stated-dialect.ts';
 import { givenPartsIn, noGivenSets } from './parts/given-parts.ts';
 import { joinParts } from './parts/join-parts.ts';
 import { type TableParts, tablePartsIn } from './parts/table-parts.ts';
@@ -54,15 +55,20 @@ export async function readFile<T extends Pick<Dataset, 'notes'>>(
 }
 
 /** Readers that get the cells of a table as the owner's mapping makes them. */
-function withMapping<T>(readers: FileReaders<T>, name: string, { mapping, own }: TableSpec): FileReaders<T> {
+function withMapping<T>(readers: FileReaders<T>, name: string, spec: TableSpec): FileReaders<T> {
+  const { mapping, own } = spec;
   const refuse = (): Promise<T> => Promise.reject(onlyForTables(name));
   return {
     ...readers,
     ...(mapping && { images: refuse, arrays: refuse }),
-    table(stored, wanted) {
-      const { table, storedWidth } = mappedTable(stored, { ...wanted, mapping, own });
-      const isMoved = storedWidth !== undefined && wanted.label === 'last';
-      return readers.table(table, isMoved ? { ...wanted, label: String(storedWidth) } : wanted);
+    async table(stored, wanted) {
+      try {
+        const { table, storedWidth } = mappedTable(stored, { ...wanted, mapping, own });
+        const isMoved = storedWidth !== undefined && wanted.label === 'last';
+        return await readers.table(table, isMoved ? { ...wanted, label: String(storedWidth) } : wanted);
+      } catch (error) {
+        throw own === undefined ? error : withDialectCause(error, stored, spec);
+      }
     },
   };
 }

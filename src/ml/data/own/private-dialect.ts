@@ -1,6 +1,5 @@
 /** What is detected in a private table depends on its rows, so one of them could change how all are read. The noise does not cover that. */
-import type { OwnReading } from '../../../api/index.ts';
-import type { ReadContext } from '../dataset.ts';
+import type { Dataset, ReadContext } from '../dataset.ts';
 import type { DataFile } from '../files/data-file.ts';
 import { readFile } from '../read-file.ts';
 import type { TableSpec } from '../table-spec.ts';
@@ -8,8 +7,8 @@ import type { CellTable } from '../text/cell-table.ts';
 import { withoutListed } from '../text/csv.ts';
 import { expectedNames } from '../text/layout.ts';
 import { headerIn } from '../text/repeated-header.ts';
+import { type Dialect, dialectFlag } from './stated-dialect.ts';
 
-type Dialect = NonNullable<OwnReading['dialect']>;
 type Reading = Pick<TableSpec, 'dialect' | 'mapping'>;
 
 /** It is the same for all files, so writing it down says nothing about their rows. */
@@ -25,13 +24,6 @@ export function detectedDialect(table: CellTable, { dialect = {}, mapping }: Rea
 const fieldsOf = (dialect: object, test: (field: keyof Dialect, value: unknown) => boolean): Dialect =>
   Object.fromEntries(Object.entries(dialect).filter(([field, value]) => test(field as keyof Dialect, value)));
 
-/** Such as `--dialect separator=comma header=absent`. */
-export const dialectFlag = (dialect: Dialect): string =>
-  Object.entries(dialect).reduce(
-    (flag, [field, value = '']) => `${flag} ${field}=${/^[-\w]+$/.test(value) ? value : JSON.stringify(value)}`,
-    '--dialect',
-  );
-
 /** None if nothing was detected. */
 export const detectionWarnings = (detected: Dialect): readonly string[] =>
   Object.keys(detected).length === 0
@@ -41,21 +33,26 @@ export const detectionWarnings = (detected: Dialect): readonly string[] =>
           `this one, send it with ${dialectFlag(detected)}, or set these fields in data.dialect of the ValidatorNode.`,
       ];
 
-/**
- * Divides what would be detected in a file into the usual values, which can be written for it, and those that its owner has to state.
- * Both are empty unless it is a table.
- * @throws DataError
- */
+/** All are empty unless the file is a table. */
+interface Survey extends Partial<Pick<Dataset, 'notes'>> {
+  /** What would be detected, and can be written for the file because it is usual. */
+  readonly usual: Dialect;
+  /** What would be detected, and has to be stated by its owner. */
+  readonly others: Dialect;
+  /** What the file shows against the stated fields. */
+  readonly contrary: Dialect;
+}
+
+/** Reads a whole file to see how it is written. @throws DataError */
 export async function surveyDialect(
   file: DataFile,
   name: string,
   own: TableSpec,
   context: ReadContext,
-): Promise<{ readonly usual: Dialect; readonly others: Dialect }> {
-  const none = async () => ({ usual: {}, others: {} });
+): Promise<Survey> {
+  const none = async () => ({ usual: {}, others: {}, contrary: {} });
   if (own.task === 'generation') return none();
   const spec = { ...own, mapping: undefined, splitWay: undefined };
-  type Survey = { readonly usual: Dialect; readonly others: Dialect; readonly notes?: readonly string[] };
   return readFile<Survey>(file, name, spec, context, {
     images: none,
     arrays: none,
@@ -66,7 +63,11 @@ export async function surveyDialect(
       const detected = detectedDialect(table, own, names !== undefined);
       // Only the first part is known, and the others may be written differently.
       const isUsual = (field: keyof Dialect, value: unknown) => table.hasParts !== true && USUAL[field] === value;
-      return { usual: fieldsOf(detected, isUsual), others: fieldsOf(detected, (...pair) => !isUsual(...pair)) };
+      return {
+        usual: fieldsOf(detected, isUsual),
+        others: fieldsOf(detected, (...pair) => !isUsual(...pair)),
+        contrary: table.contrary?.() ?? {},
+      };
     },
   });
 }

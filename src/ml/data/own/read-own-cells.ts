@@ -9,9 +9,12 @@ import type { SourceColumn } from '../schema.ts';
 import type { TableSpec } from '../table-spec.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import { nameOfColumn } from '../text/column-names.ts';
+import { isGarbled, quotedCell } from '../text/control-characters.ts';
 import { type CsvOptions, openedTable, readCells } from '../text/csv.ts';
+import { WESTERN } from '../text/encoding.ts';
 import { type DateOrder, dateOf, isListed, isMissing, isNullWord, needsOrder, orderOf } from '../text/values.ts';
 import { detectedDialect, detectionWarnings } from './private-dialect.ts';
+import { otherDialectAdvice } from './stated-dialect.ts';
 
 /** With `data.missing`, unknown categories count as empty cells. More than this share of them is worth a warning. */
 const MAX_UNKNOWN_SHARE = 0.1;
@@ -21,6 +24,8 @@ const MAX_ADVISED = 4;
 
 const SET_DATES =
   'Set data.dialect.dates of the ValidatorNode, or --dialect dates= of murmur own-data, to dayFirst or monthFirst.';
+const SET_ENCODING =
+  'Set data.dialect.encoding of the ValidatorNode, or --dialect encoding= of murmur own-data, to that of the file, such as windows-1252 or utf-8.';
 const CHECK_ENCODING =
   ' Also check data.dialect.encoding of the ValidatorNode, or --dialect encoding= of murmur own-data.';
 
@@ -55,6 +60,9 @@ export async function readOwnCells(source: CellTable, wanted: OwnOptions, contex
   });
   const table = await readCells(source, { ...wanted, schema: { ...schema, columns } }, context);
   const misfits = found.flatMap(({ misfit }) => misfit ?? []);
+  const { encoding } = source.contrary?.() ?? {};
+  if (encoding !== undefined && !misfits.some((misfit) => misfit.endsWith(SET_ENCODING)))
+    misfits.push(otherDialectAdvice(source.name, { encoding }, wanted.own));
   if (wanted.isPrivate !== true) return { ...table, mapping, misfits };
   const dates = found.find(({ isDetected }) => isDetected)?.dates;
   const detected = { ...detectedDialect(source, wanted, names !== undefined), ...(dates && { dates }) };
@@ -142,15 +150,23 @@ function categoryCheck(
 ): ColumnCheck {
   const counts = new Map<string, number>();
   const result = isExtended(column) && missing === 'fill' ? 'none of the categories' : 'empty cells';
+  /** How the categories look if UTF-8 is read as windows-1252. */
+  const mangled = new Set(categories.map((category) => new TextDecoder(WESTERN).decode(Buffer.from(category))));
   let [cells, unknown] = [0, 0];
+  let misread: string | undefined;
   return {
     add(cell) {
       cells++;
       if (isMissing(cell) || isListed(cell, missingValues) || categoryOf(cell, categories) >= 0) return;
       unknown++;
+      if (isGarbled(cell) || mangled.has(cell)) misread ??= cell;
       if (counts.has(cell) || counts.size < MAX_COUNTED) counts.set(cell, (counts.get(cell) ?? 0) + 1);
     },
     finish(name) {
+      if (misread !== undefined) {
+        const misfit = `Column ${name} has ${quotedCell(misread)}, so the file seems to be read in the wrong encoding. Such cells count as ${result}. ${SET_ENCODING}`;
+        return { misfit };
+      }
       if (unknown <= cells * MAX_UNKNOWN_SHARE) return {};
       const frequent = [...counts]
         .sort((a, b) => b[1] - a[1])

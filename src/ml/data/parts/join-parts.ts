@@ -76,6 +76,7 @@ export async function joinParts(parts: TableParts, options: Options): Promise<Ce
     head: await headOf(records()),
     hasNames: names !== undefined,
     written: first.table.written,
+    contrary: first.table.contrary,
     hasParts: true,
     above: 0,
     timeUnits,

@@ -1,5 +1,6 @@
 import type { TimeUnits } from '../schema.ts';
 import type { TableRecord } from './cells.ts';
+import type { DialectSpec } from './csv.ts';
 import type { Dialect } from './dialect.ts';
 
 /** The cells of a table as text, whatever the format of its file. */
@@ -22,6 +23,8 @@ export interface CellTable {
   readonly setOf?: (row: number) => number;
   /** For text: its format so far, in the terms of `data.dialect`. With parts, it is that of the first. */
   readonly written?: (() => Readonly<Record<'separator' | 'decimal' | 'encoding', string | undefined>>) | undefined;
+  /** For text: the fields of `data.dialect` that would fit, where the text so far contradicts the stated separator or encoding. */
+  readonly contrary?: (() => Pick<DialectSpec, 'separator' | 'decimal' | 'encoding'>) | undefined;
   readonly hasParts?: boolean;
   /** Whether all text so far could be decoded. Then a replacement character, U+FFFD, is one that the file has. */
   readonly isValidText: () => boolean;

@@ -14,7 +14,7 @@ import type { CellTable } from './cell-table.ts';
 import type { Separator, TableRecord } from './cells.ts';
 import { nameOfColumn } from './column-names.ts';
 import { leadingZeroNotes, leakNotes, numberedDateNotes } from './column-notes.ts';
-import { type Dialect, declaredSeparator, dialectOf, recordsIn } from './dialect.ts';
+import { type Dialect, decimalShownBy, declaredSeparator, dialectOf, type Lines, recordsIn } from './dialect.ts';
 import { type TextFormat, WESTERN } from './encoding.ts';
 import { inferColumns } from './infer-columns.ts';
 import { expectedNames, type Layout, layoutOf } from './layout.ts';
@@ -147,9 +147,23 @@ export async function openCsv(
       decimal: dialect.decimal,
       encoding: form.isAssumed ? WESTERN : form.encoding,
     }),
+    contrary: () => ({
+      ...(separator !== undefined && otherSeparator(lines, dialect, file)),
+      ...(spec?.encoding !== undefined && form.encoding === 'utf-8' && form.isDamaged && { encoding: WESTERN }),
+    }),
     isValidText: () => form.isDamaged !== true,
     records: () => recordsOf(source, form, dialect.separator, context),
   };
+}
+
+/** The detected separator and decimal mark, if that separator splits the first line and the stated one does not. */
+function otherSeparator(lines: Lines, stated: Dialect, file: string): DialectSpec {
+  const start = lines.slice(declaredSeparator(lines[0]?.text) === undefined ? 0 : 1);
+  const splits = (separator: Separator): boolean => (recordsIn(start, separator)[0]?.cells.length ?? 0) > 1;
+  const { separator } = dialectOf(lines, file, { decimal: stated.decimal });
+  if (separator === 'blanks' || splits(stated.separator) || !splits(separator)) return {};
+  const decimal = decimalShownBy(recordsIn(start, separator)) ?? stated.decimal;
+  return { separator: separatorName(separator), ...(decimal !== stated.decimal && { decimal }) };
 }
 
 /** Finds header, features and label. @throws DataError */
@@ -203,8 +217,8 @@ export async function noRows({ source }: Opened): Promise<DataError> {
 }
 
 /** How `data.dialect.separator` calls a separator. */
-export const separatorName = (separator: Separator): string | undefined =>
-  Object.entries(SEPARATORS).find(([, one]) => one === separator)?.[0];
+export const separatorName = (separator: Separator): DialectSpec['separator'] =>
+  Object.entries(SEPARATORS).find(([, one]) => one === separator)?.[0] as DialectSpec['separator'];
 
 function notesOn({ isAssumed }: TextFormat, { separator, decimal, rival }: Dialect): readonly string[] {
   const between =

@@ -156,6 +156,11 @@ function decimalOf(records: readonly TableRecord[], separator: Separator, file: 
   // Between commas, a decimal comma is possible in quoted cells only.
   const mayBeComma = separator !== ',' || records.some(({ cells }) => cells.some((cell) => cell.includes(',')));
   if (!mayBeComma) return 'point';
+  return decimalShownBy(records) ?? (separator === ',' ? 'point' : undecided(records, file));
+}
+
+/** The decimal mark of most numbers that can have only one. */
+export function decimalShownBy(records: readonly TableRecord[]): Decimal | undefined {
   const found = { ',': 0, '.': 0 };
   for (const { cells } of records) {
     for (const cell of cells) {
@@ -165,9 +170,8 @@ function decimalOf(records: readonly TableRecord[], separator: Separator, file: 
     }
   }
   // If there are a few of the other kind, these are errors in single rows, and are reported later with the row.
-  if (found[','] !== found['.']) return found[','] > found['.'] ? 'comma' : 'point';
-  if (separator === ',') return 'point';
-  return undecided(records, file);
+  if (found[','] === found['.']) return undefined;
+  return found[','] > found['.'] ? 'comma' : 'point';
 }
 
 /**

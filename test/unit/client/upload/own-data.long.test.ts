@@ -49,7 +49,7 @@ async function network(data: object = WITH_REFERENCE, { knowsMapping = true, lea
   const io = { env: { MURMURATION_CACHE: folder }, folder, now: () => 0, wait: async () => {}, note };
   return {
     ...{ east, west, model, notes },
-    async give(rows: string, options: Partial<OwnDataOptions> = {}, until = signal) {
+    async give(rows: string | Buffer, options: Partial<OwnDataOptions> = {}, until = signal) {
       await writeFile(path.join(folder, 'rows.csv'), rows);
       return giveOwnData(
         { connection, model: 'm', node: 'west', file: 'rows.csv', ...options },
@@ -79,6 +79,23 @@ describe('a private table', () => {
     expect(notes.filter((note) => note.includes('--dialect'))).toEqual([
       expect.stringContaining('read with --dialect separator=comma decimal=point encoding=utf-8 header=present'),
     ]);
+  });
+
+  it.each([
+    ['dose;ward;label\n1,5;Süd;0\n2,5;Nord;1\n', { separator: 'semicolon', decimal: 'comma' }],
+    [Buffer.from('dose,ward,label\n1.5,Süd,0\n2.5,Nord,1\n', 'latin1'), { encoding: 'windows-1252' }],
+  ])('is not replaced by an export in another dialect, until its owner states it', async (later, changed) => {
+    const { give, read } = await network(WITH_REFERENCE, { learning });
+    const first = 'dose,ward,label\n1.5,Süd,0\n2.5,Nord,1\n';
+    await give(first);
+    const refusal = await give(later).catch((error) => error);
+    expect((await read()).rows).toBe(first);
+    const [advised, anyway] = [refusal.message, refusal.fix].map((text) => {
+      const [, flag = ''] = /--dialect ([^,]*)/.exec(text) ?? [];
+      return Object.fromEntries(flag.split(' ').map((pair) => pair.split('=')));
+    });
+    for (const dialect of [anyway, advised]) await give(later, { reading: { dialect } });
+    expect([anyway, (await read()).dialect]).toEqual([USUAL, { ...USUAL, ...changed }]);
   });
 
   it('gets an unusual dialect only from its owner, who is told the flag', async () => {
