@@ -51,6 +51,9 @@ it('begins the sidebar with the three paths', async () => {
 it.each([
   ['how do I install with helm', '/operations/install.html'],
   ['restore a backup', '/operations/backup.html'],
+  ['which ports must be open', '/guides/firewalls.html'],
+  ['pod is pending', '/operations/troubleshooting.html'],
+  ['air-gapped install', '/operations/install.html'],
   ['prometheus alerts', '/operations/monitoring.html'],
   ['how do I run my Flower app', '/guides/flower.html'],
   ['train with my own PyTorch script', '/guides/own-code.html'],
