@@ -290,7 +290,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   gpu: {
     about: 'the image murmuration-gpu without a device: its libraries, its licences, and training on the CPU',
-    tests: ['image/gpu'],
+    tests: ['image/gpu', 'e2e/gpu'],
     sources: ['Dockerfile', 'tools/image', 'tools/check-gpu-image.mjs', 'src/operator/node/backend-state.ts'],
   },
   backends: {
