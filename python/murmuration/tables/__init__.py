@@ -4,7 +4,7 @@ import json
 import os
 from functools import cached_property
 from pathlib import Path
-from typing import Any
+from typing import Any, Literal
 
 import numpy
 from numpy.typing import NDArray
@@ -12,7 +12,7 @@ from numpy.typing import NDArray
 from .features import Column, features_of
 from .mapping import OwnMapping, read_mapping
 from .network import Network
-from .rows import Rows, cells_of
+from .rows import DECIMAL_MARKS, Numbers, Rows, cells_of
 
 
 class TableModel:
@@ -23,9 +23,16 @@ class TableModel:
 
     If the folder has its owner's mapping, rows have that owner's names, spellings and units, and so have predicted
     quantities. With `mapping=False`, they have those of the Model.
+
+    `decimal` is the decimal mark of numbers that rows have as texts. Without it, that of a CSV file is detected, and
+    dicts and DataFrames have a point.
     """
 
-    def __init__(self, folder: str | os.PathLike[str], *, mapping: bool = True) -> None:
+    def __init__(
+        self, folder: str | os.PathLike[str], *, mapping: bool = True, decimal: Literal["point", "comma"] | None = None
+    ) -> None:
+        if decimal is not None and decimal not in DECIMAL_MARKS:
+            raise ValueError(f'decimal must be "point" or "comma", not {decimal!r}.')
         self._folder = Path(folder)
         path = self._folder / "schema.json"
         if not path.is_file():
@@ -40,6 +47,7 @@ class TableModel:
         self._columns = [Column(fields | dates) for fields in self._schema["columns"]]
         if sum(column.width for column in self._columns) != self._schema["features"]:
             raise ValueError(f"{path} has an encoding that this release does not know. Upgrade the package.")
+        self._numbers = Numbers(decimal, [at for at, column in enumerate(self._columns) if column.kind == "number"])
         self.classes: list[str] = self._schema["classes"]
         """The names of the classes, in the order of the probabilities. Empty for regression."""
 
@@ -61,7 +69,8 @@ class TableModel:
         return self._features(rows).astype(numpy.float32)
 
     def _features(self, rows: Rows) -> NDArray[numpy.float64]:
-        return features_of(cells_of(rows, [column.name for column in self._columns], self._mapping), self._columns)
+        names = [column.name for column in self._columns]
+        return features_of(cells_of(rows, names, self._mapping, self._numbers), self._columns)
 
     def _outputs(self, rows: Rows) -> NDArray[numpy.float64]:
         scaling = self._schema["scaling"]

@@ -6,6 +6,7 @@ import io
 import numbers
 import os
 import re
+import warnings
 from collections.abc import Iterable, Mapping, Sequence
 from datetime import date
 from pathlib import Path
@@ -26,6 +27,8 @@ class DataFrame(Protocol):
 
 Rows = Iterable[Mapping[str, Any]] | DataFrame | str | os.PathLike[str]
 
+DECIMAL_MARKS = {"point": ".", "comma": ","}
+_STATE_DECIMAL = 'State the decimal mark with TableModel(folder, decimal="comma") or decimal="point".'
 _SEPARATORS = ["\t", ";", ",", "|"]
 _SNIFFED_ROWS = 200
 # Numbers that can only have a decimal comma, such as 3,5 or 1.234,5, and those in which the mark can also group digits.
@@ -48,14 +51,31 @@ class _Wanted(NamedTuple):
     """Those that the rows need not have. Their place is then -1."""
 
 
-def cells_of(rows: Rows, wanted: list[str | None], mapping: OwnMapping | None = None) -> Table:
+class Numbers(NamedTuple):
+    """What is known about the numbers that rows have as texts."""
+
+    decimal: str | None = None
+    """The name of the decimal mark, if the caller has stated it."""
+    places: Sequence[int] = ()
+    """Which of the model's columns have numbers."""
+
+
+def cells_of(
+    rows: Rows, wanted: list[str | None], mapping: OwnMapping | None = None, written: Numbers | None = None
+) -> Table:
     """Finds the columns by the names in `wanted`. If the model has none, rows must have exactly its columns."""
+    written = written or Numbers()
     mapping = mapping or OwnMapping()
     mapped = [mapping.column(name) for name in wanted]
     names = [name if column is None else column.source for name, column in zip(wanted, mapped, strict=True)]
-    table = _stored_cells(
-        rows, _Wanted(names, {column.name for column in mapped if column and column.is_absent}), mapping
-    )
+    columns = _Wanted(names, {column.name for column in mapped if column and column.is_absent})
+    stated = DECIMAL_MARKS.get(written.decimal or "")
+    if isinstance(rows, (str, os.PathLike)):
+        table = _read_csv(Path(rows), columns, mapping, stated)
+    else:
+        table = Table(_stored_cells(rows, columns), stated or ".")
+        if stated is None:
+            _warn_of_ambiguous([cells[at] for cells in table.rows for at in written.places])
     for at, column in enumerate(mapped):
         if column is not None:
             for cells in table.rows:
@@ -63,12 +83,19 @@ def cells_of(rows: Rows, wanted: list[str | None], mapping: OwnMapping | None = 
     return table
 
 
-def _stored_cells(rows: Rows, wanted: _Wanted, mapping: OwnMapping) -> Table:
-    if isinstance(rows, (str, os.PathLike)):
-        return _read_csv(Path(rows), wanted, mapping)
+def _warn_of_ambiguous(cells: list[Cell]) -> None:
+    """Without a stated mark, texts have a decimal point. That is doubtful unless one of them shows it."""
+    texts = [_number_in(cell) for cell in cells if isinstance(cell, str)]
+    ambiguous = next((text for text in texts if _EITHER.fullmatch(text)), None)
+    if ambiguous is not None and not any(map(_has_decimal_point, texts)):
+        found = f"The rows have the text {ambiguous}, in which the mark can separate thousands or decimals."
+        warnings.warn(f"{found} It is read as {ambiguous.replace(',', '')}. {_STATE_DECIMAL}", stacklevel=6)
+
+
+def _stored_cells(rows: Iterable[Mapping[str, Any]] | DataFrame, wanted: _Wanted) -> list[list[Cell]]:
     if hasattr(rows, "itertuples") and hasattr(rows, "columns"):
         places = _places(list(rows.columns), wanted)
-        return Table([_picked(row, places) for row in rows.itertuples(index=False, name=None)])
+        return [_picked(row, places) for row in rows.itertuples(index=False, name=None)]
     cells = []
     places_by_names: dict[tuple[str, ...], list[int]] = {}
     for row in rows:
@@ -78,7 +105,7 @@ def _stored_cells(rows: Rows, wanted: _Wanted, mapping: OwnMapping) -> Table:
         if names not in places_by_names:
             places_by_names[names] = _places(names, wanted)
         cells.append(_picked(values, places_by_names[names]))
-    return Table(cells)
+    return cells
 
 
 def _picked(values: Sequence[Any], places: list[int]) -> list[Cell]:
@@ -116,7 +143,7 @@ def _places(given: Sequence[Any], columns: _Wanted) -> list[int]:
     return places
 
 
-def _read_csv(path: Path, wanted: _Wanted, mapping: OwnMapping) -> Table:
+def _read_csv(path: Path, wanted: _Wanted, mapping: OwnMapping, stated: str | None) -> Table:
     text = _decoded(path.read_bytes())
     first_line = text.lstrip().partition("\n")[0]
     separator = max(_SEPARATORS, key=first_line.count) if any(one in first_line for one in _SEPARATORS) else "\t"
@@ -135,7 +162,7 @@ def _read_csv(path: Path, wanted: _Wanted, mapping: OwnMapping) -> Table:
         if len(record) <= max(places) or any(record[len(header) :]):
             found = f"The row at index {row} of {path} has {len(record)} columns"
             raise ValueError(f"{found}, but the table has {len(header)}. Fix or remove the row.")
-    stated = {"point": ".", "comma": ","}.get(mapping.dialect.get("decimal", ""))
+    stated = stated or DECIMAL_MARKS.get(mapping.dialect.get("decimal", ""))
     decimal = stated or _decimal_of(records[:_SNIFFED_ROWS], separator, path)
     return Table([_picked(record, places) for record in records], decimal)
 
@@ -163,14 +190,20 @@ def _decoded(content: bytes) -> str:
         return content.decode("windows-1252")
 
 
+def _number_in(cell: str) -> str:
+    return _THOUSANDS.sub("", split_unit(cell)[1])
+
+
+def _has_decimal_point(number: str) -> bool:
+    return bool(_DECIMAL_COMMA.fullmatch(number.translate(_SWAPPED_MARKS)))
+
+
 def _decimal_of(records: list[list[str]], separator: str, path: Path) -> str:
-    cells = [_THOUSANDS.sub("", split_unit(cell)[1]) for record in records for cell in record]
+    cells = [_number_in(cell) for record in records for cell in record]
     commas = sum(bool(_DECIMAL_COMMA.fullmatch(cell)) for cell in cells)
-    points = sum(bool(_DECIMAL_COMMA.fullmatch(cell.translate(_SWAPPED_MARKS))) for cell in cells)
+    points = sum(map(_has_decimal_point, cells))
     ambiguous = next((cell for cell in cells if _EITHER.fullmatch(cell)), None)
     if commas == points and separator != "," and ambiguous is not None:
-        raise ValueError(
-            f"{path} has {ambiguous}, in which the mark can separate thousands or decimals. "
-            "Read the file with pandas.read_csv and its argument decimal, and pass the DataFrame."
-        )
+        found = f"{path} has {ambiguous}, in which the mark can separate thousands or decimals."
+        raise ValueError(f"{found} {_STATE_DECIMAL}")
     return "," if commas > points else "."

@@ -62,3 +62,17 @@ def test_rows_of_the_model_need_the_mapping_switched_off(folder: Path) -> None:
 def test_a_value_in_an_absent_column_is_refused(folder: Path) -> None:
     with pytest.raises(ValueError, match="column chol is absent"):
         TableModel(folder).features([{"lbs": 100, "sex": "M", "chol": 5.2}])
+
+
+@pytest.mark.filterwarnings("error:The rows")
+def test_a_number_with_an_ambiguous_mark_is_not_guessed_in_silence(folder: Path) -> None:
+    path, rows = folder / "rows.csv", [{"lbs": "5.500", "sex": "M"}]
+    path.write_text("lbs;sex\n5.500;M\n")
+    with pytest.raises(ValueError, match='decimal="comma"'):
+        TableModel(folder).features(path)
+    with pytest.warns(UserWarning, match='The rows .* read as 5.500.*decimal="comma"'):
+        TableModel(folder).features(rows)
+    for given in (path, rows):
+        assert TableModel(folder, decimal="comma").features(given)[0, 0] == 2750
+        assert TableModel(folder, decimal="point").features(given)[0, 0] == 2.75
+    assert TableModel(folder).features([*rows, {"lbs": "5.5", "sex": "M"}])[:, 0].tolist() == [2.75, 2.75]

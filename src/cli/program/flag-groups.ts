@@ -6,7 +6,7 @@ const MIN_FLAGS = 16;
 
 const GROUPS: Readonly<Record<string, string>> = {
   'Reading the file:':
-    'label labels classes format sheet text column ignore keep categories words missing missing-values column-encoding dialect',
+    'label labels classes format sheet text column ignore keep categories words missing missing-values column-encoding dialect decimal',
   'Other names, spellings and units:': 'header rename map factor unknown absent mapping no-mapping',
   'Held-out rows:': 'test-rows group time test-file no-given-sets',
   'Training:': 'task base class-weights workers no-gate no-common-rounds min-rows chat-template max-length',
@@ -21,7 +21,7 @@ const GROUPS: Readonly<Record<string, string>> = {
 
 /** In these commands, a flag has another meaning than its name has elsewhere. */
 const OWN_MEANINGS: Readonly<Record<string, readonly string[]>> = {
-  predict: ['text', 'column', 'sheet', 'keep'],
+  predict: ['text', 'column', 'sheet', 'decimal', 'keep'],
 };
 
 /** Flags that have a heading keep it, and one that would be alone under its heading stays under "Options". */

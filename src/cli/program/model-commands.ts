@@ -10,6 +10,12 @@ import { withGroupAndTime, withReading, withWords } from './reading-flags.ts';
 const THRESHOLD_HELP =
   'choose this class if it has at least this probability, such as fraud=0.2 (default: the most probable class)';
 
+const decimalOption = (): Option =>
+  new Option('--decimal <mark>', 'decimal mark of a CSV file (default: that of data.dialect, or detected)').choices([
+    'point',
+    'comma',
+  ]);
+
 export function addPredict(program: Command, io: Io): void {
   const predict = program
     .command('predict')
@@ -22,7 +28,7 @@ export function addPredict(program: Command, io: Io): void {
     .addOption(
       new Option('--text <text>', 'a text for a pretrained model, instead of --file; can be repeated')
         .argParser((text, earlier: readonly string[] = []) => [...earlier, text])
-        .conflicts(['file', 'column', 'sheet']),
+        .conflicts(['file', 'column', 'sheet', 'decimal']),
     )
     .option(
       '--column <columns>',
@@ -33,6 +39,7 @@ export function addPredict(program: Command, io: Io): void {
       '--version <version>',
       'number or CID of a stored version, or base (default: the one that the Model serves)',
     )
+    .addOption(decimalOption())
     .option('--sheet <name>', 'sheet of an Excel workbook')
     .option('--keep <columns>', 'columns of the table to copy to the output, such as an id', readNames)
     .addOption(new Option('--keep-all', 'copy all columns of the table to the output').conflicts('keep'))
@@ -88,6 +95,7 @@ export function addEvaluate(program: Command, io: Io): void {
       'columns with the text for a pretrained model (default: those of data.text)',
       readNames,
     )
+    .addOption(decimalOption())
     .option('--sheet <name>', 'sheet of an Excel workbook');
   withExamples(withOutput(withCluster(withApiKey(withMappingChoice(evaluate)))), [
     ['murmur evaluate churn march.csv', 'metrics beside the baseline, and for each class'],

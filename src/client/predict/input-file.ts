@@ -170,9 +170,14 @@ export async function* recordsOf(
     // A column of nested values is read only because all are kept, so the spec cannot help.
     const keepsAll = options.keep?.columns === 'all';
     const advice = 'name the other columns with --keep';
-    throw usageError(keepsAll ? error.message.replace('add its name to data.ignore', advice) : error.message);
+    const message = withDecimalFlag(error.message);
+    throw usageError(keepsAll ? message.replace('add its name to data.ignore', advice) : message);
   }
 }
+
+/** Advises the flag for this file, since a change of the Model's field would train it again. */
+export const withDecimalFlag = (text: string): string =>
+  text.replace(/(?<=[Ss]et )data\.dialect\.decimal/g, '--decimal');
 
 /** The same request can be sent to the HTTP API, which knows no mapping. So it must not mean something else here. @throws CommandError */
 function checkIsTable(instances: readonly Instance[], bytes: DataBytes, file: string): void {

@@ -6,7 +6,7 @@ import { failed, usageError, withSource } from '../errors.ts';
 import { printable } from '../pod/exchange.ts';
 import { batchesOf, joined } from './batches.ts';
 import type { Description } from './describe.ts';
-import { type InputFile, recordsOf } from './input-file.ts';
+import { type InputFile, recordsOf, withDecimalFlag } from './input-file.ts';
 import type { Answer, InputRecord, ReceiptReader } from './instances.ts';
 import { inOwnUnit, ownLabelOf } from './own-units.ts';
 import { type Asking, PinnedVersion, VersionUnavailable } from './pinned-version.ts';
@@ -21,6 +21,8 @@ export interface PredictOptions {
   /** The CID or the number of a certified version, or `base`. */
   readonly version?: string;
   readonly sheet?: string;
+  /** That of a CSV file. It replaces `data.dialect.decimal`. */
+  readonly decimal?: 'point' | 'comma';
 }
 
 /** What to ask, and how. */
@@ -150,6 +152,7 @@ function recordsFor(
   const written = { label, dialect, ...(own && { label: own.label, dialect: own.dialect, mapping: own.mapping }) };
   const reading = {
     ...written,
+    ...(options.decimal && { dialect: { ...written.dialect, decimal: options.decimal } }),
     ignore,
     missing,
     missingValues,
@@ -157,7 +160,7 @@ function recordsFor(
     sheet: options.sheet,
     keep,
     labelled,
-    onNote,
+    onNote: (note: string) => onNote(withDecimalFlag(note)),
   };
   return raw === undefined
     ? recordsOf(tableOf(question), inputs, reading)

@@ -48,6 +48,16 @@ async function asking(file: string, flags: string, classes?: readonly string[], 
 describe('predict', () => {
   const flags = `${FLAGS} --factor y=0.001`;
 
+  it('says that a decimal mark is in doubt, and takes it from --decimal', async () => {
+    const guessed = await asking('lbs;sex\n5.500;F\n', FLAGS);
+    const refused = await asking('lbs;sex\n5.500;F\n950;F\n', FLAGS);
+    expect((await guessed.predict()).notes).toContainEqual(expect.stringContaining('set --decimal to comma'));
+    await expect(refused.predict()).rejects.toThrow('Set --decimal to point or comma');
+    const stated = { options: { decimal: 'comma' } } as const;
+    expect((await guessed.predict(stated)).predictions).toEqual([[275]]);
+    expect((await refused.predict(stated)).predictions).toEqual([[275], [47.5]]);
+  });
+
   it.each([
     ['a table', 'lbs,sex\n100,M\n80,F\n', flags],
     ['a list of objects', '[{"lbs": 100, "sex": "M"}, {"lbs": 80, "sex": "F"}]', flags],

@@ -220,7 +220,10 @@ export async function noRows({ source }: Opened): Promise<DataError> {
 export const separatorName = (separator: Separator): DialectSpec['separator'] =>
   Object.entries(SEPARATORS).find(([, one]) => one === separator)?.[0] as DialectSpec['separator'];
 
-function notesOn({ isAssumed }: TextFormat, { separator, decimal, rival }: Dialect): readonly string[] {
+function notesOn(
+  { isAssumed }: TextFormat,
+  { separator, decimal, rival, isDecimalGuessed }: Dialect,
+): readonly string[] {
   const between =
     rival === undefined
       ? `Cells are separated by ${PLURALS[separator]}.`
@@ -228,6 +231,11 @@ function notesOn({ isAssumed }: TextFormat, { separator, decimal, rival }: Diale
   return [
     ...(separator === ',' ? [] : [between]),
     ...(decimal === 'comma' ? ['Numbers have a decimal comma.'] : []),
+    ...(isDecimalGuessed
+      ? [
+          `Three digits follow each ${decimal}, which is read as a decimal mark. If it separates thousands, set data.dialect.decimal to ${decimal === 'point' ? 'comma' : 'point'}.`,
+        ]
+      : []),
     ...(isAssumed
       ? [`The text is not Unicode and is read as ${WESTERN}. If that is wrong, set data.dialect.encoding.`]
       : []),

@@ -15,6 +15,8 @@ export interface Dialect {
   readonly decimal: Decimal;
   /** Another separator that fits too, if blanks were detected. */
   readonly rival?: Separator;
+  /** Whether all numbers with a mark are like 1.234, so that it could separate thousands too. */
+  readonly isDecimalGuessed?: true;
 }
 
 /** The first lines of a table, with their numbers in the file. */
@@ -62,8 +64,8 @@ export function dialectOf(lines: Lines, file: string, hints: DialectHints = {}):
     hints.separator ??
     declaredSeparator(lines[0]?.text) ??
     separatorOf(withoutComments(lines, ({ text }) => text).slice(0, MAX_SNIFFED_LINES));
-  const decimal = hints.decimal ?? decimalOf(recordsIn(lines, separator), separator, file);
-  return { separator, decimal };
+  if (hints.decimal !== undefined) return { separator, decimal: hints.decimal };
+  return { separator, ...decimalOf(recordsIn(lines, separator), separator, file) };
 }
 
 function separatorOf(lines: Lines): Separator {
@@ -152,11 +154,13 @@ const EITHER = /^[+-]?[1-9]\d{0,2}([.,])\d{3}$/;
 const THOUSANDS = /(?<=\d)[\s'’](?=\d{3}(?!\d))/g;
 const WHOLE = /^[+-]?\d{1,3}$/;
 
-function decimalOf(records: readonly TableRecord[], separator: Separator, file: string): Decimal {
+type Mark = Pick<Dialect, 'decimal' | 'isDecimalGuessed'>;
+
+function decimalOf(records: readonly TableRecord[], separator: Separator, file: string): Mark {
   // Between commas, a decimal comma is possible in quoted cells only.
   const mayBeComma = separator !== ',' || records.some(({ cells }) => cells.some((cell) => cell.includes(',')));
-  if (!mayBeComma) return 'point';
-  return decimalShownBy(records) ?? (separator === ',' ? 'point' : undecided(records, file));
+  const shown = mayBeComma ? decimalShownBy(records) : undefined;
+  return shown === undefined && separator !== ',' ? undecided(records, file) : { decimal: shown ?? 'point' };
 }
 
 /** The decimal mark of most numbers that can have only one. */
@@ -178,8 +182,8 @@ export function decimalShownBy(records: readonly TableRecord[]): Decimal | undef
  * For tables in which all marked numbers are ambiguous. If all numbers of a column have a mark, it is taken for a decimal mark. If some
  * have none, it could also be a thousands separator.
  */
-function undecided(records: readonly TableRecord[], file: string): Decimal {
-  let decimal: Decimal = 'point';
+function undecided(records: readonly TableRecord[], file: string): Mark {
+  let decimal: Decimal | undefined;
   const width = usualWidth(records);
   for (let column = 0; column < width; column++) {
     const cells = records.map(({ cells: { [column]: cell = '' } }) => splitUnit(cell)?.number ?? cell);
@@ -192,7 +196,7 @@ function undecided(records: readonly TableRecord[], file: string): Decimal {
           'thousands or decimals. Set data.dialect.decimal to point or comma.',
       );
     }
-    if (cells[marked]?.includes(',') === true) decimal = 'comma';
+    decimal = cells[marked]?.includes(',') === true ? 'comma' : (decimal ?? 'point');
   }
-  return decimal;
+  return decimal === undefined ? { decimal: 'point' } : { decimal, isDecimalGuessed: true };
 }
