@@ -57,6 +57,8 @@ it.each([
   ['prometheus alerts', '/operations/monitoring.html'],
   ['how do I run my Flower app', '/guides/flower.html'],
   ['train with my own PyTorch script', '/guides/own-code.html'],
+  ['change hyperparameters', '/guides/train.html'],
+  ['German Excel csv semicolon', '/guides/tables.html'],
   ['download the model', '/guides/export.html'],
   ['what data leaves our site', '/guides/who-learns-what.html'],
   ['how do we withdraw from a study', '/guides/who-learns-what.html'],

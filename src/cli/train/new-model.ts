@@ -92,7 +92,12 @@ export function newModel(found: FileInspection, upload: PackedUpload['source'], 
   const hub = baseOf(found, options.base);
   const [first] = loraFieldsOf(options);
   if (hub === undefined && first !== undefined)
-    throw usageError(`${first.flag} is for pretrained models, and this file is learned without one.`, 'Leave it out.');
+    throw usageError(
+      `${first.flag} is for pretrained models, and this file is learned without one.`,
+      /^learning\.(batchSize|optimizer)/.test(first.path)
+        ? `Leave it out. To set ${first.path}, print the Model with --dry-run, edit and apply it, and run the command that it names.`
+        : 'Leave it out.',
+    );
   const isLora = kind === 'conversations' || asksForLora(options);
   // LoRA chooses the number of test rows by their cost, and a test file has its own.
   const hasOwnCount = isLora || found.splitWay?.kind === 'given';

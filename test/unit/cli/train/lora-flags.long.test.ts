@@ -47,6 +47,7 @@ it.each([
 
 it.each([
   ['table.csv --epochs 2', '--epochs is for pretrained models'],
+  ['table.csv --batch-size 64', 'To set learning.batchSize, print the Model with --dry-run'],
   ['texts.csv --max-length 64', 'without task: generation'],
   ['chats.csv --schedule cosine', 'set --epochs'],
   ['chats.csv --learning-rate fast', 'such as 2e-4'],
