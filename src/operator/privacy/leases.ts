@@ -1,4 +1,4 @@
-import type { Privacy } from '../../api/index.ts';
+import { hasCommonRounds, loraSettingsOf, type ModelSpec, type Privacy } from '../../api/index.ts';
 import { termsOf } from '../../ml/learning/privacy/budget.ts';
 import { MAX_LEASES, type PrivacyLedger } from '../../network/membership/index.ts';
 import type { LeaseReport, ModelReport } from '../../network/overlay/index.ts';
@@ -14,7 +14,7 @@ type Leases = PrivacyLedger['leases'];
 /** What is known of the budget of one model. */
 export interface LeaseWorld {
   readonly privacy: Privacy;
-  /** With code: the steps of a round. Its validators get whole rounds, and divide the rest. */
+  /** With code or common rounds: the steps of a round. Validators then get whole rounds, and divide the rest. */
   readonly roundSteps?: number | undefined;
   /** In the last charter. */
   readonly recorded: PrivacyLedger | undefined;
@@ -75,7 +75,7 @@ interface Demand {
 }
 
 /**
- * The validators of code get their leases at the same time, or the one that reports first would train the last round alone. One that has
+ * Validators that train in rounds get their leases at the same time, or the one that reports first would train the last round alone. One that has
  * missed the last leases gets its own first.
  */
 function together({ ready, due, before, onTheWay, usual }: Demand): {
@@ -87,6 +87,12 @@ function together({ ready, due, before, onTheWay, usual }: Demand): {
   if (late.length > 0) return { takers: late, kept: present };
   const isTime = due.length > 0 && onTheWay.length === 0;
   return { takers: isTime ? ready.filter(({ left }) => left <= usual) : [], kept: [] };
+}
+
+/** A lease that ends within a round would shorten it, so that owners spend equal budgets in different numbers of rounds. */
+function roundStepsOf(spec: ModelSpec): number | undefined {
+  if (spec.code === undefined && !hasCommonRounds(spec)) return undefined;
+  return (spec.architecture.pretrained?.lora === undefined ? spec.learning : loraSettingsOf(spec)).localSteps;
 }
 
 /** Adds a ledger to each model with `learning.privacy`. @param reportsOn see LeaseWorld.reports */
@@ -102,7 +108,7 @@ export const leasesPart = (
         objects.find(({ metadata }) => metadata.name === model.name)?.status?.privacy?.spentSteps ?? 0;
       const ledger = planLeases({
         privacy,
-        roundSteps: model.spec.code && model.spec.learning.localSteps,
+        roundSteps: roundStepsOf(model.spec),
         recorded: newest.find(({ uid }) => uid === model.uid)?.privacy,
         spentInStatus,
         reports: reportsOn(model.uid),

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { Model } from '../../../../src/api/index.ts';
 import type { PrivacyLedger } from '../../../../src/network/membership/index.ts';
-import { type LeaseWorld, planLeases } from '../../../../src/operator/privacy/leases.ts';
+import { type LeaseWorld, leasesPart, planLeases } from '../../../../src/operator/privacy/leases.ts';
 import { privacyPart } from '../../../../src/operator/privacy/status.ts';
 import { StepLease } from '../../../../src/validator/privacy/step-leases.ts';
 
@@ -38,6 +38,18 @@ describe('leases of steps', () => {
       [10, 10],
       [24, 24],
     ]);
+  });
+
+  it('are whole common rounds, so that owners with equal budgets end in the same round', () => {
+    const sizesWith = (learning: object) => {
+      const models = [
+        { uid: 'u', name: 'mail', spec: { ...model.spec, learning: { ...model.spec.learning, ...learning } } },
+      ];
+      const part = leasesPart([], () => [waiting('a')]);
+      const [leased] = part.content!({ models } as never, { newest: [] } as never).models;
+      return leased!.privacy!.leases.map(({ from, to }) => to - from);
+    };
+    expect([sizesWith({ localSteps: 10 }), sizesWith({ localSteps: 10, commonRounds: {} })]).toEqual([[6], [10]]);
   });
 
   it('go to all validators of code together, which divide the last steps', () => {
