@@ -160,7 +160,7 @@ export function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost |
     privacy:
       privacy === undefined
         ? `none. Rows stay here, but the weights reveal information about them${weighsByRows(spec) && !hasSecureSum(spec) ? '. The others learn their number' : ''}`
-        : `epsilon ${privacy.epsilon}, delta ${privacy.delta}; spent again whenever the model starts again${spec.code === undefined ? '' : '. Your code has to add the noise, and nothing checks that it does'}`,
+        : `epsilon ${privacy.epsilon}, delta ${privacy.delta} for ${plural(privacy.steps, 'step')}; spent again whenever the model starts again. The noise lets others estimate your number of rows${spec.code === undefined ? '' : '. Your code has to add the noise, and nothing checks that it does'}`,
     ...reviewRows(spec, owners),
     ...(learning.workers && { workers: 'each owner can invite outsiders, who see the weights and the shared rows' }),
     downloads: downloads.join(', ') || 'nothing',

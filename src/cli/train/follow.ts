@@ -3,6 +3,8 @@
 import {
   completeSpec,
   everyAgeOf,
+  findCondition,
+  MODEL_CONDITIONS,
   type Model,
   type ModelEvaluation,
   mainMetricOf,
@@ -70,9 +72,16 @@ export const followTraining = (
     'training',
     io,
     (report) => untilDone(connection, model, options, report, io),
-    ({ model: { spec, status } }) =>
-      `${spec.learning.epochs === undefined ? 'no longer improves' : 'has ended'} after ${plural(status?.updates || (status?.version?.age ?? 0), 'update')}`,
+    ({ model }) =>
+      `${endText(model)} after ${plural(model.status?.updates || (model.status?.version?.age ?? 0), 'update')}`,
   );
+
+function endText(model: Model): string {
+  const reason = findCondition(model, MODEL_CONDITIONS.Learning)?.reason;
+  if (reason === REASONS.PrivacyBudgetSpent) return 'has spent its privacy budget';
+  if (reason === REASONS.TargetReached) return 'has reached its target';
+  return model.spec.learning.epochs === undefined ? 'no longer improves' : 'has ended';
+}
 
 async function untilDone(
   connection: Connection,

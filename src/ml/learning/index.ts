@@ -57,6 +57,7 @@ export { checkSameTensors, firstDifferentTensor } from './thread/code/same-tenso
 export { repeatOffline } from './thread/features/audits/repeat-offline.ts';
 export type { RoundHost } from './thread/features/workers/operations.ts';
 export { collectGarbage, freeSnapshot, freeStart } from './thread/free-memory.ts';
+export { heldOutRows } from './thread/held-out-rows.ts';
 export { createLearner, type Learner } from './thread/learner.ts';
 export { memoryOf } from './thread/protocol.ts';
 export { TrainingThreads } from './thread/sharing.ts';

@@ -35,6 +35,7 @@ import { noteOf, writeNotes } from '../../network/study/notes.ts';
 import { type OfferFlags, offerOf, rememberedFile } from '../../network/study/offer.ts';
 import { type CheckedTable, compareOwnFile } from '../../network/study/own-check.ts';
 import { checkEnoughPartners, checkInvited, checkPartners } from '../../network/study/partners.ts';
+import { checkPublicRows } from '../../network/study/public-rows.ts';
 import {
   canOmitCategories,
   droppedSumNotes,
@@ -66,6 +67,7 @@ export async function networkInvite(flags: InviteFlags, io: Io): Promise<void> {
   if (isSummed(made)) checkEnoughPartners(partners);
   for (const note of [...notes, ...ofRounds]) io.note(note);
   const costs = await checkedCosts({ models: [made] }, async () => 'not asked');
+  await checkPublicRows(made, io);
   // A Model that was made from the code fits it.
   const checked =
     made.spec.code === undefined || flags.model !== undefined ? await checkOwn(made, own, flags, [], io) : NO_TABLE;

@@ -89,7 +89,7 @@ export function networkLeave(name: string | undefined, flags: ApprovalFlags, io:
       `${progressText(progress)} They run: murmur network approve\n` +
         'Keep your seats running until they have, since they carry your signature and may be needed for versions.\n' +
         `Then delete the Network: ${remove}\n` +
-        'Your Models keep their versions until you delete them too.\n',
+        'Your Models keep their versions, and your validators the files that you have sent, until you delete the Models too.\n',
     );
   });
 }

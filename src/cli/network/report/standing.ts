@@ -26,7 +26,7 @@ export function standingText({ spec, result, isNamedBest, rounds, measured }: St
 export const notProvenIn = ({ models }: Pick<Study, 'models'>): readonly string[] => [
   'That the keys belong to the institutions that the names suggest. Ask each owner for its authority key, and compare.',
   'That no later agreement or version exists, and that no version was left out.',
-  `The results${models.some(({ isSummed }) => isSummed) ? ' (except those of a secure sum)' : ''}, curves, ranges of rounds and bytes, the date, and who wrote the report. Nobody has signed these, so whoever has the file can write others. Ask the site for the digest of its report, and compare.`,
+  `The results${models.some(({ isSummed }) => isSummed) ? ' (except those of a secure sum)' : ''}, curves, ranges of rounds and bytes, any epsilon that is spent, the date, and who wrote the report. Nobody has signed these, so whoever has the file can write others. Ask the site for the digest of its report, and compare.`,
   'That the owners have trained honestly, or have told the truth about their rows and losses.',
   ...(models.some(({ isSummed }) => isSummed)
     ? [

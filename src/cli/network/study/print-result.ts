@@ -1,5 +1,5 @@
 /** Prints the end of the training of an agreed built-in model. */
-import { hasSecureSum, heldOutWarnings, parseMetrics } from '../../../api/index.ts';
+import { hasOwnProbe, hasSecureSum, heldOutWarnings, parseMetrics } from '../../../api/index.ts';
 import type { Connection } from '../../../client/cluster/connection.ts';
 import { quoted } from '../../../client/repeated-flags.ts';
 import type { Owners } from '../../common-rounds/owners.ts';
@@ -52,7 +52,7 @@ export function printResult(
     return;
   }
   const lines = [
-    `The owners have certified model ${name}.${measured === undefined ? '' : ` On your test rows: ${metricsText(metrics, model.status?.classes)}`}`,
+    `The owners have certified model ${name}.${measured === undefined ? '' : ` On ${hasOwnProbe(model.spec.data) ? 'your' : 'the public'} test rows: ${metricsText(metrics, model.status?.classes)}`}`,
     ...commonResultLines(model),
     ...(evaluation === undefined ? [] : resultText(name, evaluation)),
     ...warnings.map((one) => `! ${one}`),

@@ -61,7 +61,9 @@ export function checkFlagsFit(source: CodeSource | undefined, given: readonly st
     if (ofCode === undefined) return;
     throw usageError(
       `${ofCode} is for a Python script or a Flower app, and not for data.`,
-      'Leave it out, or name a .py file or a folder whose pyproject.toml has [tool.flwr].',
+      ofCode === '--privacy'
+        ? 'For data, write a Model with learning.privacy and public rows in data.source. Apply it, or pass it to murmur network invite with --model.'
+        : 'Leave it out, or name a .py file or a folder whose pyproject.toml has [tool.flwr].',
     );
   }
   const ofData = given.find((flag) => !FLAGS_OF_CODE.includes(flag) && !COMMON_FLAGS.includes(flag));

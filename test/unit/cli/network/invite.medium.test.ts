@@ -1,4 +1,8 @@
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
 import { chmod, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
@@ -82,6 +86,30 @@ it('adds nothing to the schema of a private Model', async () => {
   const { code, err } = await theirs.murmur(ACCEPT, 'yes');
   expect(code, err).toBe(0);
   expect(await read('ward-agreement.json')).not.toMatch(/pipe|"b","profile"/);
+});
+
+it('invites to a private Model only if its public rows can be used', async () => {
+  await using server = createServer((_, response) => response.end(rows)).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const source = { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/public.csv` };
+  const invited = async (testRows: number, sha256 = createHash('sha256').update(rows).digest('hex')) => {
+    const schema = { columns: [{ name: 'smoker', categories: ['never', 'daily'] }], classes: ['home', 'admitted'] };
+    const data = { partition: 'own', label: 'outcome', missing: 'drop', schema, source, sha256, split: { testRows } };
+    const spec = { architecture: { preset: 'mlp' }, data, learning: { privacy: { epsilon: '3' } } };
+    const model = { apiVersion: 'murmuration.dev/v1alpha1', kind: 'Model', metadata: { name: 'ward' }, spec };
+    await write('model.yaml', JSON.stringify(model));
+    return theirs.murmur(
+      'invite b.csv --model model.yaml --owner b --address b.example:30401 --out private.json --yes',
+    );
+  };
+  expect(await invited(5000)).toMatchObject({ code: 1, err: expect.stringContaining('testRows is 5000') });
+  expect(await invited(20, '1'.repeat(64))).toMatchObject({ code: 1, err: expect.stringContaining('sha256') });
+  const { code, err } = await invited(20);
+  expect(code, err).toBe(0);
+  expect(err).toMatch(/for 1.?000 steps/);
+  await server[Symbol.asyncDispose]();
+  server.listen(0, '127.0.0.1');
+  expect(await invited(5000)).toMatchObject({ code: 0, err: expect.stringContaining('were not checked') });
 });
 
 it('makes the same agreement when both owners repeat their commands', async () => {
