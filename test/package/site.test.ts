@@ -62,6 +62,8 @@ it.each([
   ['download the model', '/guides/export.html'],
   ['what data leaves our site', '/guides/who-learns-what.html'],
   ['how do we withdraw from a study', '/guides/who-learns-what.html'],
+  ['differential privacy study table', '/guides/studies.html'],
+  ['deleted model by mistake', '/operations/backup.html'],
   ['differential privacy', '/guides/privacy.html'],
   ['verify the report of a study', '/guides/study-report.html'],
 ])('answers "%s" with %s among the first three results', async (question, page) => {

@@ -27,7 +27,11 @@ export async function cluster({ name, stop, debug }: ClusterCommandFlags, io: Io
   const place = clusterPaths(name, io.env);
   if (stop === true) {
     await refuseIfUnit(place, io.env);
-    return stopProcess(place, io);
+    await stopProcess(place, io);
+    const flag = name === 'murmuration' ? '' : ` --name ${name}`;
+    return io.note(
+      `The embedded cluster "${name}" is stopped, and keeps its data. To start it: murmur up --cluster embedded --no-manifest${flag}`,
+    );
   }
   const log = podLogger('cluster', debug, io, fileLog(process.stdout.fd));
   makeFolderSync(place.folder);

@@ -52,7 +52,7 @@ export function planAuthority(
   if (recorded.authority !== secret.names.authority) {
     const message =
       `${where} contains another authority key (${secret.names.authority}) than the one in use (${recorded.authority}). ` +
-      `${restore}, ${startAgain}.`;
+      `${restore}, ${startAgain}. If you have just restored it into a new cluster without validators, delete only that ConfigMap, and restart the operator.`;
     return { do: 'stop', reason: 'KeyMalformed', message };
   }
   return { do: 'use', names: secret.names };

@@ -48,7 +48,7 @@ export function unservedPin(found: Findings): DesiredCondition | undefined {
   const cause =
     model.spec.architecture.from === undefined
       ? 'Only the last versions.keep versions, the best one and those of versions.history are kept, and none of an earlier Model with this name.'
-      : 'If this Model was restored, the pin belongs to the Model before the restore: the restored weights have a new CID.';
+      : 'If this Model was restored, the pin belongs to the Model before the restore: the restored weights have a new CID. If the restored Model has lost its volumes, restore it again for exactly those weights.';
   return falseCondition(
     'Serving',
     REASONS.VersionNotFound,

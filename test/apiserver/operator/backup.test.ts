@@ -86,41 +86,53 @@ it.runIf(found)(
   },
 );
 
-it.runIf(found)(
-  'the commands in docs/operations/backup.md restore a lost namespace with its keys, in a new cluster too',
-  async () => {
-    for (const object of [model('digits'), fleet('flock', 2), node('robin')]) await stage.apply(object);
-    await running();
-    const before = await identities();
-    expect(Object.keys(before)).toHaveLength(3);
-    await follow('Back up');
+it.runIf(found).each([
+  ['in a new cluster too', false],
+  ['also where the operator has already made a key', true],
+])('the commands in docs/operations/backup.md restore a lost namespace with its keys, %s', async (_, isInstalled) => {
+  for (const object of [model('digits'), fleet('flock', 2), node('robin')]) await stage.apply(object);
+  await running();
+  const before = await identities();
+  expect(Object.keys(before)).toHaveLength(3);
+  await follow('Back up');
 
-    for (const [kind, name] of [
-      [Model, 'digits'],
-      [ValidatorFleet, 'flock'],
-      [ValidatorNode, 'robin'],
-    ] as const)
-      await stage.client.delete<KubeObject>(kind, stage.key(name));
-    for (const name of ['flock-0', 'flock-1']) await stage.client.delete(ValidatorNode, stage.key(name));
-    await stage.until('all keys are gone', async () => {
-      const { items } = await stage.client.list(Secret, { namespace: stage.namespace });
-      return items.length === 0 && Object.keys(await identities()).length === 0;
-    });
-    await stage.operator.stop();
-    const system = (name: string) => ({ namespace: stage.system, name });
-    const authority = await stage.client.get(Secret, system('murmuration-authority'));
-    await stage.client.delete(Secret, system('murmuration-authority'));
-    await stage.client.delete(ConfigMap, system('murmuration-authority-record'));
-
-    await follow('Restore');
+  for (const [kind, name] of [
+    [Model, 'digits'],
+    [ValidatorFleet, 'flock'],
+    [ValidatorNode, 'robin'],
+  ] as const)
+    await stage.client.delete<KubeObject>(kind, stage.key(name));
+  for (const name of ['flock-0', 'flock-1']) await stage.client.delete(ValidatorNode, stage.key(name));
+  await stage.until('all keys are gone', async () => {
+    const { items } = await stage.client.list(Secret, { namespace: stage.namespace });
+    return items.length === 0 && Object.keys(await identities()).length === 0;
+  });
+  await stage.operator.stop();
+  const system = (name: string) => ({ namespace: stage.system, name });
+  const authority = await stage.client.get(Secret, system('murmuration-authority'));
+  await stage.client.delete(Secret, system('murmuration-authority'));
+  const record = system('murmuration-authority-record');
+  await stage.client.delete(ConfigMap, record);
+  if (isInstalled) {
     await stage.restart();
-    await running();
-    expect(await identities()).toEqual(before);
-    expect((await stage.client.get(Secret, system('murmuration-authority'))).data).toEqual(authority.data);
-    expect(await stage.get(Model, 'digits')).toBeDefined();
-    const { members = [] } = stage.overlays.of(`${stage.namespace}/default`)?.charter ?? {};
-    const validators = members.filter(({ role }) => role === 'validator');
-    // Other keys count as new, and vote at once.
-    expect(validators.map(({ since }) => since)).toEqual([0, 0, 0]);
-  },
-);
+    await stage.until(
+      'the operator has made a key',
+      async () => (await stage.client.find(ConfigMap, record)) !== undefined,
+    );
+    const env = { PATH: path, HOME: folder, KUBECONFIG: 'kubeconfig' };
+    await run('kubectl', ['apply', '-f', 'authority.yaml'], { cwd: folder, env });
+    await stage.client.delete(ConfigMap, record);
+    await stage.operator.stop();
+  }
+
+  await follow('Restore');
+  await stage.restart();
+  await running();
+  expect(await identities()).toEqual(before);
+  expect((await stage.client.get(Secret, system('murmuration-authority'))).data).toEqual(authority.data);
+  expect(await stage.get(Model, 'digits')).toBeDefined();
+  const { members = [] } = stage.overlays.of(`${stage.namespace}/default`)?.charter ?? {};
+  const validators = members.filter(({ role }) => role === 'validator');
+  // Other keys count as new, and vote at once.
+  expect(validators.map(({ since }) => since)).toEqual([0, 0, 0]);
+});
