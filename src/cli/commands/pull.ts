@@ -118,9 +118,10 @@ function pulledText(
   const by = signersText(signedBy, vouchedFor);
   const how = verifiedThrough === undefined ? 'signed' : 'named as the best in a later version that was signed';
   const round = roundOfVersion(code, version.updates, version.trainedUpdates);
-  const ofCode = `version ${version.updates}${round === undefined ? '' : ` (certified after round ${round})`}`;
+  const isCount = code === undefined && version.trainedUpdates === version.updates;
+  const numbered = `version ${version.updates}${round === undefined ? '' : ` (certified after round ${round})`}`;
   return [
-    `${model} at ${code === undefined ? `${count(version.updates)} updates` : ofCode}, ${how} by ${by}: ${merged ? 'merged into its base' : bytes(version.bytes)} in ${shown}`,
+    `${model} at ${isCount ? `${count(version.updates)} updates` : numbered}, ${how} by ${by}: ${merged ? 'merged into its base' : bytes(version.bytes)} in ${shown}`,
     `version ${version.cid}`,
     ...(ownMapping === undefined
       ? []
