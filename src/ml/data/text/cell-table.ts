@@ -1,7 +1,6 @@
 import type { TimeUnits } from '../schema.ts';
 import type { TableRecord } from './cells.ts';
-import type { DialectSpec } from './csv.ts';
-import type { Dialect } from './dialect.ts';
+import type { Dialect, DialectSpec } from './dialect.ts';
 
 /** The cells of a table as text, whatever the format of its file. */
 export interface CellTable {

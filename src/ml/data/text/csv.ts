@@ -14,7 +14,15 @@ import type { CellTable } from './cell-table.ts';
 import type { Separator, TableRecord } from './cells.ts';
 import { nameOfColumn } from './column-names.ts';
 import { leadingZeroNotes, leakNotes, numberedDateNotes } from './column-notes.ts';
-import { type Dialect, decimalShownBy, declaredSeparator, dialectOf, type Lines, recordsIn } from './dialect.ts';
+import {
+  type Dialect,
+  type DialectSpec,
+  decimalShownBy,
+  declaredSeparator,
+  dialectOf,
+  type Lines,
+  recordsIn,
+} from './dialect.ts';
 import { type TextFormat, WESTERN } from './encoding.ts';
 import { inferColumns } from './infer-columns.ts';
 import { expectedNames, type Layout, layoutOf } from './layout.ts';
@@ -24,7 +32,7 @@ import { rivalOfBlanks } from './rival-separator.ts';
 import { RowWriter } from './row-writer.ts';
 import type { SeparateLabels } from './separate-labels.ts';
 import { splitColumnOf } from './split-column.ts';
-import { type DateOrder, type Decimal, isListed, kindOf } from './values.ts';
+import { isListed, kindOf } from './values.ts';
 
 /** What the spec says about a table. All fields are optional. */
 export interface CsvOptions extends LabelOptions {
@@ -59,15 +67,6 @@ export interface CsvOptions extends LabelOptions {
   readonly beside?: SeparateLabels | undefined;
   /** Names of the columns, if they are in another file. A header overrides them. */
   readonly columnNames?: readonly string[] | undefined;
-}
-
-/** The format of a table, as far as the spec sets it. */
-export interface DialectSpec {
-  readonly separator?: 'comma' | 'semicolon' | 'tab' | 'pipe' | 'blanks' | undefined;
-  readonly decimal?: Decimal | undefined;
-  readonly header?: 'present' | 'absent' | undefined;
-  readonly dates?: DateOrder | undefined;
-  readonly encoding?: string | undefined;
 }
 
 const SEPARATORS: Readonly<Record<NonNullable<DialectSpec['separator']>, Separator>> = {

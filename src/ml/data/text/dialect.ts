@@ -2,7 +2,7 @@
 import { DataError } from '../errors.ts';
 import { RecordReader, type Separator, type TableRecord } from './cells.ts';
 import { splitUnit } from './units.ts';
-import { type Decimal, isMissing, numberOf, plainNumber } from './values.ts';
+import { type DateOrder, type Decimal, isMissing, numberOf, plainNumber } from './values.ts';
 
 /** What is known about the format of a table. The rest is detected. */
 export interface DialectHints {
@@ -17,6 +17,15 @@ export interface Dialect {
   readonly rival?: Separator;
   /** Whether all numbers with a mark are like 1.234, so that it could separate thousands too. */
   readonly isDecimalGuessed?: true;
+}
+
+/** The format of a table, as far as the spec sets it. */
+export interface DialectSpec {
+  readonly separator?: 'comma' | 'semicolon' | 'tab' | 'pipe' | 'blanks' | undefined;
+  readonly decimal?: Decimal | undefined;
+  readonly header?: 'present' | 'absent' | undefined;
+  readonly dates?: DateOrder | undefined;
+  readonly encoding?: string | undefined;
 }
 
 /** The first lines of a table, with their numbers in the file. */

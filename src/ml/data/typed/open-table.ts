@@ -4,7 +4,8 @@ import type { ByteSource } from '../files/byte-source.ts';
 import type { TableFormat } from '../files/file-format.ts';
 import { openJson } from '../json/json-table.ts';
 import type { CellTable } from '../text/cell-table.ts';
-import { type DialectSpec, openCsv } from '../text/csv.ts';
+import { openCsv } from '../text/csv.ts';
+import type { DialectSpec } from '../text/dialect.ts';
 import type { NamesClasses } from './class-labels.ts';
 import { cellTableOf, type IsIgnored, type TypedTable } from './typed-table.ts';
 
