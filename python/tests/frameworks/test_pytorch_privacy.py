@@ -95,7 +95,7 @@ def test_undeclared_evaluations_and_the_texts_of_errors_stay_in_the_pod(validato
     undeclared = script(after="int('a private cell')").replace(", public_evaluation=True", "")
     started = begin(validator, undeclared, privacy=TERMS)
     assert started.fields["privacy"]["publicEvaluation"] is False
-    assert "pass public_evaluation=True" in started.fields["warnings"][0]
+    assert any("pass public_evaluation=True" in warning for warning in started.fields["warnings"])
     assert validator.evaluate(started.weights).fields == {}
     error = validator.train(started.weights, steps=5).fields["error"]
     assert error == "ValueError at train.py:17. With learning.privacy, only the log has its text."
