@@ -48,7 +48,7 @@ export function referencePages(source: string): ReadonlyMap<string, string> {
     CONVENTIONS,
     '## Conditions of all kinds',
     table(['condition', 'True means'], meanings('COMMON_CONDITIONS')),
-    '`Reconciling` and `Stalled` have the reason `Reconciled`, or that of `Ready`.',
+    '`Reconciling` and `Stalled` have the reason `Reconciled`, or that of `Ready`. While the operator cannot use its authority key, a ValidatorNode is `Stalled` with `KeyMissing`, also if it is ready.',
     '## Reasons',
     'Reasons of conditions never change their meaning, so scripts and alerts can match them.',
     table(['reason', 'meaning'], meanings('REASONS')),

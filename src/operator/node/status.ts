@@ -191,8 +191,18 @@ export function nodeConditions(observed: NodeWorld, paused: PausedModels): reado
     ...ownDataConditions(world),
     drainOf(world).condition,
     // Nothing is left to do for a stopped validator.
-    ...kstatusOf(ready.reason === REASONS.ScaledToZero ? { ...ready, status: 'True' } : ready),
+    ...kstatusOf(
+      ready.reason === REASONS.ScaledToZero ? { ...ready, status: 'True' } : (withoutAuthority(world) ?? ready),
+    ),
   ];
+}
+
+/** A validator that runs shows this only as Stalled: it goes on working, and rollouts would take one that is not Ready for broken. */
+function withoutAuthority({ authorityProblem }: NodeWorld): DesiredCondition | undefined {
+  if (authorityProblem === undefined) return undefined;
+  const effect =
+    'Without its authority key, the operator starts no pods and gets no reports, so statuses are outdated.';
+  return falseCondition('Ready', REASONS.KeyMissing, `${effect} ${authorityProblem}`);
 }
 
 function ownPodCondition({ node, pod, kubeNode, failed, modelAtRest, now }: NodeWorld): DesiredCondition {
@@ -227,13 +237,8 @@ function readyCondition(world: NodeWorld, parts: readonly DesiredCondition[]): D
   // Also while the pod runs, since something in the spec is not applied.
   if (keys?.status === 'True' && refusal !== undefined) return falseCondition('Ready', refusal.reason, refusal.message);
   if (keys?.status === 'True' && world.setting === undefined && world.pod === undefined) {
-    if (world.authorityProblem === undefined)
-      return falseCondition('Ready', REASONS.Pending, 'Waiting for the operator to read its authority key.');
-    return falseCondition(
-      'Ready',
-      REASONS.KeyMissing,
-      'The authority key of the operator is missing. See the events of its pod.',
-    );
+    const pending = falseCondition('Ready', REASONS.Pending, 'Waiting for the operator to read its authority key.');
+    return withoutAuthority(world) ?? pending;
   }
   const full = isFresh(received, now)
     ? received.report.problems.find(({ reason }) => reason === REASONS.VolumeFull)

@@ -66,7 +66,10 @@ export function assemble(options: OperatorOptions): { client: Client; manager: M
       // The overlays have to be joined again with the new keys.
       void overlays.leaveAll().then(() => wakeAll(manager, reports, authorityChanges));
     },
-    onProblem: (reason, note) => void recordAuthorityProblem(manager, options, reason, note),
+    onProblem: (reason, note) => {
+      void recordAuthorityProblem(manager, options, reason, note);
+      wakeAll(manager, reports, authorityChanges);
+    },
   });
   const deps: Dependencies = {
     authority,

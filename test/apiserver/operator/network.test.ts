@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { MODEL_CONDITIONS, SHARD_CONDITIONS } from '../../../src/api/index.ts';
+import { findCondition, MODEL_CONDITIONS, SHARD_CONDITIONS } from '../../../src/api/index.ts';
 import { ConfigMap, Event, Secret } from '../../../src/lib/kube/index.ts';
 import { type Charter, decodeSignedCharter, openCharter } from '../../../src/network/membership/index.ts';
 import { Model, ModelShard, ValidatorFleet, ValidatorNode } from '../../../src/operator/kinds.ts';
@@ -211,6 +211,7 @@ describe('the authority key', () => {
     await stage.apply(fleet('flock', 1));
     await untilSettled(stage, 'flock', 1);
     const authority = { namespace: stage.system, name: 'murmuration-authority' };
+    const kept = await stage.client.get(Secret, authority);
     await stage.client.delete(Secret, authority);
     await stage.restart();
     await stage.until('it is not ready', async () => !stage.operator.readyz().ok);
@@ -218,5 +219,14 @@ describe('the authority key', () => {
     const answer = await fetch(`http://${stage.operator.healthAddress}/readyz`);
     expect(answer.status).toBe(503);
     expect(await stage.client.find(Secret, authority)).toBeUndefined();
+
+    const untilStalled = (status: 'True' | 'False') =>
+      stage.until(`Stalled is ${status}`, async () => {
+        const found = await stage.get(ValidatorNode, 'flock-0');
+        return found !== undefined && has(found, 'Stalled', status) ? findCondition(found, 'Stalled') : undefined;
+      });
+    expect((await untilStalled('True')).message).toContain('is gone. Restore it from the backup');
+    await stage.client.create(Secret, { ...kept, metadata: { ...authority, labels: kept.metadata.labels ?? {} } });
+    await untilStalled('False');
   });
 });

@@ -352,6 +352,18 @@ describe('the status of a ValidatorNode', () => {
     });
   });
 
+  it('is Stalled, and keeps its other conditions, while the operator cannot use its authority key', () => {
+    const { status } = judgeNode({ received: fresh });
+    const unheard = { received: undefined, listening: false };
+    expect(judgeNode(unheard, status)).toMatchObject({ Stalled: 'False Reconciled' });
+    const judged = judgeNode({ ...unheard, authorityProblem: 'The Secret is gone.' }, status);
+    expect(judged).toMatchObject({ Connected: 'True Reconciled', Stalled: 'True KeyMissing' });
+    expect(judged.status.ready).toBe(status.ready);
+    expect(judged.status.conditions?.find(({ type }) => type === 'Stalled')?.message).toMatch(
+      /^Without its authority key, .* The Secret is gone\.$/,
+    );
+  });
+
   it('stays Connected while it connects again after a restart', () => {
     const before = judgeNode({ received: fresh }).status;
     const alone = (since: number) => ({
