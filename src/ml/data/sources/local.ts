@@ -1,6 +1,7 @@
 import { open, realpath, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { errorMessage } from '../../../lib/base/index.ts';
+import { errorCode } from '../../../lib/disk/index.ts';
 import { DataError } from '../errors.ts';
 import { folderDigest, sampledDigest } from '../files/data-digest.ts';
 import { storeBytes, tooLarge } from '../files/store-bytes.ts';
@@ -22,9 +23,8 @@ export function localSource(file: string, volumeOf: (folders: Folders) => string
         return await read(volumeOf(options), file, options);
       } catch (error) {
         if (error instanceof DataError) throw error;
-        throw new DataError('DataUnreachable', `${file} cannot be read (${errorMessage(error)}). ${fix}`, {
-          cause: error,
-        });
+        const why = errorCode(error) === 'ENOENT' ? 'it does not exist' : errorMessage(error);
+        throw new DataError('DataUnreachable', `${file} cannot be read (${why}). ${fix}`, { cause: error });
       }
     },
     async fingerprint(folders) {

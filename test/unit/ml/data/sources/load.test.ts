@@ -88,7 +88,9 @@ describe('loadData', () => {
     const spec = data({ source: { configMap: { name: 'table', key: 'other.csv' } } });
     const problem = await problemOf(spec, { mounts: { configMap: mount } });
     expect(problem.reason).toBe('DataUnreachable');
-    expect(problem.message).toContain('Put the file into ConfigMap table under key other.csv');
+    expect(problem.message).toBe(
+      'other.csv cannot be read (it does not exist). Put the file into ConfigMap table under key other.csv.',
+    );
     expect((await problemOf(spec)).message).toContain('not mounted');
   });
 
