@@ -1,4 +1,5 @@
 import { rm } from 'node:fs/promises';
+import { nameFlag } from '../../client/cluster/find-kubeconfig.ts';
 import { failed } from '../../client/errors.ts';
 import { identityOf, proxyDigestOf, startCluster } from '../../embedded/index.ts';
 import { aborted, systemClock } from '../../lib/base/index.ts';
@@ -28,9 +29,8 @@ export async function cluster({ name, stop, debug }: ClusterCommandFlags, io: Io
   if (stop === true) {
     await refuseIfUnit(place, io.env);
     await stopProcess(place, io);
-    const flag = name === 'murmuration' ? '' : ` --name ${name}`;
     return io.note(
-      `The embedded cluster "${name}" is stopped, and keeps its data. To start it: murmur up --cluster embedded --no-manifest${flag}`,
+      `The embedded cluster "${name}" is stopped, and keeps its data. To start it: murmur up --cluster embedded --no-manifest${nameFlag(name)}`,
     );
   }
   const log = podLogger('cluster', debug, io, fileLog(process.stdout.fd));
@@ -47,7 +47,7 @@ export async function cluster({ name, stop, debug }: ClusterCommandFlags, io: Io
   if (other !== undefined) {
     throw failed(
       `The embedded cluster "${name}" is already running, as process ${other.pid}.`,
-      `Use it, or delete it with: murmur down${name === 'murmuration' ? '' : ` --name ${name}`}`,
+      `Use it, or delete it with: murmur down${nameFlag(name)}`,
     );
   }
   const command = await podProgram(image, io);

@@ -4,6 +4,7 @@ import type { Model } from '../../api/index.ts';
 import { withConnection } from '../../client/cluster/connection.ts';
 import {
   contextOf,
+  DEFAULT_NAME,
   embeddedName,
   hasKubeConfig,
   kubeconfigOf,
@@ -15,7 +16,6 @@ import type { ClusterFlags } from '../flags.ts';
 import { confirm, type Io } from '../io.ts';
 import { existingCluster } from '../up/choose-cluster.ts';
 import { embeddedSteps } from '../up/embedded-steps.ts';
-import { DEFAULT_NAME } from '../up/next-commands.ts';
 import { runSteps } from '../up/show-steps.ts';
 
 export interface Cluster {

@@ -1,6 +1,7 @@
 /** The commands that `up` suggests when the fleet is running. Pure. */
 import { dirname, relative } from 'node:path';
 import { PORTS } from '../../api/index.ts';
+import { DEFAULT_NAME } from '../../client/cluster/find-kubeconfig.ts';
 import { given } from '../../client/repeated-flags.ts';
 import type { ClusterFlags } from '../flags.ts';
 import type { FleetState, ModelLine } from '../fleet/state.ts';
@@ -8,9 +9,6 @@ import type { Io } from '../io.ts';
 import { table } from '../render/table.ts';
 import type { ClusterKind } from './cluster-kinds.ts';
 import type { RequestedSettings } from './settings.ts';
-
-/** Default name of a cluster. */
-export const DEFAULT_NAME = 'murmuration';
 
 /** What the suggested commands depend on. */
 export interface NextOptions {

@@ -19,7 +19,7 @@ import type { ClientIo } from '../io.ts';
 import { ForwardFallback } from '../pod/forward-fallback.ts';
 import { Tunnels } from '../pod/tunnels.ts';
 import { given, quoted } from '../repeated-flags.ts';
-import { type ClusterOptions, embeddedName, loadKubeConfig, namespaceOf } from './find-kubeconfig.ts';
+import { type ClusterOptions, embeddedName, loadKubeConfig, nameFlag, namespaceOf } from './find-kubeconfig.ts';
 import type { ResolvedConfig } from './resolve-config.ts';
 
 /** What commands need to talk to a cluster. */
@@ -110,10 +110,9 @@ export function toCommandError(
     );
   }
   if (error instanceof ConnectionFailed && embedded !== undefined) {
-    const named = embedded === 'murmuration' ? '' : ` --name ${embedded}`;
     return failed(
       `The embedded cluster "${embedded}" is not running. Its process has ended, or the machine was restarted.`,
-      `Start it again, with all its data: murmur up --no-manifest${named}`,
+      `Start it again, with all its data: murmur up --no-manifest${nameFlag(embedded)}`,
       error,
     );
   }

@@ -19,6 +19,12 @@ export interface ClusterOptions {
 const SERVICE_ACCOUNT_FOLDER = '/var/run/secrets/kubernetes.io/serviceaccount';
 const SERVICE_ACCOUNT_TOKEN = join(SERVICE_ACCOUNT_FOLDER, 'token');
 
+/** Name of the cluster that `murmur up` creates without `--name`. */
+export const DEFAULT_NAME = 'murmuration';
+
+/** What a suggested command needs at its end to mean this cluster. */
+export const nameFlag = (name: string): string => (name === DEFAULT_NAME ? '' : ` --name ${name}`);
+
 /** Path of the kubeconfig that `murmur up` writes for a cluster, embedded or kind. */
 export const kubeconfigOf = (name: string, env: ClientIo['env']): string =>
   join(cacheFolder(env), `kubeconfig-${name}`);
@@ -57,7 +63,7 @@ function candidates(options: ClusterOptions, { env, folder }: Pick<ClientIo, 'en
     throw failed(`KUBECONFIG is set to ${named.join(', ')}, which does not exist.`, 'Correct KUBECONFIG, or unset it.');
   }
   if (existsSync(SERVICE_ACCOUNT_TOKEN)) return [];
-  const own = kubeconfigOf('murmuration', env);
+  const own = kubeconfigOf(DEFAULT_NAME, env);
   const usual = join(env.HOME ?? homedir(), '.kube', 'config');
   // A context given by name is looked up where kubectl looks first.
   const order = options.context === undefined && env.CLUSTER !== 'current' ? [own, usual] : [usual, own];
