@@ -46,7 +46,8 @@ const fewerSteps: Cheat = (init) => {
   ];
   const { takeClaims } = learner;
   const [ready, close] = [learner.ready.bind(learner), learner.close.bind(learner)];
-  Object.defineProperty(learner, 'audit', { get: () => proper.audit });
+  // The learner assigns its own terms when it starts.
+  Object.defineProperty(learner, 'audit', { get: () => proper.audit, set: () => undefined });
   return Object.assign(learner, {
     ready: async () => void (await Promise.all([ready(), proper.ready()])),
     close: async () => void (await Promise.all([close(), proper.close()])),
