@@ -114,7 +114,13 @@ export {
   pinOf,
   SizeEstimate,
 } from './model/pretrained.ts';
-export { BATCH_NORMALIZATION_REFUSED, BUDGET_FIELDS, type Privacy, privacy as privacySchema } from './model/privacy.ts';
+export {
+  BATCH_NORMALIZATION_REFUSED,
+  BUDGET_FIELDS,
+  isOverconfident,
+  type Privacy,
+  privacy as privacySchema,
+} from './model/privacy.ts';
 export { stalePromotionOf } from './model/promotion.ts';
 export { gravestRefusals, MAX_REFUSALS, PeerRefusal, REFUSALS_FIX, refusalsText } from './model/refusals.ts';
 export { weighsByRows } from './model/row-weights.ts';

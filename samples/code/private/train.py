@@ -1,6 +1,6 @@
 """A small network that learns from private rows with differential privacy. It needs PyTorch and Opacus.
 
-Run it on a fleet with `murmur train samples/code/private/train.py --privacy epsilon=3`.
+Run it on a fleet with `murmur train samples/code/private/train.py --privacy epsilon=3 --best max:accuracy`.
 """
 
 import torch

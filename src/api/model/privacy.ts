@@ -45,6 +45,21 @@ export const privacyStatus = z.object({
     .describe('true: the code declares this epsilon. Validators count its steps, and cannot check its noise.'),
 });
 
+/**
+ * Whether the model learns probabilities of classes with DP-SGD. Clipping weakens the rows that it gets wrong, so it grows too sure: its
+ * loss rises long before its accuracy stops improving. See ADR 65.
+ */
+export const isOverconfident = (spec: {
+  readonly task?: string | undefined;
+  readonly code?: object | undefined;
+  readonly architecture: { readonly preset?: string | undefined };
+  readonly learning: { readonly privacy?: object | undefined };
+}): boolean =>
+  spec.learning.privacy !== undefined &&
+  spec.code === undefined &&
+  (spec.task ?? 'classification') === 'classification' &&
+  spec.architecture.preset !== 'pegasos';
+
 const isPrivate = (of: string): string => `(has(${of}.learning) && has(${of}.learning.privacy))`;
 
 /** Refuses a spec with privacy for which the condition is true. */

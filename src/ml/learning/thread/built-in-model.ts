@@ -5,7 +5,7 @@ import type { Trainee } from '../exchange/trainee.ts';
 import type { Layout } from '../model/weight-layout.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
 import type { Evaluation, ModelInit, TrainingSlot } from '../types.ts';
-import { calibrationOf } from './calibrate.ts';
+import { calibrationOf, validationLossOf } from './calibrate.ts';
 import { BestWeights, type Calibrate } from './core/best-weights.ts';
 import type { Exchange, StepPolicy, Trainable } from './core/trainable.ts';
 import { type EngineRows, engineRowsOf } from './engine-rows.ts';
@@ -42,6 +42,7 @@ export class BuiltInModel implements Trainable {
   readonly #epochs: Prepared['epochs'];
   readonly #log: Prepared['options']['log'];
   readonly #reference: Sample;
+  readonly #validationLoss: ReturnType<typeof validationLossOf>;
   /** The index of this validator's part at the start. */
   readonly #firstIndex: number;
   readonly #firstOptimizer: Uint8Array | undefined;
@@ -64,10 +65,11 @@ export class BuiltInModel implements Trainable {
     this.rows = engineRowsOf(prepared);
     const { reference, validation, sampleOf, trainingRows } = this.rows;
     this.calibrate = calibrationOf(prepared, validation);
+    this.#validationLoss = validationLossOf(prepared);
     this.validation =
       validation &&
       new BestWeights({
-        lossOf: (weights) => this.evaluator.evaluate(weights, validation).loss,
+        lossOf: (weights) => this.#validationLoss(weights, validation),
         calibrate: this.calibrate,
         rows: validation.size,
         batchSize: spec.learning.batchSize,
@@ -109,7 +111,7 @@ export class BuiltInModel implements Trainable {
 
   validatePart(weights: Float32Array, part: PartitionSlot): number | undefined {
     const rows = this.rows.validationPart(part);
-    return rows && this.evaluator.evaluate(weights, rows).loss;
+    return rows && this.#validationLoss(weights, rows);
   }
 
   renewOptimizer(): void {

@@ -10,7 +10,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import path from 'node:path';
-import { hasAdaptivePace, hasSecureSum } from '../../../../api/index.ts';
+import { hasAdaptivePace, hasSecureSum, isOverconfident } from '../../../../api/index.ts';
 import { deepEqual } from '../../../../lib/base/index.ts';
 import { type Disk, readIfThere, replaceFile } from '../../../../lib/disk/index.ts';
 import { sha256OfJson } from '../../../../ml/learning/index.ts';
@@ -111,7 +111,8 @@ export class CommonLoop implements TrainingLoop {
       const group = groupNow();
       const rules = { ...rulesOf(spec, fleet(), options.pinsFirst), server: learner.code?.method?.server };
       const part = validationPartOf(spec, fleet(), group, options.keys.self);
-      const site = new Site({ ...options, store, shapes, part });
+      const ranksOnly = learner.code !== undefined || isOverconfident(spec);
+      const site = new Site({ ...options, store, shapes, part, ranksOnly });
       const record = await this.#recordFor(group, { site, store, steps: rules.steps }, signal);
       const ofSession: SessionOptions = {
         ...{ ...options, ...waitsOf(spec), group, rules, site, store, shapes },

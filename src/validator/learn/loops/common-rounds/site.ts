@@ -35,6 +35,8 @@ export interface SiteOptions {
   readonly shapes: Shapes;
   /** The validation rows that this member measures. Undefined for all that it has. */
   readonly part: PartitionSlot | undefined;
+  /** Whether `validate` may ignore harm: code chooses versions by any metric, and a private classifier by its loss after a calibration. */
+  readonly ranksOnly: boolean;
   /** Gets the loss of a result on the own validation rows. */
   readonly onMeasured?: (result: Result, loss: number) => void;
 }
@@ -68,7 +70,7 @@ export class Site {
 
   async measure({ result, contest, best }: State): Promise<Losses> {
     const { digest } = contest ?? best ?? result;
-    const isOfHarm = contest !== undefined && this.#options.learner.code !== undefined;
+    const isOfHarm = contest !== undefined && this.#options.ranksOnly;
     const rival = await this.#lossOf({ ...result, digest, age: (contest ? result : (best ?? result)).age }, isOfHarm);
     const loss = await this.#lossOf(result, isOfHarm);
     if (contest === undefined) this.#options.onMeasured?.(result, loss);
@@ -113,7 +115,7 @@ export class Site {
     return store.put(piecesOf(trained)).finally(() => free(trained));
   }
 
-  /** @param isOfHarm code may choose versions by another metric than its loss, or by none */
+  /** @param isOfHarm asks for the plain loss, on the reference set */
   async #lossOf(result: Result, isOfHarm: boolean): Promise<number> {
     const { learner, part } = this.#options;
     const key = `${result.digest} ${isOfHarm}`;

@@ -94,3 +94,53 @@ describe('the proposal of a tabular model', () => {
     served.dispose();
   });
 });
+
+describe('private weights that are right but too sure', () => {
+  const csv = Buffer.from(['x,y', ...draws(3000).map(({ x, label }) => `${x},${label}`)].join('\n'));
+  const data = { source: { configMap: { name: 'a' } }, partition: 'own', split: { validationRows: 1000 } };
+  const privacy = { epsilon: '1' };
+  const dense = (units: number, activation: string) => ({ class_name: 'Dense', config: { units, activation } });
+
+  /** A learner with such weights, and earlier weights that have learned less but have a lower loss. */
+  async function tooSure(architecture: object, learning: object) {
+    const files = { data: csv, ownData: csv };
+    const teacher = await engine({ spec: TrainingSpec.parse({ architecture, data }), ...files });
+    const early = teacher.snapshot();
+    while (teacher.age < 200) teacher.update();
+    const sure = teacher.snapshot();
+    for (const tensor of sure.tensors.slice(-2)) tensor.data.set(tensor.data.map((value) => 10 * value));
+    expect(teacher.validate(sure)).toBeGreaterThan(teacher.validate(early)!);
+    const spec = TrainingSpec.parse({ architecture, data, learning });
+    return { teacher, early, sure, learner: await engine({ spec, ...files, resume: structuredClone(sure) }) };
+  }
+
+  it.each([
+    ['the default preset', {}],
+    ['layers with one output', { layers: [dense(8, 'relu'), dense(1, 'sigmoid')] }],
+  ])('are proposed with a loss that is about the lowest, and that voters confirm: %s', async (_name, architecture) => {
+    const { teacher, learner } = await tooSure(architecture, { privacy });
+    learner.update(0);
+    const proposal = learner.best(Number.POSITIVE_INFINITY)!;
+    expect(proposal.validationLoss).toBeLessThan(1.05 * teacher.validate()!);
+    expect(teacher.validate(proposal)).toBeCloseTo(proposal.validationLoss, 5);
+  });
+
+  it('are proposed as they are if the last weights are not those of a Dense layer', async () => {
+    const layers = [dense(2, 'linear'), { class_name: 'LayerNormalization', config: {} }];
+    const { learner, sure } = await tooSure({ layers }, { privacy });
+    learner.update(0);
+    expect(learner.best(Number.POSITIVE_INFINITY)!.tensors.at(-1)).toEqual(sure.tensors.at(-1));
+  });
+
+  it('beat earlier ones in common rounds, where the reference set still shows the harm', async () => {
+    const { learner, early, sure } = await tooSure({}, { privacy, commonRounds: {} });
+    expect(learner.validate(sure)).toBeLessThan(learner.validate(early)!);
+    expect(learner.validate(sure, { index: 0, of: 2 })).toBeLessThan(learner.validate(early, { index: 0, of: 2 })!);
+    expect(learner.score(sure).loss).toBeGreaterThan(learner.score(early).loss);
+  });
+
+  it('lose in common rounds without privacy', async () => {
+    const { learner, early, sure } = await tooSure({}, { commonRounds: {} });
+    expect(learner.validate(sure)).toBeGreaterThan(learner.validate(early)!);
+  });
+});
