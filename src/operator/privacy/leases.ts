@@ -51,11 +51,13 @@ export function planLeases({ privacy, roundSteps, recorded, spentInStatus, repor
   const due = ready.filter(({ holder, left }) => 2 * left <= usual && !hasLease(onTheWay, holder));
   const { takers, kept } =
     roundSteps === undefined ? { takers: due, kept: onTheWay } : together({ ready, due, before, onTheWay, usual });
-  const size = roundSteps === undefined ? usual : Math.min(usual, Math.ceil((steps - spent) / takers.length));
   const leases = [...kept];
   for (const { holder } of takers) {
     if (spent === steps || leases.length === MAX_LEASES) break;
     if (hasLease(leases, holder)) continue;
+    // The last steps are also for those whose reports come later, or the first would train the last rounds alone.
+    const lacking = ready.filter((one) => !hasLease(leases, one.holder)).length;
+    const size = roundSteps === undefined ? usual : Math.min(usual, Math.ceil((steps - spent) / lacking));
     const to = Math.min(steps, spent + size);
     leases.push({ holder, from: spent, to });
     spent = to;

@@ -63,6 +63,22 @@ describe('leases of steps', () => {
     ]);
   });
 
+  it('divide the last steps of rounds evenly, also if the reports of some validators come later', () => {
+    const world = { roundSteps: 10, privacy: { ...privacy, steps: 4000 } };
+    const batch = ['a', 'b', 'c'].map((holder, i) => ({ holder, from: 3060 + 170 * i, to: 3230 + 170 * i }));
+    const lefts = [
+      [80, 180, 180],
+      [70, 70, 180],
+      [60, 60, 60],
+    ];
+    let recorded: PrivacyLedger = { ...plan(world), spent: 3570, leases: batch };
+    for (const left of lefts) {
+      const reports = batch.map(({ holder }, i) => waiting(holder, 3570, left[i]));
+      recorded = plan({ ...world, recorded, reports });
+    }
+    expect(recorded.leases.map(({ from, to }) => to - from)).toEqual([144, 143, 143]);
+  });
+
   it('let a validator of code that comes late catch up', () => {
     const recorded = plan({ roundSteps: 4, reports: [waiting('a'), waiting('b'), undefined] });
     const { leases } = plan({
