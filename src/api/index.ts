@@ -36,6 +36,7 @@ export {
 } from './model/common-rounds.ts';
 export {
   awaitedMembersText,
+  commonFigureName,
   commonRoundsText,
   endedByText,
   memberRows,

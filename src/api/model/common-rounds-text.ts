@@ -1,6 +1,8 @@
 /** `status.commonRounds` in words, for conditions, commands and the web page. Pure. */
+import { rankedMetricOf } from './code-best.ts';
 import type { ShownRounds } from './common-rounds.ts';
 import { metricLabel } from './metric-labels.ts';
+import { isOverconfident } from './privacy.ts';
 import { MAX_HARMFUL_ROUNDS, type SummedMetric } from './secure-sum.ts';
 
 /** Undefined unless the present round waits. */
@@ -11,6 +13,11 @@ export function awaitedMembersText(rounds: Omit<ShownRounds, 'members'> | undefi
   if (summed !== undefined) return `${waits} A secure sum needs all owners, so nobody trains on meanwhile.`;
   return lacksQuorum ? `${waits} Too many members are away to go on without them.` : waits;
 }
+
+/** What the members compare results by. For a private classifier, that is lower than the loss of its answers. */
+export const commonFigureName = (
+  spec: Parameters<typeof isOverconfident>[0] & Parameters<typeof rankedMetricOf>[0],
+): string => (isOverconfident(spec) ? 'loss if calibrated' : rankedMetricOf(spec));
 
 const roundsText = (count: number): string => `${count} ${count === 1 ? 'round' : 'rounds'}`;
 

@@ -1,10 +1,10 @@
 /** What `train` and `network train` say at the end of common rounds. For other Models, all lists are empty. Pure. */
 import {
+  commonFigureName,
   isHigherBetter,
   MAX_LISTED_MEMBERS,
   type Model,
   parseMetrics,
-  rankedMetricOf,
   type ShownRounds,
   summedWarnings,
 } from '../../api/index.ts';
@@ -50,7 +50,9 @@ export function pooledLines(pooled: readonly Pooled[]): readonly string[] {
 }
 
 const figureText = ({ spec }: Model, figure: string | undefined): string =>
-  figure === undefined ? '' : `, whose ${rankedMetricOf(spec)} is ${figure} in the mean of the sites, by their shares`;
+  figure === undefined
+    ? ''
+    : `, whose ${commonFigureName(spec)} is ${figure} in the mean of the sites, by their shares`;
 
 /** The listed members, and those of `expected` that have never taken part. A full list may have left out others too. */
 export function withAbsent({ members }: ShownRounds, expected: readonly string[]): Member[] {

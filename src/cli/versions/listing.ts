@@ -1,5 +1,6 @@
 /** What `murmur versions` prints. Pure. */
 import {
+  commonFigureName,
   hasCommonRounds,
   isTrained,
   type MetricName,
@@ -8,7 +9,6 @@ import {
   metricLabel,
   modelStateOf,
   parseMetrics,
-  rankedMetricOf,
   roundOfVersion,
   type StoredVersionStatus,
   type VersionRole,
@@ -67,7 +67,7 @@ export function versionsTable(model: Model, { now, isWide = false }: TableOption
   const isCommon = hasCommonRounds(model.spec);
   if (isCommon) metrics.delete('loss');
   const common: Column<StoredVersionStatus> = {
-    head: `COMMON ${printable(rankedMetricOf(model.spec)).toUpperCase()}`,
+    head: `COMMON ${printable(commonFigureName(model.spec)).toUpperCase()}`,
     cell: ({ commonLoss }) => printable(commonLoss ?? unknown),
   };
   const isCode = model.spec.code !== undefined;

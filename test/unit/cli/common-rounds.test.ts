@@ -118,6 +118,15 @@ describe('the end of common rounds', () => {
     expect(text).not.toContain('1.42');
   });
 
+  it('does not call the figure of a private classifier its loss, which is higher', () => {
+    const { spec, status, ...rest } = modelWith({ best: { round: 3, loss: '0.25', without: [] } });
+    const learning = { ...spec.learning, privacy: { epsilon: '3' } };
+    const versions = [{ cid: 'bafy', short: 'bafy', age: 40, updates: 25, commonLoss: '0.25' }];
+    const model = { ...rest, spec: { ...spec, learning }, status: { ...status, versions } } as Model;
+    expect(commonResultLines(model)[1]).toContain('whose loss if calibrated is 0.25');
+    expect(versionsTable(model, { now: 0 }).join('\n')).toContain('COMMON LOSS IF CALIBRATED');
+  });
+
   it('tells a late owner that more rounds are needed, and lists it', () => {
     const all = ['north', 'late'];
     expect(commonRoundsWarnings(modelWith({}), { own: 'late', all }).join()).toMatch(

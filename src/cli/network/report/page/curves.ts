@@ -1,5 +1,5 @@
 /** The learning curves of a Model, as this site has recorded them. Pure. */
-import { isHigherBetter, metricLabel, OWNER_METRICS, rankedMetricOf, rankOf } from '../../../../api/index.ts';
+import { commonFigureName, isHigherBetter, metricLabel, OWNER_METRICS, rankOf } from '../../../../api/index.ts';
 import { count, measure } from '../../../../client/numbers.ts';
 import { linearScale, linePath, px, valueAxis, valueScale } from '../../../../ui/index.ts';
 import type { StudiedModel } from '../study.ts';
@@ -74,7 +74,7 @@ function validationFigure({ measured, spec, rounds }: StudiedModel): Content {
       { name: 'This site', look: 'second', points: asFigures(own) },
     ],
     x: 'Round',
-    y: `Validation ${spec === undefined ? 'loss' : rankedMetricOf(spec)}`,
+    y: `Validation ${spec === undefined ? 'loss' : commonFigureName(spec)}`,
     isScore: false,
     chosen: rounds?.best?.round,
     caption:

@@ -1,5 +1,5 @@
 /** The certified version of a Model, and the appendix with all keys and signatures. Pure. */
-import { rankedMetricOf } from '../../../../api/index.ts';
+import { commonFigureName } from '../../../../api/index.ts';
 import { count, measure, plural } from '../../../../client/numbers.ts';
 import { type AgreedSeat, agreementDigest, seatsOf } from '../../../../network/joint/index.ts';
 import type { SignedVersions } from '../format.ts';
@@ -33,7 +33,7 @@ function weightsText({ rounds, spec, result }: StudiedModel): Content {
   if (best === undefined || spec === undefined) return `Those after ${plural(result?.updates ?? 0, 'update')}.`;
   return [
     `Those of round ${best.round}, in which these owners counted: ${best.members.join(', ') || 'none'}.`,
-    best.figure !== undefined && ` Their common validation ${rankedMetricOf(spec)} is ${measure(best.figure)}.`,
+    best.figure !== undefined && ` Their common validation ${commonFigureName(spec)} is ${measure(best.figure)}.`,
   ];
 }
 
