@@ -25,6 +25,7 @@ import { requesterOn } from '../../src/network/overlay/requests/ask.ts';
 import { lengthPrefix } from '../../src/network/overlay/requests/frame-reader.ts';
 import { ReputationBook } from '../../src/network/trust/index.ts';
 import { LEARN_PROTOCOL, VERSIONS_PROTOCOL } from '../../src/validator/member-protocols.ts';
+import { patient } from '../time-limits.ts';
 import { seeded } from '../unit/network/chunks/fixtures.ts';
 import { digits, eventually, Flock } from '../unit/validator/flock.ts';
 
@@ -48,6 +49,8 @@ const ON_DIRECT_CHANNELS: readonly string[] = [CHUNKS_PROTOCOL.id, REPORT_PROTOC
 const TOPICS = ['reports', 'votes'].map((topic) => `/murmuration/${NETWORK}/${topic}/1`);
 /** A peer that is caught is avoided for minutes, so several are needed. */
 const HOSTILE = 24;
+/** A campaign lasts until it has made this many attacks, since a busy machine gets through few in the given time. */
+const MIN_ATTACKS = 40;
 
 export interface CampaignOptions {
   readonly seed: number;
@@ -120,7 +123,7 @@ export async function campaign({ seed, forMs, tell = () => undefined }: Campaign
   const arsenal = weapons(random, first.cid, charter);
   const end = performance.now() + forMs;
   let told = performance.now();
-  while (performance.now() < end) {
+  for (let made = 0; made < MIN_ATTACKS || performance.now() < end; made += 1) {
     const weapon = arsenal[Math.floor(random() * arsenal.length)];
     const enemy = enemies[Math.floor(random() * enemies.length)];
     if (weapon === undefined || enemy === undefined) break;
@@ -188,9 +191,9 @@ function weapons(
     });
     if (enemy.node.status !== 'started') await enemy.node.start();
     const connection = await enemy.node.dial(multiaddr(`${victim.addresses[0]}/p2p/${victim.peerId}`), {
-      signal: AbortSignal.timeout(3_000),
+      signal: AbortSignal.timeout(patient(3_000)),
     });
-    const hello = await connection.newStream(HELLO, { signal: AbortSignal.timeout(2_000) });
+    const hello = await connection.newStream(HELLO, { signal: AbortSignal.timeout(patient(2_000)) });
     hello.send(framed(HELLO_PROTOCOL.request.encode({ versions: [1], network: NETWORK, ...head, clock: Date.now() })));
     await hello.close({ signal: AbortSignal.timeout(1_000) }).catch(() => undefined);
     return connection;
@@ -205,7 +208,7 @@ function weapons(
       log: pino({ level: 'silent' }),
       now: () => performance.now(),
     });
-    const socket = await sockets.open(victim.peerId, protocol, AbortSignal.timeout(3_000));
+    const socket = await sockets.open(victim.peerId, protocol, AbortSignal.timeout(patient(3_000)));
     return socket.on('error', () => undefined);
   };
   const say = async (
@@ -224,7 +227,7 @@ function weapons(
       return;
     }
     const connection = await connectionOf(enemy, victim);
-    const stream = await connection.newStream(protocol, { signal: AbortSignal.timeout(2_000) });
+    const stream = await connection.newStream(protocol, { signal: AbortSignal.timeout(patient(2_000)) });
     stream.addEventListener('message', () => undefined);
     for (const piece of pieces) if (!stream.send(piece)) await stream.onDrain({ signal: AbortSignal.timeout(2_000) });
     await sleep(whole(lingerMs));
