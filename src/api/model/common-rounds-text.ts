@@ -14,7 +14,7 @@ export function awaitedMembersText(rounds: Omit<ShownRounds, 'members'> | undefi
   return lacksQuorum ? `${waits} Too many members are away to go on without them.` : waits;
 }
 
-/** What the members compare results by. For a private classifier, that is lower than the loss of its answers. */
+/** What the members compare results by. A private classifier is measured as if it were calibrated, which it is not. */
 export const commonFigureName = (
   spec: Parameters<typeof isOverconfident>[0] & Parameters<typeof rankedMetricOf>[0],
 ): string => (isOverconfident(spec) ? 'loss if calibrated' : rankedMetricOf(spec));

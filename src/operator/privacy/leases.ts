@@ -55,7 +55,8 @@ export function planLeases({ privacy, roundSteps, recorded, spentInStatus, repor
   for (const { holder } of takers) {
     if (spent === steps || leases.length === MAX_LEASES) break;
     if (hasLease(leases, holder)) continue;
-    // The last steps are also for those whose reports come later, or the first would train the last rounds alone.
+    // The rest of the budget is divided among all without a lease, also those whose reports come later. Of 430 steps,
+    // three get 144, 143 and 143. With 170, 170 and 90, the third would miss the last rounds.
     const lacking = ready.filter((one) => !hasLease(leases, one.holder)).length;
     const size = roundSteps === undefined ? usual : Math.min(usual, Math.ceil((steps - spent) / lacking));
     const to = Math.min(steps, spent + size);
