@@ -38,7 +38,7 @@ spec:
   template:
     spec:
       network: gpu
-      image: murmuration-gpu:0.6.0 # EDIT: put your registry before the name
+      image: murmuration-gpu:0.7.0 # EDIT: put your registry before the name
       resources:
         requests:
           cpu: "1"

@@ -17,7 +17,7 @@ imagePullSecrets: []
 
 validators:
   # Image of validators that do not set spec.image. Default: the operator's image.
-  # murmuration-tensorflow:0.6.0 trains faster, murmuration-gpu:0.6.0 uses GPUs.
+  # murmuration-tensorflow:0.7.0 trains faster, murmuration-gpu:0.7.0 uses GPUs.
   image: ""
   # Pull secrets of validators, in addition to those in their spec. Default: imagePullSecrets above. If you use the pull secrets of
   # the namespace's service account instead, set it to [], since Kubernetes adds those only to pods that have none.

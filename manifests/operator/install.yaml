@@ -8026,7 +8026,7 @@ spec:
                                   type: string
                                   maxLength: 32
                             bestVersion:
-                              description: The certified version that it finds best, as it reports it. Absent until that is measured, and before release 0.6.0.
+                              description: The certified version that it finds best, as it reports it. Absent until that is measured.
                               type: object
                               properties:
                                 cid:
@@ -8538,7 +8538,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
 spec:
   podSelector:
     matchLabels:
@@ -8588,7 +8588,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
 spec:
   podSelector:
     matchExpressions:
@@ -8636,7 +8636,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
 spec:
   podSelector:
     matchExpressions:
@@ -8655,7 +8655,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
 spec:
   podSelector:
     matchLabels:
@@ -8676,7 +8676,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
 spec:
   podSelector:
     matchExpressions:
@@ -8724,7 +8724,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
 spec:
   podSelector:
     matchExpressions:
@@ -8743,7 +8743,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
 spec:
   podSelector:
     matchLabels:
@@ -8764,7 +8764,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
 spec:
   minAvailable: 1
   selector:
@@ -8783,7 +8783,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -8795,7 +8795,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
 rules:
   - apiGroups:
       - murmuration.dev
@@ -8910,7 +8910,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
 rules:
   - apiGroups:
       - murmuration.dev
@@ -8951,7 +8951,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
     rbac.authorization.k8s.io/aggregate-to-view: "true"
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
@@ -8979,7 +8979,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
     rbac.authorization.k8s.io/aggregate-to-edit: "true"
     rbac.authorization.k8s.io/aggregate-to-admin: "true"
 rules:
@@ -9027,7 +9027,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
 rules:
   - apiGroups:
       - murmuration.dev
@@ -9080,7 +9080,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -9099,7 +9099,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -9119,7 +9119,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
 rules:
   - apiGroups:
       - coordination.k8s.io
@@ -9181,7 +9181,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: Role
@@ -9201,7 +9201,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
 spec:
   selector:
     app.kubernetes.io/name: murmuration
@@ -9223,7 +9223,7 @@ metadata:
     app.kubernetes.io/instance: murmuration
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
-    app.kubernetes.io/version: 0.6.0
+    app.kubernetes.io/version: 0.7.0
 spec:
   replicas: 2
   selector:
@@ -9242,7 +9242,7 @@ spec:
         app.kubernetes.io/instance: murmuration
         app.kubernetes.io/name: murmuration
         app.kubernetes.io/part-of: murmuration
-        app.kubernetes.io/version: 0.6.0
+        app.kubernetes.io/version: 0.7.0
     spec:
       serviceAccountName: murmuration
       automountServiceAccountToken: true
@@ -9256,7 +9256,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: operator
-          image: murmuration:0.6.0
+          image: murmuration:0.7.0
           imagePullPolicy: IfNotPresent
           args:
             - operator

@@ -203,7 +203,7 @@ const owner = z.object({
           })
           .optional()
           .describe(
-            'The certified version that it finds best, as it reports it. Absent until that is measured, and before release 0.6.0.',
+            'The certified version that it finds best, as it reports it. Absent until that is measured.',
           ),
       }),
     )

@@ -5,7 +5,7 @@ import { isVersionNumber } from './history.ts';
 import { ALL_LINEAR } from './pretrained.ts';
 
 /** Oldest first. */
-export const RELEASES = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0'] as const;
+export const RELEASES = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0'] as const;
 export type Release = (typeof RELEASES)[number];
 
 /**

@@ -15,6 +15,6 @@ export async function imageOfPod(config: ClusterConfig, namespace: string, name:
   }
   throw usageError(
     'The operator needs to know the image of validators, and it does not run in a pod with a container named "operator".',
-    'Set --image, for example --image murmuration:0.6.0.',
+    'Set --image, for example --image murmuration:0.7.0.',
   );
 }

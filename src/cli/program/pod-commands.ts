@@ -33,8 +33,8 @@ export function addOperator(program: Command, io: Io): void {
     .option('--kubeconfig <file>', 'kubeconfig to use outside a cluster (default: $KUBECONFIG, ~/.kube/config)')
     .option('--context <name>', 'context of the kubeconfig (default: its current one)');
   withExamples(operator, [
-    ['murmur operator --leader-elect --image murmuration:0.6.0', 'as the chart runs it'],
-    ['murmur operator --namespace default --image murmuration:0.6.0', 'on your machine, with the current context'],
+    ['murmur operator --leader-elect --image murmuration:0.7.0', 'as the chart runs it'],
+    ['murmur operator --namespace default --image murmuration:0.7.0', 'on your machine, with the current context'],
   ]).action(async (flags) => (await import('../commands/operator.ts')).operator({ ...flags, ...program.opts() }, io));
 }
 

@@ -33,7 +33,7 @@ describe.runIf(helm.found)('the values of the chart', () => {
       }),
     );
     const [{ image, args }] = spec.containers;
-    expect(image).toBe('registry.example/team/murmuration:0.6.0');
+    expect(image).toBe('registry.example/team/murmuration:0.7.0');
     expect(args).toEqual(
       expect.arrayContaining(['--image=localhost:5000/murmuration-gpu:1', '--image-pull-secrets=all']),
     );

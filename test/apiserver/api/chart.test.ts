@@ -49,7 +49,7 @@ describe.runIf(helm.found)('the chart', () => {
       '--leader-elect',
       '--metrics-address=:8080',
       '--health-address=:8081',
-      '--image=murmuration:0.6.0',
+      '--image=murmuration:0.7.0',
     ]);
     const names = container.env.map(({ name }: { name: string }) => name);
     expect(names).toEqual(['NODE_OPTIONS', 'POD_NAME', 'POD_NAMESPACE']);

@@ -728,7 +728,7 @@ spec:
                                   type: string
                                   maxLength: 32
                             bestVersion:
-                              description: The certified version that it finds best, as it reports it. Absent until that is measured, and before release 0.6.0.
+                              description: The certified version that it finds best, as it reports it. Absent until that is measured.
                               type: object
                               properties:
                                 cid:
