@@ -27,8 +27,8 @@ import {
 
 const RELEASES = readdirSync(join(import.meta.dirname, 'recorded')).filter((release) => existsSync(filesOf(release)));
 
-test('the files of 0.4.0 and 0.5.0 are recorded', () => {
-  expect(RELEASES).toEqual(expect.arrayContaining(['0.4.0', '0.5.0']));
+test('the files of all releases since 0.4.0 are recorded', () => {
+  expect(RELEASES).toEqual(expect.arrayContaining(['0.4.0', '0.5.0', '0.6.0']));
 });
 
 describe.each(RELEASES)('what release %s has written', (release) => {

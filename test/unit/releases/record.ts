@@ -33,10 +33,41 @@ const manifests = globSync('manifests/**/*.yaml').flatMap((file): Written[] =>
     .filter((object) => object?.kind in KINDS)
     .map(({ kind, metadata, spec }) => ({ title: `${metadata.name} of ${file}`, kind, spec })),
 );
+const table = { source: { builtin: 'digits' } };
+const own = { partition: 'own', schema: { columns: [{ name: 'age' }], classes: ['no', 'yes'] } };
+const language = { task: 'generation', data: { source: { configMap: { name: 'rows', key: 'chats.jsonl' } } } };
+const lora = { pretrained: { hub: 'test/llama', lora: { rank: 8 } } };
+const code = { runtime: 'local' };
+/** What neither the manifests nor the tables have. */
+const models = Object.entries({
+  'a language model in rounds': { ...language, architecture: lora, learning: { inRounds: true, localSteps: 1 } },
+  'a language model with the defaults': { ...language, architecture: lora },
+  'a table with adam': { data: table, learning: { optimizer: { name: 'adam' } } },
+  'a table with the preset tabular': { data: table, architecture: { preset: 'tabular' } },
+  'own data that gossip': { data: own },
+  'own data in common rounds': { data: own, learning: { commonRounds: {} } },
+  'own data with a secure sum': { data: own, learning: { commonRounds: {}, secureSum: true } },
+  'code without common rounds': { data: { partition: 'own' }, code, learning: { earlyStopping: {} } },
+  'code in complete rounds': { data: { partition: 'own' }, code: { ...code, completeRounds: true } },
+  'code in common rounds': { data: { partition: 'own' }, code, learning: { commonRounds: {} } },
+  'code that lists its choices': {
+    data: { partition: 'own' },
+    code,
+    learning: { explicit: ['merge', 'fanout'], earlyStopping: { explicit: ['patience'] } },
+    versions: { explicit: ['everyAge'] },
+  },
+  'a language model that lists its choices': {
+    ...language,
+    data: { ...language.data, split: { explicit: ['testRows'] } },
+    architecture: lora,
+    learning: { explicit: ['batchSize', 'localSteps'], optimizer: { explicit: ['learningRate'] } },
+    versions: { explicit: ['everyAge'] },
+  },
+}).map(([title, spec]): Written => ({ title, kind: 'Model', spec }));
 const tables = await Promise.all(globSync('test/apiserver/api/*.table.ts').map((file) => import(resolve(file))));
 write(
   'specs',
-  [...manifests, ...tables.flatMap((table) => Object.values<Written[]>(table).flat())]
+  [...manifests, ...models, ...tables.flatMap((table) => Object.values<Written[]>(table).flat())]
     .map((written) => JSON.stringify({ ...written, says: undefined }))
     .filter((json) => json.length <= MAX_CASE_CHARACTERS)
     .map((json) => {

@@ -15,7 +15,7 @@ import type { Release } from './sources.ts';
 
 const recordedBy = (release: Release) =>
   JSON.parse(readFileSync(new URL(`recorded/${release}/tokens.json`, import.meta.url), 'utf8'));
-const WITH_SAME_TOKENS = ['0.4.0', '0.5.0'] as const;
+const WITH_SAME_TOKENS = ['0.4.0', '0.5.0', '0.6.0'] as const;
 const scratch = scratchFolder();
 
 describe.each(Object.keys(TRAININGS) as Training[])('%s', (name) => {
