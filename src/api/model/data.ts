@@ -272,6 +272,13 @@ export const data = withRules(
             'Column of a table that names a patient, a machine or the like. Whole groups are held out, so the metrics are those for new ones. ' +
               'The column is a feature too, unless it is in data.ignore.',
           ),
+        findGroups: z
+          .boolean()
+          .optional()
+          .describe(
+            'Whether a column that names repeated patients, machines or the like is looked for, and then used as group is. With false, ' +
+              'the metrics hold only for those that the model was trained on. Default: true.',
+          ),
         time: columnName
           .optional()
           .describe(

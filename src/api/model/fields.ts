@@ -136,6 +136,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'data.split.explicit': agreed('0.4.0'),
   'data.split.validationRows': agreed('0.3.0'),
   'data.split.group': agreed('0.5.0'),
+  'data.split.findGroups': agreed('0.7.0'),
   'data.split.time': agreed('0.5.0'),
   'data.split.given': agreed('0.5.0'),
   'data.partition': agreed('0.1.0', { views: STEPS }),

@@ -792,6 +792,9 @@ spec:
                           type: string
                           minLength: 1
                           maxLength: 253
+                        findGroups:
+                          description: "Whether a column that names repeated patients, machines or the like is looked for, and then used as group is. With false, the metrics hold only for those that the model was trained on. Default: true."
+                          type: boolean
                         time:
                           description: Column of a table with dates or numbers. The newest rows are test rows, and those just before them validation rows.
                           type: string
