@@ -12,6 +12,8 @@ import type { Io } from '../io.ts';
 /** Tells the Secret of these commands from one that a user has made. */
 const OURS = 'murmuration.dev/proxy-of';
 
+const OR_DIRECTLY = 'If your seats may dial other owners directly, add --no-proxy.';
+
 export interface ProxyFlags {
   readonly caFile?: string;
   /** False with --no-proxy. */
@@ -27,7 +29,7 @@ export interface WantedProxy {
 
 const secretNameOf = (network: string): string => `${network}-proxy`;
 
-/** A variable that cannot be used is no error, since it may be meant for other programs. @throws CommandError */
+/** @throws CommandError, also for a proxy that seats cannot use, since they would then dial past it */
 export async function readProxy({ caFile, proxy: isUsed }: ProxyFlags, io: Io): Promise<WantedProxy> {
   const authorities = caFile === undefined ? undefined : await readAuthorities(caFile, io);
   if (isUsed === false) return { proxy: null, authorities };
@@ -35,7 +37,10 @@ export async function readProxy({ caFile, proxy: isUsed }: ProxyFlags, io: Io): 
   const address = variable('HTTPS_PROXY');
   const url = httpProxyOf(address);
   if (address !== '' && url === undefined)
-    io.note('! Your seats do not get HTTPS_PROXY, since it is not like http://USER:PASSWORD@HOST:PORT.');
+    throw usageError(
+      'Your seats cannot use HTTPS_PROXY, since it is not like http://USER:PASSWORD@HOST:PORT.',
+      `Correct it. ${OR_DIRECTLY}`,
+    );
   return { proxy: url && { url, exceptions: variable('NO_PROXY') }, authorities };
 }
 
@@ -65,13 +70,14 @@ export async function storeProxy(
   io: Io,
 ): Promise<NetworkSpec['proxy']> {
   const { client, namespace } = connection;
-  const { authorities } = wanted;
-  const proxy = reachable(wanted.proxy, connection, io);
+  const { authorities, proxy } = wanted;
+  if (proxy) checkReachable(proxy.url, connection);
   if (authorities === undefined && (proxy === undefined || (proxy === null && present === undefined))) return present;
   const key = { namespace, name: present?.secretRef.name ?? secretNameOf(network) };
   const giveUp = (why: string, fix: string): NetworkSpec['proxy'] => {
     if (authorities !== undefined || proxy === null) throw failed(why, fix);
-    io.note(`! Your seats do not get HTTPS_PROXY. ${why} ${fix}`);
+    if (present === undefined) throw failed(`Your seats cannot get HTTPS_PROXY. ${why}`, `${fix} ${OR_DIRECTLY}`);
+    io.note(`Your seats keep the settings of Secret ${key.name}, and do not get HTTPS_PROXY. ${why}`);
     return present;
   };
   try {
@@ -112,10 +118,12 @@ export async function removeProxy({ client, namespace }: Connection, network: st
 }
 
 /** The pods of an embedded cluster are processes of this machine. */
-function reachable(proxy: WantedProxy['proxy'], { embedded }: Connection, io: Io): WantedProxy['proxy'] {
-  if (!proxy || embedded !== undefined || !bypassesProxy(withoutBrackets(proxy.url.hostname), '', '')) return proxy;
-  io.note('! Your seats do not get HTTPS_PROXY, since pods cannot reach a proxy on this machine.');
-  return undefined;
+function checkReachable({ hostname }: URL, { embedded }: Connection): void {
+  if (embedded !== undefined || !bypassesProxy(withoutBrackets(hostname), '', '')) return;
+  throw failed(
+    'Your seats cannot use HTTPS_PROXY, since pods cannot reach a proxy on this machine.',
+    `Set it to an address that they reach. ${OR_DIRECTLY}`,
+  );
 }
 
 function dataOf(kept: Readonly<Record<string, string>>, { proxy, authorities }: WantedProxy): Record<string, string> {

@@ -1,7 +1,18 @@
-import { type Clock, deadline } from '../../../lib/base/index.ts';
+import type { ProxyAgent } from 'undici';
+import { bypassesProxy, type Clock, deadline, httpProxyOf, withoutBrackets } from '../../../lib/base/index.ts';
 import { ChainError } from '../errors.ts';
 
 const MAX_ANSWER_BYTES = 16 * 2 ** 20;
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+interface Post {
+  readonly method: string;
+  readonly headers: Record<string, string>;
+  readonly body: string;
+  readonly signal: AbortSignal;
+  readonly redirect: 'manual';
+}
 
 export interface HttpAnswer {
   readonly status: number;
@@ -19,8 +30,10 @@ export class Http {
   readonly #secrets: readonly string[];
   readonly #clock: Clock;
   readonly #timeoutMs: number;
+  readonly #proxy: URL | undefined;
+  #agent: ProxyAgent | undefined;
 
-  constructor(address: string, clock: Clock, timeoutMs: number) {
+  constructor(address: string, clock: Clock, timeoutMs: number, env: Environment = process.env) {
     const url = URL.parse(address.trim());
     if (url === null || !['http:', 'https:'].includes(url.protocol))
       throw new ChainError('Unreachable', 'the RPC address is not valid; it must begin with http:// or https://');
@@ -32,6 +45,7 @@ export class Http {
     url.password = '';
     this.host = url.host;
     this.#url = url;
+    this.#proxy = proxyFor(url, env);
     this.#clock = clock;
     this.#timeoutMs = timeoutMs;
   }
@@ -51,7 +65,7 @@ export class Http {
     const { signal, done } = deadline(this.#clock, signals, this.#timeoutMs, late);
     try {
       const init = { method: 'POST', headers: this.#headers, body: JSON.stringify(body), signal };
-      const send = () => fetch(this.#url, { ...init, redirect: 'manual' });
+      const send = () => this.#send({ ...init, redirect: 'manual' });
       // The endpoint may have closed an idle connection just now. Every request can be repeated.
       const response = await send().catch(send);
       const text = await textOf(response);
@@ -61,11 +75,37 @@ export class Http {
       if (signal.aborted) throw signal.reason;
       const cause = error instanceof Error && error.cause instanceof Error ? error.cause : undefined;
       const why = cause !== undefined && 'code' in cause ? String(cause.code) : (cause?.message ?? 'no connection');
-      throw new ChainError('Unreachable', `${this.host} cannot be reached (${this.quote(why)}); check the RPC address`);
+      const fix =
+        this.#proxy === undefined ? '' : `, and that the proxy ${this.#proxy.host} allows it or NO_PROXY has it`;
+      throw new ChainError(
+        'Unreachable',
+        `${this.host} cannot be reached (${this.quote(why)}); check the RPC address${fix}`,
+      );
     } finally {
       done();
     }
   }
+
+  async #send(init: Post): Promise<Response> {
+    if (this.#proxy === undefined) return fetch(this.#url, init);
+    const undici = await import('undici');
+    this.#agent ??= new undici.ProxyAgent({ uri: this.#proxy.href, allowH2: false, proxyTls: { allowH2: false } });
+    return (await undici.fetch(this.#url, { ...init, dispatcher: this.#agent })) as Response;
+  }
+}
+
+/** @throws ChainError if the variable cannot be used */
+function proxyFor({ protocol, hostname, port }: URL, env: Environment): URL | undefined {
+  const variable = (name: string): string => env[name] || env[name.toLowerCase()] || '';
+  const [name, usualPort] = protocol === 'https:' ? ['HTTPS_PROXY', '443'] : ['HTTP_PROXY', '80'];
+  if (variable(name) === '' || bypassesProxy(withoutBrackets(hostname), port || usualPort, variable('NO_PROXY')))
+    return undefined;
+  const proxy = httpProxyOf(variable(name));
+  if (proxy !== undefined) return proxy;
+  throw new ChainError(
+    'Unreachable',
+    `${name} is not like http://HOST:PORT; correct it, or add ${hostname} to NO_PROXY`,
+  );
 }
 
 async function textOf(response: Response): Promise<string | undefined> {

@@ -55,12 +55,14 @@ it.each<[string, Partial<OwnerCluster>]>([
   ['a proxy on this machine', { env: { HTTPS_PROXY: 'localhost:3128' } }],
   ['may not write Secret', { env: { HTTPS_PROXY: PROXY }, mayUseSecrets: false }],
   ['was not made by murmur', { env: { HTTPS_PROXY: PROXY }, secret: { metadata: {}, data: {} } }],
-])('goes on without the proxy, and says that %s', async (words, state) => {
+])('does not let the seats dial past the proxy without --no-proxy, and says that %s', async (words, state) => {
   await using cluster = Object.assign(await OwnerCluster.start(a, folder), state);
   const { code, err } = await cluster.murmur(INIT);
-  expect([code, cluster.network?.spec.proxy, filesOf(cluster)]).toEqual([0, undefined, {}]);
+  expect([code === 0, cluster.network, filesOf(cluster)]).toEqual([false, undefined, {}]);
   expect(err).toContain(words);
+  expect(err).toContain('add --no-proxy');
   expect(err).not.toContain('swordfish');
+  expect((await cluster.murmur(`${INIT} --no-proxy`)).code).toBe(0);
 });
 
 it.each([

@@ -15,8 +15,8 @@ import type { Route } from './proxy-settings.ts';
 const DIRECT_MS = connectionSettings.addressDialTimeout;
 /** A proxy resolves the name, checks the password, and may make a certificate. */
 const PROXIED_MS = 2 * DIRECT_MS;
-/** The longest time for one address: both framings on both routes. */
-export const MAX_DIAL_MS = 2 * (PROXIED_MS + DIRECT_MS);
+/** The longest time for one address: both framings through a proxy. */
+export const MAX_DIAL_MS = 2 * PROXIED_MS;
 
 type Framing = 'plain' | 'websocket';
 
@@ -37,27 +37,21 @@ interface Failed {
 }
 
 /**
- * An address does not say how a seat is reached. So both framings are tried, the usual one for the port first. If the proxy leads
- * nowhere, the address is dialed directly, as it would be without one. Noise checks the key in each case, so neither step weakens anything.
+ * An address does not say how a seat is reached. So both framings are tried, the usual one for the port first. Noise checks the
+ * key in both. There is only one route: a proxy may be what decides where a site's weights can go, so its failure or refusal is final.
  * @throws the error of the first attempt among those that got furthest
  */
 export async function dialSeat(address: Multiaddr, options: DialOptions): Promise<Connection> {
   const { host, port = 0 } = getNetConfig(address);
   const failures: Failed[] = [];
-  const route = await options.routeTo({ host, port }).catch((error: unknown): Route => {
-    failures.push({ error, progress: PROGRESS.understood });
-    return {};
-  });
+  const route = await options.routeTo({ host, port });
   const framings: readonly Framing[] = port === HTTPS_PORT ? ['websocket', 'plain'] : ['plain', 'websocket'];
-  for (const via of route.proxy === undefined ? [route] : [route, { ...route, proxy: undefined }]) {
-    for (const framing of framings) {
-      options.signal.throwIfAborted();
-      const result = await attempt(address, { host, port }, via, framing, options);
-      if (!('error' in result)) return result;
-      failures.push(result);
-      if (result.progress !== PROGRESS.misunderstood || isTimeout(result.error)) break;
-    }
-    if (failures.at(-1)?.progress === PROGRESS.understood) break;
+  for (const framing of framings) {
+    options.signal.throwIfAborted();
+    const result = await attempt(address, { host, port }, route, framing, options);
+    if (!('error' in result)) return result;
+    failures.push(result);
+    if (result.progress !== PROGRESS.misunderstood || isTimeout(result.error)) break;
   }
   throw failures.reduce((a, b) => (b.progress > a.progress ? b : a)).error;
 }

@@ -46,7 +46,7 @@ function tunnelProblem({ proxy, status, hasLogin }: Extract<Failure, { hop: 'tun
     return `${ours} does not answer the request for ${at}; ask its administrator whether it can reach this address, and check the scheme and port of ${CORRECT_PROXY}`;
   return status >= 500
     ? `${ours} cannot reach ${at} (${status}); check that the name is in the proxy's DNS, and that the other owner's port is open to it`
-    : `${ours} forbids ${at} (${status}); ask its administrator to allow CONNECT to this address, which most proxies do only for port 443`;
+    : `${ours} forbids ${at} (${status}); ask its administrator to allow CONNECT to this address, which most proxies do only for port 443, or add it to ${PROXY_FILES.exceptions}`;
 }
 
 function certificateProblem(code: string, of: string): string {

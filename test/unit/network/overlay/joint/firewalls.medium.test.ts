@@ -47,6 +47,13 @@ function counted({ traffic }: OwnedPeer, owner: string, kind?: TrafficKind): { s
   };
 }
 
+async function expectProblem(us: OwnedPeer, { peerId }: Member, words: string): Promise<void> {
+  await expect.poll(() => viewOf(us, peerId)?.problem, { timeout: patient(10_000), interval: 20 }).toContain(words);
+  const { problem = '' } = viewOf(us, peerId)!;
+  expect(problem).not.toMatch(/clinic|p%40ss|p@ss/);
+  expect(problem.length).toBeLessThan(reportLimits.ownerProblem - 40);
+}
+
 describe('a seat behind a reverse proxy', () => {
   it.each(['http', 'https'])('is reached through an %s proxy, which counts the same bytes', async (scheme) => {
     resolveOnly('proxy.sites.test');
@@ -96,7 +103,7 @@ describe('a seat behind a reverse proxy', () => {
   });
 });
 
-it('reaches seats without TLS: on port 443, past a proxy that forbids them, and in NO_PROXY', async () => {
+it('reaches seats without TLS on port 443 and in NO_PROXY, but none that the proxy forbids', async () => {
   resolveOnly('b.sites.test', 'c.sites.test');
   await using owners = new Owners();
   const [a, b, c] = [
@@ -116,9 +123,23 @@ it('reaches seats without TLS: on port 443, past a proxy that forbids them, and 
       at(c.abroad, 'c.sites.test', c.jointPort),
     ],
   );
-  await Promise.all([a, b, c].map((one) => connected(one, us)));
-  // Two for a, and one for b.
-  expect(proxy.sockets).toHaveLength(3);
+  await Promise.all([a, c].map((one) => connected(one, us)));
+  await expectProblem(us, b.abroad, 'forbids b.sites.test');
+  expect(b.overlay.peers()).toEqual([]);
+});
+
+it.each([
+  ['cannot be reached', async () => `127.0.0.1:${await freePort()}`],
+  ['is not the address of an HTTP proxy', async () => 'socks5://127.0.0.1:1'],
+])('does not dial directly if the proxy %s', async (words, address) => {
+  resolveOnly('a.sites.test');
+  await using owners = new Owners();
+  const them = await owners.peer('a', 'exposed');
+  const us = await owners.peer('b', 'dials', undefined, secret({ HTTPS_PROXY: await address() }));
+  await owners.charter([them], [us.abroad]);
+  await owners.charter([us], [at(them.abroad, 'a.sites.test', them.jointPort)]);
+  await expectProblem(us, them.abroad, words);
+  expect(them.overlay.peers()).toEqual([]);
 });
 
 it('counts gossip by its topic, also what a seat passes on', async () => {
@@ -141,13 +162,6 @@ it('counts gossip by its topic, also what a seat passes on', async () => {
 describe('the problem of a seat', () => {
   const seat = async (owner: string, host: string): Promise<Member> =>
     at({ ...memberOf(`${owner}.0`, (await generateIdentity()).peerId, []), owner }, host);
-
-  async function expectProblem(us: OwnedPeer, { peerId }: Member, words: string): Promise<void> {
-    await expect.poll(() => viewOf(us, peerId)?.problem, { timeout: patient(10_000), interval: 20 }).toContain(words);
-    const { problem = '' } = viewOf(us, peerId)!;
-    expect(problem).not.toMatch(/clinic|p%40ss|p@ss/);
-    expect(problem.length).toBeLessThan(reportLimits.ownerProblem - 40);
-  }
 
   it('names the hop beyond the proxy', async () => {
     resolveOnly();
