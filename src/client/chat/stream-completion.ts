@@ -1,15 +1,6 @@
 /** Reads a completion from one validator, as server-sent events in OpenAI's format. */
 import { z } from 'zod';
-import {
-  errorIn,
-  keyHeaders,
-  parseJson,
-  type Result,
-  readBytes,
-  refusedWith,
-  send,
-  unanswered,
-} from '../pod/exchange.ts';
+import { errorIn, parseJson, type Result, readBytes, refusedWith, send, unanswered } from '../pod/exchange.ts';
 import { count, printableText } from '../pod/shapes.ts';
 import { INFERENCE_TIMEOUT_MS, type Server } from '../predict/servers.ts';
 
@@ -60,7 +51,6 @@ export async function streamCompletion(server: Server, request: CompletionReques
     const answer = await send(server, {
       path: 'messages' in body ? '/v1/chat/completions' : '/v1/completions',
       accept: 'text/event-stream',
-      headers: keyHeaders(server.apiKey),
       body: JSON.stringify({ ...body, stream: true, stream_options: { include_usage: true } }),
       isSlow: true,
       signal: AbortSignal.any([signal, stop.signal]),

@@ -18,8 +18,11 @@ import { CommandError, failed } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import { ForwardFallback } from '../pod/forward-fallback.ts';
 import { Tunnels } from '../pod/tunnels.ts';
+import { withApiKeys } from '../pod/with-api-keys.ts';
 import { given, quoted } from '../repeated-flags.ts';
+import { apiKeyOf } from './api-key.ts';
 import { type ClusterOptions, embeddedName, loadKubeConfig, nameFlag, namespaceOf } from './find-kubeconfig.ts';
+import { listedKinds } from './list.ts';
 import type { ResolvedConfig } from './resolve-config.ts';
 
 /** What commands need to talk to a cluster. */
@@ -50,7 +53,12 @@ export async function withConnection<T>(
   // Before any time limit of the command starts, and before it draws on the terminal.
   await config.signIn(io.signal);
   const namespace = namespaceOf(config, options);
-  return useConnection({ ...connect(config, namespace, io.signal), where: whereText(options, namespace) }, act);
+  const connection = connect(config, namespace, io.signal);
+  const transport = withApiKeys(connection.transport, namespace, async (name) => {
+    const model = await connection.client.find(listedKinds.models, { namespace, name });
+    return model && apiKeyOf(model, undefined, connection, io);
+  });
+  return useConnection({ ...connection, transport, where: whereText(options, namespace) }, act);
 }
 
 /** Runs `act`, explains the errors of the API server, and closes the connection. */

@@ -1,14 +1,6 @@
 /** Asks one validator for the embeddings of a batch, in OpenAI's format. */
 import { z } from 'zod';
-import {
-  exchange,
-  keyHeaders,
-  MAX_JSON_BYTES,
-  parseJson,
-  type Result,
-  refusedWith,
-  unanswered,
-} from '../pod/exchange.ts';
+import { exchange, MAX_JSON_BYTES, parseJson, type Result, refusedWith, unanswered } from '../pod/exchange.ts';
 import type { InputRecord } from '../predict/instances.ts';
 import { INFERENCE_TIMEOUT_MS, type Server } from '../predict/servers.ts';
 
@@ -33,7 +25,6 @@ export async function askEmbeddings(
     const { status, bytes } = await exchange(server, {
       path: '/v1/embeddings',
       accept: 'application/json',
-      headers: keyHeaders(server.apiKey),
       body: JSON.stringify({ model, input: asked.map(inputOf) }),
       maxBytes: MAX_JSON_BYTES,
       timeoutMs: INFERENCE_TIMEOUT_MS,

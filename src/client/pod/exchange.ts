@@ -15,6 +15,8 @@ export interface Pod {
   readonly transport: Transport;
   readonly namespace: string;
   readonly pod: string;
+  /** That of the Model which is asked. Without it, a GET has the one that the connection finds. */
+  readonly apiKey?: string | undefined;
 }
 
 /** A request to a validator. */
@@ -78,11 +80,12 @@ export async function send(
   pod: Pod,
   { path, accept, body: sent, signal, ...options }: Omit<PodRequest, 'maxBytes' | 'timeoutMs'>,
 ): Promise<TransportResponse> {
+  const headers = { accept, ...keyHeaders(pod.apiKey), ...options.headers };
   const answer = await pod.transport.request({
     path: proxied(pod, path),
     ...(sent === undefined
-      ? { method: 'GET', headers: { accept, ...options.headers } }
-      : { method: 'POST', headers: { 'content-type': 'application/json', accept, ...options.headers }, body: sent }),
+      ? { method: 'GET', headers }
+      : { method: 'POST', headers: { 'content-type': 'application/json', ...headers }, body: sent }),
     signal,
     streaming: options.isSlow === true,
   });
@@ -154,7 +157,7 @@ export const refusedWith = (status: number, bytes: Buffer): Refused => ({
 /** The refusal for a request that has thrown. Throws again if no other validator could help. */
 export function unanswered(error: unknown, signal: AbortSignal): Refused {
   signal.throwIfAborted();
-  if (error instanceof ProxyForbidden) throw error;
+  if (error instanceof CommandError) throw error;
   return { refusal: reasonOf(error) };
 }
 

@@ -3,7 +3,6 @@ import type { Instance } from '../../ml/data/index.ts';
 import {
   errorIn,
   exchange,
-  keyHeaders,
   MAX_JSON_BYTES,
   type Pod,
   parseJson,
@@ -20,7 +19,6 @@ export interface PredictRequest extends Pod {
   readonly model: string;
   /** The number of the version to ask, or `base`. Default: what the Model serves. */
   readonly age?: number | 'base' | undefined;
-  readonly apiKey?: string | undefined;
   readonly instances: readonly (Instance | string)[];
   readonly isPretrained?: boolean;
   /** With it, a receipt is asked for, and the answer counts only if this accepts it. */
@@ -33,13 +31,13 @@ export type Reply = Predictions | (Refused & { readonly blames: 'request' | 'val
 
 /** Asks one pod. Throws as `fetchJson` does. */
 export async function askValidator(request: PredictRequest): Promise<Reply> {
-  const { model, age, apiKey, instances, acceptReceipt, signal } = request;
+  const { model, age, instances, acceptReceipt, signal } = request;
   const sent = JSON.stringify({ instances });
   try {
     const { status, headers, bytes } = await exchange(request, {
       path: `${modelPath(model, age)}:predict`,
       accept: 'application/json',
-      headers: { ...keyHeaders(apiKey), ...(acceptReceipt && { [acceptReceipt.header]: 'required' }) },
+      ...(acceptReceipt && { headers: { [acceptReceipt.header]: 'required' } }),
       ...(request.isPretrained && { isSlow: true, timeoutMs: INFERENCE_TIMEOUT_MS }),
       body: sent,
       maxBytes: MAX_JSON_BYTES,

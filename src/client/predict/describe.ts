@@ -1,6 +1,6 @@
 /** Asks a validator which version of a model answers, and what it takes. */
 import { z } from 'zod';
-import { type ModelInputs, tableSchema } from '../../ml/data/index.ts';
+import { type ModelInputs, shownSchemaShape } from '../../ml/data/index.ts';
 import { usageError } from '../errors.ts';
 import { fetchJson, type Pod, type Result } from '../pod/exchange.ts';
 import { type AnsweringVersion, answeringVersion } from './instances.ts';
@@ -21,7 +21,7 @@ const size = z
   .int()
   .min(1)
   .max(1024 * 1024);
-const inputs = z.object({ columns: size, shape: z.array(size).max(4).optional(), schema: tableSchema.optional() });
+const inputs = z.object({ columns: size, shape: z.array(size).max(4).optional(), schema: shownSchemaShape.optional() });
 const answering = z.object({ version: answeringVersion, task: z.string().optional() });
 export const pretrainedMetadata = answering.extend({
   modality: z.enum(['text', 'image']),

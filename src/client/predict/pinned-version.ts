@@ -1,11 +1,11 @@
 /** Has one version of a model answer batch after batch. If its validator fails, another one goes on with the same version. */
 import type { Model } from '../../api/index.ts';
 import type { Instance } from '../../ml/data/index.ts';
+import { API_KEY_ADVICE } from '../cluster/api-key.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { CommandError, usageError, withSource } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import type { Pod, Refused, Result } from '../pod/exchange.ts';
-import { API_KEY_ADVICE } from './api-key.ts';
 import { askValidator } from './ask.ts';
 import { maxRowsFor } from './batches.ts';
 import { type Description, describeVersion } from './describe.ts';
@@ -18,7 +18,7 @@ import {
   type ReceiptReader,
 } from './instances.ts';
 import { RAW_BATCH_ROWS } from './raw-inputs.ts';
-import { whenFree } from './servers.ts';
+import { RejectedError, whenFree } from './servers.ts';
 
 /** Whom to ask, and how. */
 export interface Asking {
@@ -66,7 +66,12 @@ export class VersionUnavailable extends CommandError {
 const cidOf = (version: AnsweringVersion | undefined): string | undefined =>
   version !== undefined && 'cid' in version ? version.cid : undefined;
 const isPretrained = ({ model }: Asking): boolean => model.spec.architecture?.pretrained !== undefined;
-const podOf = ({ connection: { transport, namespace } }: Asking, pod: string): Pod => ({ transport, namespace, pod });
+const podOf = ({ connection: { transport, namespace }, apiKey }: Asking, pod: string): Pod => ({
+  transport,
+  namespace,
+  pod,
+  apiKey,
+});
 
 /** Waits for a validator that is busy or loads the model, if `waits` is set. */
 const patiently = <T extends object>({ time, signal }: Asking, waits: boolean, ask: () => Promise<T>): Promise<T> =>
@@ -107,6 +112,8 @@ export class PinnedVersion<Receipt = unknown> {
   /** The wanted version as this validator has it, or why it cannot answer. */
   static async at<Receipt>(validator: string, options: PinOptions<Receipt>): Promise<PinnedVersion<Receipt> | string> {
     const described = await describeAt(options, validator, options.wanted);
+    if ('refusal' in described && described.status === 401)
+      throw new RejectedError(options.model.metadata.name, described);
     if ('refusal' in described) return described.refusal;
     if (options.reader !== undefined && cidOf(described.value.version) === undefined)
       return 'its weights in training answer, and only certified versions give receipts; choose one with --version';
@@ -184,7 +191,7 @@ export class PinnedVersion<Receipt = unknown> {
   /** @throws CommandError if the request is wrong */
   async #ask(pod: string, records: readonly InputRecord[]): Promise<Predictions | Failure> {
     const options = this.#options;
-    const { model, apiKey, reader, signal } = options;
+    const { model, reader, signal } = options;
     const receipts: Receipt[] = [];
     const acceptReceipt: ReceiptReader<undefined> | undefined = reader && {
       header: reader.header,
@@ -194,7 +201,7 @@ export class PinnedVersion<Receipt = unknown> {
       },
     };
     const instances = records.map(({ instance = [] }): Instance | string => instance);
-    const request = { model: model.metadata.name, age: this.#age, apiKey, instances, acceptReceipt, signal };
+    const request = { model: model.metadata.name, age: this.#age, instances, acceptReceipt, signal };
     const reply = await patiently(options, isPretrained(options) || this.#answered > 0, () =>
       askValidator({ ...podOf(options, pod), ...request, isPretrained: isPretrained(options) }),
     );

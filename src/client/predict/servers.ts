@@ -2,6 +2,7 @@
 
 import type { z } from 'zod';
 import type { Model } from '../../api/index.ts';
+import { API_KEY_ADVICE, apiKeyOf } from '../cluster/api-key.ts';
 import { chooseModel, chooseValidators, runningIn } from '../cluster/choose.ts';
 import type { Connection } from '../cluster/connection.ts';
 import type { ClusterOptions } from '../cluster/find-kubeconfig.ts';
@@ -12,7 +13,6 @@ import { listAwake } from '../cluster/wake.ts';
 import { CommandError, failed, usageError, withSource } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import { fetchJson, type Pod, type Refused, type Result } from '../pod/exchange.ts';
-import { API_KEY_ADVICE, apiKeyOf } from './api-key.ts';
 import { checkVersionFlag, LOAD_TIMEOUT_MS, modelId, modelPath, pretrainedMetadata } from './describe.ts';
 import { awaitRestart, type NextPods, podsToAsk } from './restart.ts';
 
@@ -101,7 +101,6 @@ export type Metadata = z.output<typeof pretrainedMetadata>;
 
 /** A validator that has loaded the model. */
 export interface Server extends Pod {
-  readonly apiKey: string | undefined;
   readonly metadata: Metadata;
 }
 
@@ -155,10 +154,10 @@ export class Servers {
     if (this.#current?.pod === pod) return { value: this.#current };
     const { apiKey, connection } = this.#options;
     const path = `${modelPath(modelId(this.#options))}/metadata`;
-    const target = { transport: connection.transport, namespace: connection.namespace, pod };
+    const target = { transport: connection.transport, namespace: connection.namespace, pod, apiKey };
     const found = await fetchJson(target, path, pretrainedMetadata, signal, LOAD_TIMEOUT_MS);
     if ('refusal' in found) return found;
-    this.#current = { ...target, apiKey, metadata: found.value };
+    this.#current = { ...target, metadata: found.value };
     return { value: this.#current };
   }
 }

@@ -68,6 +68,7 @@ export { allRows, keyOfText, keysOf } from './row-keys.ts';
 export { Batches, type Examples, Sample } from './sample.ts';
 export type { SourceColumn, TableSchema } from './schema.ts';
 export { tableSchema } from './schema-shape.ts';
+export { shownSchema, shownSchemaShape } from './shown-schema.ts';
 export { dataFingerprint, type LoadedFile, loadData, loadLocalData, loadOwnUpload, loadWhole } from './sources/load.ts';
 export { localSource, mounted } from './sources/local.ts';
 export { remoteSource } from './sources/remote.ts';

@@ -36,6 +36,7 @@ const column = z.discriminatedUnion('kind', [
       name,
       missingValues,
       categories: z.array(text).min(1).max(MAX_CATEGORIES).exactOptional(),
+      open: z.boolean().exactOptional(),
       codes: z.array(text).max(MAX_CODES).exactOptional(),
       effects: z.array(z.array(finite).max(MAX_CODES)).min(1).max(MAX_EFFECTS).exactOptional(),
       fill: text.nullable().exactOptional(),

@@ -24,6 +24,8 @@ export interface SourceColumn {
   readonly kind: ColumnKind;
   /** The categories, in the order of their features. */
   readonly categories?: readonly string[];
+  /** Whether other values than `categories` are usual. Absent if the list may have names that few rows had. */
+  readonly open?: boolean;
   /** Instead of `categories`, if there are too many for one feature each. */
   readonly codes?: readonly string[];
   /** The vocabulary of a column of the kind `text`: words in lower case, and pairs of them. */

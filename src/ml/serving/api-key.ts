@@ -1,8 +1,26 @@
 import { timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
+import type { FastifyInstance } from 'fastify';
 import { apiKeyDigestOf, type CharterModel } from '../../network/membership/index.ts';
 import { errorAnswer } from './answers.ts';
 import type { Answer } from './types.ts';
+import { splitName } from './version-names.ts';
+
+/**
+ * Makes every route below `/v1/models/:name` need the model's key, also those that are added later. Routes with a body check it
+ * themselves too, before they read it.
+ */
+export function requireApiKeys(http: FastifyInstance, find: (name: string) => CharterModel | undefined): void {
+  // After `onRequest`, so that a page of an allowed origin can read the refusal.
+  http.addHook<{ Params: { name?: string } }>('preHandler', ({ routeOptions, params, headers }, reply, done) => {
+    const { name } = params;
+    const model = name !== undefined && routeOptions.url?.startsWith('/v1/models/') && find(splitName(name).name);
+    const refusal = model ? checkApiKey(model, headers) : undefined;
+    if (refusal === undefined) return done();
+    if (refusal.status === 401) reply.header('www-authenticate', 'Bearer');
+    reply.code(refusal.status).type('application/json; charset=utf-8').send(refusal.body);
+  });
+}
 
 /** The refusal of a request that lacks the model's API key; undefined if it has the key, or needs none. */
 export function checkApiKey(model: CharterModel, headers: IncomingHttpHeaders): Answer | undefined {

@@ -47,7 +47,7 @@ export class Demand {
   /** Answers the call of a client, whose API key the caller has checked. */
   async answer(model: CharterModel, call: Call): Promise<Answer> {
     const { answer, onRequested, clock } = this.#options;
-    // These need no API key, so they must wake nothing.
+    // Probes and open pages ask for these, and must wake nothing.
     if (call.verb === 'status' || call.verb === 'metadata') return answer(model, call);
     if (!this.#requests.has(model.uid)) onRequested();
     const requests = this.#requests.get(model.uid) ?? { open: new Set<Call>(), endedAt: 0 };

@@ -1,6 +1,6 @@
 // Answers requests for predictions with TensorFlow Serving's REST API and OpenAI's: chooses the version, loads it, checks the API key,
 // signs answers, and forwards what this validator cannot answer. Versions, bases, learners and neighbours are passed in. Other modules import only this file.
-export { checkApiKey } from './api-key.ts';
+export { checkApiKey, requireApiKeys } from './api-key.ts';
 export { admitOrigin, answerPreflights, namesOrigin } from './browsers.ts';
 export { Demand } from './demand.ts';
 export { Drain } from './drain.ts';

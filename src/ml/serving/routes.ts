@@ -7,6 +7,7 @@ import { checkApiKey } from './api-key.ts';
 import { bodyText } from './body-text.ts';
 import { admitOrigin } from './browsers.ts';
 import type { Drain } from './drain.ts';
+import { shownMetadata } from './shown-metadata.ts';
 import type { Answer, Call } from './types.ts';
 import { openAiModelOf } from './verbs.ts';
 import { splitName } from './version-names.ts';
@@ -88,8 +89,9 @@ export function servePredictions(server: FastifyInstance, options: RoutesOptions
     const model = find(name);
     if (model === undefined) return send(reply, errorAnswer(404, noSuchModel(name)));
     const given = await answer(model, { verb, version, body: '', signal: signalFor(model, reply) });
-    if (verb !== 'status' || given.status !== 200 || model.spec.architecture.pretrained === undefined)
-      return send(reply, given);
+    if (given.status !== 200) return send(reply, given);
+    if (verb === 'metadata') return send(reply, { ...given, body: shownMetadata(given.body, model.spec) });
+    if (model.spec.architecture.pretrained === undefined) return send(reply, given);
     return send(reply, { ...given, body: JSON.stringify({ ...JSON.parse(given.body), ...openAiModelOf(id) }) });
   };
 

@@ -6,7 +6,7 @@ import type { CID } from 'multiformats/cid';
 import { hasOwnProbe, type ModelEvaluation, servingPolicyOf } from '../../api/index.ts';
 import { type Clock, dropOldest } from '../../lib/base/index.ts';
 import { type Learner, LearnerStoppedError } from '../../ml/learning/index.ts';
-import { checkApiKey, noSuchModel, noSuchVersion, versionNamed } from '../../ml/serving/index.ts';
+import { noSuchModel, noSuchVersion, versionNamed } from '../../ml/serving/index.ts';
 import { FetchStalledError } from '../../network/chunks/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import { refuse } from '../json-server.ts';
@@ -84,16 +84,13 @@ export function evaluationService(options: EvaluationOptions): Required<Pick<Ser
 
   return {
     routes(http) {
-      http.get<EvaluationRequest>('/v1/models/:name/evaluation', async ({ params, query, headers }, reply) => {
+      http.get<EvaluationRequest>('/v1/models/:name/evaluation', async ({ params, query }, reply) => {
         const { name } = params;
         const later = (why: string) => refuse(reply, 503, `Model "${name}" cannot be evaluated now: ${why}.`);
         const model = models().find((one) => one.name === name);
         if (model === undefined) return refuse(reply, 404, noSuchModel(name));
         if (model.spec.data === undefined)
           return refuse(reply, 404, `Model "${name}" has no data, so it has no test rows.`);
-        // Figures of the shared data are open, as its metadata are. Those of a validator's own rows are not.
-        const denied = hasOwnProbe(model.spec.data) ? checkApiKey(model, headers) : undefined;
-        if (denied !== undefined) return reply.code(denied.status).type('application/json').send(denied.body);
         const wanted = query.version === undefined ? undefined : String(query.version);
         const versions = stored.list(model.uid);
         const version = wanted === undefined ? stored.served(model) : versionNamed(versions, wanted);

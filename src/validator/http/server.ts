@@ -8,6 +8,7 @@ import {
   noSuchModel,
   type OpenAiRoutesOptions,
   openAiModelOf,
+  requireApiKeys,
   serveOpenAi,
   servePredictions,
 } from '../../ml/serving/index.ts';
@@ -41,6 +42,7 @@ const CertificateQuery = z.object({ version: z.string().max(128).optional() });
 export function createHttp(options: HttpOptions): FastifyInstance {
   const http = createServer();
   answerPreflights(http, () => options.serving.models?.() ?? []);
+  requireApiKeys(http, (name) => options.serving.model(name));
   serveState(http, options);
   serveCatalog(http, options);
   serveHistory(http, options.history);

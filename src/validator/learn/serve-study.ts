@@ -1,5 +1,5 @@
 import type { FastifyInstance } from 'fastify';
-import { checkApiKey, noSuchModel } from '../../ml/serving/index.ts';
+import { noSuchModel } from '../../ml/serving/index.ts';
 import type { Charter } from '../../network/membership/index.ts';
 import { refuse } from '../json-server.ts';
 import type { RoundHistories } from './loops/common-rounds/history/round-histories.ts';
@@ -20,11 +20,9 @@ export function serveStudy(http: FastifyInstance, { charter, tasks, histories }:
     const model = modelNamed(name);
     return model === undefined ? refuse(reply, 404, noSuchModel(name)) : histories.of(model.uid);
   });
-  http.get<Named>('/v1/models/:name/alone', async ({ params: { name }, headers }, reply) => {
+  http.get<Named>('/v1/models/:name/alone', async ({ params: { name } }, reply) => {
     const model = modelNamed(name);
     if (model === undefined) return refuse(reply, 404, noSuchModel(name));
-    const denied = checkApiKey(model, headers);
-    if (denied !== undefined) return reply.code(denied.status).type('application/json').send(denied.body);
     const alone = tasks.get(model.uid)?.alone ?? 'none';
     if (alone === 'none') return refuse(reply, 404, `Model "${name}" has no learning.baseline with common rounds.`);
     return alone === 'unfinished' ? refuse(reply, 503, `The copy of model "${name}" is not trained yet.`) : alone;

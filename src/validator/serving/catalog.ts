@@ -80,7 +80,7 @@ export interface CertificateAnswer {
   /** Sequence number of the active charter here, and its validators with the weight of their signatures. */
   readonly charterSeq: number;
   readonly members: readonly Pick<Member, 'name' | 'peerId' | 'stakeKey' | 'weight'>[];
-  /** How rows are scaled before the first layer; absent while the model is being loaded here. It is not part of the signed version. */
+  /** Only for a version whose manifest does not describe it: how the present rows are read. It is not signed. */
   readonly input?: ModelInput;
   readonly holders: readonly Holder[];
 }
@@ -142,7 +142,8 @@ export class Catalog {
         : [newest ?? [], kept(model.uid)].flat().find((one) => one.version === version || String(one.age) === version);
     if (certificate === undefined) return undefined;
     const { quorum, minimumVoters } = model.spec.versions;
-    const input = task(model.uid)?.learner?.input;
+    const isUndescribed = this.#holding(certificate.version)?.manifest.v === 1;
+    const input = isUndescribed ? task(model.uid)?.learner?.input : undefined;
     const set = certificate.v === 2 ? votingSet(certificate.set) : undefined;
     return {
       model: { name, uid: model.uid },

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path';
 import { modelUid } from '../../../api/index.ts';
+import { apiKeyOf } from '../../../client/cluster/api-key.ts';
 import { runningIn } from '../../../client/cluster/choose.ts';
 import { type Connection, withConnection } from '../../../client/cluster/connection.ts';
 import { type Listed, listFleets } from '../../../client/cluster/list.ts';
@@ -8,7 +9,6 @@ import { failed, fileReason, usageError } from '../../../client/errors.ts';
 import { askEvidence, type Collected } from '../../../client/evidence/ask-evidence.ts';
 import { type AnyEvidence, evidenceJson } from '../../../client/evidence/read-evidence.ts';
 import { fetchAccusation } from '../../../client/evidence/transfer.ts';
-import { apiKeyOf } from '../../../client/predict/api-key.ts';
 import { createFile } from '../../../lib/disk/index.ts';
 import {
   type ConvictionLine,

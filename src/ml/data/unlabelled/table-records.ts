@@ -95,6 +95,8 @@ export async function* tableRecords(stored: CellTable, options: UnlabelledOption
       const instance = columns.map((column, i): Cell => {
         const at = places[i] ?? 0;
         const cell = spelledAsCategory(cells[at] ?? '', column);
+        // Only the validator has these names.
+        if (column.kind === 'text' || (column.kind === 'category' && column.categories === undefined)) return cell;
         const dates = options.dialect?.dates ?? column.dates ?? shownOrders.get(at);
         const problem = writeCell(
           cell,
@@ -112,14 +114,13 @@ export async function* tableRecords(stored: CellTable, options: UnlabelledOption
           throw wrong(`${found()}, in which the day or the month can come first. Write dates such as 2024-01-31.`);
         }
         // As in training, an unknown category is allowed where a missing value is.
-        const isAbsent = problem === 'missing' || column.kind === 'category' || column.kind === 'text';
+        const isAbsent = problem === 'missing' || column.kind === 'category';
         if (!isAbsent || (!isReplaced(problem, column) && options.missing !== 'drop')) {
           throw wrong(`${found()}, which must be ${expectedValue(column)}. Fix or remove the row.`);
         }
         const kind = problem === 'missing' ? problem : 'unknown';
         guessed.add({ kind, column: shownColumns[i] ?? '', cell, row, source: column });
         isDropped ||= !isReplaced(problem, column);
-        if (kind === 'unknown' && column.kind === 'text') return cell;
         // The extended encoding tells an unknown category from an empty cell.
         return kind === 'unknown' && isExtended(column) ? cell.slice(0, MAX_UNKNOWN_LENGTH) : '';
       });

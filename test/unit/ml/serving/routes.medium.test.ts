@@ -249,7 +249,7 @@ describe('metadata', () => {
     const answer = (await http(table).get('/v1/models/digits/metadata')).json();
     expect(answer).toMatchObject({
       model_spec: { name: 'digits', version: '1200' },
-      ...table,
+      schema: { columns: [{ name: 'colour' }, { name: 'size' }] },
       classes: ['cat', 'dog'],
     });
     expect(answer.metadata.signature_def.signature_def.serving_default).toMatchObject({

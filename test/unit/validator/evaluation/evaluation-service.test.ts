@@ -6,11 +6,9 @@ import { fetchEvaluation } from '../../../../src/client/predict/fetch-evaluation
 import { systemClock } from '../../../../src/lib/base/index.ts';
 import type { TransportRequest } from '../../../../src/lib/kube/index.ts';
 import { LearnerStoppedError } from '../../../../src/ml/learning/index.ts';
-import { apiKeyDigestOf } from '../../../../src/network/membership/index.ts';
 import { evaluationService } from '../../../../src/validator/evaluation/evaluation-service.ts';
 import { createServer } from '../../../../src/validator/json-server.ts';
 import { trainingRunOf } from '../../../../src/validator/learn/run/training-run.ts';
-import { WARD_DATA } from '../../ml/learning/wards.ts';
 import { digits } from '../flock.ts';
 
 const cid = CID.parse(`bafyrei${'a'.repeat(51)}e`);
@@ -98,12 +96,4 @@ it('does not keep a failure', async () => {
   analyze.mockRejectedValueOnce(new LearnerStoppedError());
   expect(await ask()).toMatchObject({ refusal: expect.stringMatching(/^503/) });
   expect(await ask()).toHaveProperty('value');
-});
-
-it("gives figures of own rows only for the model's API key", async () => {
-  const model = digits({ data: WARD_DATA, serving: { apiKeySecretRef: { name: 'keys' } } });
-  const { http } = setUp({ ...model, apiKeyDigest: apiKeyDigestOf(model.uid, 'key') });
-  const url = '/v1/models/digits/evaluation';
-  expect((await http.inject(url)).statusCode).toBe(401);
-  expect((await http.inject({ url, headers: { 'x-api-key': 'key' } })).json()).toMatchObject({ isOwn: true });
 });

@@ -3,8 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { Model } from '../../api/index.ts';
 import { decodeText } from '../../lib/base/index.ts';
-import { Forbidden, Secret } from '../../lib/kube/index.ts';
-import type { Connection } from '../cluster/connection.ts';
+import { type Client, Forbidden, Secret } from '../../lib/kube/index.ts';
 import { failed, fileReason, usageError } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 
@@ -18,7 +17,7 @@ export const API_KEY_ADVICE = `Give the key with --api-key-file, or in ${VARIABL
 export async function apiKeyOf(
   { metadata, spec }: Model,
   file: string | undefined,
-  { client, namespace }: Pick<Connection, 'namespace'> & { readonly client: Pick<Connection['client'], 'find'> },
+  { client, namespace }: { readonly client: Pick<Client, 'find'>; readonly namespace: string },
   { env, folder }: Pick<ClientIo, 'env' | 'folder'>,
 ): Promise<string | undefined> {
   const reference = spec.serving?.apiKeySecretRef;
@@ -38,7 +37,7 @@ export async function apiKeyOf(
   const needs = `Model ${metadata.name} needs an API key`;
   const secret = await client.find(Secret, { namespace, name }).catch((error: unknown) => {
     throw error instanceof Forbidden
-      ? failed(`${needs}, and you may not read its Secret ${name}.`, API_KEY_ADVICE)
+      ? failed(`${needs}, and you may not read its Secret ${name}.`, `Give the key in ${VARIABLE}.`)
       : error;
   });
   const stored = secret?.data?.[key];
