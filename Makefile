@@ -14,6 +14,7 @@ help: ## Show this list
 	@echo '  CLUSTER=current   use the cluster of the current kubeconfig context (up, down)'
 	@echo '  REGISTRY=host/path  with CLUSTER=current: build the image, and push it there (up)'
 	@echo '  IMAGE=name:tag    use an image that the cluster can pull (up)'
+	@echo '  YES=1             do not ask before keys or your own models are destroyed (down)'
 	@echo '  PERIOD=20         length of a period in seconds (market)'
 	@echo '  PART=name         run only this part; PART=list describes them (test-full)'
 	@echo '  BASE=rev          compare with this commit, and not with origin/main (test-changed)'
@@ -32,7 +33,7 @@ workers: ## Create a fleet with workers that come and go, and a lazy one that is
 	@tools/workers.sh up
 
 down: ## Remove everything that the targets above created
-	@tools/up.sh down
+	@tools/up.sh down $(if $(filter command line,$(origin YES)),$(if $(filter 1,$(YES)),--yes))
 	@tools/joint.sh down
 	@tools/market.sh down
 	@tools/workers.sh down

@@ -52,7 +52,8 @@ join() {
   as "$1" network join "${copies[@]}"
 }
 
-remove() { as "$1" down --cluster embedded --name "$demo-$1"; }
+# The owners of a demo and their rows are made up.
+remove() { as "$1" down --cluster embedded --name "$demo-$1" --yes; }
 
 # down: removes the clusters and the files, if there are any
 down() {

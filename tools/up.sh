@@ -9,7 +9,8 @@ if [[ $1 == up ]]; then "$TOOLS/ahead.sh" > "$CACHE/log/ahead.log" 2>&1 < /dev/n
 
 # The sample fleet needs only half of the packages. An existing cluster may have other Models.
 purpose=run
-if [[ $* == up && ${CLUSTER:-} != current && ! -e $CACHE/embedded-murmuration ]]; then purpose=first; fi
+if [[ $* == up && ${CLUSTER:-} != current && ! -e $CACHE/embedded-murmuration &&
+  ! -e ${MURMURATION_CACHE:-$HOME/.local/share/murmuration}/embedded-murmuration ]]; then purpose=first; fi
 "$TOOLS/deps.sh" "$purpose"
 bin=$("$TOOLS/node.sh")
 export PATH=$bin:$PATH

@@ -42,7 +42,7 @@ export class Hospital implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#run(['down']);
+    await this.#run(['down', '--yes']);
   }
 
   async #run(words: readonly string[], signal?: AbortSignal): Promise<string> {

@@ -67,7 +67,7 @@ export async function measure(table: PublicTable, cells: Cells, seed: number, wo
     const reported = { value: trained.metrics[metric], ...trained.intervals[metric] };
     ours = { scores: { murmur: evaluation.metrics[metric].value }, reported, seconds };
   } finally {
-    run(process.execPath, MAIN, 'down');
+    run(process.execPath, MAIN, 'down', '--yes');
   }
 
   const peers = (python: string, ...flags: string[]): Run['scores'] =>

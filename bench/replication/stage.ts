@@ -63,7 +63,7 @@ export class Stage {
   }
 
   async remove(): Promise<void> {
-    await command(process.execPath, [join(root, 'dist/cli/main.js'), 'down', '--name', NAME]);
+    await command(process.execPath, [join(root, 'dist/cli/main.js'), 'down', '--yes', '--name', NAME]);
   }
 
   async #certified(): Promise<{ readonly cid: string; readonly age: number } | undefined> {

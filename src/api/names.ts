@@ -17,6 +17,8 @@ export const LABELS = {
   node: 'murmuration.dev/node',
   /** Name of the Model that the object belongs to. */
   model: 'murmuration.dev/model',
+  /** On a ConfigMap: name of a Model whose versions stay when it is deleted, for as long as that ConfigMap does. */
+  keptModel: 'murmuration.dev/kept-model',
   /** Index of the ModelShard within its model, in decimal. */
   shard: 'murmuration.dev/shard',
   /** Hash of the fleet's template that a ValidatorNode was made from. */
@@ -90,6 +92,8 @@ export const charterName = (network: string): string => `${network}-charter`;
 export const agreementsName = (network: string): string => `${network}-agreements`;
 /** Key of its data. */
 export const AGREEMENTS_FILE = 'agreements.json';
+/** Name of the ConfigMap that records what each private Model of a namespace has spent, also after its deletion. */
+export const PRIVACY_LEDGER = 'murmuration-privacy-ledger';
 /** Name of the ConfigMap, in the operator's namespace, that records which key signs charters. */
 export const AUTHORITY_RECORD = 'murmuration-authority-record';
 /** Keys of its data: the peer ids of the authority and of the operator. */

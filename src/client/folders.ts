@@ -24,7 +24,7 @@ export function releaseVersion(): string {
   return file.version;
 }
 
-/** The folder for clusters made by `murmur up`, and for everything that is downloaded or built for them. */
+/** The folder for everything that can be downloaded, built or written again. See data-folder.ts for the rest. */
 export const cacheFolder = (env: ClientIo['env']): string =>
   env.MURMURATION_CACHE ?? join(env.HOME ?? homedir(), '.cache', 'murmuration');
 

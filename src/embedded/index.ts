@@ -13,3 +13,8 @@ export type { ClusterOptions, RunningCluster } from './start-cluster.ts';
 export async function startCluster(options: ClusterOptions): Promise<RunningCluster> {
   return (await import('./start-cluster.ts')).startCluster(options);
 }
+
+/** See saved-objects.ts. Loaded on demand too. */
+export async function savedObjects(folder: string): Promise<(resource: string) => readonly unknown[]> {
+  return (await import('./saved-objects.ts')).savedObjects(folder);
+}

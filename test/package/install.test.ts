@@ -20,7 +20,7 @@ beforeAll(async () => {
   await folder.install(`git+file://${root}`);
 }, patient(1_200_000));
 afterAll(async () => {
-  await folder.run('npx', 'murmur', 'down');
+  await folder.run('npx', 'murmur', 'down', '--yes');
   await folder[Symbol.asyncDispose]();
 });
 

@@ -10,7 +10,7 @@ const folder = await Folder.make();
 const installed = join(folder.path, 'node_modules', 'murmuration');
 const home = new Home(folder.path, join(installed, 'bin', 'murmur.js'));
 afterAll(async () => {
-  await folder.run('npx', 'murmur', 'down');
+  await folder.run('npx', 'murmur', 'down', '--yes');
   await folder[Symbol.asyncDispose]();
 });
 

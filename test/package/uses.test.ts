@@ -19,7 +19,7 @@ beforeAll(async () => {
   await murmur('up');
 }, patient(1_200_000));
 afterAll(async () => {
-  await folder.run('npx', 'murmur', 'down');
+  await folder.run('npx', 'murmur', 'down', '--yes');
   await folder[Symbol.asyncDispose]();
 });
 

@@ -142,7 +142,8 @@ export class Home {
   /** Deletes the folder, and the cluster if it still exists. */
   async remove(): Promise<void> {
     await this.#client?.close();
-    await this.murmur('down');
+    // Earlier releases lack the flag.
+    await new Home(this.folder, undefined, this.env).murmur('down', '--yes');
     await rm(this.folder, { recursive: true, force: true });
   }
 }

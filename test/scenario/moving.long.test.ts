@@ -179,7 +179,7 @@ async function upgradeAndMove(world: World, gasAccounts: readonly Address[]): Pr
   expect((await modelOf('job-1')).metadata.annotations).not.toEqual(oldJob.metadata.annotations);
   expect(await murmur(name, 'doctor')).not.toContain('0.3.0');
 
-  for (const owner of owners) await owner.home.done('down');
+  for (const owner of owners) await new Home(owner.home.folder).done('down', '--yes');
   await anvil.request('evm_increaseTime', 14 * PERIOD_SECONDS);
   await anvil.request('evm_mine');
   await follow(3);

@@ -1,11 +1,12 @@
 /** North runs its cluster as docs/operations/one-vm.md says. The test stands in for systemd, and runs the ExecStart of the unit. */
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { openSync, readFileSync } from 'node:fs';
+import { openSync, readdirSync, readFileSync } from 'node:fs';
 import { copyFile, readFile, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
+import { clusterPaths } from '../../src/cli/cluster/embedded-paths.ts';
 import { loadKubeConfig } from '../../src/client/cluster/find-kubeconfig.ts';
 import { Client, ConfigMap, Secret, Service } from '../../src/lib/kube/index.ts';
 import { readUnit } from '../unit/cli/systemd/read-unit.ts';
@@ -17,15 +18,16 @@ const AGREEMENT = 'outcome-agreement.json';
 const RESULT = /The common result is version \d+, CID \w+/;
 const table = (name: string): string => resolve('samples/own-data', name);
 
-/** The cache is at its usual place, which the commands of the guide name. */
+/** The folders are at their usual places, which the commands of the guide name. */
 async function owner() {
   const { folder } = await Home.make();
   const cache = join(folder, '.cache', 'murmuration');
-  const home = new Home(folder, undefined, { MURMURATION_CACHE: cache });
+  const data = join(folder, '.local', 'share', 'murmuration');
+  const home = new Home(folder);
+  const { MURMURATION_CACHE: _, ...env } = home.env;
   const ended = new AbortController();
-  const options = { cwd: folder, env: home.env, signal: ended.signal };
-  const processes = async () =>
-    family(JSON.parse(await readFile(join(cache, 'embedded-murmuration/process.json'), 'utf8')).pid);
+  const options = { cwd: folder, env, signal: ended.signal };
+  const processes = async () => family(JSON.parse(await readFile(clusterPaths('murmuration', env).record, 'utf8')).pid);
   const kill = async (): Promise<void> => {
     const all = await processes();
     // Nothing may notice the end of another process.
@@ -39,16 +41,23 @@ async function owner() {
   });
   return {
     cache,
+    data,
     processes,
     kill,
     path: (file: string) => join(folder, file),
     run: (...words: readonly string[]) =>
       promisify(execFile)(process.execPath, [resolve('src/cli/main.ts'), ...words], options),
+    /** Stores the site in the cache, as release 0.6.0 does. */
+    runInCache: (...words: readonly string[]) =>
+      promisify(execFile)(process.execPath, [resolve('src/cli/main.ts'), ...words], {
+        ...options,
+        env: { ...env, MURMURATION_CACHE: cache },
+      }),
     /** Runs the one command of the guide that begins with these words. */
     follow: (start: string) =>
       promisify(execFile)('sh', ['-c', new RegExp(`(?<=^\\$ )${start}.*`, 'm').exec(guide)![0]], options),
     async ask<T>(read: (client: Client) => Promise<T>): Promise<T> {
-      const client = Client.from(await loadKubeConfig({}, { env: home.env, folder }));
+      const client = Client.from(await loadKubeConfig({}, { env, folder }));
       return read(client).finally(() => client.close());
     },
   };
@@ -77,7 +86,16 @@ test('a site whose processes are killed in training rejoins by itself, and can b
   const port = await freePort(31_000);
   const [north, south] = [await owner(), await owner()];
   const address = ['--address', `127.0.0.1:${port}`];
-  await north.run('network', 'invite', table('ward-a.csv'), '--label', 'outcome', '--owner', 'north', ...address);
+  await north.runInCache(
+    'network',
+    'invite',
+    table('ward-a.csv'),
+    '--label',
+    'outcome',
+    '--owner',
+    'north',
+    ...address,
+  );
   await copyFile(north.path('outcome-invitation.json'), south.path('outcome-invitation.json'));
   await south.run('network', 'accept', 'outcome-invitation.json', table('ward-b.csv'), '--owner', 'south', '--yes');
 
@@ -92,6 +110,7 @@ test('a site whose processes are killed in training rejoins by itself, and can b
   let service = boot();
   await eventually('the unit to take over', 90, async () => (await north.processes())[0]?.pid === service.pid);
   expect(await left(invited)).toEqual([]);
+  expect(readdirSync(north.cache).filter((name) => /^embedded|key$/.test(name))).toEqual([]);
 
   await copyFile(south.path(AGREEMENT), north.path(AGREEMENT));
   const halfSigned = await readFile(north.path(AGREEMENT), 'utf8');
@@ -127,7 +146,7 @@ test('a site whose processes are killed in training rejoins by itself, and can b
   service.kill('SIGTERM');
   expect(await once(service, 'exit')).toEqual([0, null]);
   await north.follow('.*tar -c');
-  await rm(north.cache, { recursive: true });
+  for (const folder of [north.cache, north.data]) await rm(folder, { recursive: true });
   await north.follow('.*tar -x');
   service = boot();
   await eventually('the restored site to have the result', 120, hasResult);

@@ -21,7 +21,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   sites.interrupt();
-  await Promise.all(OWNERS.map((owner) => sites.home.murmur('down', '--name', `joint-${owner}`)));
+  await Promise.all(OWNERS.map((owner) => sites.home.murmur('down', '--yes', '--name', `joint-${owner}`)));
   await sites.home.remove();
 });
 

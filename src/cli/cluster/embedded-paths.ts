@@ -1,8 +1,9 @@
 /** Paths of an embedded cluster, by its name. */
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { kubeconfigOf } from '../../client/cluster/find-kubeconfig.ts';
-import { cacheFolder } from '../../client/folders.ts';
+import { dataFolder, dataPath, SALT_SECRET, takeFromCache } from '../../client/data-folder.ts';
+import { failed, fileReason } from '../../client/errors.ts';
 import type { Io } from '../io.ts';
 
 /** Paths of one embedded cluster. */
@@ -17,8 +18,10 @@ export interface ClusterPaths {
   readonly kubeconfig: string;
 }
 
+export const folderName = (cluster: string): string => `embedded-${cluster}`;
+
 export function clusterPaths(name: string, env: Io['env']): ClusterPaths {
-  const folder = join(cacheFolder(env), `embedded-${name}`);
+  const folder = dataPath(folderName(name), env);
   return {
     name,
     folder,
@@ -30,3 +33,16 @@ export function clusterPaths(name: string, env: Io['env']): ClusterPaths {
 
 /** Whether an embedded cluster of this name exists, running or not. */
 export const clusterExists = ({ folder }: ClusterPaths): boolean => existsSync(folder);
+
+/** Takes a cluster that does not run out of the cache, if it is there. @returns its paths @throws CommandError */
+export async function movedFromCache({ name, folder }: ClusterPaths, env: Io['env']): Promise<ClusterPaths> {
+  try {
+    for (const one of [SALT_SECRET, folderName(name)]) await takeFromCache(one, env);
+  } catch (error) {
+    throw failed(
+      `${folder} cannot be moved to ${dataFolder(env)}: ${fileReason(error)}.`,
+      `Correct that, or leave it where it is: export MURMURATION_CACHE=${dirname(folder)}`,
+    );
+  }
+  return clusterPaths(name, env);
+}

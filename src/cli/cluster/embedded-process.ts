@@ -1,6 +1,7 @@
 /** Starts, finds and stops the background process of an embedded cluster. */
 import { type SpawnOptions, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { open, readFile, rename, rm, statfs } from 'node:fs/promises';
 import { failed } from '../../client/errors.ts';
 import { compiledFolder } from '../../client/folders.ts';
@@ -11,7 +12,7 @@ import { makeFolderSync } from '../../lib/disk/index.ts';
 import type { Io } from '../io.ts';
 import { UNIT_VARIABLE } from '../systemd/unit-file.ts';
 import { waitForUnit } from '../systemd/use-unit.ts';
-import { type ClusterPaths, clusterExists } from './embedded-paths.ts';
+import { type ClusterPaths, clusterExists, movedFromCache } from './embedded-paths.ts';
 import { ownProgram } from './own-image.ts';
 import { isCluster, type ProcessRecord, runningProcess } from './process-record.ts';
 
@@ -20,6 +21,12 @@ const START_TIMEOUT_MS = 300_000;
 /** How long the process may take to stop; its pods have 20 s. */
 const STOP_TIMEOUT_MS = 40_000;
 const POLL_MS = 100;
+
+const WHY_RESTARTED = {
+  upgraded: 'with this version of murmur',
+  reconfigured: 'with the proxies of this shell',
+  restarted: 'to write its kubeconfig again',
+} as const;
 
 type ProcessIo = Pick<Io, 'env' | 'now' | 'wait' | 'signal'>;
 
@@ -51,21 +58,22 @@ export async function ensureProcess(
   if (ofSystemd !== undefined) return { ...ofSystemd, outcome: 'unchanged' };
   const before = await runningProcess(paths);
   const hasOtherProxies = setsProxies && before?.proxies !== undefined && before.proxies !== proxyDigestOf(io.env);
-  if (before?.image === image && !hasOtherProxies) {
+  // A program that cleans caches may have deleted the kubeconfig, which only a start writes.
+  const isUnreachable = before?.server !== undefined && !existsSync(paths.kubeconfig);
+  if (before?.image === image && !hasOtherProxies && !isUnreachable) {
     return { server: await waitForServer(paths, before.pid, io), outcome: 'unchanged' };
   }
-  const change = before?.image === image ? 'reconfigured' : 'upgraded';
+  const change = before?.image !== image ? 'upgraded' : hasOtherProxies ? 'reconfigured' : 'restarted';
   if (before !== undefined) {
-    say(
-      `restarting the cluster with ${change === 'upgraded' ? 'this version of murmur' : 'the proxies of this shell'}`,
-    );
+    say(`restarting the cluster ${WHY_RESTARTED[change]}`);
     await stopProcess(paths, io);
   }
   const isNew = !clusterExists(paths);
-  makeFolderSync(paths.folder);
-  const pid = await startProcess(paths, io.env);
+  const place = await movedFromCache(paths, io.env);
+  makeFolderSync(place.folder);
+  const pid = await startProcess(place, io.env);
   const outcome = before !== undefined ? change : isNew ? 'created' : 'restarted';
-  return { server: await waitForServer(paths, pid, io), outcome };
+  return { server: await waitForServer(place, pid, io), outcome };
 }
 
 /** Stops the process and its pods, and waits for the end. Does nothing if it is not running. */

@@ -4,12 +4,12 @@ import { failed } from '../../client/errors.ts';
 import { identityOf, proxyDigestOf, startCluster } from '../../embedded/index.ts';
 import { aborted, systemClock } from '../../lib/base/index.ts';
 import { makeFolderSync } from '../../lib/disk/index.ts';
-import { type ClusterPaths, clusterPaths } from '../cluster/embedded-paths.ts';
+import { type ClusterPaths, clusterPaths, movedFromCache } from '../cluster/embedded-paths.ts';
 import { stopProcess } from '../cluster/embedded-process.ts';
 import { fileLog } from '../cluster/file-log.ts';
 import { ownImage, ownImageEnv, ownRepository } from '../cluster/own-image.ts';
 import { podProgram } from '../cluster/pod-program.ts';
-import { claim, type ProcessRecord, rewrite } from '../cluster/process-record.ts';
+import { claim, rewrite, runningProcess } from '../cluster/process-record.ts';
 import { writeKubeconfig } from '../cluster/write-kubeconfig.ts';
 import type { Io } from '../io.ts';
 import { UNIT_VARIABLE } from '../systemd/unit-file.ts';
@@ -25,25 +25,29 @@ export interface ClusterCommandFlags {
 
 /** Runs an embedded cluster until it is stopped. `murmur up` starts this command in the background, and so does systemd. */
 export async function cluster({ name, stop, debug }: ClusterCommandFlags, io: Io): Promise<void> {
-  const place = clusterPaths(name, io.env);
+  const found = clusterPaths(name, io.env);
   if (stop === true) {
-    await refuseIfUnit(place, io.env);
-    await stopProcess(place, io);
+    await refuseIfUnit(found, io.env);
+    await stopProcess(found, io);
     return io.note(
       `The embedded cluster "${name}" is stopped, and keeps its data. To start it: murmur up --cluster embedded --no-manifest${nameFlag(name)}`,
     );
   }
   const log = podLogger('cluster', debug, io, fileLog(process.stdout.fd));
+  const unit = io.env[UNIT_VARIABLE];
+  const place = await placeOf(found, unit, io);
   makeFolderSync(place.folder);
+  // The folder that a unit has started in may have been replaced.
+  if (place.folder !== found.folder) process.chdir(place.folder);
   const image = ownImage();
   const record = {
     pid: process.pid,
     identity: identityOf(process.pid, place.folder),
-    unit: io.env[UNIT_VARIABLE],
+    unit,
     image,
     proxies: proxyDigestOf(io.env),
   };
-  const other = await takeOver(place, record, io);
+  const other = await claim(place, record);
   if (other !== undefined) {
     throw failed(
       `The embedded cluster "${name}" is already running, as process ${other.pid}.`,
@@ -73,10 +77,10 @@ export async function cluster({ name, stop, debug }: ClusterCommandFlags, io: Io
   await rm(place.record, { force: true });
 }
 
-/** Like `claim`, but a unit first stops the process that a command has started. */
-async function takeOver(place: ClusterPaths, record: ProcessRecord, io: Io): Promise<ProcessRecord | undefined> {
-  const other = await claim(place, record);
-  if (other === undefined || other.unit !== undefined || record.unit === undefined) return other;
-  await stopProcess(place, io);
-  return claim(place, record);
+/** A unit first stops the process that a command has started. A folder is never moved while a process uses it. */
+async function placeOf(found: ClusterPaths, unit: string | undefined, io: Io): Promise<ClusterPaths> {
+  const other = await runningProcess(found);
+  if (other !== undefined && (other.unit !== undefined || unit === undefined)) return found;
+  await stopProcess(found, io);
+  return movedFromCache(found, io.env);
 }

@@ -1,16 +1,19 @@
 import { existsSync } from 'node:fs';
-import { type Connection, connect, useConnection } from '../../client/cluster/connection.ts';
-import { loadKubeConfig, namespaceOf, systemNamespace } from '../../client/cluster/find-kubeconfig.ts';
+import { type Connection, connect, useConnection, withConnection } from '../../client/cluster/connection.ts';
+import { kubeconfigOf, loadKubeConfig, namespaceOf, systemNamespace } from '../../client/cluster/find-kubeconfig.ts';
 import { isCheckout } from '../../client/folders.ts';
 import { plural } from '../../client/numbers.ts';
+import { savedObjects } from '../../embedded/index.ts';
+import { type AnyKind, type Client, type KubeObject, NotFound } from '../../lib/kube/index.ts';
 import { clusterExists, clusterPaths } from '../cluster/embedded-paths.ts';
 import { removeFiles, stopProcess } from '../cluster/embedded-process.ts';
 import type { Io } from '../io.ts';
 import { refuseIfUnit } from '../systemd/use-unit.ts';
 import { chainFolder, removeChain } from '../trial-chain/chain-process.ts';
-import { hasTracesOfKind } from '../up/choose-cluster.ts';
+import { hasKind, hasTracesOfKind } from '../up/choose-cluster.ts';
 import { removeRelease } from '../up/helm-release.ts';
-import { deleteManifest, readManifest } from '../up/manifest.ts';
+import { confirmLosses, lossesOf, unknownLosses } from '../up/losses.ts';
+import { deleteManifest, findObjects, readManifest } from '../up/manifest.ts';
 import { removeOperator } from '../up/operator-pod.ts';
 import { type ToolOptions, tryTool } from '../up/run-program.ts';
 import {
@@ -23,8 +26,12 @@ import {
 } from '../up/settings.ts';
 import { runSteps, type Step } from '../up/show-steps.ts';
 
+interface Removal extends Step {
+  readonly losses?: () => Promise<readonly string[]>;
+}
+
 /** Removes what `up` created. Skips what is already gone, so that it can be repeated after an interruption. */
-export async function down(flags: SettingFlags, io: Io): Promise<void> {
+export async function down(flags: SettingFlags & { readonly yes?: boolean }, io: Io): Promise<void> {
   const requested = readSettings(flags, io);
   const abort = new AbortController();
   const signal = AbortSignal.any([io.signal, abort.signal]);
@@ -32,6 +39,7 @@ export async function down(flags: SettingFlags, io: Io): Promise<void> {
     requested.cluster === 'current'
       ? uninstallSteps(requested, flags, io, signal)
       : await deleteClusterSteps(requested, io, signal);
+  if (flags.yes !== true) await confirmLosses((await Promise.all(steps.map((one) => one.losses?.() ?? []))).flat(), io);
   if (steps.length === 0) io.err.write(`Nothing to remove: \`murmur up\` has made no cluster "${requested.name}".\n`);
   await runSteps(steps, io, (reason) => abort.abort(reason));
 }
@@ -41,7 +49,7 @@ async function deleteClusterSteps(
   { cluster, name }: RequestedSettings,
   io: Io,
   signal: AbortSignal,
-): Promise<readonly Step[]> {
+): Promise<readonly Removal[]> {
   const embedded = cluster !== 'kind' && clusterExists(clusterPaths(name, io.env));
   if (embedded) await refuseIfUnit(clusterPaths(name, io.env), io.env);
   const kind = cluster !== 'embedded' && isCheckout() && (cluster === 'kind' || (await hasTracesOfKind(name, io.env)));
@@ -60,11 +68,16 @@ const chainStep = (name: string, io: Io, signal: AbortSignal): Step => ({
   },
 });
 
-function embeddedStep(name: string, io: Io, signal: AbortSignal): Step {
+function embeddedStep(name: string, io: Io, signal: AbortSignal): Removal {
+  const paths = clusterPaths(name, io.env);
   return {
     name: 'cluster',
+    // From its files, since it may be stopped.
+    losses: () =>
+      savedObjects(paths.folder)
+        .then((saved) => lossesOf(async ({ plural, group }) => saved(group === '' ? plural : `${plural}.${group}`)))
+        .catch(unknownLosses),
     run: async (report) => {
-      const paths = clusterPaths(name, io.env);
       report.say('stopping its processes');
       await stopProcess(paths, { ...io, signal });
       await removeFiles(paths);
@@ -74,9 +87,17 @@ function embeddedStep(name: string, io: Io, signal: AbortSignal): Step {
 }
 
 /** Also stops the Docker daemon, but only if `up` started it and no other containers run. */
-function kindStep(name: string, io: Io, signal: AbortSignal): Step {
+function kindStep(name: string, io: Io, signal: AbortSignal): Removal {
+  const kubeconfig = kubeconfigOf(name, io.env);
   return {
     name: 'cluster',
+    // Without a kubeconfig, `up` has not got as far as to apply anything.
+    losses: async () =>
+      (await hasKind(name, io.env))
+        ? withConnection({ kubeconfig }, io, ({ client }) => lossesOf((kind) => listAll(client, kind))).catch(
+            unknownLosses,
+          )
+        : [],
     run: async (report) => {
       const options = toolOptions(io, signal, report.say);
       await script('cluster', ['delete', name], options);
@@ -86,6 +107,16 @@ function kindStep(name: string, io: Io, signal: AbortSignal): Step {
       return `kind "${name}" deleted`;
     },
   };
+}
+
+/** Those of all namespaces; none if the kind is not installed. */
+async function listAll(client: Client, kind: AnyKind): Promise<readonly KubeObject[]> {
+  try {
+    return (await client.list(kind)).items;
+  } catch (error) {
+    if (error instanceof NotFound) return [];
+    throw error;
+  }
 }
 
 /** Number of containers that still run. Others may use the daemon that `up` started. */
@@ -100,10 +131,16 @@ function uninstallSteps(
   flags: SettingFlags,
   io: Io,
   signal: AbortSignal,
-): readonly Step[] {
+): readonly Removal[] {
   return [
     {
       name: 'objects',
+      losses: async () => {
+        const objects = await readManifest(settings.manifest);
+        return withConnection(flags, io, ({ client, namespace }) =>
+          lossesOf((kind) => findObjects(client, kind, objects, namespace)),
+        );
+      },
       run: async (report) => {
         const objects = await readManifest(settings.manifest);
         const config = await loadKubeConfig(flags, io);

@@ -1,10 +1,11 @@
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
-import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
+import { basename, isAbsolute, join, resolve } from 'node:path';
+import { dataFolder, dataPath, SALT_SECRET } from '../../client/data-folder.ts';
 import { failed, fileReason, usageError } from '../../client/errors.ts';
 import { cacheFolder } from '../../client/folders.ts';
 import { makeFolderSync } from '../../lib/disk/index.ts';
-import { type ClusterPaths, clusterExists, clusterPaths } from '../cluster/embedded-paths.ts';
+import { clusterExists, clusterPaths, folderName } from '../cluster/embedded-paths.ts';
 import { ownProgram } from '../cluster/own-image.ts';
 import type { Io } from '../io.ts';
 import { type Account, checkReadable, findAccount, unitEnv } from '../systemd/account.ts';
@@ -35,17 +36,30 @@ export async function systemd({ name, user, out }: SystemdFlags, io: Io): Promis
     throw usageError(`The cluster "${name}" is a kind cluster, and not an embedded one.`, 'Choose another --name.');
   const account = await findAccount(user, io.env);
   const isCaller = account.kind === 'caller';
-  const own = clusterPaths(name, { MURMURATION_CACHE: resolve(io.folder, cacheFolder(io.env)) });
-  const paths = isCaller ? own : clusterPaths(name, { HOME: account.home });
+  const given = io.env.MURMURATION_CACHE;
+  const apart = given === undefined ? {} : { MURMURATION_CACHE: resolve(io.folder, given) };
+  const ownEnv = { ...io.env, ...apart };
+  const env = isCaller ? ownEnv : { HOME: account.home };
+  const own = clusterPaths(name, ownEnv);
+  // The unit itself takes a cluster out of its user's cache.
+  const folder = join(dataFolder(env), folderName(name));
+  const cached = join(cacheFolder(env), folderName(name));
   const program = ownProgram();
   checkReadable(program.filter(isAbsolute), account);
-  await checkUnits(basename(file), paths, io);
+  await checkUnits(basename(file), [folder, cached], io);
   const isMoved = !isCaller && clusterExists(own);
   if (isMoved) await refuseIfUnit(own, io.env);
 
   const { kept, leftOut } = unitEnv(account, io.env);
-  const { folder } = paths;
-  const text = unitFile({ name, user: account.name, program, cache: dirname(folder), folder, env: kept });
+  const writable = [dataFolder(env), cacheFolder(env)];
+  const text = unitFile({
+    name,
+    user: account.name,
+    program,
+    writable,
+    folder,
+    env: { ...kept, ...(isCaller && apart) },
+  });
   try {
     await writeFile(file, text);
     if (isCaller) makeFolderSync(folder);
@@ -53,18 +67,21 @@ export async function systemd({ name, user, out }: SystemdFlags, io: Io): Promis
     const { path = file } = error as NodeJS.ErrnoException;
     throw failed(`${path} cannot be written: ${fileReason(error)}.`, 'Check --out and MURMURATION_CACHE.');
   }
-  const files = [join(dirname(own.folder), 'own-data.key')].filter(existsSync);
+  const files = [dataPath(SALT_SECRET, ownEnv)].filter(existsSync);
   const moved = isMoved ? { paths: own, files } : undefined;
   io.note(`Wrote ${file}. It runs the cluster in ${folder}, as the user ${account.name}.`);
   for (const line of notes(account, leftOut, basename(file, '.service'))) io.note(line);
   io.note(`These commands ${isMoved ? 'move your cluster there, and ' : ''}start it now and at every boot:`);
-  io.out.write(`${enableCommands({ file, account, paths, moved, program })}\n`);
+  io.out.write(`${enableCommands({ file, account, paths: { name, folder }, moved, program })}\n`);
 }
 
 /** @throws CommandError if the unit would replace that of another cluster, or be the second of this one */
-async function checkUnits(id: string, { folder }: ClusterPaths, { env }: Io): Promise<void> {
+async function checkUnits(id: string, folders: readonly string[], { env }: Io): Promise<void> {
   const units = await listUnits(env);
-  const [present, namesake] = [unitOf(units, folder), units.find((unit) => unit.id === id)];
+  const [present, namesake] = [
+    folders.flatMap((one) => unitOf(units, one) ?? [])[0],
+    units.find((unit) => unit.id === id),
+  ];
   if (present !== undefined && present.id !== id)
     throw failed(`The unit ${present.id} runs this cluster already.`, `To write it again, add: --out ${present.id}`);
   if (present === undefined && namesake !== undefined)

@@ -30,7 +30,10 @@ export function addUp(program: Command, io: Io): void {
 
 export function addDown(program: Command, io: Io): void {
   const down = withOwnCluster(program.command('down'))
-    .description('Remove what `murmur up` created, and nothing else.')
+    .description(
+      'Remove what `murmur up` created. It asks first if keys, privacy ledgers or your models would be lost.',
+    )
+    .option('--yes', 'do not ask')
     .option('--manifest <file>', 'the objects to delete with --cluster current', defaultManifest);
   withExamples(withCluster(down), [
     ['murmur down', 'delete the cluster, and stop the Docker daemon if `up` started it'],

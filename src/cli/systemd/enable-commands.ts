@@ -9,8 +9,8 @@ export interface EnableOptions {
   readonly file: string;
   readonly account: Account;
   /** The cluster that the unit runs. */
-  readonly paths: ClusterPaths;
-  /** The caller's cluster and further files of its cache, if they go to another user. */
+  readonly paths: Pick<ClusterPaths, 'name' | 'folder'>;
+  /** The caller's cluster and the files beside it, if they go to another user. */
   readonly moved?: { readonly paths: ClusterPaths; readonly files: readonly string[] } | undefined;
   /** Starts `murmur`. */
   readonly program: readonly string[];
@@ -34,7 +34,7 @@ export function enableCommands(options: EnableOptions): string {
 
 function forOtherUser({ account, paths, moved, program }: EnableOptions): readonly (readonly string[])[] {
   const { name, home, kind } = account;
-  const cache = dirname(paths.folder);
+  const data = dirname(paths.folder);
   const create = ['sudo', 'useradd', '--system', '--create-home', '--home-dir', home, '--shell', '/bin/bash', name];
   const prepare = [...(kind === 'new' ? [create] : []), ['sudo', '-u', name, 'mkdir', '-p', '-m', '700', paths.folder]];
   if (moved === undefined) return prepare;
@@ -43,9 +43,9 @@ function forOtherUser({ account, paths, moved, program }: EnableOptions): readon
     [...program, 'cluster', '--name', paths.name, '--stop'],
     // It fails if that user has a cluster already. A copy would be a second signer with the same keys.
     ['sudo', 'mv', '-T', moved.paths.folder, paths.folder],
-    ...moved.files.map((file) => ['sudo', 'cp', '-p', file, join(cache, basename(file))]),
+    ...moved.files.map((file) => ['sudo', 'cp', '-p', file, join(data, basename(file))]),
     ['rm', '-f', moved.paths.kubeconfig],
-    ['sudo', 'chown', '-hR', `${name}:`, cache],
-    ['sudo', 'sync', '-f', cache],
+    ['sudo', 'chown', '-hR', `${name}:`, data],
+    ['sudo', 'sync', '-f', data],
   ];
 }

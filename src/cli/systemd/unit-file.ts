@@ -10,7 +10,8 @@ export interface UnitOptions {
   readonly user: string;
   /** Starts `murmur`. Its paths are absolute, as are the others. */
   readonly program: readonly [string, ...string[]];
-  readonly cache: string;
+  /** The folders that it writes to. They need not exist. */
+  readonly writable: readonly string[];
   /** Folder of the cluster, by which commands recognise its unit. */
   readonly folder: string;
   /** Everybody on the machine can read them. */
@@ -40,13 +41,13 @@ SystemCallFilter=@system-service
 SystemCallErrorNumber=EPERM`;
 
 /** @throws CommandError if a path or value cannot be written in a unit */
-export function unitFile({ name, user, program, cache, folder, env }: UnitOptions): string {
+export function unitFile({ name, user, program, writable, folder, env }: UnitOptions): string {
   const [node, ...words] = program;
   refuse(node, /['"\\\p{Cc}]/u);
   refuse(folder, /["\\\p{Cc}]/u);
   // Variables are replaced in arguments, but not in the path of the program.
   const args = [...words, 'cluster', '--name', name].map((one) => word(one.replaceAll('$', '$$$$')));
-  const variables = Object.entries({ ...env, MURMURATION_CACHE: cache });
+  const variables = Object.entries(env);
   return `# Written by \`murmur systemd\`. Make your own changes with \`systemctl edit\`.
 [Unit]
 Description=Murmuration: the embedded cluster ${name}
@@ -71,7 +72,7 @@ KillMode=mixed
 TimeoutStopSec=60
 OOMPolicy=continue
 
-ReadWritePaths=${word(cache)}
+ReadWritePaths=${[...new Set(writable)].map((path) => word(`-${path}`)).join(' ')}
 ${HARDENING}
 
 [Install]

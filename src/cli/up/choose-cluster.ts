@@ -69,7 +69,7 @@ async function newCluster(env: Io['env'], options: ToolOptions): Promise<'embedd
 }
 
 /** Whether a kind cluster of this name was created. Its kubeconfig shows that without a Docker daemon. */
-async function hasKind(name: string, env: Io['env']): Promise<boolean> {
+export async function hasKind(name: string, env: Io['env']): Promise<boolean> {
   try {
     const config = z
       .object({ 'current-context': z.string() })

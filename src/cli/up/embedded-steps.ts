@@ -1,7 +1,9 @@
 /** The steps of `up` in an embedded cluster: no Docker, no image, no Helm. */
 
+import { dirname } from 'node:path';
 import { connect, useConnection } from '../../client/cluster/connection.ts';
 import { loadKubeConfig } from '../../client/cluster/find-kubeconfig.ts';
+import { dataFolder } from '../../client/data-folder.ts';
 import { isCheckout } from '../../client/folders.ts';
 import { clusterPaths } from '../cluster/embedded-paths.ts';
 import { ensureProcess, type Started } from '../cluster/embedded-process.ts';
@@ -43,6 +45,8 @@ export function embeddedSteps(
       if (short !== undefined) note(short);
       const started = await ensureProcess(paths, image, processIo, say, settings.setsProxies);
       cluster.resolve(started);
+      if (started.unit !== undefined && dirname(clusterPaths(paths.name, io.env).folder) !== dataFolder(io.env))
+        note(`${started.unit} keeps the keys in the cache. To move them, run \`murmur systemd\` and its commands.`);
       const state = {
         created: '',
         restarted: '; restarted with its data',

@@ -108,6 +108,18 @@ export async function applyManifest(
   return applied;
 }
 
+/** The existing objects of one kind that the manifest names. */
+export async function findObjects(
+  client: Client,
+  kind: AnyKind,
+  objects: readonly ManifestObject[],
+  namespace: string,
+): Promise<readonly KubeObject[]> {
+  const named = objects.filter((object) => object.kind === kind.kind);
+  const found = await Promise.all(named.map((one) => client.find(kind, keyOf(withNamespace(one, kind, namespace)))));
+  return found.filter((object) => object !== undefined);
+}
+
 /** Deletes the objects in reverse order and waits until they are gone. Skips objects that do not exist. */
 export async function deleteManifest(
   client: Client,

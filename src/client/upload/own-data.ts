@@ -33,8 +33,8 @@ import {
   UNUSED_MAPPING,
 } from '../../ml/data/index.ts';
 import { listedKinds } from '../cluster/list.ts';
+import { dataFolder, SALT_SECRET, takeFromCache } from '../data-folder.ts';
 import { failed, fileReason, reasonOf, usageError } from '../errors.ts';
-import { cacheFolder } from '../folders.ts';
 import type { ClientIo } from '../io.ts';
 import { printable } from '../pod/exchange.ts';
 import { packUpload } from './pack.ts';
@@ -111,8 +111,9 @@ export function specWithOwnData({ metadata: { name }, spec: stored }: Model): Tr
 
 /** Secret, so that the CID confirms no guess of the file, and the same in each run, so that an upload is resumed. */
 async function saltOf(receiver: string, { env }: ClientIo): Promise<Uint8Array> {
-  const file = path.join(cacheFolder(env), 'own-data.key');
+  const file = path.join(dataFolder(env), SALT_SECRET);
   try {
+    await takeFromCache(SALT_SECRET, env);
     let secret = await readFile(file).catch((error: unknown) => {
       if (errorCode(error) !== 'ENOENT') throw error;
     });

@@ -1,7 +1,7 @@
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { errorMessage } from '../../lib/base/index.ts';
-import { type BlockingSyncs, makeFolderSync } from '../../lib/disk/index.ts';
+import { errorMessage, silent } from '../../lib/base/index.ts';
+import { type BlockingSyncs, ifMissing, makeFolderSync } from '../../lib/disk/index.ts';
 import type { Log } from '../dependencies.ts';
 import { type KubeObject, parseRecord } from '../json.ts';
 import type { Durability } from '../objects.ts';
@@ -64,6 +64,14 @@ async function read(file: string, { historyLimit, compactBytes, log, syncs }: Re
   const journal = new Journal({ file, bytes: whole.length, state, log, compactBytes, syncs });
   state.persistTo(journal);
   return { state, journal };
+}
+
+/** The objects of each table in a folder, which another process may be writing to. @throws Error with the reason */
+export async function readSaved(folder: string): Promise<(table: string) => readonly KubeObject[]> {
+  const file = join(folder, FILE);
+  const bytes = (await readFile(file).catch(ifMissing)) ?? Buffer.alloc(0);
+  const state = replay(bytes.subarray(0, intactLength(bytes)), file, 1, silent);
+  return (table) => state.table(table).list();
 }
 
 function replay(bytes: Buffer, file: string, historyLimit: number, log: Log): State {

@@ -81,6 +81,17 @@ describe('murmur systemd', () => {
     expect(existsSync(join(home, UNIT))).toBe(false);
   });
 
+  it('replaces a unit that runs the cluster in the cache, and leaves the move to the new one', async () => {
+    const cached = join(home, '.cache', 'murmuration', 'embedded-murmuration');
+    mkdirSync(join(cached, 'objects'), { recursive: true });
+    systemdHas({ WorkingDirectory: cached });
+    expect((await murmur('systemd')).code).toBe(0);
+    const unit = readUnit(join(home, UNIT));
+    expect([unit.cwd, unit.env.MURMURATION_CACHE]).toEqual([paths.folder, undefined]);
+    expect(clusterPaths('murmuration', env).folder).toBe(cached);
+    expect((await murmur('down', '--yes')).err).toContain(`sudo systemctl disable --now ${UNIT}`);
+  });
+
   it('does not replace the unit of another cluster, nor write a second one for this', async () => {
     systemdHas({ WorkingDirectory: '/elsewhere' });
     expect((await murmur('systemd')).err).toContain('add --out murmuration-second.service');
@@ -92,7 +103,7 @@ describe('murmur systemd', () => {
 });
 
 describe('a unit', () => {
-  const options = { name: 'one', user: 'site', cache: '/c', folder: '/c/embedded-one', env: {} };
+  const options = { name: 'one', user: 'site', writable: ['/c'], folder: '/c/embedded-one', env: {} };
 
   it('has the paths of an installed package escaped', () => {
     expect(unitFile({ ...options, program: ['/my $node', '/50%/$HOME/main.js'] })).toContain(
@@ -113,7 +124,7 @@ describe('a user of its own', () => {
   });
 
   it('is created, and gets the stopped cluster of the caller', () => {
-    mkdirSync(paths.folder, { recursive: true });
+    for (const folder of [paths.folder, join(paths.kubeconfig, '..')]) mkdirSync(folder, { recursive: true });
     const key = join(paths.folder, '..', 'own-data.key');
     for (const file of [join(paths.folder, 'access.json'), paths.kubeconfig, key]) writeFileSync(file, '');
     const account = { name: 'site', home: join(home, 'site'), kind: 'new' } as const;
