@@ -72,7 +72,7 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     command: script('heart/main.ts'),
   },
   idle: {
-    summary: 'CPU time, writes and memory of a fleet at rest, compared with release 0.4.0',
+    summary: 'CPU time, writes and memory of a fleet at rest',
     command: script('idle/main.ts'),
   },
   joint: {
@@ -156,7 +156,7 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     command: script('skewed/main.ts'),
   },
   start: {
-    summary: 'Time of the first make up, and memory of a signer, compared with release 0.4.0',
+    summary: 'Time of the first make up, and memory of a signer',
     command: script('start/main.ts'),
   },
   step: {

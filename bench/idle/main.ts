@@ -2,11 +2,10 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Home } from '../../test/scenario/cluster.ts';
-import { unpack } from '../../test/unit/releases/sources.ts';
 import { grid, round } from '../figures.ts';
 import { commandLine, wholeNumber } from '../parts.ts';
 
-const HELP = `Measures the fleet of make up after its Model has stopped, beside the same fleet of release 0.4.0. Needs Linux.
+const HELP = `Measures the fleet of make up after its Model has stopped. Needs Linux.
 
     npm run bench -- idle [--settle N] [--minutes N]
 
@@ -66,23 +65,15 @@ const { values } = commandLine(HELP, {
   options: { settle: { type: 'string', default: '5' }, minutes: { type: 'string', default: '7' } },
 });
 const [settle, minutes] = [wholeNumber('settle', values.settle), wholeNumber('minutes', values.minutes)];
-// After Ctrl-C, this process still has to remove its clusters.
+// After Ctrl-C, this process still has to remove its cluster.
 const interrupted = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => interrupted.abort());
-const { folder } = await Home.make();
-const homes = {
-  'this checkout': await Home.make(),
-  'release 0.4.0': new Home(folder, join(await unpack('0.4.0', join(folder, 'release')), 'cli/main.ts')),
-};
+const home = await Home.make();
 try {
-  for (const home of Object.values(homes)) await home.done('up', '--cluster', 'embedded', '--manifest', MANIFEST);
+  await home.done('up', '--cluster', 'embedded', '--manifest', MANIFEST);
   await sleep(settle * 60_000, undefined, { signal: interrupted.signal });
-  const rows = Object.entries(homes).map(async ([name, home]) => [
-    name,
-    ...(await measure(home, minutes, interrupted.signal)),
-  ]);
-  const heads = ['program', 'CPU s of a validator per minute', 'files written', 'signer, MiB', 'of that not shared'];
-  console.log(grid(heads, await Promise.all(rows)));
+  const heads = ['CPU s of a validator per minute', 'files written', 'signer, MiB', 'of that not shared'];
+  console.log(grid(heads, [await measure(home, minutes, interrupted.signal)]));
 } finally {
-  for (const home of Object.values(homes)) await home.remove();
+  await home.remove();
 }

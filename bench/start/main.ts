@@ -7,11 +7,10 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Home } from '../../test/scenario/cluster.ts';
 import { imageCommand, startSignerProcess } from '../../test/unit/cli/image-signer.ts';
-import { COMMITS, unpack } from '../../test/unit/releases/sources.ts';
 import { grid, round } from '../figures.ts';
 import { commandLine } from '../parts.ts';
 
-const HELP = `Measures the first make up of the last commit, and the memory of a signer, beside release 0.4.0. Needs Linux.
+const HELP = `Measures the first make up of the last commit, and the memory of a signer. Needs Linux.
 
     npm run bench -- start [--signer]
 
@@ -41,16 +40,12 @@ async function cpuSeconds(processes: readonly { readonly pid: number }[]): Promi
   return ticks.reduce((sum, one) => sum + Number(one), 0) / TICKS_PER_SECOND;
 }
 
-function extract(commit: string, into: string, paths: readonly string[] = []): void {
-  const input = execFileSync('git', ['archive', commit, ...paths], { cwd: ROOT, maxBuffer: 2 ** 30 });
-  execFileSync('tar', ['-x', '-C', into], { input });
-}
-
-/** Runs `make up` in a fresh copy of a commit, with Node 24 installed and all caches empty. */
-async function firstUp(commit: string, folder: string): Promise<readonly number[]> {
+/** Runs `make up` in a fresh copy of the last commit, with Node 24 installed and all caches empty. */
+async function firstUp(folder: string): Promise<readonly number[]> {
   const cwd = join(folder, 'checkout');
   await mkdir(cwd, { recursive: true });
-  extract(commit, cwd);
+  const input = execFileSync('git', ['archive', 'HEAD'], { cwd: ROOT, maxBuffer: 2 ** 30 });
+  execFileSync('tar', ['-x', '-C', cwd], { input });
   const env = {
     ...process.env,
     PATH: `${dirname(process.execPath)}:${process.env.PATH}`,
@@ -71,19 +66,11 @@ async function firstUp(commit: string, folder: string): Promise<readonly number[
       if (line.startsWith('Next:'))
         [learned, ofCluster] = [seconds(), await cpuSeconds(await new Home(folder).processes())];
     }
-    if ((await closed)[0] !== 0) throw new Error(`make up of ${commit} has failed; see above`);
+    if ((await closed)[0] !== 0) throw new Error('make up has failed; see above');
     return [installed, learned, seconds(), ofCluster, (await cpuSeconds([process])) - before];
   } finally {
     execFileSync('tools/up.sh', ['down'], { cwd, env });
   }
-}
-
-/** Compiles release 0.4.0 as its Dockerfile does, and returns its command. */
-async function releasedCommand(cwd: string): Promise<readonly string[]> {
-  await unpack('0.4.0', cwd);
-  extract(COMMITS['0.4.0'], cwd, ['tsconfig.json', 'tsconfig.build.json']);
-  execFileSync('node_modules/.bin/tsc', ['-p', 'tsconfig.build.json', '--noCheck', '--declaration', 'false'], { cwd });
-  return [process.execPath, join(cwd, 'dist/cli/main.js')];
 }
 
 async function signerFigures(command: readonly string[]): Promise<readonly number[]> {
@@ -101,13 +88,8 @@ async function signerFigures(command: readonly string[]): Promise<readonly numbe
   }
 }
 
-function print(heads: readonly string[], rows: readonly (readonly number[])[]): void {
-  const named = rows.map((row, at) => [
-    at === 0 ? 'this checkout' : 'release 0.4.0',
-    ...row.map((figure) => String(round(figure))),
-  ]);
-  console.log(grid(['program', ...heads], named));
-}
+const print = (heads: readonly string[], figures: readonly number[]): void =>
+  console.log(grid(heads, [figures.map((figure) => String(round(figure)))]));
 
 const { values } = commandLine(HELP, { options: { signer: { type: 'boolean', default: false } } });
 // Ctrl-C ends the children. This process still has to remove its cluster.
@@ -117,13 +99,12 @@ try {
   if (!values.signer) {
     print(
       ['first step, s', 'learned, s', 'make ends, s', 'CPU s of the cluster', 'CPU s of make'],
-      [await firstUp('HEAD', join(folder, 'new')), await firstUp(COMMITS['0.4.0'], join(folder, 'old'))],
+      await firstUp(folder),
     );
   }
-  const commands = [await imageCommand(), await releasedCommand(join(folder, 'release'))];
   print(
     ['signer, MiB', 'of that not shared', 'CPU s to start', 'CPU ms per vote'],
-    await Promise.all(commands.map(signerFigures)),
+    await signerFigures(await imageCommand()),
   );
 } finally {
   await rm(folder, { recursive: true, force: true });

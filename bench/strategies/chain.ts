@@ -1,11 +1,4 @@
-import type {
-  Address,
-  ChainJob,
-  ChainKey,
-  ChainView,
-  ContractsRelease,
-  JobReport,
-} from '../../src/market/chain/index.ts';
+import type { Address, ChainJob, ChainKey, ChainView, JobReport } from '../../src/market/chain/index.ts';
 import { type Draft, type Facts, periodsFrom, quote } from '../../src/market/settlement/index.ts';
 import { totalOf, workIn } from '../../src/market/settlement/job-account.ts';
 import { encodeJobSpec } from '../../src/network/joint/index.ts';
@@ -39,8 +32,8 @@ export class SimulatedChain {
   readonly orders = new Map<number, Order>();
   readonly #setup: Pick<ChainView, 'keys' | 'contractsRelease' | 'network'>;
 
-  constructor(keys: readonly ChainKey[], contractsRelease: ContractsRelease, network: string) {
-    this.#setup = { keys, contractsRelease, network };
+  constructor(keys: readonly ChainKey[], network: string) {
+    this.#setup = { keys, contractsRelease: '0.4.0', network };
   }
 
   view(): ChainView {

@@ -1,23 +1,17 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { hasHistory } from '../../test/unit/releases/sources.ts';
 import { grid } from '../figures.ts';
 import { commandLine, refuse, wholeNumber } from '../parts.ts';
-import { type Code, CURRENT, releasedCode } from './code.ts';
 import { meetsGoal, type Outcome, outcomesIn } from './outcome.ts';
 import { STRATEGIES } from './strategies.ts';
 
 const HELP = `Simulates owners and buyers who try to profit from a market. docs/benchmarks/market.md explains the table.
 
-    npm run bench -- strategies [--owners N,...] [--seed N] [--seeds N] [--only TEXT] [--unequal] [--released]
+    npm run bench -- strategies [--owners N,...] [--seed N] [--seeds N] [--only TEXT] [--unequal]
 
   --owners N,...  sizes of the network, at least 4 (default 4,7,20)
   --seed N        the first seed (default 2001)
   --seeds N       number of seeds (default 10)
   --only TEXT     only the strategies that have this in their name
   --unequal       deposits differ by a factor of up to ten
-  --released      run the code of release 0.3.0
   --help          show this help`;
 
 const { values } = commandLine(HELP, {
@@ -27,7 +21,6 @@ const { values } = commandLine(HELP, {
     seeds: { type: 'string', default: '10' },
     only: { type: 'string', default: '' },
     unequal: { type: 'boolean', default: false },
-    released: { type: 'boolean', default: false },
   },
 });
 const sizes = values.owners.split(',').map((text) => wholeNumber('owners', text));
@@ -38,7 +31,6 @@ const seeds = Array.from(
 const chosen = Object.entries(STRATEGIES).filter(([name]) => name.includes(values.only));
 if (sizes.some((size) => size < 4)) refuse('--owners: give at least 4, so that one owner has less than a third.');
 if (chosen.length === 0) refuse(`--only: choose from ${Object.keys(STRATEGIES).join('; ')}.`);
-if (values.released && !hasHistory()) refuse('--released needs the history. Run git fetch --unshallow.');
 
 const ratio = (value: number): string => (Number.isNaN(value) ? '-' : value.toFixed(2));
 
@@ -48,18 +40,12 @@ function cell(outcome: Outcome): string {
   return meetsGoal(outcome) ? text : `**${text}**`;
 }
 
-const folder = await mkdtemp(join(tmpdir(), 'murmuration-strategies-'));
-try {
-  const code = values.released ? await releasedCode(folder) : CURRENT;
-  const networks = sizes.map((size) => outcomesIn(new Array<Code>(size).fill(code), seeds, values.unequal));
-  const rows = chosen.map(([name, strategy]) => {
-    console.error(name);
-    return [name, ...networks.map((outcomeOf) => cell(outcomeOf(strategy)))];
-  });
-  console.log(
-    'Pay of the players for a step (and their lead), largest loss of an honest owner, lost bonds. Bold cells win.\n',
-  );
-  console.log(grid(['strategy', ...sizes.map((size) => `${size} owners`)], rows));
-} finally {
-  await rm(folder, { recursive: true });
-}
+const networks = sizes.map((size) => outcomesIn(size, seeds, values.unequal));
+const rows = chosen.map(([name, strategy]) => {
+  console.error(name);
+  return [name, ...networks.map((outcomeOf) => cell(outcomeOf(strategy)))];
+});
+console.log(
+  'Pay of the players for a step (and their lead), largest loss of an honest owner, lost bonds. Bold cells win.\n',
+);
+console.log(grid(['strategy', ...sizes.map((size) => `${size} owners`)], rows));

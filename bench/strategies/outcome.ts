@@ -1,5 +1,4 @@
 import { CHALLENGES_PER_PERIOD } from '../../src/market/chain/limits.ts';
-import type { Code } from './code.ts';
 import { Market, type MarketOptions } from './market.ts';
 import type { Seat } from './seat.ts';
 import type { Strategy } from './strategies.ts';
@@ -29,8 +28,8 @@ function flood(
   { chain }: Market,
   { challenges = 0 }: Strategy,
 ): { readonly profit: number; readonly lostBonds: number } {
-  const { contractsRelease, rules } = chain.view();
-  const open = contractsRelease === '0.3.0' ? challenges : Math.min(challenges, CHALLENGES_PER_PERIOD);
+  const { rules } = chain.view();
+  const open = Math.min(challenges, CHALLENGES_PER_PERIOD);
   const lostBonds = Number(open > AFFORDABLE_ANSWERS);
   const fees = Math.min(open, AFFORDABLE_ANSWERS) * Number(rules.bonds.challenge);
   return { profit: (lostBonds * Number(rules.bonds.holding)) / 2 - fees, lostBonds };
@@ -67,7 +66,7 @@ const leadIn = (runs: Played): number => payPerStep(runs) / payPerStep(runs.map(
 
 /** Measures strategies in one network. The honest runs are made once. */
 export function outcomesIn(
-  owners: readonly Code[],
+  owners: number,
   seeds: readonly number[],
   isUnequal = false,
 ): (strategy: Strategy) => Outcome {

@@ -2,7 +2,6 @@ import type { Address } from '../../src/market/chain/index.ts';
 import type { Ledger } from '../../src/market/settlement/index.ts';
 import type { Suspicion } from '../../src/network/audit/index.ts';
 import type { JobPace } from '../../src/validator/jobs/job-pace.ts';
-import type { Code } from './code.ts';
 import type { Strategy } from './strategies.ts';
 
 /** One key of an owner, with the state of its validator. */
@@ -10,7 +9,6 @@ export interface Seat {
   readonly key: Address;
   readonly owner: string;
   readonly weight: number;
-  readonly code: Code;
   readonly isPlayer: boolean;
   /** Empty unless it is a player. */
   readonly strategy: Strategy;

@@ -1,7 +1,8 @@
 import { type Random, shuffle } from '../../src/lib/base/index.ts';
 import { ownPart } from '../../src/market/settlement/index.ts';
-import { type AuditOutcome, Suspicion } from '../../src/network/audit/index.ts';
+import { type AuditOutcome, drawClaims, findingsOf, Suspicion } from '../../src/network/audit/index.ts';
 import type { ChainCharter, CharterJob } from '../../src/network/membership/index.ts';
+import { JobPace } from '../../src/validator/jobs/job-pace.ts';
 import type { Order } from './chain.ts';
 import type { Seat } from './seat.ts';
 
@@ -17,23 +18,20 @@ export interface Training {
   readonly id: number;
   readonly order: Order;
   readonly period: number;
-  /** The rules of pay that are in force. */
-  readonly rules: 1 | 2;
   /** Those that are online, and have loaded its model. */
   readonly seats: readonly Seat[];
-  readonly charterOf: (seat: Seat) => ChainCharter;
+  readonly charter: ChainCharter;
   readonly random: Random;
 }
 
 /** Lets all train and audit each other, which fills their ledgers. @returns the seats that have claimed work */
 export function train(training: Training): readonly Seat[] {
-  const { id, order, period, seats, rules } = training;
+  const { id, order, period, seats } = training;
   const working = seats.filter((seat) => {
     const { effort = 1 } = seat.strategy;
     const updates = Math.round(effort * pacedUpdates(seat, training));
     if (updates === 0) return false;
-    if (rules === 2)
-      seat.ledger.addOwn({ job: id, period, key: seat.key, pay: order.pay ?? 'audits' }, updates * STEPS);
+    seat.ledger.addOwn({ job: id, period, key: seat.key, pay: order.pay ?? 'audits' }, updates * STEPS);
     claim(seat, updates, training);
     return true;
   });
@@ -44,21 +42,20 @@ export function train(training: Training): readonly Seat[] {
 export const jobIn = ({ work }: ChainCharter, id: number): CharterJob | undefined => work.find((job) => job.id === id);
 
 /** The updates after which an honest validator rests. */
-function pacedUpdates(seat: Seat, { id, order, period, seats, rules, charterOf }: Training): number {
-  const chain = charterOf(seat);
+function pacedUpdates(seat: Seat, { id, order, period, seats, charter: chain }: Training): number {
   const job = jobIn(chain, id);
   const known = seats.filter((other) => other === seat || other.strategy.hides !== true);
   if (job === undefined || known.length < 2) return 0;
-  const pace = seat.paces.get(id) ?? new seat.code.JobPace();
+  const pace = seat.paces.get(id) ?? new JobPace();
   seat.paces.set(id, pace);
   const [working, weights] = [known.map(({ key }) => key), chain.snapshots.at(-1)?.weights ?? []];
-  const part = () => ownPart({ job, period, self: seat.key, working, weights, ledger: seat.ledger });
+  const part = ownPart({ job, period, self: seat.key, working, weights, ledger: seat.ledger });
   const options = {
     chain,
     job,
     workers: known.length,
     now: period * chain.periodSeconds * 1000,
-    ...(rules === 2 && { part: part() }),
+    part,
   };
   if (pace.of(options) !== 'training') return 0;
   // Asking after each update would take most of the time. So this bisects, and takes back what was too much.
@@ -103,8 +100,8 @@ function inventedShare(worker: Seat, auditors: readonly Seat[], { order, period 
 
 /** Lets a key train, and commit to its claims. Auditors hear of each other's failed draws before the next commitment. */
 function claim(worker: Seat, updates: number, training: Training): void {
-  const { id, order, rules } = training;
-  const auditors = rules === 2 || order.pay !== 'gain' ? auditorsOf(worker, training) : [];
+  const { id } = training;
+  const auditors = auditorsOf(worker, training);
   const isAccused = !worker.isPlayer && auditors.some(({ strategy }) => strategy.accuses === true);
   for (let done = 0; done < updates; ) {
     const count = Math.min(updates - done, Math.ceil(updates / COMMITMENTS));
@@ -119,18 +116,18 @@ function claim(worker: Seat, updates: number, training: Training): void {
 
 /** Audits a commitment, and enters the findings. */
 function passes(auditor: Seat, { worker, count, done, invented }: Commitment, training: Training): boolean {
-  const { id, order, period, seats, rules, random } = training;
-  const { code, ledger, strategy, isPlayer } = auditor;
+  const { id, order, period, seats, random } = training;
+  const { ledger, strategy, isPlayer } = auditor;
   const suspicion = suspicionOf(auditor, worker);
-  // Players vouch for each other, and spend nothing on closer audits. With the first rules, all behave as release 0.3.0 does.
-  const isSuspect = rules === 2 && !isPlayer && suspicion.isRaised;
+  // Players vouch for each other, and spend nothing on closer audits.
+  const isSuspect = !isPlayer && suspicion.isRaised;
   // An auditor remembers one day, which is one period.
   const seen = Math.max(auditor.seen.get(`${id} ${worker.key}`) ?? 0, done);
   const auditors = seats.length - 1;
-  const { indices, stride } = code.drawClaims({ count, seen, auditors, isFirst: seen === 0, isSuspect, random });
+  const { indices, stride } = drawClaims({ count, seen, auditors, isFirst: seen === 0, isSuspect, random });
   const outcomes = indices.map((): AuditOutcome => (random() < invented && !isPlayer ? 'unanswered' : 'passed'));
   if (strategy.skipsAudits !== true) auditor.cost += indices.length * STEPS;
-  const findings = suspicion.charge(code.findingsOf({ count, steps: STEPS, stride, outcomes }), isSuspect);
+  const findings = suspicion.charge(findingsOf({ count, steps: STEPS, stride, outcomes }), isSuspect);
   ledger.addFindings({ job: id, period, key: worker.key, pay: order.pay ?? 'audits' }, findings);
   return findings.faults === 0;
 }

@@ -1,3 +1,4 @@
+import { PREVIOUS_COMMIT } from '../../test/unit/releases/sources.ts';
 import { grid } from '../figures.ts';
 import { commandLine, refuse } from '../parts.ts';
 import { killedOperator, oldVolume, sharedKey, twoOperators, wrongTime } from './keys.ts';
@@ -9,7 +10,7 @@ import { Stage } from './stage.ts';
 
 /** What happens in each scenario, by name. */
 const SCENARIOS = {
-  releases: 'the chart is upgraded from an earlier release, back, and forward again',
+  releases: 'the chart is upgraded from the last release',
   machine: 'the kubelet of a machine stops, and a pod there is deleted by force',
   volume: 'the volume of a validator is restored from an old copy',
   key: 'two ValidatorNodes name one stake key, and its reservation is deleted',
@@ -23,11 +24,10 @@ type Name = keyof typeof SCENARIOS;
 
 const HELP = `Checks on a kind cluster that no failure makes a validator sign two versions of one height, or loses a chunk.
 
-    npm run test:trust -- [--only NAME[,NAME]] [--before COMMIT]
+    npm run test:trust -- [--only NAME[,NAME]]
     npm run test:trust -- --deposits [--rounds N | --embedded]
 
   --only NAMES     run only these comma-separated scenarios
-  --before COMMIT  the earlier release for the scenario "releases" (default 0c13d63, release 0.1.0)
   --deposits       instead, run validators with deposits in this process, and the contracts on Anvil
   --rounds N       how often --deposits causes each fault (default 1)
   --embedded       with --deposits: check the operator's part on the embedded cluster, with fewer faults
@@ -50,7 +50,6 @@ ${Object.entries(SCENARIOS)
 const { values } = commandLine(HELP, {
   options: {
     only: { type: 'string' },
-    before: { type: 'string', default: '0c13d63' },
     deposits: { type: 'boolean', default: false },
     embedded: { type: 'boolean', default: false },
     rounds: { type: 'string', default: '1' },
@@ -80,9 +79,9 @@ const rows: string[][] = [];
 try {
   progress('building the images');
   const now = await stage.build();
-  const before = names.includes('releases') ? await stage.buildCommit(values.before) : now;
+  const before = names.includes('releases') ? await stage.buildCommit(PREVIOUS_COMMIT) : now;
   const scenarios: Readonly<Record<Name, Scenario>> = {
-    releases: releases(before, now),
+    releases: releases(now),
     machine: lostMachine,
     volume: oldVolume,
     key: sharedKey,

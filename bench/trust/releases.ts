@@ -3,14 +3,12 @@ import { FLEET, VALIDATORS } from './fleet.ts';
 import type { Scenario } from './scenario.ts';
 import { isReady, isRolledBack, type Release, type Stage } from './stage.ts';
 
-/** Upgrades a running fleet from an earlier release to the current one, rolls it back, and upgrades it again. */
+/** Upgrades a running fleet of the last release. */
 export const releases =
-  (before: Release, now: Release): Scenario =>
+  (now: Release): Scenario =>
   async (stage) => {
     await change(stage, now);
-    await change(stage, before);
-    await change(stage, now);
-    return 'all validators kept their keys and models, and certified versions after each change';
+    return 'all validators kept their keys and models, and certified versions afterwards';
   };
 
 async function change(stage: Stage, to: Release): Promise<void> {

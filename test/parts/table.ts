@@ -179,8 +179,8 @@ export const PARTS: Readonly<Record<string, Part>> = {
     ],
   },
   releases: {
-    about: 'upgrades from all earlier releases, rollbacks, and mixed fleets',
-    tests: ['unit/releases/*', 'scenario/{upgrade-*,moving}.long', 'unit/validator/settlement/upgrade.long'],
+    about: 'the upgrade from the last release, mixed fleets, and the recorded volumes of earlier ones',
+    tests: ['unit/releases/*', 'scenario/{upgrade-*,old-clusters}.long', 'unit/validator/settlement/upgrade.long'],
     sources: [
       'python',
       'src/validator/code',
@@ -208,7 +208,12 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   market: {
     about: 'deposits, paid jobs and settlement, with real validators',
-    tests: ['unit/validator/settlement/*', 'unit/validator/deposits.long', 'scenario/market.long', 'models/jobs/*'],
+    tests: [
+      'unit/validator/settlement/*',
+      'unit/validator/deposits.long',
+      'scenario/{market,moving}.long',
+      'models/jobs/*',
+    ],
     sources: [
       'src/market/settlement',
       'src/validator/jobs',

@@ -3,10 +3,8 @@ import { createHash } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { releaseVersion } from '../../src/client/folders.ts';
 import { Pod } from '../../src/lib/kube/index.ts';
 import { Model, ValidatorNode } from '../../src/operator/kinds.ts';
-import { hasHistory, type Release, releasesSince, unpack } from '../unit/releases/sources.ts';
 import { condition, eventually, Home } from './cluster.ts';
 
 const FLEET = `
@@ -26,7 +24,6 @@ const ward = (letter: string): string => `samples/own-data/ward-${letter}.csv`;
 
 describe('a running fleet', () => {
   let home: Home;
-  let manifest: string;
   let first: readonly string[];
 
   const pods = () => Promise.all(PODS.map(async (name) => (await home.find(Pod, name))!));
@@ -45,21 +42,10 @@ describe('a running fleet', () => {
       return read !== undefined && digest.startsWith(read);
     });
   };
-  const runRelease = async (program: Home, release: string): Promise<void> => {
-    await program.done('up', '--cluster', 'embedded', '--manifest', manifest);
-    await eventually(`pods of ${release}`, 180, async () =>
-      (await pods()).every(({ spec }) => spec?.containers[0]?.image?.includes(`:${release}-`)),
-    );
-  };
-  const rollBackTo = async (release: Release): Promise<void> => {
-    const program = new Home(home.folder, join(await unpack(release, join(home.folder, release)), 'cli/main.ts'));
-    await runRelease(program, release);
-    onTestFinished(() => program.client.close());
-  };
 
   beforeAll(async () => {
     home = await Home.make();
-    manifest = join(home.folder, 'fleet.yaml');
+    const manifest = join(home.folder, 'fleet.yaml');
     await writeFile(manifest, FLEET);
     await home.done('up', '--cluster', 'embedded', '--manifest', manifest);
     first = await uids();
@@ -107,21 +93,5 @@ describe('a running fleet', () => {
     for (const { pid, words } of all) if (words.includes(' validator --name ')) process.kill(pid, 'SIGKILL');
     await eventually('both to restart', 60, async () => (await home.restarts('default')) === 2);
     for (const pod of PODS) for (const name of ['shared', 'own']) await trains(pod, name);
-  });
-
-  test.runIf(hasHistory()).each(releasesSince('0.4.0'))(
-    'has both after a rollback to %s, and after the next upgrade',
-    async (release) => {
-      await rollBackTo(release);
-      for (const pod of PODS) for (const name of ['shared', 'own']) await trains(pod, name);
-      await runRelease(home, releaseVersion());
-      for (const pod of PODS) for (const name of ['shared', 'own']) await trains(pod, name);
-    },
-  );
-
-  test.runIf(hasHistory())('goes on with the ConfigMap after a rollback to 0.3.0', async () => {
-    await home.client.delete(Model, { namespace: 'default', name: 'own' });
-    await rollBackTo('0.3.0');
-    for (const pod of PODS) await trains(pod, 'shared');
   });
 });

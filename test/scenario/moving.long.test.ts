@@ -1,7 +1,6 @@
-/** Clusters and contracts that release 0.3.0 has made are upgraded while a job runs, and then follow docs/market/moving.md. */
+/** Networks follow docs/market/moving.md while a job runs. */
 
 import { readFile, writeFile } from 'node:fs/promises';
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
@@ -14,7 +13,6 @@ import { modelText, PASSWORD, writeWallet } from '../unit/cli/chain/stage.ts';
 import { fakeIo } from '../unit/cli/fake-io.ts';
 import { deployForTest, startAnvil, TOKEN } from '../unit/market/chain/anvil.ts';
 import { newKey } from '../unit/market/chain/calls.ts';
-import { hasHistory, unpack } from '../unit/releases/sources.ts';
 import { condition, eventually, freePort, Home } from './cluster.ts';
 
 const PERIOD_SECONDS = 10;
@@ -35,8 +33,6 @@ async function startWorld(names: readonly string[], network: string) {
   const shared = await Home.make();
   onTestFinished(() => shared.remove());
   const { folder } = shared;
-  const old = await unpack('0.3.0', join(folder, 'release'));
-  let program: typeof run = createRequire(import.meta.url)(join(old, 'cli/run.ts')).run;
   const replicas = 2 / names.length;
   const fleet = {
     apiVersion: 'murmuration.dev/v1alpha1',
@@ -49,7 +45,7 @@ async function startWorld(names: readonly string[], network: string) {
   const up = ['up', '--cluster', 'embedded', '--manifest', join(folder, 'fleet.yaml')];
   const owners: { name: string; home: Home; wallet: Address }[] = [];
   for (const name of names) {
-    const home = new Home((await Home.make()).folder, join(old, 'cli/main.ts'));
+    const home = await Home.make();
     onTestFinished(() => home.remove());
     owners.push({ name, home, wallet: await writeWallet(folder, `${name}-wallet.json`) });
   }
@@ -69,7 +65,7 @@ async function startWorld(names: readonly string[], network: string) {
     if (line === 'network approve')
       await eventually('the proposal', 120, async () => (await home.find(Network, network))?.status?.pending?.[0]);
     const io = fakeIo({ env, folder, now: Date.now, wait: (ms) => setTimeout(ms) });
-    expect(await program(words, io), `${who}: ${line}\n${io.written.err()}`).toBe(0);
+    expect(await run(words, io), `${who}: ${line}\n${io.written.err()}`).toBe(0);
     const stdout = io.written.out();
     if (/^network (approve|join)/.test(line)) await untilAgreed();
     if (line.startsWith('key revoke')) await untilRekeyed(home, words[2]!, stdout);
@@ -88,10 +84,6 @@ async function startWorld(names: readonly string[], network: string) {
     buyer,
     fund,
     murmur,
-    async upgrade(): Promise<void> {
-      program = run;
-      await Promise.all(owners.map(({ home }) => new Home(home.folder).done(...up)));
-    },
     connect: async (file: string) =>
       connectChain({ rpc: anvil.rpc, deployment: JSON.parse(await readFile(join(folder, file), 'utf8')) }),
     /** Runs the commands in a step of the guide that are for these owners. */
@@ -144,7 +136,7 @@ async function connectAndDeposit({ owners, murmur, fund }: World, flags = ''): P
   return accounts;
 }
 
-async function upgradeAndMove(world: World, gasAccounts: readonly Address[]): Promise<void> {
+async function move(world: World, gasAccounts: readonly Address[]): Promise<void> {
   const { anvil, owners, buyer, murmur, follow } = world;
   const { name, home } = owners[0]!;
   const modelOf = (model: string) =>
@@ -156,10 +148,7 @@ async function upgradeAndMove(world: World, gasAccounts: readonly Address[]): Pr
     });
   const old = await world.connect('market.json');
   await murmur('buyer', `${SUBMIT} market.json`);
-  await eventually('the first pay', 300, async () => (await old.job(1, { at: 'latest' }))!.assigned > 0n);
-  await world.upgrade();
   await untilPaid(old);
-  expect(await murmur(name, 'doctor')).toContain('roles of the timelock');
   await expect(
     murmur(name, 'chain deploy --keep-name --deposit 100 --token $TOKEN --wallet owner.json --out new.json'),
   ).rejects.toThrow('have served another deployment');
@@ -177,7 +166,6 @@ async function upgradeAndMove(world: World, gasAccounts: readonly Address[]): Pr
   await murmur('buyer', `${SUBMIT} new.json`);
   await untilPaid(next);
   expect((await modelOf('job-1')).metadata.annotations).not.toEqual(oldJob.metadata.annotations);
-  expect(await murmur(name, 'doctor')).not.toContain('0.3.0');
 
   for (const owner of owners) await new Home(owner.home.folder).done('down', '--yes');
   await anvil.request('evm_increaseTime', 14 * PERIOD_SECONDS);
@@ -190,7 +178,7 @@ async function upgradeAndMove(world: World, gasAccounts: readonly Address[]): Pr
   expect(balances.reduce((sum, { token }) => sum + token, 0n)).toBe(BigInt(accounts.length) * FUNDS);
 }
 
-test.runIf(hasHistory())('one owner moves with its Model and all tokens', async () => {
+test('one owner moves with its Model and all tokens', async () => {
   const world = await startWorld(['owner'], 'default');
   await world.murmur('owner', 'chain deploy --token $TOKEN --wallet owner.json --out market.json');
   const gasAccounts = await connectAndDeposit(
@@ -198,10 +186,10 @@ test.runIf(hasHistory())('one owner moves with its Model and all tokens', async 
     ` --min-price 100 --expose NodePort --address flock-0=127.0.0.1:${await freePort(30_500)}`,
   );
   await world.owners[0]!.home.apply(modelText({ ...MODEL, shards: { replicas: 2 } }));
-  await upgradeAndMove(world, gasAccounts);
+  await move(world, gasAccounts);
 });
 
-test.runIf(hasHistory())('a joint network moves with its Model and all tokens', async () => {
+test('a joint network moves with its Model and all tokens', async () => {
   const world = await startWorld(['north', 'south'], 'post');
   const { murmur } = world;
   await murmur(
@@ -212,8 +200,8 @@ test.runIf(hasHistory())('a joint network moves with its Model and all tokens', 
   await murmur('north', 'network propose north.json south.json --model job.yaml --out post.json');
   for (const name of ['north', 'south']) await murmur(name, 'network sign post.json');
   await murmur('north', 'network join post.json');
-  await murmur('north', 'chain deploy --token $TOKEN --wallet owner.json --out market.json');
+  await murmur('north', 'chain deploy --deposit 100 --token $TOKEN --wallet owner.json --out market.json');
   await murmur('north', 'network propose --chain market.json --min-price 100');
   await murmur('south', 'network approve');
-  await upgradeAndMove(world, await connectAndDeposit(world));
+  await move(world, await connectAndDeposit(world));
 });

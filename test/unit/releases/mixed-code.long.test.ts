@@ -9,7 +9,7 @@ import { numpyPython } from '../../code/python.ts';
 import { TOKEN } from '../validator/code/scripted-pod.ts';
 import { folder } from '../validator/fixtures.ts';
 import { digits, eventually, Flock } from '../validator/flock.ts';
-import { hasHistory, releasesSince, validatorOf } from './sources.ts';
+import { hasHistory, previousValidator } from './sources.ts';
 
 /** Each validator learns only the weight with its index, so each merge halves the distance of both to 1. */
 const SCRIPT = `
@@ -28,12 +28,12 @@ def evaluate(weights):
 murmuration.serve({"w": np.zeros(2), "drawn": drawn}, train, evaluate, rounds=5)
 `;
 
-test.runIf(hasHistory()).each(releasesSince('0.5.0'))(
-  'a validator of %s with our package trains with one of ours that has its package',
-  async (release) => {
+test.runIf(hasHistory())(
+  'a validator of the last release with our package trains with one of ours that has its package',
+  async () => {
     const [python, unpacked] = [await numpyPython(), await folder()];
     const pairs = [
-      { validator: await validatorOf(release, unpacked), PYTHONPATH: join(import.meta.dirname, '../../../python') },
+      { validator: await previousValidator(unpacked), PYTHONPATH: join(import.meta.dirname, '../../../python') },
       { validator: undefined, PYTHONPATH: join(unpacked, 'python') },
     ];
     await writeFile(join(unpacked, 'train.py'), SCRIPT);

@@ -4,17 +4,15 @@ import { packUpload } from '../../../src/client/upload/pack.ts';
 import { transfer } from '../../../src/client/upload/transfer.ts';
 import { folder } from '../validator/fixtures.ts';
 import { digits, eventually, Flock } from '../validator/flock.ts';
-import { hasHistory, releasesSince, validatorOf } from './sources.ts';
+import { hasHistory, PREVIOUS, previousValidator } from './sources.ts';
 
 const { signal } = new AbortController();
 
-test.runIf(hasHistory()).each(
-  releasesSince('0.4.0').flatMap((release) => [
-    { release, sender: release, receiver: 'this checkout' },
-    { release, sender: 'this checkout', receiver: release },
-  ]),
-)('a validator of $receiver fetches an upload from one of $sender', async ({ release, sender, receiver }) => {
-  const previous = await validatorOf(release, await folder());
+test.runIf(hasHistory()).each([
+  { sender: PREVIOUS, receiver: 'this checkout' },
+  { sender: 'this checkout', receiver: PREVIOUS },
+])('a validator of $receiver fetches an upload from one of $sender', async ({ sender, receiver }) => {
+  const previous = await previousValidator(await folder());
   const upload = await packUpload(join(import.meta.dirname, '../../../data/digits.csv.gz'), { signal });
   await using flock = await Flock.make();
   const [first, late] = [await flock.hatch('first'), await flock.hatch('late')];
@@ -23,10 +21,10 @@ test.runIf(hasHistory()).each(
     [digits({ data: { source: { upload: upload.source }, scale: '16' } })],
   );
 
-  const { running } = await flock.start(first, {}, sender === release ? previous : undefined);
+  const { running } = await flock.start(first, {}, sender === PREVIOUS ? previous : undefined);
   await eventually('a charter that names the upload', 30, async () => (await flock.status('first')).models[0]);
   await transfer(upload, { origin: running.blocksUrl, parallel: 1, onSent: () => undefined, signal });
-  await flock.start(late, {}, receiver === release ? previous : undefined);
+  await flock.start(late, {}, receiver === PREVIOUS ? previous : undefined);
   const age = await eventually('it to train', 60, async () => (await flock.status('late')).models[0]?.age || undefined);
   expect(age).toBeGreaterThan(0);
 });

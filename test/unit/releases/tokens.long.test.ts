@@ -11,9 +11,8 @@ import { scratchFolder } from '../ml/graph/executors.ts';
 import { jsonLines } from '../ml/learning/lora/engines.ts';
 import { NEVER } from '../ml/serving/receipt-stand.ts';
 import { observeTraining, REQUESTS, signerOf, TRAININGS, type Training } from './observe-tokens.ts';
-import type { Release } from './sources.ts';
 
-const recordedBy = (release: Release) =>
+const recordedBy = (release: string) =>
   JSON.parse(readFileSync(new URL(`recorded/${release}/tokens.json`, import.meta.url), 'utf8'));
 const WITH_SAME_TOKENS = ['0.4.0', '0.5.0', '0.6.0'] as const;
 const scratch = scratchFolder();
@@ -63,7 +62,7 @@ describe('a receipt', async () => {
   const forged = ({ receipt }: SignedReceipt) =>
     signReceipt({ ...receipt, validator: forger.peerId, output: bodyDigest('{}') }, forger);
 
-  async function receiptsFor(name: keyof typeof REQUESTS, release: Release) {
+  async function receiptsFor(name: keyof typeof REQUESTS, release: string) {
     const { family, ...call } = REQUESTS[name];
     const signer = signers[family];
     const [old, current] = [receiptInHeader(recordedBy(release).receipts[name])!, (await signer.ask(call)).receipt!];

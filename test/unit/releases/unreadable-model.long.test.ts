@@ -2,10 +2,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { DoppelgangerProtection } from '../../../src/validator/versions/doppelganger.ts';
-import { BRIEFLY, until, untilFinal } from '../validator/common-rounds/members.ts';
-import { folder } from '../validator/fixtures.ts';
 import { digits, eventually, Flock } from '../validator/flock.ts';
-import { hasHistory, PREVIOUS, validatorOf } from './sources.ts';
 
 /** Waits for the next vote, and holds its signature back. @returns what releases it */
 function holdNextVote(): Promise<() => void> {
@@ -44,46 +41,12 @@ test('a validator stops training a Model that it cannot read, and keeps its vers
   const before = await certificates();
   releaseVote();
   status = await certifiesOnly(other.name, status.models[0].certified.age + 50);
-  // It restarts with each earlier release, and with this checkout after each of them.
-  const restarts = hasHistory()
-    ? ([PREVIOUS, undefined, '0.4.0', undefined, '0.3.0', undefined] as const)
-    : [undefined];
-  for (const release of restarts) {
-    const program = release && (await validatorOf(release, await folder()));
-    await flock.stop(bird.name);
-    await flock.start(bird, {}, program);
-    status = await certifiesOnly(other.name, status.models[0].certified.age + 150);
-    // Only the unreadable Model is placed here, and no other validator could send its chunks.
-    await eventually('its chunks', 20, async () => (await flock.status(bird.name)).chunks.held > 0 || undefined);
-  }
+  await flock.stop(bird.name);
+  await flock.start(bird);
+  await certifiesOnly(other.name, status.models[0].certified.age + 150);
+  // Only the unreadable Model is placed here, and no other validator could send its chunks.
+  await eventually('its chunks', 20, async () => (await flock.status(bird.name)).chunks.held > 0 || undefined);
   const { chunks } = await flock.status(bird.name);
   expect(chunks.held).toBe(chunks.assigned);
   expect(await certificates()).toEqual(expect.arrayContaining(before));
-});
-
-test.runIf(hasHistory())('a validator of 0.5.0 leaves a Model with common rounds and its files alone', async () => {
-  await using flock = await Flock.make();
-  const bird = await flock.hatch('flock-0');
-  const fleet = [{ flock, birds: [bird] }];
-  const model = digits({ learning: BRIEFLY, versions: { everyAge: 200 }, serving: { version: 'best' } });
-  const other = { ...digits({ versions: { everyAge: 50, keep: 1 } }), uid: 'other', name: 'other' };
-  const placements = [{ model: model.uid, index: 0, of: 1, holders: [bird.member.peerId] }];
-  const files = async () =>
-    (await readdir(join(bird.folder, 'state'), { recursive: true })).filter((file) => file.includes(model.uid)).sort();
-  await flock.charter([bird.member], [model], placements);
-  await flock.start(bird);
-  const [{ age, best, certified }] = await untilFinal(fleet);
-  await flock.stop(bird.name);
-  const before = await files();
-
-  await flock.charter([bird.member], [model, other], placements);
-  await flock.start(bird, {}, await validatorOf('0.5.0', await folder()));
-  await until('versions of the other Model', fleet, (one) => one.name === other.name && one.certified?.age >= 300);
-  expect((await flock.status(bird.name)).models).toHaveLength(1);
-  await flock.stop(bird.name);
-  expect(await files()).toEqual(before);
-
-  await flock.charter([bird.member], [model], placements);
-  await flock.start(bird);
-  expect(await untilFinal(fleet)).toMatchObject([{ age, best: { cid: best.cid }, certified: { cid: certified.cid } }]);
 });

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { TrainingModel } from '../../../src/network/membership/index.ts';
 import { patient } from '../../time-limits.ts';
 import { LOAN_DATA, loans } from '../ml/data/own/loans.ts';
-import { hasHistory, validatorOf } from '../releases/sources.ts';
+import { hasHistory, previousValidator } from '../releases/sources.ts';
 import { digits, eventually, Flock } from './flock.ts';
 import { copyLive } from './live-copy.ts';
 
@@ -82,7 +82,7 @@ async function hatch(): Promise<void> {
   await charter([a, b], modelsOf(SPECS));
 }
 
-/** Release 0.5.0 does not say here that it rests, and a vote can outlast the training. So this waits until nothing changes. */
+/** A vote can outlast the training, so this waits until nothing changes. */
 async function untilEnded(): Promise<void> {
   await until(a, 'to have versions', ({ certified }) => certified);
   let last = { text: '', at: 0 };
@@ -170,13 +170,11 @@ describe('runs that have ended', { timeout: patient(400_000) }, () => {
   });
 });
 
-describe.runIf(hasHistory())('runs that release 0.5.0 has ended', { timeout: patient(400_000) }, () => {
-  test('stay ended through an upgrade, and that release opens the volume again', async () => {
+describe.runIf(hasHistory())('runs that the last release has ended', { timeout: patient(400_000) }, () => {
+  test('stay ended through an upgrade', async () => {
     await hatch();
     await using _flock = flock;
-    // A validator of that release can choose another best version on its own rows as soon as it is alone.
-    await charter([a, b], withSharedData());
-    const old = await validatorOf('0.5.0', join(a.folder, 'release'));
+    const old = await previousValidator(join(a.folder, 'release'));
     for (const bird of [a, b]) await flock.start(bird, {}, old);
     await untilEnded();
     await flock.stop(a.name);
@@ -185,7 +183,5 @@ describe.runIf(hasHistory())('runs that release 0.5.0 has ended', { timeout: pat
     for (const { name } of [a, b]) await flock.stop(name);
     await flock.start(b);
     await expectUnchanged(b);
-    await flock.start(a, {}, old);
-    await until(a, 'to load its checkpoints', ({ startedFrom }) => startedFrom === 'checkpoint');
   });
 });

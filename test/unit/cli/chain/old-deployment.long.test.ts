@@ -19,7 +19,6 @@ import { deployForTest, type TestMarket, TOKEN } from '../../market/chain/anvil.
 import { aHash, doubleVote, submitCall } from '../../market/chain/calls.ts';
 import { anAddress } from '../../market/chain/views.ts';
 import { a, b, c, d, first, next, signed } from '../../network/joint/owners.ts';
-import { hasHistory } from '../../releases/sources.ts';
 import { healthy } from '../doctor/facts.ts';
 import { fakeIo } from '../fake-io.ts';
 import { ChainCluster, murmurIn, typing, writeWallet } from './stage.ts';
@@ -57,7 +56,7 @@ async function findings(rpc?: string, connected: object = { status: 'True' }): P
     .join('\n');
 }
 
-describe.runIf(hasHistory())('one of four owners, with contracts of 0.3.0,', () => {
+describe('one of four owners, with contracts of 0.3.0,', () => {
   beforeAll(async () => {
     folder = await mkdtemp(join(tmpdir(), 'murmur-old-deployment-'));
     const founders = keys.map(({ publicKey }) => ({ key: addressOfKey(publicKey), limit: 6000 }));

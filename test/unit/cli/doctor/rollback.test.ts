@@ -1,11 +1,7 @@
-import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { parse } from 'yaml';
-import { KINDS, ModelSpec, type Release } from '../../../../src/api/index.ts';
-import { checkRollback, NEW_FIELDS, rollbackTarget } from '../../../../src/cli/doctor/check-rollback.ts';
+import { ModelSpec, type Release } from '../../../../src/api/index.ts';
+import { checkRollback, rollbackTarget } from '../../../../src/cli/doctor/check-rollback.ts';
 import type { Listed } from '../../../../src/client/cluster/list.ts';
-import { COMMITS, hasHistory } from '../../releases/sources.ts';
 
 const DATA = { source: { builtin: 'digits' } };
 const MAPPING = { columns: [{ name: 'dose', factor: '1000' }] };
@@ -58,27 +54,5 @@ describe('going back', () => {
 
   it('is not checked for a release that the tables do not reach', () => {
     expect(() => rollbackTarget('0.3.0')).toThrow('cannot check 0.3.0');
-  });
-});
-
-interface Schema {
-  readonly items?: Schema;
-  readonly properties?: Readonly<Record<string, Schema>>;
-}
-
-/** The outermost fields that an earlier schema lacks. */
-const added = (now: Schema, before: Schema): readonly string[] =>
-  Object.entries((now.items ?? now).properties ?? {}).flatMap(([name, schema]) => {
-    const old = (before.items ?? before).properties?.[name];
-    return old === undefined ? name : added(schema, old).map((path) => `${name}.${path}`);
-  });
-const specOf = (crd: string): Schema => parse(crd).spec.versions[0].schema.openAPIV3Schema.properties.spec;
-
-describe.runIf(hasHistory()).each(['0.4.0', '0.5.0'] as const)('the fields that came after %s', (release) => {
-  it.each(['ValidatorNode', 'ValidatorFleet', 'Network'] as const)('are all listed for a %s', (kind) => {
-    const file = `crds/murmuration.dev_${KINDS[kind].plural}.yaml`;
-    const before = execFileSync('git', ['show', `${COMMITS[release]}:${file}`], { encoding: 'utf8' });
-    const listed = NEW_FIELDS[kind].flatMap(([path, since]) => (since > release ? path : []));
-    expect(listed.toSorted()).toEqual(added(specOf(readFileSync(file, 'utf8')), specOf(before)).toSorted());
   });
 });

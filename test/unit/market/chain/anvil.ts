@@ -3,7 +3,6 @@ import { execFile, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
-import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -33,7 +32,7 @@ import {
   ZERO_HASH,
 } from '../../../../src/market/chain/index.ts';
 import { generateStakeKey, type StakeKey, voteDigest } from '../../../../src/network/trust/index.ts';
-import { unpack } from '../../releases/sources.ts';
+import { deployFirstContracts } from './first-contracts.ts';
 import { TOKEN } from './views.ts';
 
 export { TOKEN };
@@ -109,7 +108,7 @@ export interface TestOptions {
   readonly anvil?: Anvil;
   /** Another token with `mint`. */
   readonly token?: Address;
-  /** Deploys with the code of that release, which needs `hasHistory()`. The client is always the current one. */
+  /** Deploys the contracts of that release. The client is always the current one. */
   readonly release?: '0.3.0' | undefined;
 }
 
@@ -121,16 +120,6 @@ export const versionOf = (digest: Hex): string => CID.createV1(0x71, multihash(0
 function memberOf(founder: Member | StakeKey | string): Member {
   if (typeof founder === 'string') return { key: addressOfKey(founder), limit: 100 };
   return 'limit' in founder ? founder : memberOf(founder.publicKey);
-}
-
-/** `deployContracts` of a release. */
-export async function deployerOf(release: '0.3.0'): Promise<typeof deployContracts> {
-  const folder = await mkdtemp(join(tmpdir(), 'murmur-release-'));
-  try {
-    return createRequire(import.meta.url)(join(await unpack(release, folder), 'chain/deploy.ts')).deployContracts;
-  } finally {
-    await rm(folder, { recursive: true });
-  }
 }
 
 /** Deploys a token with 18 decimals and the contracts, and finalizes them. One token has a weight of 1, and bonds are one token. */
@@ -153,7 +142,7 @@ export async function deployForTest(options: TestOptions) {
   const token = options.token ?? (await deployTestToken({ rpc, account }));
   const founders = options.founders.map(memberOf);
   const terms = { token, network, unit: TOKEN, periodSeconds, fee, bonds, founders, hasFixedDeposits };
-  const deploy = options.release === undefined ? deployContracts : await deployerOf(options.release);
+  const deploy = options.release === undefined ? deployContracts : deployFirstContracts;
   const deployment = await deploy({ rpc, account, ...terms });
   const chain = await connectChain({ rpc, deployment });
   const owner: TestAccount = { secret: account, address: addressOfAccount(account), sender: chain.sender({ account }) };

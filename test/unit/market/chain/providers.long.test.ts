@@ -7,7 +7,6 @@ import { fullId } from '../../../../src/cli/chain/proposals.ts';
 import { type ChainJob, connectChain, deployContracts } from '../../../../src/market/chain/index.ts';
 import { topicOf } from '../../../../src/market/chain/rpc/blocks.ts';
 import { modelText, murmurIn, writeWallet } from '../../cli/chain/stage.ts';
-import { hasHistory } from '../../releases/sources.ts';
 import { TOKEN } from './anvil.ts';
 import { submitCall, submitMany } from './calls.ts';
 import { deployWithHolder, type KeptResult } from './kept-result.ts';
@@ -80,7 +79,7 @@ function withOldDeployment(release: '0.3.0' | undefined): void {
   });
 }
 
-describe.skipIf(!hasHistory())('an old deployment of 0.3.0', () => {
+describe('an old deployment of 0.3.0', () => {
   withOldDeployment('0.3.0');
 
   it('shows an old challenge after a restart, since each view resumes the search', async () => {

@@ -6,7 +6,6 @@ import { type Address, addressOfKey, type Call, dueDeposit, type Hex } from '../
 import { constructorArguments } from '../../../../src/market/chain/releases.ts';
 import { Electorate } from '../../../../src/market/settlement/index.ts';
 import { generateStakeKey, StakeKey } from '../../../../src/network/trust/index.ts';
-import { hasHistory } from '../../releases/sources.ts';
 import { deployForTest, type TestMarket, TOKEN } from './anvil.ts';
 import { anAddress } from './views.ts';
 
@@ -29,7 +28,7 @@ async function captureOf({ anvil, deployment, token }: TestMarket): Promise<Hex>
   return encodeCall('governance', 'propose', [[timelock, timelock, token], [0n, 0n, 0n], calls, '']);
 }
 
-describe.skipIf(!hasHistory()).each(['0.3.0', '0.4.0'] as const)('the client, with contracts of %s,', (release) => {
+describe.each(['0.3.0', '0.4.0'] as const)('the client, with contracts of %s,', (release) => {
   let market: TestMarket;
   beforeAll(async () => {
     market = await deployForTest({ founders: [key], release: release === '0.3.0' ? release : undefined });

@@ -9,7 +9,6 @@ import {
   workerKey,
 } from '../../../../src/market/chain/index.ts';
 import { patient } from '../../../time-limits.ts';
-import { hasHistory } from '../../releases/sources.ts';
 import { type TestAccount, TOKEN } from './anvil.ts';
 import { type Hiring, hiringMarket } from './hiring.ts';
 import { anAddress } from './views.ts';
@@ -26,7 +25,7 @@ const step = async (sender: Sender, ...calls: Call[]) => (await sender.send(call
 // The tests of the commands have the current Stakes.
 describe('the client of Workers, beside the contracts of 0.3.0,', () => {
   beforeAll(async () => {
-    market = await hiringMarket(hasHistory() ? '0.3.0' : undefined);
+    market = await hiringMarket('0.3.0');
     lender = await market.account();
   });
   afterAll(() => market.stop());

@@ -1,13 +1,10 @@
-import { createRequire } from 'node:module';
-import { join } from 'node:path';
 import { pino } from 'pino';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/base/index.ts';
 import { loadOnnxRuntime } from '../../../../src/ml/graph/index.ts';
 import { PretrainedCache, pipelineEngine } from '../../../../src/ml/inference/index.ts';
-import { type Driver, encodeStageRequest } from '../../../../src/ml/pipeline/index.ts';
+import type { Driver } from '../../../../src/ml/pipeline/index.ts';
 import { ManualClock } from '../../network/chunks/manual-clock.ts';
-import { hasHistory, unpack } from '../../releases/sources.ts';
 import { scratchFolder } from '../graph/executors.ts';
 import { Staged } from '../pipeline/holders.ts';
 import { tinyFolder } from '../pretrained/recorded-encoders.ts';
@@ -45,13 +42,4 @@ it('reuses a prefix in the stages, and frees it with its version', async () => {
   expect(cache.keptSequences.bytes).toBe(0);
   const lastCalls = new Map(staged.calls.map(({ request }) => [request.session, request.call]));
   expect([...lastCalls.values()]).toEqual(Array(6).fill({ kind: 'end' }));
-});
-
-it.runIf(hasHistory())('replays the prefix for a holder that reads calls as release 0.3.0 does', async () => {
-  const old = createRequire(import.meta.url)(join(await unpack('0.3.0', join(scratch, 'old')), 'pipeline/messages.ts'));
-  const driver = staged.driver(new ManualClock());
-  staged.faults.set('a1', (_, request) => staged.answer('a1', old.decodeStageRequest(encodeStageRequest(request))));
-  await expectReuse(driver);
-  const starts = staged.calls.filter(({ request }) => request.call.kind === 'start').map(({ peer }) => peer);
-  expect(starts).toEqual(['a0', 'a1', 'a1', 'a0', 'a1']);
 });

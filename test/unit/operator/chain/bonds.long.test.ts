@@ -10,11 +10,8 @@ import { connect, installKinds } from '../../../apiserver/harness.ts';
 import { fleet, setStage } from '../../../apiserver/operator/stage.ts';
 import { deployWithHolder } from '../../market/chain/kept-result.ts';
 import { provider, startProxy } from '../../market/chain/proxy.ts';
-import { hasHistory } from '../../releases/sources.ts';
 
-const OLD = hasHistory() ? (['0.3.0'] as const) : [];
-
-it.each([...OLD, undefined])(
+it.each(['0.3.0', undefined] as const)(
   'answers an old challenge, and reports a bond that is at risk or was lost in its absence (contracts of %s)',
   async (release) => {
     const market = await deployWithHolder({ release, periodSeconds: 10 });

@@ -4,7 +4,7 @@ import type { startValidator } from '../../../../src/validator/index.ts';
 import { MockHub } from '../../ml/pretrained/mock-hub.ts';
 import { tinyFolder } from '../../ml/pretrained/recorded-encoders.ts';
 import { tinyModel } from '../../ml/serving/pretrained-stand.ts';
-import { hasHistory, validatorOf } from '../../releases/sources.ts';
+import { hasHistory, previousValidator } from '../../releases/sources.ts';
 import { folder } from '../fixtures.ts';
 import { eventually, Flock } from '../flock.ts';
 import { pinOf } from '../pretrained/stage.ts';
@@ -78,8 +78,8 @@ test('a validator signs a forwarded stream, and finishes one when it is stopped'
   expect((await Array.fromAsync(stream)).at(-1)?.usage?.completion_tokens).toBe(16 * 240);
 });
 
-test.runIf(hasHistory()).each(['answers', 'forwards'])('a validator of 0.3.0 %s a stream', async (role) => {
-  const old = { release: await validatorOf('0.3.0', await folder()) };
+test.runIf(hasHistory()).each(['answers', 'forwards'])('a validator of the last release %s a stream', async (role) => {
+  const old = { release: await previousValidator(await folder()) };
   await using flock = await Flock.make();
   const [serving, forwarding] = await startTwo(
     flock,

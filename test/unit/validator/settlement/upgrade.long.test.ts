@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { hasHistory, validatorOf } from '../../releases/sources.ts';
+import { hasHistory, previousValidator } from '../../releases/sources.ts';
 import { folder } from '../fixtures.ts';
 import { digits, eventually } from '../flock.ts';
 import { Consortium, JOINT_ID, type Owner } from '../joint/consortium.ts';
@@ -12,9 +12,9 @@ const model = digits({
 });
 
 it.runIf(hasHistory())(
-  'a job is paid in every period while its owners upgrade from 0.3.0, and one rolls back',
+  'a job is paid in every period while its owners upgrade one by one, also with the first contracts',
   async () => {
-    const released = await validatorOf('0.3.0', await folder());
+    const released = await previousValidator(await folder());
     await using consortium = new Consortium(model);
     const a = await consortium.owner('a', 'exposed', ['']);
     const b = await consortium.owner('b', 'exposed', ['']);
@@ -32,15 +32,15 @@ it.runIf(hasHistory())(
         await consortium.charter(owner);
       }
     };
-    const replace = async ({ flock, birds: [seat] }: Owner, release?: typeof released): Promise<void> => {
+    const replace = async ({ flock, birds: [seat] }: Owner): Promise<void> => {
       await flock.stop(seat.name);
-      await flock.start(seat, { now }, release);
+      await flock.start(seat, { now });
     };
     const pays = async (): Promise<bigint[]> => {
       const [job] = (await stage.view()).jobs;
       return deposits.map(([seat]) => job?.pays.find(({ key }) => key === keyOf(seat))?.amount ?? 0n);
     };
-    const isPaid = async (period: number, rules: number | undefined): Promise<void> => {
+    const isPaid = async (period: number): Promise<void> => {
       const report = () => a.operator.reports.get(a.birds[0].name);
       const before = await pays();
       await eventually('a version', 120, async () => report()?.models[0]?.certified);
@@ -53,19 +53,17 @@ it.runIf(hasHistory())(
       await follow();
       for (const [at, pay] of (await pays()).entries()) expect(pay).toBeGreaterThan(before[at]!);
       await eventually('the report', 60, async () => report()?.statement?.period === period || undefined);
-      expect(report()?.payRules).toBe(rules);
+      expect(report()?.payRules).toBe(2);
     };
 
     await consortium.agree([a, b]);
     await stage.nextPeriod();
     await follow();
     await Promise.all([a, b].map(({ flock, birds: [seat] }) => flock.start(seat, { now }, released)));
-    await isPaid(1, undefined);
+    await isPaid(1);
     await replace(a);
-    await isPaid(2, 1);
+    await isPaid(2);
     await replace(b);
-    await isPaid(3, 2);
-    await replace(b, released);
-    await isPaid(4, 1);
+    await isPaid(3);
   },
 );

@@ -6,10 +6,9 @@ import { transfer, UploadRefusedError } from '../../../../src/client/upload/tran
 import { BLOCK_PROTOCOL, DATA_PROTOCOL } from '../../../../src/network/chunks/index.ts';
 import { decodeSignedCharter, memoryCharterStore } from '../../../../src/network/membership/index.ts';
 import { createOverlay } from '../../../../src/network/overlay/index.ts';
-import { hasHistory, validatorOf } from '../../releases/sources.ts';
 import { silent } from '../fixtures.ts';
 import { type Bird, digits, eventually, Flock, NETWORK } from '../flock.ts';
-import { packed, signal, temporaryFolder } from './holder.ts';
+import { packed, signal } from './holder.ts';
 
 const upload = await packUpload(path.join(import.meta.dirname, '../../../../data/digits.csv.gz'), { signal });
 const blocks = [upload.cid, ...upload.manifest.files[0]!.chunks];
@@ -87,19 +86,4 @@ test('a Model answers while its next export has not arrived', async () => {
     body: JSON.stringify({ instances: [new Array(64).fill(0)] }),
   });
   expect(await reply.json()).toHaveProperty('predictions');
-});
-
-test.runIf(hasHistory())('release 0.3.0 neither serves nor deletes the data on its volume', async () => {
-  await using flock = await Flock.make();
-  const [bird, { member }] = [await flock.hatch('a'), await flock.hatch('operator')];
-  const operator = { ...member, role: 'observer', weight: 0, addresses: [], knowsUploads: true } as const;
-  await flock.charter([bird.member, operator], [modelOf(upload)]);
-  await send(await flock.start(bird));
-  await flock.stop('a');
-  const old = await flock.start(bird, {}, await validatorOf('0.3.0', await temporaryFolder()));
-  await eventually('its charter', 30, async () => (await fetch(`${old.running.url}/readyz`)).ok || undefined);
-  expect(await gatewayAnswers(old)).toEqual([404, 404]);
-  await flock.stop('a');
-  await flock.start(bird);
-  await learns(flock, 'a');
 });
