@@ -53,6 +53,8 @@ export function condition(object: { readonly status?: unknown } | undefined, typ
 export class Home {
   readonly folder: string;
   readonly env: Readonly<Record<string, string>>;
+  /** Where commands run. */
+  workingFolder = root;
   readonly #program: string;
   #client: Client | undefined;
 
@@ -84,7 +86,7 @@ export class Home {
   /** Runs `murmur` and returns its exit code and output. */
   murmur(...words: readonly string[]): Promise<End> {
     const child = spawn(process.execPath, [this.#program, ...words], {
-      cwd: root,
+      cwd: this.workingFolder,
       env: this.env,
       stdio: ['ignore', 'pipe', 'pipe'],
     });
@@ -139,9 +141,13 @@ export class Home {
     return containers.reduce((sum, { restartCount }) => sum + restartCount, 0);
   }
 
+  async close(): Promise<void> {
+    await this.#client?.close();
+  }
+
   /** Deletes the folder, and the cluster if it still exists. */
   async remove(): Promise<void> {
-    await this.#client?.close();
+    await this.close();
     // Earlier releases lack the flag.
     await new Home(this.folder, undefined, this.env).murmur('down', '--yes');
     await rm(this.folder, { recursive: true, force: true });
