@@ -21,6 +21,12 @@ const number = (name: string, jsonPath: string, description?: string): Column =>
 });
 const wide = (column: Column): Column => ({ ...column, priority: 1 });
 const AGE: Column = { name: 'Age', type: 'date', jsonPath: '.metadata.creationTimestamp' };
+const CHECKED: Column = {
+  name: 'Checked',
+  type: 'date',
+  jsonPath: '.status.heartbeat.time',
+  description: 'time since the operator has confirmed these figures; it keeps growing while the operator is away',
+};
 
 /** Columns of `kubectl get`. The age of a model is called Updates, since Age is that of the object. */
 export const COLUMNS: Readonly<Record<KindName, readonly Column[]>> = {
@@ -47,6 +53,7 @@ export const COLUMNS: Readonly<Record<KindName, readonly Column[]>> = {
     number('Updated', '.status.updatedReplicas', 'validators that run the current template'),
     text('Version', '.status.currentVersion', 'hash of the template that all validators last ran'),
     AGE,
+    CHECKED,
     wide(text('Network', '.spec.template.spec.network')),
     wide(text('State', '.status.ready', 'yes, or no and the reason')),
     wide(text('Sleep', '.status.sleep.phase', 'with spec.sleep: Needed, Idle or Asleep')),
@@ -61,6 +68,7 @@ export const COLUMNS: Readonly<Record<KindName, readonly Column[]>> = {
     text('Version', '.status.shownVersion', 'the version that answers, or else the newest'),
     text('Replicated', '.status.shards.summary', 'fully replicated shards / all shards'),
     AGE,
+    CHECKED,
     wide(text('To-Target', '.status.target.summary', 'time taken to reach the target, or the estimated time left')),
     wide(text('Served', '.status.servedVersion.short', 'certified version that answers requests for predictions')),
     wide(text('RMSE', '.status.servedMetrics.rmse', 'of the regression model that answers, on the test rows')),
@@ -91,10 +99,11 @@ export const COLUMNS: Readonly<Record<KindName, readonly Column[]>> = {
   Network: [
     text('Owner', '.spec.owner'),
     number('Agreement', '.status.agreement.number', 'number of the agreement in force'),
-    text('Connected', '.status.connected', 'owners that we hear from / all owners'),
+    text('Connected', '.status.connected', 'owners that we are connected to / all owners'),
     number('Pending', '.status.pendingCount', 'agreements that lack signatures'),
     text('Ready', '.status.ready', 'yes, or no and the reason; kubectl describe has the fix'),
     AGE,
+    CHECKED,
     wide(text('ID', '.status.agreement.id', 'digest of the first agreement')),
     wide(number('Period', '.status.chain.period', 'period of the last finalized block')),
     wide(text('Earned', '.status.chain.earned', 'tokens that our keys have earned')),

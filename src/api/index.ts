@@ -36,6 +36,7 @@ export {
 } from './model/common-rounds.ts';
 export {
   awaitedMembersText,
+  bestRoundLines,
   commonFigureName,
   commonRoundsText,
   endedByText,
@@ -189,8 +190,17 @@ export {
 export { fieldAt, withValue } from './rules.ts';
 export { TRUNCATED_HEADER } from './serving-headers.ts';
 export * from './stake-key-reservation.ts';
-export { MODEL_PHASES, type ModelPhase, type ModelState, modelStateOf, whyUnready } from './state/model-state.ts';
+export { type Absence, absenceOf, type Heartbeat, hasHeartbeat, OPERATOR_AWAY } from './state/heartbeat.ts';
+export {
+  MODEL_PHASES,
+  type ModelPhase,
+  type ModelState,
+  modelStateOf,
+  unattendedStateOf,
+  whyUnready,
+} from './state/model-state.ts';
 export { GRACE_PERIOD_MS, modelReasons, type Problem, problemsOf } from './state/problems.ts';
+export { type Assessment, assess, isConverged, type NamespaceVerdict } from './state/verdict.ts';
 export * from './traffic.ts';
 export * from './user-entry.ts';
 export * from './validator-fleet.ts';

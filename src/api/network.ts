@@ -5,6 +5,7 @@ import { address, service } from './exposure.ts';
 import { label, localRef, object, objectName, plainName } from './metadata.ts';
 import { statusMetrics } from './model/model.ts';
 import { immutable, type Transition, text, withRules } from './rules.ts';
+import { heartbeat } from './state/heartbeat.ts';
 
 const MAX_OWNERS = 16;
 const MAX_SEATS = 3;
@@ -202,9 +203,7 @@ const owner = z.object({
             high: statusMetrics.optional().describe('Their upper ends.'),
           })
           .optional()
-          .describe(
-            'The certified version that it finds best, as it reports it. Absent until that is measured.',
-          ),
+          .describe('The certified version that it finds best, as it reports it. Absent until that is measured.'),
       }),
     )
     .max(64)
@@ -224,6 +223,7 @@ export const shownResultOf = ({
 
 const networkStatus = z.object({
   ...statusBase,
+  heartbeat,
   ready,
   card: card.optional().describe('What other owners need to propose an agreement with us. It has no secrets.'),
   agreement: z
@@ -237,7 +237,7 @@ const networkStatus = z.object({
   pending: z.array(pending).max(MAX_PENDING).optional().describe('Agreements that lack signatures.'),
   pendingCount: count.optional().describe('Number of agreements that lack signatures.'),
   owners: z.array(owner).max(MAX_OWNERS).optional().describe('The owners of the agreement in force, including us.'),
-  connected: z.string().max(16).optional().describe('Owners that we hear from and all owners, such as "2/3".'),
+  connected: z.string().max(16).optional().describe('Owners that we are connected to and all owners, such as "2/3".'),
   endpoints: z
     .array(z.string().max(640))
     .max(8 * MAX_SEATS)

@@ -3,6 +3,7 @@ import { findCondition, REASONS, ready, statusBase } from './conditions.ts';
 import { annotations, labels, object, plainName } from './metadata.ts';
 import { FLEET_NAME_MAX } from './names.ts';
 import { immutable, integer, type Transition, withRules } from './rules.ts';
+import { heartbeat } from './state/heartbeat.ts';
 import { storageGrows, TemplateSpec } from './validator-node.ts';
 
 const PERCENT = /^([1-9][0-9]?|100)%$/;
@@ -180,6 +181,7 @@ export type SleepStatus = z.output<typeof sleep>;
 
 const fleetStatus = z.object({
   ...statusBase,
+  heartbeat,
   ready,
   replicas: count
     .optional()

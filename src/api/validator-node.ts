@@ -20,6 +20,7 @@ import {
   text,
   withRules,
 } from './rules.ts';
+import { heartbeat } from './state/heartbeat.ts';
 
 const resourceClaim = withRules(
   z.object({
@@ -326,6 +327,7 @@ const measured = z.string().max(32);
 
 const nodeStatus = z.object({
   ...statusBase,
+  heartbeat,
   ready,
   peerId: z.string().max(128).optional().describe('Peer id on the network.'),
   podName: z.string().max(253).optional().describe('Name of the pod.'),

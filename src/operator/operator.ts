@@ -97,7 +97,11 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
 function updateMetrics(manager: Manager, { reports, metrics, now }: Dependencies): void {
   if (!manager.leading) return;
   const nodes = manager.caches.of(ValidatorNode);
-  metrics.observeStates(manager.caches.of(Model).list(), (namespace) => nodes.list(namespace), now());
+  metrics.observeStates(
+    manager.caches.of(Model).list(),
+    (namespace) => nodes.list(namespace),
+    manager.client.serverTime(now()),
+  );
   for (const node of nodes.list()) {
     const { namespace = '', name } = node.metadata;
     const received = reports.received(`${namespace}/${node.spec.network}`, name);

@@ -14,6 +14,11 @@ export class Broadcast {
     for (const listener of this.#listeners) listener(name);
   }
 
+  /** Those who join later get no message under any other name. */
+  keepOnly(names: ReadonlySet<string>): void {
+    for (const name of this.#newest.keys()) if (!names.has(name)) this.#newest.delete(name);
+  }
+
   /** The newest message of this name. */
   newest(name: string): string | undefined {
     return this.#newest.get(name);

@@ -26,7 +26,7 @@ const MAX_STATUS_POINTS = 1000;
 
 export class CurveReader {
   readonly #options: CurveReaderOptions;
-  /** Measurements from the statuses of models since the start. */
+  /** Measurements from the statuses of models since the start, by uid: another Model may get the name of a deleted one. */
   readonly #statusPoints = new Map<string, CurvePoint[]>();
 
   constructor(options: CurveReaderOptions) {
@@ -37,6 +37,9 @@ export class CurveReader {
     const { clock, signal, listed, to, intervalMs } = this.#options;
     while (!signal.aborted) {
       const present = listed();
+      const uids = new Set(present?.models.map(uidOf));
+      to.keepOnly(uids);
+      for (const uid of this.#statusPoints.keys()) if (!uids.has(uid)) this.#statusPoints.delete(uid);
       for (const model of present?.models ?? []) {
         if (!isTrained(model.spec)) continue;
         this.#recordStatus(model);
@@ -57,29 +60,31 @@ export class CurveReader {
     if (signal.aborted) return;
     const name = model.metadata.name;
     const { target } = model.spec.learning;
-    const fromStatus = { validator: name, points: downsample(this.#statusPoints.get(name) ?? []) };
+    const fromStatus = { validator: name, points: downsample(this.#statusPoints.get(uidOf(model)) ?? []) };
     const curves: ModelCurves = {
       model: name,
+      uid: uidOf(model),
       ...(target === undefined ? {} : { target: { metric: target.metric, value: Number(target.value) } }),
       lines: lines.length > 0 ? lines.map((line) => ({ ...line, points: downsample(line.points) })) : [fromStatus],
       isFromStatus: lines.length === 0,
       ...(isForbidden ? { isForbidden } : {}),
     };
-    to.send(name, JSON.stringify(curves));
+    to.send(curves.uid, JSON.stringify(curves));
   }
 
   #recordStatus(model: Model): void {
-    const { metadata } = model;
-    const points = this.#statusPoints.get(metadata.name) ?? [];
+    const points = this.#statusPoints.get(uidOf(model)) ?? [];
     const { accuracy = null, loss = null, ...others } = trainingMetricsOf(model);
     const point: CurvePoint = [this.#options.clock.now(), accuracy, loss, others, model.status?.updates ?? 0];
     if ((accuracy === null && loss === null) || isDeepStrictEqual(points.at(-1)?.slice(1, 4), point.slice(1, 4)))
       return;
     points.push(point);
     if (points.length > MAX_STATUS_POINTS) points.splice(1, 1);
-    this.#statusPoints.set(metadata.name, points);
+    this.#statusPoints.set(uidOf(model), points);
   }
 }
+
+const uidOf = ({ metadata }: Model): string => metadata.uid ?? '';
 
 /** Reduces a curve to `MAX_POINTS`, keeping the first and the last point. */
 function downsample(points: readonly CurvePoint[]): readonly CurvePoint[] {

@@ -175,13 +175,13 @@ export class Feed {
   }
 
   #publish(): void {
-    const { cluster, namespace, clock } = this.#options;
+    const { client, cluster, namespace, clock } = this.#options;
     const listed = this.#listed();
     const trouble = Object.values(kinds)
       .map((kind) => this.#troubles.get(kind as AnyKind))
       .find((one) => one !== undefined);
     const events = this.#stores.get(eventKind as AnyKind)?.list() ?? [];
-    const view = listed && viewOf(listed, events as readonly CoreEvent[], clock.now());
+    const view = listed && viewOf(listed, events as readonly CoreEvent[], client.serverTime(clock.now()));
     this.#hasContent = view !== undefined;
     const noEvents = this.#troubles.get(eventKind as AnyKind);
     const state: PageState = {

@@ -115,6 +115,7 @@ export interface ShownShard {
 
 export interface ShownModel extends VersionsOfModel {
   readonly name: string;
+  readonly uid: string;
   readonly health: Health;
   readonly state: ModelState;
   readonly isConverged: boolean;
@@ -142,6 +143,12 @@ export interface ShownModel extends VersionsOfModel {
     readonly rounds?: number;
     /** By the number of a version: the round of its run after which it was certified, if that is known. */
     readonly roundsOfVersions: Readonly<Record<number, number>>;
+    /** The metrics are there once the run has ended. */
+    readonly sites: readonly {
+      readonly name: string;
+      readonly rows?: number;
+      readonly metrics?: Readonly<Record<string, number>>;
+    }[];
   };
   /** What validators are doing with data before they train, such as `embedding train.csv, 40 %`. */
   readonly loading?: string;
@@ -311,6 +318,8 @@ export interface Verdict {
   readonly mood: 'good' | 'busy' | 'bad' | 'empty';
   readonly title: string;
   readonly text: string;
+  /** Set while the operator is away, so that all figures are old. */
+  readonly isOld?: true;
   /** What to do next, if there is nothing to see. */
   readonly commands?: readonly string[];
 }
@@ -342,6 +351,7 @@ export type CurvePoint = readonly [
 /** How a model learned, sent apart from the state since it is large and changes slowly. */
 export interface ModelCurves {
   readonly model: string;
+  readonly uid: string;
   readonly target?: ShownModel['target'];
   /** One for each validator that was asked, oldest point first. */
   readonly lines: readonly { readonly validator: string; readonly points: readonly CurvePoint[] }[];

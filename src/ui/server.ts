@@ -7,8 +7,8 @@ import type { Broadcast } from './broadcast.ts';
 /** Messages by the name of their event. */
 export type Feeds = Readonly<Record<string, Broadcast>>;
 
-/** Proxies close a response that is silent for too long: nginx after 60 s, some load balancers after 30 s. ms */
-const HEARTBEAT_MS = 15_000;
+/** By missing a few, the page notices a connection that has stalled. They also keep proxies from closing a silent response. ms */
+const HEARTBEAT_MS = 5000;
 
 const headers = {
   'content-security-policy':
@@ -57,8 +57,8 @@ export function sendEvents(reply: FastifyReply, feeds: Feeds, clock: Clock, sign
   raw.writeHead(200, { ...headers, 'content-type': 'text/event-stream; charset=utf-8', 'x-accel-buffering': 'no' });
   raw.write('retry: 1000\n\n');
   const beat = (): void => {
-    // A line that begins with a colon is a comment, which browsers ignore.
-    if (!raw.writableEnded && !raw.writableNeedDrain) raw.write(': heartbeat\n\n');
+    // Browsers drop an event without data.
+    if (!raw.writableEnded && !raw.writableNeedDrain) raw.write('event: heartbeat\ndata: 1\n\n');
     stopHeartbeat = clock.after(HEARTBEAT_MS, beat);
   };
   let stopHeartbeat = clock.after(HEARTBEAT_MS, beat);
@@ -69,8 +69,9 @@ export function sendEvents(reply: FastifyReply, feeds: Feeds, clock: Clock, sign
       for (const name of waiting) {
         if (raw.writableNeedDrain) return void raw.once('drain', flush);
         waiting.delete(name);
+        const message = feed.newest(name);
         // JSON has no line breaks, so it is one line of an event.
-        raw.write(`event: ${event}\ndata: ${feed.newest(name)}\n\n`);
+        if (message !== undefined) raw.write(`event: ${event}\ndata: ${message}\n\n`);
       }
     };
     return feed.listen((name) => {

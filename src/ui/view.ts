@@ -1,11 +1,14 @@
 /** Turns the listed objects into what the page shows. Pure. */
 
 import {
+  assess,
+  bestRoundLines,
   commonRoundsText,
   findCondition,
   hasSecureSum,
   headlineOf,
   heldOutWarnings,
+  isConverged,
   isJointNetwork,
   isTrained,
   isTrainingServed,
@@ -18,7 +21,6 @@ import {
   type Network,
   NODE_CONDITIONS,
   type Problem,
-  problemsOf,
   REASONS,
   roundOfVersion,
   summedLines,
@@ -75,13 +77,14 @@ export interface CoreEvent extends KubeObject {
 const MAX_EVENTS = 50;
 const ourGroup = 'murmuration.dev/';
 
-/** @param now milliseconds since the epoch */
+/** @param now unix ms, by the clock of the API server */
 export function viewOf(
   listed: Listed,
   events: readonly CoreEvent[],
   now: number,
 ): Pick<PageState, 'verdict' | 'problems' | 'networks' | 'events'> {
-  const problems = problemsOf(listed, now);
+  const assessment = assess(listed, now);
+  const { problems } = assessment;
   const troubled = new Map(problems.map((problem) => [`${problem.kind}/${problem.name}`, problem]));
   const shards = Map.groupBy(listed.shards, ({ spec }) => spec.modelRef.name);
   const nodes = Map.groupBy(listed.nodes, ({ spec }) => spec.network);
@@ -107,7 +110,7 @@ export function viewOf(
     }),
   );
   const grouped = groupProblems(problems);
-  return { verdict: verdictOf(networks, grouped), problems: grouped, networks, events: eventsOf(events) };
+  return { verdict: verdictOf(assessment, networks, grouped), problems: grouped, networks, events: eventsOf(events) };
 }
 
 function validatorOf(node: ValidatorNode, troubled: ReadonlyMap<string, Problem>): ShownValidator {
@@ -168,10 +171,11 @@ function modelOf(
   const figures = { ...versionsOfModel(model), mainMetric: mainMetricOf(spec), metrics: trainingMetricsOf(model) };
   return defined({
     name: metadata.name,
+    uid: metadata.uid ?? '',
     health: healthOf(isReady, own[0]),
     state: modelStateOf(model, nodes, now),
     isOnlyHeldBack: (isReady && promoted?.status === 'False' && own.length === 1) || undefined,
-    isConverged: findCondition(model, 'Converged')?.status === 'True',
+    isConverged: isConverged(model),
     task: spec.task ?? 'classification',
     classes: status?.classes,
     pretrained: pretrainedOf(model),
@@ -200,6 +204,7 @@ function modelOf(
     warnings: [
       ...(status?.warnings ?? []),
       ...heldOutWarnings(model),
+      ...bestRoundLines(status?.commonRounds ?? {}),
       ...(unaudited ? [`Audits: ${unaudited.message}`] : []),
     ],
     updates: status?.updates ?? 0,
@@ -229,6 +234,13 @@ function codeOf(model: Model): ShownModel['code'] {
     pullCommand: canPull ? `murmur pull ${model.metadata.name} --namespace ${model.metadata.namespace}` : undefined,
     round: code?.round,
     rounds: code?.rounds,
+    sites: (code?.sites ?? []).map(({ name, rows, metrics }) =>
+      defined({
+        name,
+        rows,
+        metrics: metrics && Object.fromEntries(Object.entries(metrics).map(([key, text]) => [key, Number(text)])),
+      }),
+    ),
     roundsOfVersions: Object.fromEntries(
       versions.flatMap(({ age, updates }) => {
         const round = roundOfVersion(code, age, updates);

@@ -231,7 +231,7 @@ groups:
       # The reason is no label, since a change of it would start the 15 minutes again.
       - alert: MurmurationModelBlocked
         expr: >-
-          max by (namespace, network, model) (murmuration_model_state{phase="Blocked"}) == 1
+          max by (namespace, network, model) (murmuration_model_state{phase=~"Blocked|Unknown"}) == 1
         for: 15m
         labels:
           severity: warning

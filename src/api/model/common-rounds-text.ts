@@ -37,6 +37,12 @@ export const memberRows = ({ round, members, summed }: ShownRounds) =>
     remarks: memberRemarks(one).join(', '),
   }));
 
+/** Names the members whose rows have not gone into the best weights in their last round. */
+export function bestRoundLines({ best }: Pick<ShownRounds, 'best'>): readonly string[] {
+  if (best === undefined || best.round === 0 || best.without.length === 0) return [];
+  return [`The best weights are those of round ${best.round}, in which ${best.without.join(' and ')} did not count.`];
+}
+
 /** Such as `12 rounds, final`. */
 export function commonRoundsText(rounds: ShownRounds): string {
   const { round, final, summed } = rounds;

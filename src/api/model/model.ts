@@ -3,6 +3,7 @@ import { ready, statusBase, writtenStatus } from '../conditions.ts';
 import { label, object, plainName } from '../metadata.ts';
 import { ANNOTATIONS, DEFAULT_NETWORK, NAME_MAX } from '../names.ts';
 import { immutable, integer, type Transition, text, withRules } from '../rules.ts';
+import { heartbeat } from '../state/heartbeat.ts';
 import { UNSTORED_DEFAULT } from '../structural.ts';
 import { architecture } from './architecture.ts';
 import { auditRules } from './audit.ts';
@@ -185,6 +186,7 @@ export { metrics as statusMetrics };
 
 const modelStatus = z.object({
   ...statusBase,
+  heartbeat,
   ready,
   agreedUid: z
     .string()

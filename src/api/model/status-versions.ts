@@ -1,5 +1,7 @@
 /** Reads the versions of a Model from its status, for display. Operators before release 0.5.0 write only some of these fields. */
+
 import { defined } from '../../lib/base/index.ts';
+import { findCondition } from '../conditions.ts';
 import type { StoredVersionStatus, VersionRole } from './history.ts';
 import type { MetricName, Metrics } from './metrics.ts';
 import type { Model, ModelStatus } from './model.ts';
@@ -91,6 +93,8 @@ export function headlineOf(
 export function isTrainingServed({ spec, status }: Pick<Model, 'spec' | 'status'>): boolean {
   const { serving, servedVersion, version, lostVersion } = status ?? {};
   if (spec.architecture.pretrained !== undefined || servedVersion !== undefined) return false;
+  // The policy says what would answer, also while nothing can.
+  if (!status?.updates || (findCondition({ status }, 'Serving')?.status ?? 'True') !== 'True') return false;
   return serving?.policy === 'latest' || (serving?.policy === 'best' && (version ?? lostVersion) === undefined);
 }
 

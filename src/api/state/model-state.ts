@@ -5,9 +5,12 @@ import { isTrained } from '../model/data.ts';
 import type { Model } from '../model/model.ts';
 import { selectable, serves, trains } from '../model/selectors.ts';
 import type { ValidatorNode } from '../validator-node.ts';
+import { absenceOf, OPERATOR_AWAY } from './heartbeat.ts';
 import { blockingConditionsOf, needsAttention } from './problems.ts';
 
 export const MODEL_PHASES = [
+  /** The operator is away, so its status may be out of date. */
+  'Unknown',
   /** It cannot train or answer as its spec asks, and somebody has to look at the cause. */
   'Blocked',
   /** It waits for something that usually passes, such as a pod that starts. */
@@ -68,9 +71,11 @@ const UNSEEN: ModelState = {
 /**
  * Problems that stop neither training nor answers, such as a failed backup, do not change the state. `problemsOf` lists those.
  * @param nodes may include those of other networks and namespaces
- * @param now milliseconds since the epoch
+ * @param now unix ms, by the clock of the API server
  */
 export function modelStateOf(model: Subject, nodes: readonly Member[], now: number): ModelState {
+  const unattended = unattendedStateOf([{ ...model, kind: 'Model' }], now);
+  if (unattended !== undefined) return unattended;
   const [ready, serving, learning, replicated] = ['Ready', 'Serving', 'Learning', 'Replicated'].map((type) =>
     findCondition(model, type),
   );
@@ -92,6 +97,12 @@ export function modelStateOf(model: Subject, nodes: readonly Member[], now: numb
   }
   if (learning !== undefined) return stateOf('Trained', learning);
   return stateOf(isTrained(model.spec) ? 'Training' : 'Serving', ready);
+}
+
+/** The state of whatever depends on these objects, while the operator does not update them. */
+export function unattendedStateOf(...of: Parameters<typeof absenceOf>): ModelState | undefined {
+  const absence = absenceOf(...of);
+  return absence && { phase: 'Unknown', reason: OPERATOR_AWAY, message: absence.message };
 }
 
 const stateOf = (phase: ModelPhase, { reason, message }: Condition): ModelState => ({ phase, reason, message });

@@ -10,8 +10,9 @@ import {
   REASONS,
   UNTRAINABLE,
 } from '../conditions.ts';
-import type { Model } from '../model/model.ts';
+import type { Model, ModelStatus } from '../model/model.ts';
 import type { ValidatorNode } from '../validator-node.ts';
+import { type Absence, absenceOf, OPERATOR_AWAY } from './heartbeat.ts';
 
 /** What is wrong with one object, as its condition says. */
 export interface Problem {
@@ -73,12 +74,13 @@ export const modelReasons: ReadonlySet<string> = new Set<string>([...UNTRAINABLE
 /** How long a transient state may last before it is a problem. */
 export const GRACE_PERIOD_MS = 60_000;
 
-interface Resource extends Conditioned {
+interface Resource {
   readonly kind: string;
-  readonly metadata: { readonly namespace?: string | undefined; readonly name: string };
+  readonly metadata: Model['metadata'];
+  readonly status?: Pick<ModelStatus, 'conditions' | 'observedGeneration' | 'heartbeat'> | undefined;
 }
 
-interface Resources {
+export interface Resources {
   readonly models: readonly Model[];
   readonly fleets: readonly Resource[];
   readonly nodes: readonly ValidatorNode[];
@@ -86,15 +88,27 @@ interface Resources {
   readonly networks?: readonly Resource[];
 }
 
+/** Set while the operator does not update the statuses of these objects. */
+export const absenceIn = ({ models, fleets, nodes, networks = [] }: Resources, now: number): Absence | undefined =>
+  absenceOf([...models, ...fleets, ...nodes, ...networks], now);
+
 /**
- * Problems of all listed objects, models first. If several objects report the same problem, only its origin is listed:
+ * Problems of all listed objects: an operator that is away, then those of models, then the others. If several objects report the same problem, only its origin is listed:
  * a fleet that is not ready because of its validators is left out.
- * @param now milliseconds since the epoch
+ * @param now unix ms, by the clock of the API server
  */
-export function problemsOf(
-  { models, fleets, nodes, shards, networks = [] }: Resources,
-  now: number,
-): readonly Problem[] {
+export function problemsOf(listed: Resources, now: number): readonly Problem[] {
+  const absence = absenceIn(listed, now);
+  if (absence === undefined) return reportedProblemsOf(listed, now);
+  const { models, fleets, nodes, networks = [] } = listed;
+  const { namespace = '' } = (models[0] ?? fleets[0] ?? nodes[0] ?? networks[0])?.metadata ?? {};
+  const { since, message } = absence;
+  // What was starting when the operator left may have finished since, so it does not become a problem with time.
+  const reported = reportedProblemsOf(listed, Date.parse(since));
+  return [{ kind: 'Namespace', namespace, name: namespace, reason: OPERATOR_AWAY, message, since }, ...reported];
+}
+
+function reportedProblemsOf({ models, fleets, nodes, shards, networks = [] }: Resources, now: number): Problem[] {
   const ofModels = models.flatMap((model) => modelProblemsOf(model, nodes, now));
   const others = [
     ...[...fleets, ...nodes, ...shards].flatMap((object) =>

@@ -1,6 +1,7 @@
 /** The chain of a Network in the cluster. */
-import { CHAIN_SECRET_KEYS, type ChainSpec, type Network } from '../../api/index.ts';
+import { CHAIN_SECRET_KEYS, type ChainSpec, type Network, unattendedStateOf } from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
+import { WaitNotes } from '../../client/cluster/wait-notes.ts';
 import { failed, timedOut, usageError } from '../../client/errors.ts';
 import { duration } from '../../client/numbers.ts';
 import { type Existing, Secret } from '../../lib/kube/index.ts';
@@ -62,10 +63,12 @@ export async function waitForNetwork<T>(
   io: Io,
 ): Promise<T> {
   const end = io.now() + timeout;
+  const notes = new WaitNotes(io);
   for (;;) {
     const network = await client.get(NetworkKind, { namespace, name });
     const found = await result(network);
     if (found !== undefined) return found;
+    notes.see(unattendedStateOf([network], client.serverTime(io.now())));
     if (io.now() >= end) {
       throw timedOut(
         [`The operator has not ${what()} after ${duration(timeout)}.`, ...problemsOf(network)].join('\n'),

@@ -1,6 +1,7 @@
 import type { ValidatorNode } from '../../api/index.ts';
 import { type Connection, withConnection } from '../../client/cluster/connection.ts';
 import { listedKinds } from '../../client/cluster/list.ts';
+import { readAbsence, WaitNotes } from '../../client/cluster/wait-notes.ts';
 import { failed, timedOut } from '../../client/errors.ts';
 import { duration, plural } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
@@ -85,6 +86,7 @@ async function waitUntilDrained(
   let movedAt = startedAt;
   let reportedAt = Number.NEGATIVE_INFINITY;
   const reported = new Set<string>();
+  const notes = new WaitNotes(io);
   for (;;) {
     const lists = await Promise.all(
       namespaces.map((namespace) => client.list(listedKinds.nodes, { namespace, signal: io.signal })),
@@ -96,6 +98,7 @@ async function waitUntilDrained(
       .map(drainState);
     const open = states.filter(({ phase }) => phase !== 'drained');
     if (open.length === 0) return;
+    notes.see(await readAbsence({ client, namespace: namespaces[0] ?? '' }, io));
     const now = io.now();
     const stuck = open.filter(({ phase }) => phase === 'stuck');
     if (stuck.length < open.length) movedAt = now;

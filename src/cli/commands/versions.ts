@@ -1,5 +1,5 @@
 /** The commands `versions`, `rollback` and `promote`. They read the status of a Model, and change only its spec. */
-import { type Model, modelStateOf } from '../../api/index.ts';
+import { absenceOf, type Model, modelStateOf } from '../../api/index.ts';
 import { chooseModel } from '../../client/cluster/choose.ts';
 import { type Connection, unlessForbidden, withConnection } from '../../client/cluster/connection.ts';
 import { listedKinds, listFleets } from '../../client/cluster/list.ts';
@@ -38,15 +38,18 @@ export const versions = (flags: VersionsFlags, io: Io): Promise<void> =>
   withConnection(flags, io, async (connection) => {
     const model = await readModel(connection, flags.model, io);
     if (!isObserved(model)) io.note('The operator has not seen the last change of the Model yet.');
+    const now = connection.client.serverTime(io.now());
+    const absence = absenceOf([model], now);
+    if (absence !== undefined) io.note(absence.message);
     if (flags.output === 'json') return printJson(io.out, 'VersionList', versionsJson(model));
-    const list = versionsTable(model, { now: io.now(), isWide: flags.output === 'wide' });
-    const situation = situationText(model, connection.where, io.now(), await askStopped(connection, model, io));
+    const list = versionsTable(model, { now, isWide: flags.output === 'wide' });
+    const situation = situationText(model, connection.where, now, await askStopped(connection, model, io));
     io.out.write(`${[...list, ...situation].join('\n')}\n`);
   });
 
 /** The user may not be allowed to read fleets. */
 async function askStopped({ client, namespace, where }: Connection, model: Model, io: Io): Promise<string | undefined> {
-  if (modelStateOf(model, [], io.now()).phase !== 'ScaledToZero') return undefined;
+  if (modelStateOf(model, [], client.serverTime(io.now())).phase !== 'ScaledToZero') return undefined;
   const listed = await unlessForbidden(listFleets(client, namespace, io.signal));
   return listed && stoppedText(model, listed, where);
 }

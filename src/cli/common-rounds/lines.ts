@@ -1,5 +1,6 @@
 /** Common rounds in the review of an agreement, and in `network status`. Pure. */
 import {
+  bestRoundLines,
   commonRoundsText,
   hasSecureSum,
   type Model,
@@ -55,6 +56,6 @@ export function memberLines(model: Model, owners: readonly string[]): readonly s
     `Model ${model.metadata.name}: ${commonRoundsText(rounds)}`,
     ...commonResultLines(model),
     ...(rows.length === 0 ? [] : table(columns, rows)),
-    ...[...summedWarnings(rounds), ...misfitWarnings(model)].map((one) => `! ${one}`),
+    ...[...summedWarnings(rounds), ...bestRoundLines(rounds), ...misfitWarnings(model)].map((one) => `! ${one}`),
   ];
 }

@@ -1,5 +1,6 @@
 /** What `train` and `network train` say at the end of common rounds. For other Models, all lists are empty. Pure. */
 import {
+  bestRoundLines,
   commonFigureName,
   isHigherBetter,
   MAX_LISTED_MEMBERS,
@@ -67,7 +68,7 @@ export function commonRoundsWarnings(model: Model, owners: Owners | undefined): 
   if (rounds === undefined) return [];
   const members = rounds.summed === undefined ? withAbsent(rounds, owners?.all ?? code?.leftOut ?? []) : [];
   const isOfStart = rounds.best?.round === 0 && rounds.round > 0;
-  const without = isOfStart ? [] : (rounds.best?.without ?? []);
+  const without = rounds.best?.without ?? [];
   const lacking = members.flatMap((one) => (one.rounds > 0 && without.includes(one.name) ? one.name : []));
   const own = members.find(({ name }) => name === owners?.own);
   return [
@@ -81,9 +82,7 @@ export function commonRoundsWarnings(model: Model, owners: Owners | undefined): 
     ...members.flatMap((one) =>
       memberWarnings(one === own ? { ...one, name: `${one.name} (you)` } : one, rounds.round),
     ),
-    ...(lacking.length > 0
-      ? [`The best weights are those of round ${rounds.best?.round}, in which ${lacking.join(' and ')} did not count.`]
-      : []),
+    ...bestRoundLines({ best: rounds.best && { ...rounds.best, without: lacking } }),
     ...(own !== undefined && hasMissedMost(own, rounds.round)
       ? [`More rounds are needed for your rows to count. ${moreRoundsAdvice(model)}`]
       : []),

@@ -1,5 +1,7 @@
 /** Checks the version of Kubernetes, the CRDs and the operator. Pure. */
-import { customResourceDefinition, KINDS, type KindName, VERSION } from '../../api/index.ts';
+
+import { absenceOf, customResourceDefinition, KINDS, type KindName, VERSION } from '../../api/index.ts';
+import { duration } from '../../client/numbers.ts';
 import type { Lease, Pod } from '../../lib/kube/index.ts';
 import { isPodReady } from '../pod/ready.ts';
 import type { Facts } from './facts.ts';
@@ -91,7 +93,26 @@ function missingFields(wanted: Schema = {}, present: Schema = {}, path = ''): re
   return [...inItems, ...inside];
 }
 
+/** The pods and the lease tell why the operator is away. Only the statuses tell that it is, to everybody, and also if it hangs. */
 export function checkOperator(facts: Facts): readonly Finding[] {
+  const { listed, networks, serverNow } = facts;
+  const { models = [], fleets = [], nodes = [] } = 'value' in listed ? listed.value : {};
+  const absence = absenceOf(
+    [...models, ...fleets, ...nodes, ...('value' in networks ? networks.value : [])],
+    serverNow,
+  );
+  const findings = checkOperatorPods(facts);
+  if (absence === undefined || findings.some(({ level }) => level === 'error')) return findings;
+  return [
+    findingsOf('operator').error(
+      `The operator has not updated the statuses of this namespace for ${duration(absence.age)}, so what follows about them may be wrong.`,
+      'Read its log, or ask an administrator to: kubectl logs -A --prefix -l app.kubernetes.io/component=operator',
+    ),
+    ...findings.filter(({ level }) => level !== 'ok'),
+  ];
+}
+
+function checkOperatorPods(facts: Facts): readonly Finding[] {
   const { operators, release, namespace } = facts;
   const { error, warning, unknown } = findingsOf('operator');
   if ('unknown' in operators) return [unknown('You may not list pods in the namespace of the operator.')];

@@ -18,26 +18,30 @@ export interface NetworkLine {
   readonly owner: string;
   /** Number of the agreement in force. */
   readonly agreement?: number;
-  /** Owners that we hear from and all owners, such as `2/3`. */
+  /** Owners that we are connected to and hear from, and all owners, such as `2/3`. */
   readonly connected?: string;
-  /** They count as connected for a minute, and for good while no operator updates the status. */
   readonly silent?: readonly SilentOwner[];
   /** Number of agreements that lack signatures. */
   readonly pending: number;
 }
 
-/** @param now milliseconds since the epoch */
+/** @param now unix ms, by the clock of the API server */
 export function networkLine({ metadata, spec, status }: JointNetwork, now: number): NetworkLine {
   const silent = (status?.owners ?? []).flatMap(({ name, connected, indirect, blocked, lastContact }) => {
     if (lastContact === undefined || blocked) return [];
     const silentFor = Math.max(0, now - Date.parse(lastContact));
     return (connected > 0 || indirect) && silentFor < RECENT_MS ? [] : { name, silentFor };
   });
+  const { owners = [] } = status ?? {};
+  // A connection to a machine that has lost its power stays open for a while.
+  const present = owners.filter(
+    ({ name, connected, indirect }) => (connected > 0 || indirect) && !silent.some((one) => one.name === name),
+  );
   return {
     namespace: metadata.namespace ?? '',
     name: metadata.name,
     owner: spec.owner,
-    ...(status?.agreement && { agreement: status.agreement.number, connected: status.connected ?? '' }),
+    ...(status?.agreement && { agreement: status.agreement.number, connected: `${present.length}/${owners.length}` }),
     ...(silent.length > 0 && { silent }),
     pending: status?.pendingCount ?? 0,
   };

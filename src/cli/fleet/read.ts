@@ -12,5 +12,5 @@ export async function readFleets(
     listFleets(client, namespace, signal),
     listNetworks(client, namespace, signal),
   ]);
-  return fleetState({ ...listed, networks }, now(), where);
+  return fleetState({ ...listed, networks }, client.serverTime(now()), where);
 }

@@ -3,7 +3,9 @@
  * function of the listed objects and the time.
  */
 import {
+  type Absence,
   type AwaitedVoter,
+  assess,
   type ClassSummary,
   type Condition,
   type Conditioned,
@@ -22,10 +24,10 @@ import {
   type ModelStatus,
   mainMetricOf,
   modelStateOf,
+  type NamespaceVerdict,
   NODE_CONDITIONS,
   type Problem,
   parseMetrics,
-  problemsOf,
   REASONS,
   readyText,
   type ShownRounds,
@@ -168,6 +170,8 @@ export interface ValidatorLine {
   readonly backend?: string;
   readonly peers?: number;
   readonly chunks?: { readonly held: number; readonly assigned: number; readonly bytes: number };
+  /** The Model that `updates`, `loss` and `accuracy` are about. */
+  readonly model?: string;
   readonly updates?: number;
   readonly loss?: number;
   readonly accuracy?: number;
@@ -177,15 +181,11 @@ export interface ValidatorLine {
   readonly work?: readonly WorkStatus[];
 }
 
-/**
- * empty: no objects. troubled: there are problems to fix. converged: all targets are reached. serving: no model is trained, and all are
- * ready. Otherwise in progress.
- */
-export type Verdict = 'empty' | 'troubled' | 'converged' | 'serving' | 'learning' | 'starting';
-
 /** The summary of a namespace. */
 export interface FleetState {
-  readonly verdict: Verdict;
+  readonly verdict: NamespaceVerdict;
+  /** Set while the operator is away. All else is as it was `age` milliseconds ago, at `since`. */
+  readonly operatorAway?: Pick<Absence, 'since' | 'age'>;
   readonly models: readonly ModelLine[];
   readonly fleets: readonly FleetLine[];
   readonly validators: readonly ValidatorLine[];
@@ -197,7 +197,7 @@ export interface FleetState {
 }
 
 /**
- * @param now milliseconds since the epoch
+ * @param now unix ms, by the clock of the API server
  * @param where the flags that select the cluster, for commands in the result
  */
 export function fleetState(listed: Listed, now: number, where?: string): FleetState {
@@ -210,15 +210,15 @@ export function fleetState(listed: Listed, now: number, where?: string): FleetSt
     .sort(byName);
   const fleets = listed.fleets.map(fleetLine).sort(byName);
   const validators = listed.nodes.map(validatorLine).sort(byName);
-  const problems = problemsOf(listed, now);
+  const { verdict, problems, absence } = assess(listed, now);
   const networks = (listed.networks ?? [])
     .filter(isJointNetwork)
     .map((network) => networkLine(network, now))
     .sort(byName);
   const chains = (listed.networks ?? []).flatMap(chainLines).sort(byName);
-  const verdict = verdictOf(models, validators, problems);
   return {
     verdict,
+    ...(absence && { operatorAway: { since: absence.since, age: absence.age } }),
     models,
     fleets,
     validators,
@@ -226,19 +226,6 @@ export function fleetState(listed: Listed, now: number, where?: string): FleetSt
     ...(chains.length === 0 ? {} : { chains }),
     problems,
   };
-}
-
-function verdictOf(
-  models: readonly ModelLine[],
-  validators: readonly ValidatorLine[],
-  problems: readonly Problem[],
-): Verdict {
-  if (models.length === 0 && validators.length === 0) return 'empty';
-  if (problems.length > 0) return 'troubled';
-  if (models.length > 0 && models.every((model) => model.servingOnly && model.ready)) return 'serving';
-  const aimed = models.filter((model) => model.target !== undefined);
-  if (aimed.length > 0 && aimed.every((model) => model.converged)) return 'converged';
-  return models.some((model) => (model.updates ?? 0) > 0) ? 'learning' : 'starting';
 }
 
 function fleetLine(fleet: ValidatorFleet): FleetLine {
@@ -368,7 +355,8 @@ function validatorLine(node: ValidatorNode): ValidatorLine {
     backend: status?.backend,
     peers: status?.peers,
     chunks: chunks && { held: chunks.held, assigned: chunks.assigned, bytes: chunks.bytes },
-    updates: status?.updates ?? model?.age,
+    model: model?.name,
+    updates: model?.age ?? status?.updates,
     loss: number(model?.loss),
     accuracy: number(model?.accuracy),
     reputation: number(status?.reputation?.score),

@@ -6,9 +6,11 @@ import {
   type JointSpec,
   KINDS,
   type Network,
+  unattendedStateOf,
 } from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { clientKind, listedKinds } from '../../client/cluster/list.ts';
+import { WaitNotes } from '../../client/cluster/wait-notes.ts';
 import { failed, timedOut, usageError } from '../../client/errors.ts';
 import { duration } from '../../client/numbers.ts';
 import { ConfigMap, type Existing, NotFound, retryOnConflict } from '../../lib/kube/index.ts';
@@ -129,10 +131,12 @@ export interface WaitOptions<T> {
 /** Waits for the operator. @throws CommandError */
 export async function waitFor<T>(connection: Connection, name: string, options: WaitOptions<T>, io: Io): Promise<T> {
   const end = io.now() + options.timeout;
+  const notes = new WaitNotes(io);
   for (;;) {
     const network = await readNetwork(connection, name);
     const result = await options.result(network);
     if (result !== undefined) return result;
+    notes.see(unattendedStateOf([network.object], connection.client.serverTime(io.now())));
     if (io.now() >= end) {
       throw timedOut(
         [

@@ -1,5 +1,6 @@
 /** Reads the learning curves that the web page shows. */
 
+import { modelUid } from '../../api/index.ts';
 import { runningIn } from '../../client/cluster/choose.ts';
 import type { Transport } from '../../lib/kube/index.ts';
 import type { CurvePoint, ReadCurves } from '../../ui/index.ts';
@@ -16,7 +17,7 @@ export const curvesFor =
     const between = { from: Date.parse(creationTimestamp) || 0, to: now() };
     const running = runningIn(model.spec.network, listed).slice(0, MAX_VALIDATORS);
     const { transport, namespace } = where;
-    const { curves } = await askCurves({ transport, namespace }, name, running, between, signal);
+    const { curves } = await askCurves({ transport, namespace }, name, running, between, signal, modelUid(model));
     return curves.map(({ validator, points }: Curve) => ({
       validator,
       points: points.map(

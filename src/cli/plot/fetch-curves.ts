@@ -49,6 +49,7 @@ const codeMetrics = z
   )
   .refine((all) => Object.keys(all).length <= MAX_CODE_CURVES);
 const historySchema = z.object({
+  model: z.object({ uid: z.string().max(128).optional() }).optional(),
   points: z
     .array(
       z.object({
@@ -68,6 +69,7 @@ const historySchema = z.object({
  * The curves of these validators, in the given order, and the reasons of those that gave none. Leaves out points from before
  * the model was created or after now, which come from a wrong clock.
  * @param between unix ms
+ * @param uid of the model. For a moment, a validator may still have a deleted one of that name
  */
 export async function askCurves(
   where: Omit<Pod, 'pod'>,
@@ -75,6 +77,7 @@ export async function askCurves(
   validators: readonly Running[],
   between: { readonly from: number; readonly to: number },
   signal: AbortSignal,
+  uid?: string,
 ): Promise<{ readonly curves: readonly Curve[]; readonly refusals: readonly string[] }> {
   const curves: Curve[] = [];
   const refusals: string[] = [];
@@ -93,11 +96,19 @@ export async function askCurves(
         refusals.push(withSource(pod, said.refusal));
         continue;
       }
+      if (uid !== undefined && (said.value.model?.uid ?? uid) !== uid) continue;
       const points = said.value.points
         .filter(({ at }) => at >= between.from - MAX_CLOCK_SKEW_MS && at <= between.to + MAX_CLOCK_SKEW_MS)
         .sort((a, b) => a.at - b.at);
-      if (points.length > 0) curves.push({ validator: node, points });
+      if (points.length > 0) curves.push({ validator: node, points: untilLastUpdate(points) });
     }
   }
   return { curves, refusals };
+}
+
+/** Weights that are no longer trained are still measured, for example after a restart. Their last values end the curve, at their time. */
+function untilLastUpdate(points: readonly Sample[]): readonly Sample[] {
+  const last = points.at(-1);
+  const first = points.findLastIndex(({ updates }) => updates !== last?.updates) + 1;
+  return last === undefined ? points : [...points.slice(0, first), { ...last, at: points[first]?.at ?? last.at }];
 }

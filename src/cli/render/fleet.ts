@@ -2,6 +2,7 @@
 
 import {
   awaitedVotersText,
+  bestRoundLines,
   commonRoundsText,
   headlineOf,
   isHigherBetter,
@@ -33,6 +34,7 @@ const columns: readonly Column<ValidatorLine>[] = [
   { head: 'READY', cell: (line) => line.readyText },
   { head: 'PEERS', cell: (line) => count(line.peers) },
   { head: 'CHUNKS', cell: ({ chunks }) => (chunks === undefined ? '-' : chunksText(chunks)) },
+  { head: 'MODEL', cell: (line) => line.model ?? '-' },
   { head: 'UPDATES', cell: (line) => count(line.updates) },
   { head: 'LOSS', cell: (line) => measure(line.loss) },
   { head: 'ACCURACY', cell: (line) => share(line.accuracy) },
@@ -49,6 +51,9 @@ export function fleetText(state: FleetState, width: number): readonly string[] {
     ];
   }
   return [
+    ...(state.operatorAway
+      ? [`The operator is away. This is the state of ${duration(state.operatorAway.age)} ago:`]
+      : []),
     ...state.models.flatMap((model) => [cut(modelText(model), width), ...detailsText(model, width)]),
     ...table(columnsFor(state), state.validators, width),
     ...loadingText(state).map((line) => cut(line, width)),
@@ -62,14 +67,14 @@ export function fleetText(state: FleetState, width: number): readonly string[] {
   ];
 }
 
-/** Regression and generation have no accuracy, so the column is left out unless a validator can have one. */
+/** Regression and generation have no accuracy, so the column is left out unless a validator can have one. So is the name of an only Model. */
 function columnsFor({ models, validators }: FleetState): readonly Column<ValidatorLine>[] {
   if (models.length > 0 && models.every(({ servingOnly }) => servingOnly))
-    return columns.filter(({ head }) => !['UPDATES', 'LOSS', 'ACCURACY'].includes(head));
+    return columns.filter(({ head }) => !['MODEL', 'UPDATES', 'LOSS', 'ACCURACY'].includes(head));
   const hasNone =
     models.some(({ task, code }) => task !== 'classification' || code !== undefined) &&
     validators.every(({ accuracy }) => accuracy === undefined);
-  return columns.filter(({ head }) => !(hasNone && head === 'ACCURACY'));
+  return columns.filter(({ head }) => !(hasNone && head === 'ACCURACY') && (head !== 'MODEL' || models.length > 1));
 }
 
 /** `flock-0, flock-1: embedding train.csv, 40 %`. Validators at the same point share a line. */
@@ -98,7 +103,8 @@ function detailsText(model: ModelLine, width: number): readonly string[] {
     lines.push(printable(`  common    ${commonRoundsText(model.commonRounds)}`));
     for (const { name, remarks } of memberRows(model.commonRounds))
       if (remarks !== '') lines.push(printable(`            ${name}: ${remarks}`));
-    for (const line of summedLines(model.commonRounds)) lines.push(printable(`            ${line}`));
+    for (const line of [...summedLines(model.commonRounds), ...bestRoundLines(model.commonRounds)])
+      lines.push(printable(`            ${line}`));
   }
   if (model.workers !== undefined) lines.push(`  workers   ${workersText(model.workers)}`);
   const rollback = model.workers?.rollbacks?.at(-1);
@@ -238,11 +244,13 @@ export function plateauText({
 
 function progressText(model: ModelLine): string {
   const { phase, reason } = model.state;
-  if (phase === 'Blocked') return `blocked: ${reason}`;
+  if (phase === 'Blocked' || phase === 'Unknown') return `${phase.toLowerCase()}: ${reason}`;
   if (phase === 'Asleep') return 'asleep';
   if (phase === 'Suspended') return 'suspended';
   if (phase === 'ScaledToZero') return 'stopped';
   const plateau = plateauText(model);
+  // What was reached says nothing of a Model that has lost its validators since.
+  if (phase === 'Waiting') return (model.updates ?? 0) === 0 && !model.code?.completed ? 'starting' : 'waiting';
   if (model.converged) {
     const after = model.timeToTarget ?? model.convergedAfter;
     const converged = after === undefined ? 'converged' : `converged after ${duration(after)}`;
@@ -250,7 +258,6 @@ function progressText(model: ModelLine): string {
   }
   if ((model.updates ?? 0) === 0 && !model.code?.completed) return 'starting';
   if (plateau !== undefined) return plateau;
-  if (phase === 'Waiting') return 'waiting';
   if (phase === 'Trained') return 'trained';
   if (model.code !== undefined) return model.code.round ? roundText(model.code.round, model.code.rounds) : 'starting';
   return model.timeLeft === undefined ? 'learning' : `learning, about ${duration(model.timeLeft)} left`;

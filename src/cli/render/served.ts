@@ -38,7 +38,7 @@ export function servedText(model: ModelLine): readonly string[] {
 }
 
 function answeringText(model: ModelLine): string | undefined {
-  const { servedVersion, serving, pretrained, version, lostVersion, updates = 0 } = model;
+  const { servedVersion, serving, pretrained, version, lostVersion } = model;
   if (model.servingOnly) return undefined;
   if (model.code !== undefined) {
     return servedVersion && figuresText(model, servedVersion, 'version');
@@ -49,7 +49,7 @@ function answeringText(model: ModelLine): string | undefined {
     const role = model.heldBack === undefined ? (serving?.policy ?? 'certified') : 'earlier';
     return figuresText(model, servedVersion, `${role} version`);
   }
-  if (serving?.training) return updates > 0 ? 'the weights in training' : undefined;
+  if (serving?.training) return 'the weights in training';
   return serving !== undefined && (version ?? lostVersion) !== undefined ? 'no version' : undefined;
 }
 

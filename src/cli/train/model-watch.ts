@@ -79,9 +79,10 @@ export class ModelWatch {
       });
       if (listed === undefined) continue;
       const model = currentOf(this.#written, listed);
+      const now = client.serverTime(io.now());
       if (!isObserved(model)) {
         if (model.metadata.generation === this.#written.metadata.generation)
-          notes.see(modelStateOf(model, listed.nodes, io.now()));
+          notes.see(modelStateOf(model, listed.nodes, now));
         continue;
       }
       last = model;
@@ -89,7 +90,7 @@ export class ModelWatch {
       checkNotCutShort(model);
       this.#seeWait(model);
       const nodes = listed.nodes.filter(({ spec }) => spec.network === model.spec.network && !isServer({ spec }));
-      yield { model, listed, state: fleetState({ models: [model], nodes, fleets: [], shards: [] }, io.now()) };
+      yield { model, listed, state: fleetState({ models: [model], nodes, fleets: [], shards: [] }, now) };
     }
     if (hasRejections(last)) throw rejectionError(last, where);
   }

@@ -80,7 +80,9 @@ async function readState(
       listFleets(client, namespace, io.signal),
       listNetworks(client, namespace, io.signal),
     ]);
-    const state = fleetState({ ...listed, networks }, io.now());
+    const state = fleetState({ ...listed, networks }, client.serverTime(io.now()));
+    // After a restart of the cluster, statuses say what was true before it.
+    if (state.operatorAway !== undefined) return { state, unsettled: ['the operator has not updated the status yet'] };
     // Each question is asked only once those before it are settled, so that versions from before a rollout do not count as served.
     if (missingOf(state, wanted).length > 0) return { state, unsettled: [] };
     let unsettled = rolloutsOf(listed, wanted);

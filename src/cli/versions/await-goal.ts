@@ -1,6 +1,6 @@
 /** Waits until all validators answer with the version that a rollback or a promotion has chosen. */
 
-import { findCondition, isTrue, MODEL_CONDITIONS, type Model, REASONS } from '../../api/index.ts';
+import { findCondition, isTrue, MODEL_CONDITIONS, type Model, REASONS, unattendedStateOf } from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { listedKinds } from '../../client/cluster/list.ts';
 import { readState, WaitNotes } from '../../client/cluster/wait-notes.ts';
@@ -52,7 +52,10 @@ export async function awaitGoal(
         stage = isReached(model, goal) ? `${servingText(model)} serve it` : 'validators have not loaded it yet';
       }
       report.say(stage);
-      if (!isTrue(model, 'Ready') || !isObserved(model)) notes.see(await readState(connection, model, io));
+      const isSettled = isTrue(model, 'Ready') && isObserved(model);
+      notes.see(
+        isSettled ? unattendedStateOf([model], client.serverTime(io.now())) : await readState(connection, model, io),
+      );
     } catch (error) {
       if (!isTransient(error)) throw error;
       report.say(`${reasonOf(error)} Trying again.`);

@@ -6,12 +6,14 @@ import {
   MODEL_CONDITIONS,
   type Model,
   type ModelWorkers,
+  unattendedStateOf,
   WORKER_ENTRY_LABELS,
   type WorkerEntryData,
   workerEntryName,
 } from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { listedKinds } from '../../client/cluster/list.ts';
+import { WaitNotes } from '../../client/cluster/wait-notes.ts';
 import { failed, timedOut, usageError } from '../../client/errors.ts';
 import { deepEqual } from '../../lib/base/index.ts';
 import { AlreadyExists, ConfigMap, type Existing, keyOf } from '../../lib/kube/index.ts';
@@ -80,6 +82,7 @@ export async function awaitModel<T>(
   { what, timeout, find }: { readonly what: string; readonly timeout: number; find(model: Model): T | undefined },
   io: Io,
 ): Promise<T> {
+  const notes = new WaitNotes(io);
   for (const end = io.now() + timeout; ; await io.wait(POLL_MS, io.signal)) {
     io.signal.throwIfAborted();
     const now = await client.find(listedKinds.models, keyOf(model));
@@ -87,6 +90,7 @@ export async function awaitModel<T>(
     const isCurrent = now.status?.observedGeneration === now.metadata.generation;
     const found = isCurrent ? find(now) : undefined;
     if (found !== undefined) return found;
+    notes.see(unattendedStateOf([now], client.serverTime(io.now())));
     const condition = findCondition(now, MODEL_CONDITIONS.WorkersReady);
     const problem = isCurrent && condition?.status === 'False' ? condition : undefined;
     if (io.now() >= end)

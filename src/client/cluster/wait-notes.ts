@@ -1,7 +1,9 @@
 /** Tells the user of a command what it waits for. */
 
-import { type Model, type ModelState, modelStateOf } from '../../api/index.ts';
+import { type Absence, type Model, type ModelState, modelStateOf, unattendedStateOf } from '../../api/index.ts';
+import { type CommandError, failed } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
+import { duration } from '../numbers.ts';
 import { printable } from '../pod/exchange.ts';
 import { type Connection, unlessForbidden } from './connection.ts';
 import { listedKinds } from './list.ts';
@@ -20,8 +22,21 @@ export async function readState(
   { now, signal }: ClientIo,
 ): Promise<ModelState> {
   const nodes = await unlessForbidden(client.list(listedKinds.nodes, { namespace, signal }));
-  return modelStateOf(model, nodes?.items ?? [], now());
+  return modelStateOf(model, nodes?.items ?? [], client.serverTime(now()));
 }
+
+/** For a command that waits for validators, whose fleets have the heartbeat. Undefined while the operator is at work. */
+export async function readAbsence(
+  { client, namespace }: Pick<Connection, 'client' | 'namespace'>,
+  { now, signal }: Pick<ClientIo, 'now' | 'signal'>,
+): Promise<ModelState | undefined> {
+  const fleets = await unlessForbidden(client.list(listedKinds.fleets, { namespace, signal }));
+  return unattendedStateOf(fleets?.items ?? [], client.serverTime(now()));
+}
+
+/** Ends a command that has shown an old status, so that no script takes it for the present one. */
+export const operatorAwayError = ({ age }: Pick<Absence, 'age'>, where: string): CommandError =>
+  failed(`The operator is away, so this is the state of ${duration(age)} ago.`, `See why: murmur doctor ${where}`);
 
 /** Notes each reason once: at once if it needs attention, and otherwise when the wait gets long. */
 export class WaitNotes {
@@ -38,7 +53,7 @@ export class WaitNotes {
   see(state: ModelState | undefined): void {
     this.#cause = state && causeText(state);
     if (state === undefined || this.#cause === undefined || this.#noted.has(state.reason)) return;
-    if (state.phase !== 'Blocked' && this.#io.now() - this.#startedAt < QUIET_MS) return;
+    if (!['Blocked', 'Unknown'].includes(state.phase) && this.#io.now() - this.#startedAt < QUIET_MS) return;
     this.#noted.add(state.reason);
     this.#io.note(`Still waiting. ${this.#cause}`);
   }

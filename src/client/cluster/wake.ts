@@ -44,7 +44,11 @@ export async function wake(connection: Connection, model: Model, wanted: Wanted,
     // Somebody has suspended the fleet meanwhile.
     if (state.phase === 'ScaledToZero' && !isAsleep(present, wanted)) return present;
     const message = `The operator has not woken them yet. Check that it runs: murmur doctor ${where}`;
-    notes.see(isAsleep(present, wanted) ? { phase: 'Asleep', reason: REASONS.Asleep, message } : state);
+    notes.see(
+      isAsleep(present, wanted) && state.phase !== 'Unknown'
+        ? { phase: 'Asleep', reason: REASONS.Asleep, message }
+        : state,
+    );
   }
   throw timedOut(
     notes.explain(`The pods of Model ${name} have not woken within ${WAKE_MINUTES} minutes.`),

@@ -46,8 +46,9 @@ export async function awaitRestart(
     if (servers.length === 0 || findCondition(model, 'Serving') === undefined) return undefined;
     if (isFirst && ready !== '' && ready === readyPodsOf(model, before)) return undefined;
     if (ready !== '' && isTrue(model, 'Serving')) return listed;
-    const state = modelStateOf(model, listed.nodes, io.now());
-    if (state.phase === 'Blocked' || io.now() >= end)
+    const state = modelStateOf(model, listed.nodes, client.serverTime(io.now()));
+    // Without the operator, no pod is started, and no status would tell of one.
+    if (state.phase === 'Blocked' || state.phase === 'Unknown' || io.now() >= end)
       throw failed(
         `No validator answers for model ${name}. ${causeText(state) ?? ''}`.trim(),
         `See all problems: murmur status ${where}`,

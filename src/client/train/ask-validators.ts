@@ -49,7 +49,7 @@ async function firstAnswer<T>(
       if ('value' in result) return result.value;
       refusal = result.refusal;
     }
-    notes.see(present && modelStateOf(present, listed.nodes, io.now()));
+    notes.see(present && modelStateOf(present, listed.nodes, connection.client.serverTime(io.now())));
   }
   throw failed(`The Model ${metadata.name} does not answer: ${refusal}`, `See why: murmur status ${connection.where}`);
 }

@@ -5,7 +5,7 @@ import { backoffMs } from '../../lib/base/index.ts';
 import { runningIn } from '../cluster/choose.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { type Listed, listedKinds } from '../cluster/list.ts';
-import { WaitNotes } from '../cluster/wait-notes.ts';
+import { readAbsence, WaitNotes } from '../cluster/wait-notes.ts';
 import { WAKE_MINUTES } from '../cluster/wake.ts';
 import { CommandError, failed, reasonOf, timedOut, withSource } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
@@ -81,7 +81,8 @@ export async function sendUpload(
         `The validators are of a release that takes no uploads, so ${file} was not sent.`,
         'Upgrade them to 0.4.0 or later.',
       );
-    notes.see(validators.some((one) => isTrue(one, 'Ready')) ? undefined : whyUnready(validators, now()));
+    const unready = validators.some((one) => isTrue(one, 'Ready')) ? undefined : whyUnready(validators, now());
+    notes.see((await readAbsence(options.connection, { now, signal })) ?? unready);
     if (now() - best.at >= MAX_STALL_MS) throw stalled(file, failures, options, notes);
     await wait(backoffMs(round, RETRY_MS, MAX_RETRY_MS), signal);
   }

@@ -77,7 +77,7 @@ export function jointStatus(
       : { agreement: { id, number: agreement.number, digest: agreementDigest(agreement) } }),
     ...(owners.length > 0 && {
       owners: owners.map(({ status }) => status),
-      connected: `${owners.filter(({ isHeard }) => isHeard).length}/${owners.length}`,
+      connected: `${owners.filter(({ status }) => status.connected > 0 || status.indirect).length}/${owners.length}`,
     }),
   };
 }

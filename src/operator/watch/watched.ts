@@ -106,6 +106,7 @@ export const watched = {
 
 /** Fields of a ValidatorNode's status that change all the time, and on which no other kind depends. */
 const NUMBERS: ReadonlySet<string> = new Set([
+  'heartbeat',
   'peers',
   'foreignPeers',
   'volumeUsed',

@@ -24,6 +24,8 @@ interface Column {
   /** Left out on narrow screens. */
   readonly isMinor?: true;
   readonly isText?: true;
+  /** Hidden while there is only one model. */
+  readonly isModel?: true;
   /** Hidden if the table shows regression only. */
   readonly isAccuracy?: true;
   /** Takes the place of the accuracy then. */
@@ -32,6 +34,7 @@ interface Column {
 
 const columns: readonly Column[] = [
   { title: 'State', cell: ({ validator }) => stateText(validator), isText: true },
+  { title: 'Model', cell: ({ network }) => network.models[0]?.name ?? count(undefined), isText: true, isModel: true },
   {
     title: 'Accuracy',
     cell: ({ validator, network }) => share(progressIn(validator, network)?.accuracy),
@@ -78,9 +81,10 @@ export function makeList(choose: (name: string) => void): List {
   });
   const found = el('p', { class: 'hint', role: 'status' });
   const body = el('tbody');
-  const classOf = ({ isMinor, isText, isAccuracy, isLoss }: Column): string | undefined =>
-    [isMinor && 'minor', isText && 'text', isAccuracy && 'accuracy', isLoss && 'loss'].filter(Boolean).join(' ') ||
-    undefined;
+  const classOf = ({ isMinor, isText, isAccuracy, isLoss, isModel }: Column): string | undefined =>
+    [isMinor && 'minor', isText && 'text', isAccuracy && 'accuracy', isLoss && 'loss', isModel && 'of-model']
+      .filter(Boolean)
+      .join(' ') || undefined;
   const head = el(
     'tr',
     {},
@@ -154,6 +158,7 @@ export function makeList(choose: (name: string) => void): List {
         'regression',
         networks.every((network) => validatorMetric(network) === 'loss'),
       );
+      element.classList.toggle('one-model', networks.flatMap(({ models }) => models).length <= 1);
       element.hidden = rows.length === 0;
       draw();
     },

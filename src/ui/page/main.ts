@@ -1,6 +1,6 @@
 /** Starts the page: receives states from the server and shows them. */
 
-import type { ModelCurves, PageState, ShownNetwork } from '../page-state.ts';
+import type { ModelCurves, PageState, ShownNetwork, Trouble } from '../page-state.ts';
 import { makeAccess } from './access.ts';
 import { makeDetails } from './details.ts';
 import { el, setText, syncChildren, whenChanged } from './dom.ts';
@@ -29,12 +29,23 @@ const [main, title, summary, place, connection] = ['main', 'title', 'summary', '
   HTMLElement,
 ];
 
+/** Three heartbeats of the server are missing by then. ms */
+const MAX_SILENCE_MS = 16_000;
+
 let state: PageState | undefined;
+/** Unix ms of the last message from the server. */
+let heardAt = Date.now();
+let hasScrolled = false;
 /** Name of the validator that the viewer has chosen. */
 let chosen: string | undefined;
+/** By the uid of their model. */
 const curves = new Map<string, ModelCurves>();
 
+/** The button of the list that has opened the details. */
+let opener: Element | null = null;
+
 const choose = (name: string | undefined): void => {
+  opener = null;
   chosen = name;
   draw();
 };
@@ -44,9 +55,12 @@ const fleets = makeFleets();
 const events = makeEvents();
 const list = makeList((name) => {
   choose(name === chosen ? undefined : name);
-  // On a narrow screen, the details are far above the list.
-  if (chosen !== undefined)
-    document.querySelector('.network:has(.dot.chosen) .details')?.scrollIntoView({ block: 'nearest' });
+  if (chosen === undefined) return;
+  // The details are far above the list. The focus follows the view, and returns when they are closed.
+  const details = document.querySelector('.network:has(.dot.chosen) .details');
+  details?.scrollIntoView({ block: 'nearest' });
+  opener = document.activeElement;
+  details?.querySelector('button')?.focus();
 });
 
 interface Part {
@@ -57,7 +71,11 @@ interface Part {
 function makeNetwork({ name }: ShownNetwork): Part {
   const heading = el('h2', {}, `Network ${name}`);
   const flock = makeFlock(choose);
-  const details = makeDetails(() => choose(undefined));
+  const details = makeDetails(() => {
+    const back = opener instanceof HTMLElement && opener.matches('.list button') ? opener : flock.element;
+    choose(undefined);
+    back.focus();
+  });
   const legend = makeLegend();
   const owners = makeOwners(name);
   const market = makeMarket();
@@ -105,15 +123,16 @@ main.append(
 function draw(): void {
   if (state === undefined || !access.form.hidden) return;
   const { trouble, verdict, cluster, namespace } = state;
-  const headline = trouble ?? verdict;
+  const isCut = document.body.classList.contains('cut');
+  const headline = isCut ? cutHeadline() : (trouble ?? verdict);
   setText(title, headline?.title ?? 'Reading the cluster…');
   setText(summary, headline?.text ?? '');
   // The namespace can be chosen above.
   showCommands((headline?.commands ?? []).filter((line) => !(isShared() && line.startsWith('murmur ui'))));
-  if (headline !== undefined) main.dataset.mood = trouble === undefined ? verdict?.mood : 'bad';
-  main.classList.toggle('old', trouble !== undefined);
+  if (headline !== undefined) main.dataset.mood = headline === verdict ? verdict.mood : 'bad';
+  document.body.classList.toggle('is-old', trouble !== undefined || verdict?.isOld === true);
   setText(place, isShared() ? '' : `Namespace ${namespace}, ${cluster}`);
-  setText(connection, trouble === undefined ? 'Live' : 'Trying again');
+  if (!isCut) setText(connection, trouble !== undefined ? 'Trying again' : verdict?.isOld ? 'Out of date' : 'Live');
   document.title = `${title.textContent} ${namespace} · Murmuration`;
   overview.show(state.networks.flatMap((network) => network.models));
   problems.show(state.problems);
@@ -134,6 +153,23 @@ function draw(): void {
   events.show(state);
   events.element.hidden = verdict === undefined || verdict.mood === 'empty';
   list.show(state.networks, chosen);
+  if (verdict === undefined || hasScrolled) return;
+  hasScrolled = true;
+  // The browser has looked for the place that the address names before it existed. Pictures get their size in the next frame.
+  const scroll = () => document.getElementById(location.hash.slice(1))?.scrollIntoView();
+  requestAnimationFrame(() => requestAnimationFrame(scroll));
+}
+
+const cutHeadline = (): Trouble => ({
+  title: 'Not connected.',
+  text: `This is the state of ${new Date(heardAt).toLocaleString()}. It may have changed since.`,
+});
+
+function showCut(): void {
+  const advice = isShared() ? 'Trying again.' : 'If murmur ui has ended, start it again and open its new address.';
+  setText(connection, `Not connected. ${advice}`);
+  document.body.classList.add('cut');
+  draw();
 }
 
 /** Whether others use this page too, so that it has a namespace selector. */
@@ -143,25 +179,35 @@ function isShared(): boolean {
 
 function connect(): void {
   const live = new EventSource('live');
-  live.addEventListener('open', () => {
-    document.body.classList.remove('cut');
-  });
+  // A tunnel that has stalled gives no error, and may never recover.
+  const giveUp = (): void => {
+    live.close();
+    showCut();
+    connect();
+  };
+  let silence = setTimeout(giveUp, MAX_SILENCE_MS);
+  const listen = <T>(event: string, take?: (message: T) => void): void =>
+    live.addEventListener(event, ({ data }: MessageEvent<string>) => {
+      heardAt = Date.now();
+      clearTimeout(silence);
+      silence = setTimeout(giveUp, MAX_SILENCE_MS);
+      take?.(JSON.parse(data) as T);
+    });
   live.addEventListener('error', () => {
-    const advice = isShared() ? 'Trying again.' : 'If murmur ui has ended, start it again and open its new address.';
-    setText(connection, `Not connected. ${advice}`);
-    document.body.classList.add('cut');
-    if (live.readyState === EventSource.CLOSED) void findOutWhy();
+    showCut();
+    if (live.readyState !== EventSource.CLOSED) return;
+    clearTimeout(silence);
+    void findOutWhy();
   });
-  live.addEventListener('access', ({ data }: MessageEvent<string>) => {
-    access.enter(JSON.parse(data) as string);
-  });
-  live.addEventListener('state', ({ data }: MessageEvent<string>) => {
-    state = JSON.parse(data) as PageState;
+  listen('heartbeat');
+  listen<string>('access', (granted) => access.enter(granted));
+  listen<PageState>('state', (next) => {
+    state = next;
+    document.body.classList.remove('cut');
     draw();
   });
-  live.addEventListener('curves', ({ data }: MessageEvent<string>) => {
-    const next = JSON.parse(data) as ModelCurves;
-    curves.set(next.model, next);
+  listen<ModelCurves>('curves', (next) => {
+    curves.set(next.uid, next);
     draw();
   });
 }
@@ -169,7 +215,9 @@ function connect(): void {
 /** The server has refused the stream. An EventSource does not tell why. */
 async function findOutWhy(): Promise<void> {
   const stop = new AbortController();
-  const answer = await fetch('live', { signal: stop.signal }).catch(() => undefined);
+  const answer = await fetch('live', {
+    signal: AbortSignal.any([stop.signal, AbortSignal.timeout(MAX_SILENCE_MS)]),
+  }).catch(() => undefined);
   const isRefused = answer !== undefined && !answer.ok;
   const text = isRefused ? await answer.text() : '';
   stop.abort();

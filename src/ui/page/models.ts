@@ -9,6 +9,7 @@ import { metricNames, metricsText, metricTitle, metricValue } from './metrics.ts
 import { makePanels } from './panels.ts';
 import { figuresText, servedText } from './served.ts';
 import { makeShards, type Shards } from './shards.ts';
+import { makeSites, type Sites } from './sites.ts';
 import { standingClassOf, standingOf } from './standing.ts';
 
 /** This many models of a network show their versions and errors unasked. Each costs a validator an evaluation. */
@@ -18,11 +19,13 @@ interface Card {
   readonly element: HTMLElement;
   readonly chart: Chart;
   readonly shards: Shards;
+  readonly sites: Sites;
   update(model: ShownModel): void;
 }
 
 export interface Models {
   readonly element: HTMLElement;
+  /** @param curves by the uid of their model */
   show(models: readonly ShownModel[], curves: ReadonlyMap<string, ModelCurves>): void;
 }
 
@@ -38,7 +41,7 @@ export function makeModels(): Models {
       syncChildren(
         element,
         models,
-        ({ name, task, mainMetric, isServingOnly }) => `${name} ${task} ${mainMetric} ${isServingOnly}`,
+        ({ uid, task, mainMetric, isServingOnly }) => `${uid} ${task} ${mainMetric} ${isServingOnly}`,
         (model) => {
           const card = makeCard(model, models.indexOf(model) < MAX_OPEN);
           cards.set(model.name, card);
@@ -46,8 +49,9 @@ export function makeModels(): Models {
         },
         (_, model) => {
           const card = cards.get(model.name);
-          const known = curves.get(model.name);
+          const known = curves.get(model.uid);
           card?.update(model);
+          card?.sites.show(model, known);
           card?.shards.show(model.shards);
           if (known !== undefined) card?.chart.show(known, model);
         },
@@ -75,6 +79,8 @@ function makeCard(first: ShownModel, showsErrors: boolean): Card {
   const chart = makeChart(name, mainMetric);
   const shards = makeShards();
   const panels = makePanels(first, showsErrors);
+  const sites = makeSites();
+  panels.element.prepend(sites.element);
   const element = el(
     'article',
     { id: cardId(name), class: isServingOnly ? 'card model untrained' : 'card model', 'aria-label': `Model ${name}` },
@@ -102,7 +108,7 @@ function makeCard(first: ShownModel, showsErrors: boolean): Card {
     notes.hidden = texts.length === 0;
     panels.show(model);
   };
-  return { element, chart, shards, update };
+  return { element, chart, shards, sites, update };
 }
 
 const makeFact = ({ name }: Fact): HTMLElement => el('div', {}, el('dt', {}, name), el('dd'));

@@ -23,10 +23,13 @@ const makeLine = ({ name }: ShownModel): HTMLElement =>
   el('li', {}, el('a', { href: `#${cardId(name)}` }, name), el('span'), el('span'), el('span', { class: 'why' }));
 
 function updateLine(line: HTMLElement, model: ShownModel): void {
-  const texts = [model.name, standingOf(model), figureOf(model), model.state.message];
+  const texts = [model.name, standingOf(model), figureOf(model), whyOf(model)];
   line.children[1]?.setAttribute('class', `standing ${standingClassOf(model)}`);
   for (const [at, cell] of [...line.children].entries()) setText(cell, texts[at] ?? '');
 }
+
+/** That the operator is away is said once, as a problem. */
+const whyOf = ({ state }: ShownModel): string => (state.phase === 'Unknown' ? '' : state.message);
 
 /** `version 500: accuracy 0.961` */
 function figureOf({ headline: { metrics, version }, mainMetric, classes }: ShownModel): string {

@@ -18,7 +18,7 @@ export function figuresText(
 export function servedText(model: ShownModel): string {
   const { servedVersion: served, policy, pretrained, version, lostVersion, loaded } = model;
   if (model.isTrainingServed) return 'the weights in training';
-  if (served === undefined) return (version ?? lostVersion) === undefined ? 'no version yet' : 'no version';
+  if (served === undefined) return (version ?? lostVersion) === undefined ? 'nothing yet' : 'no version';
   if (served.cid === pretrained?.base) return 'the base';
   const isLoading = loaded !== undefined && loaded.ready < loaded.total;
   const where = isLoading ? `. Loaded on ${loaded.ready} of ${plural(loaded.total, 'validator')}` : '';

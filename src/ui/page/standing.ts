@@ -14,6 +14,7 @@ export function standingOf(model: ShownModel): string {
   const { state, isConverged, taken, left, updates, plateau, pretrained, loading } = model;
   const rest = AT_REST[state.phase];
   if (rest !== undefined) return rest;
+  if (state.phase === 'Unknown') return 'is in an unknown state';
   if (state.phase === 'Blocked') return 'is blocked';
   if (pretrained?.download !== undefined) return `is being downloaded, ${unbroken(pretrained.download)}`;
   if (loading !== undefined) return `is ${loading}`;

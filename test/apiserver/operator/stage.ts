@@ -163,12 +163,18 @@ export async function untilSettled(stage: Stage, name: string, replicas: number)
   });
 }
 
-/** The resourceVersions of all objects that the operator manages in the namespace, to detect writes. */
+/** An object as text, without what each heartbeat changes. */
+export const withoutHeartbeat = (object: object): string =>
+  JSON.stringify(object, (key, value) =>
+    ['heartbeat', 'resourceVersion', 'managedFields'].includes(key) ? undefined : value,
+  );
+
+/** All objects that the operator manages in the namespace, to detect changes. */
 export async function versions(stage: Stage, kinds: readonly Kind[]): Promise<ReadonlyMap<string, string>> {
   const out = new Map<string, string>();
   for (const kind of kinds) {
     const { items } = await stage.client.list(kind, { namespace: stage.namespace });
-    for (const { metadata } of items) out.set(`${kind.kind} ${metadata.name}`, metadata.resourceVersion);
+    for (const one of items) out.set(`${kind.kind} ${one.metadata.name}`, withoutHeartbeat(one));
   }
   return out;
 }

@@ -125,6 +125,7 @@ interface AnyStatus {
 
 /** Fields that depend on time, on a pod and its node, or on the placement of shards. */
 const MOVING = [
+  'heartbeat',
   'rest',
   ...[
     'updates',

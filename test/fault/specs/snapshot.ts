@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { TestApi } from '../../apiserver/harness.ts';
+import { withoutHeartbeat } from '../../apiserver/operator/stage.ts';
 import type { Any } from './cluster.ts';
 
 const OURS = '/apis/murmuration.dev/v1alpha1';
@@ -40,11 +41,11 @@ export class Snapshot {
     return this.of(plural).find(({ metadata }) => metadata.name === name);
   }
 
-  /** The resourceVersions, to detect writes. */
+  /** To detect changes. */
   versions(): ReadonlyMap<string, string> {
     return new Map(
       [...this.#objects].flatMap(([plural, objects]) =>
-        objects.map(({ metadata }) => [`${plural}/${metadata.name}`, metadata.resourceVersion] as const),
+        objects.map((one) => [`${plural}/${one.metadata.name}`, withoutHeartbeat(one)] as const),
       ),
     );
   }

@@ -41,10 +41,10 @@ describe('the state of a Model', () => {
     expect(stateOf(conditions)).toMatchObject({ phase, reason });
   });
 
-  it('is Serving without data, which completes the phases', () => {
+  it('is Serving without data, which completes the phases that a status can tell', () => {
     const trained = model({ conditions: [ready] });
     const { phase } = modelStateOf({ ...trained, spec: { ...trained.spec, data: undefined } }, [], now);
-    expect(new Set([phase, ...cases.map(([one]) => one)])).toEqual(new Set(MODEL_PHASES));
+    expect(new Set([phase, 'Unknown', ...cases.map(([one]) => one)])).toEqual(new Set(MODEL_PHASES));
   });
 
   it('does not trust a status about an earlier spec', () => {

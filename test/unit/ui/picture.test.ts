@@ -64,6 +64,7 @@ describe('learning curves', () => {
   const size = { width: 400, height: 200 };
   const curves: ModelCurves = {
     model: 'digits',
+    uid: 'a',
     target: { metric: 'accuracy', value: 0.95 },
     isFromStatus: false,
     lines: [

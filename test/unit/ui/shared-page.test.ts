@@ -139,14 +139,14 @@ it.each([
   expect(await live({ ...other, authorization: 'Bearer yours' })).toMatchObject({ code: 200 });
 });
 
-it('tells proxies not to buffer events, and sends a heartbeat every 15 s until the page is closed', async () => {
+it('tells proxies not to buffer events, and sends a heartbeat every 5 s until the page is closed', async () => {
   const { headers, body } = await request(`${url}/default/live`, { headers: { authorization: 'Bearer mine' } });
   expect(headers['x-accel-buffering']).toBe('no');
-  await clock.pass(30_000);
+  await clock.pass(10_000);
   let text = '';
   for await (const part of body) {
     text += part;
-    if (text.endsWith(': heartbeat\n\n: heartbeat\n\n')) break;
+    if (text.endsWith('event: heartbeat\ndata: 1\n\n'.repeat(2))) break;
   }
   await expect.poll(() => clock.timers).toBe(0);
 });

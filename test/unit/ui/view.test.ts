@@ -71,7 +71,7 @@ describe('the view of a namespace', () => {
   it('sums up a regression by its R², and says when it has stopped improving', () => {
     const models = [regressionModel({ conditions: [condition('Improving', 'False', 'Plateau')] })];
     expect(view({ nodes: [readyNode('flock-0')], models }).verdict).toEqual({
-      mood: 'good',
+      mood: 'busy',
       title: 'prices has stopped improving.',
       text: 'Version 1000 has R² 0.832. 1 of 1 validator is ready.',
     });
@@ -89,7 +89,7 @@ describe('the view of a namespace', () => {
 
   it('says that a version is pinned in place of the best one', () => {
     expect(view({ nodes: [readyNode('flock-0')], models: [model(badExportStatus('pinned'))] }).verdict).toEqual({
-      mood: 'good',
+      mood: 'busy',
       title: 'digits is pinned to version 1000.',
       text: 'Version 1000 has accuracy 0.860. The best version is 3000. 1 of 1 validator is ready.',
     });
@@ -146,7 +146,7 @@ it('counts a validator as ready although it has a problem', () => {
 it.each([
   ['Asleep', 'digits is asleep.'],
   ['Suspended', 'digits is suspended.'],
-  ['EpochsCompleted', 'digits is trained.'],
+  ['EpochsCompleted', 'digits has ended below the target.'],
   ['Stuck', 'digits is waiting.'],
 ])('does not say that a Model with the reason %s is learning', (reason, title) => {
   const models = [model({ updates: 9, conditions: [condition('Learning', 'False', reason)] })];

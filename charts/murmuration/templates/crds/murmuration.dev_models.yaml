@@ -56,6 +56,10 @@ spec:
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
+        - name: Checked
+          type: date
+          jsonPath: .status.heartbeat.time
+          description: time since the operator has confirmed these figures; it keeps growing while the operator is away
         - name: To-Target
           type: string
           jsonPath: .status.target.summary
@@ -2774,6 +2778,22 @@ spec:
                   x-kubernetes-list-map-keys:
                     - type
                   description: Conditions of the object. Ready is the first, and sums up the others.
+                heartbeat:
+                  description: When the operator has last confirmed this status. If that is overdue, the status may be out of date.
+                  type: object
+                  properties:
+                    time:
+                      type: string
+                      format: date-time
+                      description: By the clock of the API server.
+                    intervalSeconds:
+                      type: integer
+                      minimum: 1
+                      description: The next one is due after this time.
+                      format: int64
+                  required:
+                    - time
+                    - intervalSeconds
                 ready:
                   description: '"yes", or "no: " and the reason of condition Ready.'
                   type: string

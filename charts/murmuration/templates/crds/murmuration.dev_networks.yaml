@@ -32,7 +32,7 @@ spec:
         - name: Connected
           type: string
           jsonPath: .status.connected
-          description: owners that we hear from / all owners
+          description: owners that we are connected to / all owners
         - name: Pending
           type: integer
           jsonPath: .status.pendingCount
@@ -44,6 +44,10 @@ spec:
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
+        - name: Checked
+          type: date
+          jsonPath: .status.heartbeat.time
+          description: time since the operator has confirmed these figures; it keeps growing while the operator is away
         - name: ID
           type: string
           jsonPath: .status.agreement.id
@@ -491,6 +495,22 @@ spec:
                   x-kubernetes-list-map-keys:
                     - type
                   description: Conditions of the object. Ready is the first, and sums up the others.
+                heartbeat:
+                  description: When the operator has last confirmed this status. If that is overdue, the status may be out of date.
+                  type: object
+                  properties:
+                    time:
+                      type: string
+                      format: date-time
+                      description: By the clock of the API server.
+                    intervalSeconds:
+                      type: integer
+                      minimum: 1
+                      description: The next one is due after this time.
+                      format: int64
+                  required:
+                    - time
+                    - intervalSeconds
                 ready:
                   description: '"yes", or "no: " and the reason of condition Ready.'
                   type: string
@@ -852,7 +872,7 @@ spec:
                       - connected
                       - models
                 connected:
-                  description: Owners that we hear from and all owners, such as "2/3".
+                  description: Owners that we are connected to and all owners, such as "2/3".
                   type: string
                   maxLength: 16
                 endpoints:

@@ -1,13 +1,16 @@
 import {
+  absenceOf,
   type MetricName,
   type Model,
   type NetworkStatus,
+  OPERATOR_AWAY,
   OWNER_METRICS,
   parseMetrics,
   shownResultOf,
 } from '../../../api/index.ts';
 import { type Connection, withConnection } from '../../../client/cluster/connection.ts';
 import { listedKinds } from '../../../client/cluster/list.ts';
+import { operatorAwayError } from '../../../client/cluster/wait-notes.ts';
 import { usageError } from '../../../client/errors.ts';
 import { duration, part, plural, unknown } from '../../../client/numbers.ts';
 import { Forbidden } from '../../../lib/kube/index.ts';
@@ -38,14 +41,17 @@ export async function networkStatus(
   flags: NetworkFlags & { readonly out?: string },
   io: Io,
 ): Promise<void> {
-  const { object, record, models } = await withConnection(flags, io, async (connection) => {
+  const { object, record, models, now, where } = await withConnection(flags, io, async (connection) => {
     const network = await readNetwork(connection, name);
-    return { ...network, models: await modelsWithRounds(connection, network.name, io) };
+    const models = await modelsWithRounds(connection, network.name, io);
+    return { ...network, models, now: connection.client.serverTime(io.now()), where: connection.where };
   });
   const { metadata, spec, status } = object;
   const { id, current, digest, pending } = resolveAgreements(record);
   const file = flags.out && (await writeOwnFile(flags.out, encodeAgreements(record), decodeAgreements, io));
+  const absence = absenceOf([object], now);
   const state = {
+    operatorAway: absence && { since: absence.since, age: absence.age },
     namespace: metadata.namespace,
     network: metadata.name,
     owner: spec.owner,
@@ -58,15 +64,14 @@ export async function networkStatus(
       changes: current === undefined ? [] : changesOf(current, agreement).map(printable),
       refusal: status?.pending?.find((other) => other.digest === one.digest)?.refusal,
     })),
-    problems: problemsOf(object),
+    problems: [...(absence === undefined ? [] : [`${OPERATOR_AWAY}: ${absence.message}`]), ...problemsOf(object)],
     file,
   };
-  if (flags.output === 'json') return printJson(io.out, 'NetworkState', state);
   const inForce = current && `agreement ${current.number} (${shortDigest(digest ?? '')}), quorum ${quorumOf(current)}`;
   const summed = current?.models.filter(isSummed).map((model) => model.name) ?? [];
   const lines = [
     `Network ${state.network}, owner ${state.owner}: ${inForce ?? 'no agreement is in force'}`,
-    ...(state.owners.length === 0 ? [] : ['', ...ownerLines(state.owners, { own: state.owner, summed }, io.now())]),
+    ...(state.owners.length === 0 ? [] : ['', ...ownerLines(state.owners, { own: state.owner, summed }, now)]),
     ...models.flatMap((model) =>
       memberLines(
         model,
@@ -86,7 +91,9 @@ export async function networkStatus(
     ...(state.problems.length === 0 ? [] : ['', ...state.problems]),
     ...(file === undefined ? [] : ['', `Wrote the agreements to ${flags.out}.`]),
   ];
-  io.out.write(`${lines.map(printable).join('\n')}\n`);
+  if (flags.output === 'json') printJson(io.out, 'NetworkState', state);
+  else io.out.write(`${lines.map(printable).join('\n')}\n`);
+  if (absence !== undefined) throw operatorAwayError(absence, where);
 }
 
 async function modelsWithRounds({ client, namespace }: Connection, network: string, io: Io): Promise<readonly Model[]> {

@@ -16,6 +16,7 @@ import type {
 import type { ClusterConfig } from './cluster-config.ts';
 import { type Call, Exchange, type ExchangeOptions } from './exchange.ts';
 import { collectionPath, objectPath, query, selectorQuery } from './paths.ts';
+import { ServerClock } from './server-clock.ts';
 import { HttpTransport } from './transport.ts';
 
 export interface ClientOptions extends ExchangeOptions {
@@ -42,10 +43,12 @@ const patchTypes = {
 export class Client {
   readonly #options: ClientOptions;
   readonly #exchange: Exchange;
+  readonly #serverClock: ServerClock;
 
-  constructor(options: ClientOptions) {
+  constructor(options: ClientOptions, serverClock = new ServerClock()) {
     this.#options = options;
-    this.#exchange = new Exchange(options);
+    this.#serverClock = serverClock;
+    this.#exchange = new Exchange(options, serverClock);
   }
 
   /** A client for the current context of a kubeconfig (or `loadFromDefault()` / `loadFromCluster()`). */
@@ -59,7 +62,12 @@ export class Client {
 
   /** A client with the same connections and other options: a fence, a signal, a listener. */
   with(change: Partial<Omit<ClientOptions, 'transport'>>): Client {
-    return new Client({ ...this.#options, ...change });
+    return new Client({ ...this.#options, ...change }, this.#serverClock);
+  }
+
+  /** What the clock of the API server shows at this time of ours, to about a second, as its last answers tell. Unix ms. */
+  serverTime(now: number): number {
+    return now + this.#serverClock.aheadMs;
   }
 
   /** Closes the connections, also those of clients made by {@link with}. */

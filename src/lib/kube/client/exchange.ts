@@ -23,6 +23,7 @@ import type { CallOptions, RawWatchEvent } from './calls.ts';
 import { type Fence, open } from './fence.ts';
 import { jsonBody } from './json-body.ts';
 import { jsonLines, readAll } from './lines.ts';
+import type { ServerClock } from './server-clock.ts';
 import type { Transport, TransportRequest, TransportResponse } from './transport.ts';
 
 /** Counts the requests of the client. */
@@ -73,8 +74,10 @@ export class Exchange {
   readonly #clock: Clock;
   readonly #random: Random;
   readonly #log: Log;
+  readonly #serverClock: ServerClock;
 
-  constructor(options: ExchangeOptions) {
+  constructor(options: ExchangeOptions, serverClock: ServerClock) {
+    this.#serverClock = serverClock;
     this.#options = options;
     this.#clock = options.clock ?? systemClock;
     this.#random = options.random ?? Math.random;
@@ -239,6 +242,7 @@ export class Exchange {
   ): Promise<TransportResponse> {
     const { transport, meter, userAgent } = this.#options;
     const started = this.#clock.monotonic();
+    const sentAt = this.#clock.now();
     let code = '<error>';
     try {
       const response = await transport.request({
@@ -254,6 +258,7 @@ export class Exchange {
         ...how,
       });
       code = String(response.status);
+      this.#serverClock.observe(response.date, sentAt, this.#clock.now());
       return response;
     } catch (cause) {
       if (signal.aborted || cause instanceof KubeError) throw cause;

@@ -54,6 +54,7 @@ async function drain(words: readonly string[], says: readonly ReturnType<typeof 
   await using api = await FakeApi.start({
     [`GET ${base}/validatornodes`]: list,
     [`GET ${base}/namespaces/default/validatornodes`]: list,
+    [`GET ${base}/namespaces/default/validatorfleets`]: () => ({ items: [] }),
     ...Object.fromEntries(patches),
   });
   const io = fakeIo({ folder, env: { HOME: folder } });

@@ -25,9 +25,12 @@ const listedWith = (conditions: readonly Condition[], status: object = {}) => ({
 const reasonsOf = (...conditions: readonly Condition[]) =>
   fleetState(listedWith(conditions), now).problems.map(({ kind, reason }) => `${kind} ${reason}`);
 
+const ownerOf = (name: string, connected: number) => ({ name, weight: 1, seats: 1, models: [], connected });
+
 describe('a Network in the state of a namespace', () => {
   it('has a line with its agreement and owners', () => {
-    const status = { agreement: { id: 'a', number: 2, digest: 'b' }, connected: '2/3', pendingCount: 1 };
+    const owners = [ownerOf('north', 1), ownerOf('south', 1), ownerOf('west', 0)];
+    const status = { agreement: { id: 'a', number: 2, digest: 'b' }, owners, pendingCount: 1 };
     expect(fleetText(fleetState(listedWith([], status), now), 200)).toContain(
       'Network default: agreement 2, 2/3 owners connected, 1 agreement pending. See: murmur network status default',
     );
@@ -38,12 +41,12 @@ describe('a Network in the state of a namespace', () => {
     ['nothing of one that is heard through others', { connected: 0, indirect: true }, 20, ''],
     ['one whose connection is lost', { connected: 0 }, 20, ' (last heard from south 20 s ago)'],
     ['one that is connected in an old status', { connected: 1 }, 300, ' (last heard from south 5 min ago)'],
-  ])('says of the owners that still count as connected: %s', (_, fields, seconds, remark) => {
+  ])('counts only the owners that are there, and says %s', (_, fields, seconds, remark) => {
     const lastContact = new Date(now - 1000 * seconds).toISOString();
-    const owners = [{ name: 'south', weight: 1, seats: 1, models: [], lastContact, ...fields }];
+    const owners = [ownerOf('north', 1), ownerOf('west', 1), { ...ownerOf('south', 0), lastContact, ...fields }];
     const status = { agreement: { id: 'a', number: 2, digest: 'b' }, connected: '3/3', owners };
     expect(fleetText(fleetState(listedWith([], status), now), 200)).toContain(
-      `Network default: agreement 2, 3/3 owners connected${remark}. See: murmur network status default`,
+      `Network default: agreement 2, ${remark === '' ? 3 : 2}/3 owners connected${remark}. See: murmur network status default`,
     );
   });
 

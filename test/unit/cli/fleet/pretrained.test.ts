@@ -55,7 +55,10 @@ async function up(at: (second: number) => Listed, timeout: number) {
   const keys = { validatorfleets: 'fleets', validatornodes: 'nodes', models: 'models', modelshards: 'shards' } as const;
   const list = async ({ plural }: { plural: keyof typeof keys }) => ({ items: at(second())[keys[plural]] });
   const models = at(0).models.map(({ metadata }) => metadata.name);
-  const connection = { client: { list }, namespace: 'default' } as unknown as Connection;
+  const connection = {
+    client: { list, serverTime: (at: number) => at },
+    namespace: 'default',
+  } as unknown as Connection;
   const result = await follow(connection, { models, fleets: [], nodes: [], timeout }, io).catch((error) => error);
   return { result, seconds: second() };
 }

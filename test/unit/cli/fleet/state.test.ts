@@ -28,6 +28,7 @@ describe('the state of fleets', () => {
       nodeName: 'murmuration-worker',
       peers: 3,
       chunks: { held: 6, assigned: 6, bytes: 12_000 },
+      model: 'digits',
       updates: 1204,
       loss: 0.141,
       accuracy: 0.958,

@@ -4,7 +4,7 @@ import type { TransportRequest, TransportResponse } from '../../../../src/lib/ku
 
 const point = (at: number, more: object = {}) => ({
   at,
-  updates: 1,
+  updates: at,
   loss: 0.5,
   accuracy: 0.8,
   divergence: null,
@@ -12,7 +12,7 @@ const point = (at: number, more: object = {}) => ({
 });
 
 /** What is learned from pods that answer so. */
-function ask(answers: Readonly<Record<string, readonly [status: number, body: unknown]>>) {
+function ask(answers: Readonly<Record<string, readonly [status: number, body: unknown]>>, uid?: string) {
   const paths: string[] = [];
   const request = async ({ path }: TransportRequest): Promise<TransportResponse> => {
     paths.push(path);
@@ -28,11 +28,24 @@ function ask(answers: Readonly<Record<string, readonly [status: number, body: un
   const where = { transport: { request } as never, namespace: 'test' };
   const validators = Object.keys(answers).map((pod) => ({ node: `node-${pod}`, pod }));
   const between = { from: 1_000_000_000, to: 1_000_100_000 };
-  const asked = askCurves(where, 'digits', validators, between, new AbortController().signal);
+  const asked = askCurves(where, 'digits', validators, between, new AbortController().signal, uid);
   return asked.then((result) => ({ ...result, paths }));
 }
 
 describe('learning curves, asked of validators', () => {
+  it('end with the training, however much later the last weights are measured again', async () => {
+    const ofEnd = [1_000_002_000, 1_000_003_000, 1_000_099_000].map((at, turn) =>
+      point(at, { updates: 9, loss: turn }),
+    );
+    const { curves } = await ask({ a: [200, { points: [point(1_000_001_000, { updates: 4 }), ...ofEnd] }] });
+    expect(curves[0]?.points).toMatchObject([{ at: 1_000_001_000 }, { at: 1_000_002_000, loss: 2 }]);
+  });
+
+  it('leave out a validator that still has a deleted model of that name', async () => {
+    const of = (uid: string) => [200, { model: { uid }, points: [point(1_000_001_000)] }] as const;
+    expect((await ask({ a: of('old'), b: of('new') }, 'new')).curves).toMatchObject([{ validator: 'node-b' }]);
+  });
+
   it('are named for their validators, in the order of time', async () => {
     const { curves, refusals, paths } = await ask({
       a: [200, { model: { name: 'x' }, points: [point(1_000_002_000), point(1_000_001_000)] }],

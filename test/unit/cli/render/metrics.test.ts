@@ -19,7 +19,7 @@ describe('the status of a model', () => {
       '  training  RMSE 52 300, MAE 36 100, R² 0.801, loss 0.190',
       '  URL       http://prices.default.svc/v1/models/prices:predict',
       'VALIDATOR  READY  PEERS  CHUNKS          UPDATES  LOSS   REPUTATION  NODE',
-      'flock-0    yes    3      ▕████████▏ 6/6  1 204    0.190  0.930       murmuration-worker',
+      'flock-0    yes    3      ▕████████▏ 6/6  3 000    0.190  0.930       murmuration-worker',
     ]);
   });
 

@@ -34,7 +34,11 @@ function cluster(...pictures: readonly (Listed | Error)[]): Connection {
     if (picture instanceof Error || picture === undefined) throw picture;
     return { items: picture[plurals[plural]] ?? [], resourceVersion: '1' };
   };
-  return { client: { list }, server: 'https://there', namespace: 'default' } as unknown as Connection;
+  return {
+    client: { list, serverTime: (at: number) => at },
+    server: 'https://there',
+    namespace: 'default',
+  } as unknown as Connection;
 }
 
 describe('following a fleet', () => {

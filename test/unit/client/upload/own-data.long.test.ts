@@ -41,7 +41,7 @@ async function network(data: object = WITH_REFERENCE, { knowsMapping = true, lea
     status: { podName: name },
   }));
   const connection = {
-    client: { get, patch, list: async () => ({ items }) },
+    client: { get, patch, list: async () => ({ items }), serverTime: (at: number) => at },
     tunnels: { to: async (pod: string) => all.find(({ name }) => name === pod)!.port },
   } as unknown as OwnDataOptions['connection'];
   const notes: string[] = [];

@@ -11,7 +11,10 @@ it.each([
     conditions: ['Ready', 'PodReady'].map((type) => ({ type, status: 'False', reason, message: 'Why.' })),
   };
   const items = [{ metadata: { name: 'flock-0' }, spec: { network: 'default' }, status }];
-  const options = { network: 'default', connection: { client: { list: async () => ({ items }) } } };
+  const options = {
+    network: 'default',
+    connection: { client: { list: async () => ({ items }), serverTime: (at: number) => at } },
+  };
   let now = 0;
   const wait = async (ms: number): Promise<void> => {
     now += ms;

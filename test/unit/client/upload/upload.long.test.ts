@@ -38,7 +38,7 @@ function send(
     status: { podName: name },
   }));
   const connection = {
-    client: { list: async () => ({ items }) },
+    client: { list: async () => ({ items }), serverTime: (at: number) => at },
     tunnels: { to: async (pod: string) => pods[pod]!.port, refusal: () => options.refusal },
   } as unknown as SendOptions['connection'];
   let now = 0;

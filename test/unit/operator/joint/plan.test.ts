@@ -380,11 +380,11 @@ describe('the terms of a charter', () => {
 describe('the status of a Network', () => {
   const heard = { name: 'b', connected: 1, lastContact: 500_000, models: [] };
 
-  it('counts an owner that is heard through others, and names one that is not', () => {
+  it('counts an owner that has just been heard for the quorum, but not as connected, and names one that is silent', () => {
     const relayed = { name: 'c', connected: 0, lastContact: 490_000, models: [] };
     expect(statusOf(world({ owners: [heard, relayed], models: [agreedModel()] }))).toMatchObject({
       ready: 'yes',
-      connected: '3/3',
+      connected: '2/3',
     });
     const silent = { ...relayed, lastContact: 400_000, problem: 'the connection was refused' };
     const status = statusOf(world({ owners: [heard, silent], models: [agreedModel()] }));

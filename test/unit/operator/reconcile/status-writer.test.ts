@@ -23,7 +23,7 @@ describe('a status', () => {
     const writer = new StatusWriter<KubeObject & { status: Status }, Status>(loud, () => []);
     const context = { setStatus: async () => {} } as unknown as ReconcileContext;
     const write = (uid: string, now: number) => {
-      const object = { ...({ metadata: { uid } } as Existing<KubeObject>), status: ready };
+      const object = { ...({ kind: 'ModelShard', metadata: { uid } } as Existing<KubeObject>), status: ready };
       return writer.write(context, object, { conditions: [condition('True', 'b')] }, now);
     };
     for (let uid = 0; uid < 1000; uid++) await write(String(uid), 0);
@@ -39,5 +39,40 @@ describe('a status', () => {
     expect(decide(ready, { conditions: [condition('True', 'b')] }, loud, 5_000)).toEqual({ write: true });
     // The wall clock was set back since.
     expect(decide(ready, { conditions: [condition('True', 'b')] }, loud, -3_600_000)).toEqual({ write: true });
+  });
+});
+
+describe('the heartbeat', () => {
+  const HOUR = 3_600_000;
+  /** Writes a status that never changes, with a clock that is an hour behind that of the API server. */
+  function stored(kind: string, labels = {}) {
+    const writer = new StatusWriter<KubeObject & { status: Status }, Status>(
+      () => undefined,
+      () => [],
+    );
+    const object = { ...({ kind, metadata: { uid: 'a', labels } } as Existing<KubeObject>), status: {} as Status };
+    const context = {
+      client: { serverTime: (now: number) => now + HOUR },
+      setStatus: async (_: unknown, status: Status) => Object.assign(object, { status }),
+    } as unknown as ReconcileContext;
+    return async (now: number) => [await writer.write(context, object, {}, now), object.status.heartbeat?.time];
+  }
+
+  it('is renewed every 15 s while nothing changes, by the clock of the API server', async () => {
+    const write = stored('Model');
+    expect(await write(0)).toEqual([15_000, '1970-01-01T01:00:00Z']);
+    expect(await write(14_000)).toEqual([1000, '1970-01-01T01:00:00Z']);
+    expect(await write(15_000)).toEqual([15_000, '1970-01-01T01:00:15Z']);
+  });
+
+  it('does not stay in the future after a clock was set back', async () => {
+    const write = stored('ValidatorFleet');
+    await write(HOUR);
+    expect(await write(0)).toEqual([15_000, '1970-01-01T01:00:00Z']);
+  });
+
+  it('costs no write for the validators of a fleet', async () => {
+    expect(await stored('ValidatorNode', { 'murmuration.dev/fleet': 'flock' })(0)).toEqual([undefined, undefined]);
+    expect(await stored('ValidatorNode')(0)).toEqual([15_000, '1970-01-01T01:00:00Z']);
   });
 });
