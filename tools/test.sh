@@ -10,12 +10,12 @@ trap 'exit 130' INT TERM
 use_node
 "$TOOLS/deps.sh"
 
-# One checker takes a quarter less processor time than the default of four, and leaves a core for the other two checks.
+# One checker takes a quarter less processor time than the default of four, and leaves a core for all that follows.
 check "type check" npx tsc -p tsconfig.json --noEmit --checkers 1 > "$reports/types.log" 2>&1 &
 check lint npx biome check .
 check "unused code" npx knip
-wait
-cat "$reports/types.log"
 # a third worker uses the time in which fleets wait
 VITEST_MAX_WORKERS=3 suite 'unit scenario'
+wait
+cat "$reports/types.log"
 end_run "$reports"
