@@ -8,6 +8,7 @@ import {
   asOwn,
   conversationFormOf,
   type Dataset,
+  fromData,
   HEADER_NOTE,
   isExtended,
   misfitsOf,
@@ -17,6 +18,7 @@ import {
   readExamples,
   readTable,
   reviewTable,
+  safe,
   splitNotes,
   suggestArchitecture,
   suggestSchema,
@@ -279,7 +281,7 @@ async function readForNewModel(flags: DataFlags, io: Io): Promise<{ readonly spe
       { ...flags, dialect: [...(flags.dialect ?? []), 'header=present'] },
       io,
     );
-    return { spec, table: { ...table, notes: [...(table.notes ?? []), HEADER_NOTE] } };
+    return { spec, table: { ...table, notes: [...(table.notes ?? []), safe`${HEADER_NOTE}`] } };
   }
   const { columnEncoding, ...basic } = given;
   const read = async (spec: TableSpec): ReturnType<typeof readForNewModel> => {
@@ -309,7 +311,7 @@ async function reviewed(table: Table, flags: DataFlags, spec: TableSpec, io: Io)
         notes: [...splitNotes(rowsOf(table), { rows: table.rows }), ...(table.notes ?? [])],
       }),
     );
-    return { ...table, notes: notes.map(withSplitFlags) };
+    return { ...table, notes: notes.map((note) => fromData(withSplitFlags(note))) };
   } catch (error) {
     table.close();
     throw error;

@@ -23,6 +23,8 @@ export async function validator(flags: ValidatorFlags, io: Io): Promise<void> {
   const mapping = ownMapping === undefined ? undefined : jsonOfFlag('--own-mapping', Mapping, ownMapping);
   const options = { ...rest, ownReading: mapping === undefined ? reading : { ...reading, mapping } };
   const log = podLogger('validator', debug, io).child({ node: flags.name, network: flags.network });
+  // Its messages go to statuses, events, logs and peers.
+  using _ = (await import('../../ml/data/index.ts')).hideData();
   const { startValidator } = await import('../../validator/index.ts');
   const running = await startValidator({ ...options, release: releaseVersion(), env: io.env, log, signal: io.signal });
   await running.stopped;

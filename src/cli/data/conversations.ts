@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path';
 import { failed } from '../../client/errors.ts';
 import { plural } from '../../client/numbers.ts';
 import { printable } from '../../client/pod/exchange.ts';
-import type { Conversation } from '../../ml/data/index.ts';
+import { type Conversation, notData } from '../../ml/data/index.ts';
 import type { TokenizedRows } from '../../ml/learning/compute.ts';
 import type { DecoderText, Tokenizer, TokenSequence } from '../../ml/pretrained/index.ts';
 import type { Io } from '../io.ts';
@@ -54,7 +54,7 @@ export async function summarizeConversations(
 ): Promise<ConversationSummary> {
   const { tokenizeRows } = await import('../../ml/learning/compute.ts');
   let rendered: readonly Span[] | undefined;
-  const { notes, ...counts } = await tokenizeRows(model, conversations, { file }, ([first]) => {
+  const { notes, ...counts } = await tokenizeRows(model, conversations, { file: notData(file) }, ([first]) => {
     rendered ??= first && spansOf(first, model.tokenizer);
   });
   return { ...counts, rendered: rendered ?? [], warnings: notes };

@@ -2,7 +2,7 @@
 
 import { printable } from '../../client/pod/exchange.ts';
 import { cut } from '../../lib/base/index.ts';
-import { type RawExamples, sampleTexts, type TableSpec } from '../../ml/data/index.ts';
+import { notData, type RawExamples, sampleTexts, type TableSpec } from '../../ml/data/index.ts';
 import type { Io } from '../io.ts';
 import { table } from '../render/table.ts';
 import { type DataSummary, summarize } from './describe.ts';
@@ -34,7 +34,7 @@ export async function withBase(examples: RawExamples, io: Io, given?: string): P
   const stepTo = (other: string): string => `set architecture.pretrained.hub to ${other}`;
   const isDefault = given === undefined;
   const notes = await textNotes({ texts, rows: examples.rows, base: { hub }, isDefault, stepTo }, io);
-  return { ...examples, hub, notes: [...(examples.notes ?? []), ...notes] };
+  return { ...examples, hub, notes: [...(examples.notes ?? []), ...notes.map(notData)] };
 }
 
 /** The first rows, as a table. */

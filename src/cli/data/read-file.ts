@@ -9,8 +9,10 @@ import {
   type DataFile,
   DEFAULT_DATA_LIMITS,
   MAX_ENCODED_FEATURES,
+  notData,
   type ReadContext,
   Refusal,
+  type SafeText,
   type TableSpec,
 } from '../../ml/data/index.ts';
 import type { Io } from '../io.ts';
@@ -112,7 +114,7 @@ function refused(error: DataError, { own }: TableSpec): Error {
 export async function withFile<T>(
   { file, spec, labels }: { readonly file: string; readonly spec: TableSpec; readonly labels?: string | undefined },
   io: Io,
-  read: (data: DataFile, name: string, spec: TableSpec, context: ReadContext) => Promise<T>,
+  read: (data: DataFile, name: SafeText, spec: TableSpec, context: ReadContext) => Promise<T>,
 ): Promise<T> {
   const opened: FileHandle[] = [];
   const stored = async (name: string): Promise<Exclude<DataFile, { readonly records: unknown }>> => {
@@ -132,7 +134,7 @@ export async function withFile<T>(
   try {
     const records = await stored(file);
     const whole = labels === undefined ? records : { records, labels: await stored(labels) };
-    return await read(whole, basename(file), spec, { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() });
+    return await read(whole, notData(basename(file)), spec, { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() });
   } catch (error) {
     if (error instanceof DataError) throw refused(error, spec);
     throw error;

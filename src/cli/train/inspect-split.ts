@@ -9,6 +9,7 @@ import {
   hasGivenSets,
   type Inspection,
   inspectData,
+  notData,
   type ReadContext,
 } from '../../ml/data/index.ts';
 import { ignoredWithGroup } from '../data/split-flags.ts';
@@ -27,7 +28,12 @@ interface OpenFile {
 export async function inspectSplit(file: OpenFile, options: Options, context: ReadContext): Promise<Found> {
   const { data, name, flags } = file;
   const hasSets = async (): Promise<boolean> =>
-    hasGivenSets(data, name, { ...options.spec, format: await formatToRead(data, name, options, context) }, context);
+    hasGivenSets(
+      data,
+      notData(name),
+      { ...options.spec, format: await formatToRead(data, name, options, context) },
+      context,
+    );
   if (options.isSettled === true) {
     const { splitWay } = options.spec;
     if (splitWay?.kind === 'given' && !(await hasSets()))

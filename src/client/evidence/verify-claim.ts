@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isTraining, readSpec, type TrainingSpec } from '../../api/index.ts';
 import { ARITHMETIC } from '../../lib/base/index.ts';
-import { sha256OfData } from '../../ml/data/index.ts';
+import { safe, sha256OfData } from '../../ml/data/index.ts';
 import { fileFetcher } from '../../ml/downloads/index.ts';
 import { type Repeated, repeatOffline } from '../../ml/learning/index.ts';
 import type { FalseClaim } from '../../network/audit/index.ts';
@@ -42,7 +42,7 @@ async function repeat(
   opened.defer(close);
   const options = { given, folder: io.folder, fetch, scratch, signal: io.signal };
   const data = await dataOf(spec, options, opened);
-  const digest = await sha256OfData(data, 'the data file');
+  const digest = await sha256OfData(data, safe`the data file`);
   if (digest !== terms.data) {
     const why = `the data have the SHA-256 ${digest}, but the validator has signed ${terms.data}`;
     throw usageError(why, 'Name the file that the validators train on with --data.');

@@ -8,6 +8,7 @@ import {
   type Instance,
   instanceRecords,
   type ModelInputs,
+  notData,
   type UnlabelledOptions,
   type UnlabelledRecord,
   unlabelledRecords,
@@ -156,7 +157,7 @@ export async function* recordsOf(
         valuesIn(inputs) === 1 &&
         isFlat(bytes);
       const rows = areScalars ? first.map((value: Cell) => [value]) : instances;
-      return yield* instanceRecords(rows, shown, { ...options, ...inputs });
+      return yield* instanceRecords(rows, notData(shown), { ...options, ...inputs });
     }
     if (inputs === undefined) {
       throw failed(
@@ -164,7 +165,7 @@ export async function* recordsOf(
         'Try again later, or give --file JSON such as {"instances": [[0, 1, 2]]}.',
       );
     }
-    yield* unlabelledRecords(bytes, shown, { ...options, ...inputs });
+    yield* unlabelledRecords(bytes, notData(shown), { ...options, ...inputs });
   } catch (error) {
     if (!(error instanceof DataError)) throw error;
     // A column of nested values is read only because all are kept, so the spec cannot help.

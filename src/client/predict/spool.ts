@@ -1,5 +1,5 @@
 import { tmpdir } from 'node:os';
-import { DataError, ScratchFile } from '../../ml/data/index.ts';
+import { DataError, notData, ScratchFile } from '../../ml/data/index.ts';
 import { failed, fileReason } from '../errors.ts';
 
 const PART_BYTES = 1024 * 1024;
@@ -12,7 +12,7 @@ export class Spool {
   /** @param content what it will hold, for messages. @throws CommandError */
   constructor(content: string) {
     this.#content = content;
-    this.#file = this.#explained(() => new ScratchFile(tmpdir(), content));
+    this.#file = this.#explained(() => new ScratchFile(tmpdir(), notData(content)));
   }
 
   get descriptor(): number {

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import type { Chain, ChainJob, Hex } from '../../market/chain/index.ts';
 import { ZERO_HASH } from '../../market/chain/index.ts';
-import { loadData, sha256OfData } from '../../ml/data/index.ts';
+import { loadData, notData, sha256OfData } from '../../ml/data/index.ts';
 import { specSha256Of } from '../../ml/learning/index.ts';
 import { versionOfDigest } from '../../network/chunks/index.ts';
 import { vetJobSpec } from '../../network/joint/index.ts';
@@ -34,7 +34,7 @@ async function digestsOf(job: ChainJob): Promise<JobDigests> {
   const spec = specSha256Of({ ...vetted.spec, data });
   if (data.sha256 !== undefined || data.source.builtin === undefined) return { job, spec, data: data.sha256 };
   const { file, release } = await loadData(data, { dataDir: join(projectFolder, 'data'), fetch });
-  return { job, spec, data: await sha256OfData(file, data.source.builtin).finally(release) };
+  return { job, spec, data: await sha256OfData(file, notData(data.source.builtin)).finally(release) };
 }
 
 /** The parent of a version, and further ones for as long as they were attested too. */

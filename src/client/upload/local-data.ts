@@ -12,6 +12,7 @@ import {
   DEFAULT_DATA_LIMITS,
   filesIn,
   isContent,
+  notData,
   sizeText,
 } from '../../ml/data/index.ts';
 import { UPLOAD_CHUNK_BYTES } from '../../network/chunks/index.ts';
@@ -84,7 +85,7 @@ async function* fileBytes(path: string, before: Stats): AsyncGenerator<Uint8Arra
 /** What validators would read of the folder. Hidden files such as `.env` and `.git` stay on this machine. */
 async function* entriesOf(folder: string): AsyncGenerator<ArchivedFile> {
   const context = { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() };
-  for await (const entry of filesIn({ folder, name: folder }, () => true, context)) {
+  for await (const entry of filesIn({ folder, name: notData(folder) }, () => true, context)) {
     if (!isContent(entry.path)) continue;
     if (entry.linkTo !== undefined)
       throw usageError(

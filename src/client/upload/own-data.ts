@@ -27,6 +27,7 @@ import {
   dialectFlag,
   type LoadedFile,
   loadLocalData,
+  notData,
   otherDialectAdvice,
   surveyDialect,
   tableSpecOf,
@@ -150,7 +151,7 @@ async function withUsualDialect(
   );
   if (!isStated && entry.dialect !== undefined && Object.keys(contrary).length > 0)
     throw failed(
-      otherDialectAdvice(path.basename(file), contrary, entry),
+      otherDialectAdvice(notData(path.basename(file)), contrary, entry),
       `Nothing was sent. To read it like your last file anyway, add ${dialectFlag(entry.dialect)}`,
     );
   const dialect = { ...usual, ...entry.dialect };

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { DataError, type DataFile, type Dataset, readTable, type TableSchema } from '../../ml/data/index.ts';
+import { DataError, type DataFile, type Dataset, fromData, readTable, type TableSchema } from '../../ml/data/index.ts';
 import { UserError } from '../../ml/user-protocol/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
 
@@ -81,7 +81,7 @@ export async function readBySchema(
     return bySchema;
   } catch (error) {
     // Names in it are those that a validator sent.
-    if (error instanceof DataError) throw new DataError(error.reason, error.message.replace(/\p{Cc}/gu, ' '));
+    if (error instanceof DataError) throw new DataError(error.reason, fromData(error.message.replace(/\p{Cc}/gu, ' ')));
     throw error;
   }
 }

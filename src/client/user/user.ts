@@ -1,4 +1,4 @@
-import { DataError, type DataFile } from '../../ml/data/index.ts';
+import { DataError, type DataFile, fromData } from '../../ml/data/index.ts';
 import type { BackendName, Learner, LearnerInit, LearnerLog } from '../../ml/learning/index.ts';
 import { type DataTaken, type ModelTaken, UserError } from '../../ml/user-protocol/index.ts';
 import { hasData, type Member, type TrainingModel } from '../../network/membership/index.ts';
@@ -177,7 +177,7 @@ export class User {
       if (!(error instanceof UserError) || error.reason !== 'no-validator') throw error;
       const message = `${problem.message} Could not fetch the model's schema from a validator. ${error.message}`;
       throw problem instanceof DataError
-        ? new DataError(problem.reason, message)
+        ? new DataError(problem.reason, fromData(message))
         : new UserError(problem.reason, message);
     }
   }

@@ -2,6 +2,7 @@ import { DataError } from './errors.ts';
 import { mapAdvice } from './mapping/advice.ts';
 import { classNames, folded, plainText, preview } from './names.ts';
 import { looksLikeQuantity, quantityOf } from './quantities.ts';
+import { concat, fromData, type SafeText, safe } from './safe-text.ts';
 import { MAX_CLASSES } from './schema-shape.ts';
 import { SEVERAL_LABELS_ADVICE, severalLabelsIn } from './several-labels.ts';
 import { caseNotes } from './text/column-names.ts';
@@ -11,7 +12,7 @@ import { type Decimal, numberOf } from './text/values.ts';
 /** What is known about the classes before the labels are read. */
 export interface ClassOptions {
   /** Name of the file, for messages. */
-  readonly file: string;
+  readonly file: SafeText;
   /** Number of classes; by default, it is inferred from the labels. */
   readonly classes?: number | undefined;
   /** Names of classes 0, 1, 2 ..., if another table defines them. */
@@ -37,12 +38,12 @@ export interface Classes {
   readonly names?: readonly string[];
   /** The class for each number that `add` returned. */
   readonly relabelled: readonly number[];
-  readonly notes: readonly string[];
+  readonly notes: readonly SafeText[];
 }
 
 /** The note that a table with these classes gets. */
-export const numberingNote = (names: readonly string[]): string =>
-  `Classes are numbered as follows: ${preview(names.map((name, i) => `${name} is ${i}`))}.`;
+export const numberingNote = (names: readonly string[]): SafeText =>
+  safe`Classes are numbered as follows: ${fromData(preview(names.map((name, i) => `${name} is ${i}`)))}.`;
 
 /** With at least this many rows per class, numbers such as 2 and 4 are treated as labels, not as measurements. */
 const ROWS_PER_CLASS = 5;
@@ -98,9 +99,10 @@ export class ClassNames {
     if (areNumbers === true || !this.#isQuantity(texts)) return this.#counted(texts);
     if (classes === undefined) throw this.#quantity(texts);
     const found = this.#counted(texts);
-    const note =
-      `The labels look like a quantity, but are used as ${classes} classes because data.classes is set. To predict the quantity, ` +
-      'set task to regression and remove data.classes.';
+    const note = concat(
+      safe`The labels look like a quantity, but are used as ${classes} classes because data.classes is set. To predict the quantity, `,
+      'set task to regression and remove data.classes.',
+    );
     return { ...found, notes: [note, ...found.notes] };
   }
 
@@ -127,14 +129,16 @@ export class ClassNames {
     if (isGarbled(text, this.#options.isValidText?.())) {
       throw new DataError(
         'DataMalformed',
-        `Row ${row} of ${this.#options.file} has a label that is not valid UTF-8. Save the file as UTF-8, or set ` +
+        concat(
+          safe`Row ${row} of ${this.#options.file} has a label that is not valid UTF-8. Save the file as UTF-8, or set `,
           'data.dialect.encoding to its encoding, such as windows-1252.',
+        ),
       );
     }
     if (hasControlCharacter(text)) {
       throw new DataError(
         'DataMalformed',
-        `Row ${row} of ${this.#options.file} has the label "${escapeInvisible(text.slice(0, 40))}" with a control character. Remove this character.`,
+        safe`Row ${row} of ${this.#options.file} has the label "${fromData(escapeInvisible(text.slice(0, 40)))}" with a control character. Remove this character.`,
       );
     }
     const plain = plainLabel(text, this.#options.decimal);
@@ -160,26 +164,32 @@ export class ClassNames {
     const { file, names = [] } = this.#options;
     throw new DataError(
       'LabelOutOfRange',
-      `Row ${this.#rows[this.#ids.get(text) ?? 0]} of ${file} has class "${text.slice(0, 100)}", but the classes of the model's data ` +
-        `are ${preview(names)}. Fix the row, or add the class to the model's data or data.schema.${this.#mapAdvice(text, names)}`,
+      concat(
+        safe`Row ${this.#rows[this.#ids.get(text) ?? 0]} of ${file} has class "${fromData(text.slice(0, 100))}", but the classes of the model's data `,
+        safe`are ${fromData(preview(names))}. Fix the row, or add the class to the model's data or data.schema.${this.#mapAdvice(text, names)}`,
+      ),
     );
   }
 
-  #mapAdvice(text: string, names: readonly string[]): string {
+  #mapAdvice(text: string, names: readonly string[]): SafeText {
     const { ownColumn } = this.#options;
-    return ownColumn ? ` ${mapAdvice(ownColumn, [text], names)}` : '';
+    return ownColumn ? safe` ${mapAdvice(ownColumn, [text], names)}` : safe``;
   }
 
   #checked(value: number, id: number, classes: number): number {
     if (isClassNumber(value, classes)) return value;
-    const where = `Row ${this.#rows[id]} of ${this.#options.file}`;
+    const where = safe`Row ${this.#rows[id]} of ${this.#options.file}`;
     throw new DataError(
       'LabelOutOfRange',
       Number.isNaN(value)
-        ? `${where} has class "${[...this.#ids.keys()][id]?.slice(0, 100)}", but the labels of the ` +
-            `model's data are numbers from 0 to ${classes - 1}. Use these numbers.${this.#mapAdvice([...this.#ids.keys()][id] ?? '', classNames(undefined, classes))}`
-        : `${where} has label ${value}, but with data.classes ${classes}, labels must be whole numbers ` +
-            `from 0 to ${classes - 1}. Fix the row or data.classes.`,
+        ? concat(
+            safe`${where} has class "${fromData([...this.#ids.keys()][id]?.slice(0, 100))}", but the labels of the `,
+            safe`model's data are numbers from 0 to ${classes - 1}. Use these numbers.${this.#mapAdvice([...this.#ids.keys()][id] ?? '', classNames(undefined, classes))}`,
+          )
+        : concat(
+            safe`${where} has label ${fromData(value)}, but with data.classes ${classes}, labels must be whole numbers `,
+            safe`from 0 to ${classes - 1}. Fix the row or data.classes.`,
+          ),
     );
   }
 
@@ -196,7 +206,7 @@ export class ClassNames {
     }
     const few =
       sorted.length < classes && !isCounted
-        ? [`The labels have only ${sorted.length} classes, but data.classes is ${classes}.`]
+        ? [safe`The labels have only ${sorted.length} classes, but data.classes is ${classes}.`]
         : [];
     const several = severalLabelsIn(texts);
     const order = new Map(sorted.map((name, i) => [name, i]));
@@ -205,10 +215,10 @@ export class ClassNames {
       names: sorted,
       relabelled: texts.map((text, i) => order.get(areNumbers ? String(numbers[i]) : text) ?? 0),
       notes: [
-        ...(several ? [`${several}, and each combination is a class of its own. ${SEVERAL_LABELS_ADVICE}`] : []),
+        ...(several ? [safe`${several}, and each combination is a class of its own. ${SEVERAL_LABELS_ADVICE}`] : []),
         numberingNote(sorted),
         ...few,
-        ...caseNotes('Classes', sorted),
+        ...caseNotes(safe`Classes`, sorted),
       ],
     };
   }
@@ -224,8 +234,10 @@ export class ClassNames {
   #onlyOne(text: string): DataError {
     return new DataError(
       'LabelOutOfRange',
-      `All rows of ${this.#options.file} have the label "${text.slice(0, 100)}", so there is nothing to learn. If another column has the ` +
+      concat(
+        safe`All rows of ${this.#options.file} have the label "${fromData(text.slice(0, 100))}", so there is nothing to learn. If another column has the `,
         'labels, set data.label to its name, its number or first.',
+      ),
     );
   }
 
@@ -233,11 +245,13 @@ export class ClassNames {
     const { file, decimal = 'point' } = this.#options;
     const { size } = this.#distinct;
     const areWhole = texts.every((text) => Number.isInteger(quantityOf(text, decimal)));
-    const asClasses = areWhole && size <= MAX_CLASSES ? `If they are classes, set data.classes to ${size}. ` : '';
+    const asClasses = areWhole && size <= MAX_CLASSES ? safe`If they are classes, set data.classes to ${size}. ` : '';
     return new DataError(
       'LabelOutOfRange',
-      `The labels of ${file} look like a quantity: ${this.#count} rows have ${size} different numbers, such as ` +
-        `${texts.slice(0, 3).join(', ').slice(0, 60)}. To predict it, set task to regression. ${asClasses}If another column has the labels, set data.label.`,
+      concat(
+        safe`The labels of ${file} look like a quantity: ${this.#count} rows have ${size} different numbers, such as `,
+        safe`${fromData(texts.slice(0, 3).join(', ').slice(0, 60))}. To predict it, set task to regression. ${asClasses}If another column has the labels, set data.label.`,
+      ),
     );
   }
 
@@ -250,9 +264,11 @@ export class ClassNames {
       areNumbers && numbers.filter((value) => isClassNumber(value, classes)).length * 2 < numbers.length;
     return new DataError(
       'LabelOutOfRange',
-      `Row ${this.#rows[wrong]} of ${this.#options.file} has label ${texts[wrong]?.slice(0, 100)}, but with data.classes ${classes}, labels ` +
-        `must be whole numbers from 0 to ${classes - 1}, or ${classes} names. Fix the row or data.classes. If another column has the ` +
-        `labels, set data.label to its name, its number or first.${isQuantity ? ' If they are a quantity, set task to regression.' : ''}`,
+      concat(
+        safe`Row ${this.#rows[wrong]} of ${this.#options.file} has label ${fromData(texts[wrong]?.slice(0, 100))}, but with data.classes ${classes}, labels `,
+        safe`must be whole numbers from 0 to ${classes - 1}, or ${classes} names. Fix the row or data.classes. If another column has the `,
+        safe`labels, set data.label to its name, its number or first.${isQuantity ? ' If they are a quantity, set task to regression.' : ''}`,
+      ),
     );
   }
 
@@ -266,14 +282,16 @@ export class ClassNames {
     if (several !== undefined) {
       return new DataError(
         'LabelOutOfRange',
-        `${several}, so ${file} has more than ${classes} classes. ${SEVERAL_LABELS_ADVICE}`,
+        safe`${several}, so ${file} has more than ${classes} classes. ${SEVERAL_LABELS_ADVICE}`,
       );
     }
     return new DataError(
       'LabelOutOfRange',
-      `Row ${row} of ${file} has class "${text.slice(0, 100)}", but data.classes is ${classes}, and the rows above already have ` +
-        `${classes} classes (${preview(texts.slice(0, -1))}). Fix the row or data.classes. If another column has the labels, set data.label to its ` +
+      concat(
+        safe`Row ${row} of ${file} has class "${fromData(text.slice(0, 100))}", but data.classes is ${classes}, and the rows above already have `,
+        safe`${classes} classes (${fromData(preview(texts.slice(0, -1)))}). Fix the row or data.classes. If another column has the labels, set data.label to its `,
         'name, its number or first.',
+      ),
     );
   }
 }

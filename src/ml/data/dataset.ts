@@ -6,6 +6,7 @@ import type { DataLimits } from './files/limits.ts';
 import type { OnDataProgress } from './files/progress.ts';
 import { ScratchFile } from './files/scratch-file.ts';
 import { withTemporary } from './row-arrays.ts';
+import { notData, type SafeText, safe } from './safe-text.ts';
 import type { TableSchema, TimeUnits } from './schema.ts';
 
 /** A table of labelled rows of numbers, in memory or on the scratch volume. */
@@ -27,11 +28,11 @@ export interface Dataset {
   /** Other files for the same model are converted to these. */
   readonly timeUnits?: TimeUnits;
   /** Notes for the user on what was inferred rather than stated in the file. */
-  readonly notes?: readonly string[] | undefined;
+  readonly notes?: readonly SafeText[] | undefined;
   /** The one of `notes` that says that the last row looks like a total. A review of all rows replaces it. */
-  readonly totalNote?: string | undefined;
+  readonly totalNote?: SafeText | undefined;
   /** For a validator's own table: warnings of cells that were probably misread. */
-  readonly misfits?: readonly string[] | undefined;
+  readonly misfits?: readonly SafeText[] | undefined;
   /** For a validator's own table: what was applied to its cells. */
   readonly mapping?: Mapping | undefined;
   /** A hash of what each row was made of, if its features can differ between machines. Validation rows are chosen by it. */
@@ -67,7 +68,7 @@ export type FeatureKind = 'float32' | 'uint8';
 
 export interface TableShape {
   /** Name of the file, for messages. */
-  readonly file: string;
+  readonly file: SafeText;
   readonly shape: readonly number[];
   readonly classes: number;
   /** With regression, labels are quantities. Default: classification. */
@@ -93,7 +94,7 @@ interface Finish {
   /** The final label for each provisional label that `add` was given. */
   readonly relabelled?: readonly number[] | undefined;
   readonly schema?: TableSchema | undefined;
-  readonly notes?: readonly string[] | undefined;
+  readonly notes?: readonly SafeText[] | undefined;
 }
 
 type Block = Float32Array | Uint8Array;
@@ -147,7 +148,7 @@ export class TableBuilder {
     if (this.#rows >= this.#maxRows) {
       throw new DataError(
         'DataTooLarge',
-        `${this.#table.file} has more than ${this.#maxRows} rows of ${this.#columns} numbers, the limit. Use fewer rows or columns.`,
+        safe`${this.#table.file} has more than ${this.#maxRows} rows of ${this.#columns} numbers, the limit. Use fewer rows or columns.`,
       );
     }
     if (this.#rows === this.#labels.length) this.#labels = grown(this.#labels, this.#table.task);
@@ -211,15 +212,18 @@ export class TableBuilder {
 }
 
 /** The number of features in a record of this shape. @throws DataError if there are none or too many */
-export function columnsOf(shape: readonly number[], file: string, limits: DataLimits): number {
+export function columnsOf(shape: readonly number[], file: SafeText, limits: DataLimits): number {
   const columns = elementsOf(shape);
   if (columns >= 1 && columns <= limits.columns) return columns;
   if (columns < 1) {
-    throw new DataError('DataShapeMismatch', `The records of ${file} are empty: their shape is [${shape}].`);
+    throw new DataError(
+      'DataShapeMismatch',
+      safe`The records of ${file} are empty: their shape is [${notData(shape.join())}].`,
+    );
   }
   throw new DataError(
     'DataTooLarge',
-    `The records of ${file} have ${columns} numbers each, but the limit is ${limits.columns}. Use fewer columns, or smaller images.`,
+    safe`The records of ${file} have ${columns} numbers each, but the limit is ${limits.columns}. Use fewer columns, or smaller images.`,
   );
 }
 

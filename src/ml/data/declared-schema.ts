@@ -4,6 +4,7 @@ import { defined } from '../../lib/base/index.ts';
 import { DataError } from './errors.ts';
 import { cellValue, expectedValue } from './features.ts';
 import { plainText } from './names.ts';
+import { notData, type SafeText, safe } from './safe-text.ts';
 import type { SourceColumn, TableSchema } from './schema.ts';
 import type { InputScaling } from './split.ts';
 import { isPlace } from './text/text-columns.ts';
@@ -19,13 +20,13 @@ export function declaredSchema({ columns = [], classes }: DataSchema, reading: R
   const { label = 'last' } = reading;
   const names = columns.map(({ name }) => name);
   if (names.includes(label) && !isPlace(label))
-    throw invalid(`columns has "${label}", which is data.label. Remove it there.`);
-  distinct(names, 'columns');
+    throw invalid(safe`columns has "${notData(label)}", which is data.label. Remove it there.`);
+  distinct(names, safe`columns`);
   return {
     columns: columns.map((column) => columnOf(column, reading)),
     ...(isPlace(label) ? {} : { label }),
     ...(label === 'first' ? { labelAt: 0 } : {}),
-    ...(classes && { classes: distinct(classes, 'classes') }),
+    ...(classes && { classes: distinct(classes, safe`classes`) }),
   };
 }
 
@@ -40,12 +41,12 @@ function columnOf(declared: Column, { missing, missingValues, dialect, columnEnc
   const { name, categories, unit, fill, offset = '0', factor = '1' } = declared;
   const kind = declared.kind ?? (categories === undefined ? 'number' : 'category');
   if (unit !== undefined && kind !== 'number')
-    throw invalid(`column "${name}" has a unit, but is a ${kind}. Remove the unit.`);
+    throw invalid(safe`column "${notData(name)}" has a unit, but is a ${kind}. Remove the unit.`);
   const isFar = Math.abs(Number(offset) * Number(factor)) > MAX_OFFSET_DEVIATIONS;
   const column: SourceColumn = {
     name,
     kind,
-    ...(categories && { categories: distinct(categories, `categories of "${name}"`) }),
+    ...(categories && { categories: distinct(categories, safe`categories of "${notData(name)}"`) }),
     ...defined({ unit, missingValues }),
     ...(kind === 'date' && dialect?.dates !== undefined ? { dates: dialect.dates } : {}),
     ...(isFar ? { origin: Number(offset) } : {}),
@@ -62,18 +63,18 @@ function fillOf(fill: string, { unit, ...column }: SourceColumn): number | strin
   const value = column.categories === undefined ? cellValue(fill, column, 'point') : Number.NaN;
   if (Number.isFinite(Math.fround(value))) return value;
   throw invalid(
-    `column "${column.name}" has the fill value "${fill}", which must be ${expectedValue(column)}. Correct it.`,
+    safe`column "${notData(column.name ?? '')}" has the fill value "${notData(fill)}", which must be ${expectedValue(column, notData)}. Correct it.`,
   );
 }
 
 /** The names in plain characters, as cells are compared with them. */
-function distinct(names: readonly string[], what: string): readonly string[] {
+function distinct(names: readonly string[], what: SafeText): readonly string[] {
   const seen = new Set<string>();
   for (const name of names.map(plainText)) {
-    if (seen.has(name)) throw invalid(`has "${name}" twice among the ${what}. Remove one.`);
+    if (seen.has(name)) throw invalid(safe`has "${notData(name)}" twice among the ${what}. Remove one.`);
     seen.add(name);
   }
   return [...seen];
 }
 
-const invalid = (what: string): DataError => new DataError('DataMalformed', `data.schema ${what}`);
+const invalid = (what: SafeText): DataError => new DataError('DataMalformed', safe`data.schema ${what}`);

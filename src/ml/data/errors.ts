@@ -1,3 +1,5 @@
+import type { SafeText } from './safe-text.ts';
+
 /** Why a dataset cannot be used. Part of the API: shown as the reason of a condition. */
 export type DataReason =
   | 'DataUnreachable'
@@ -14,8 +16,9 @@ export type DataReason =
 export class DataError extends Error {
   override readonly name = 'DataError';
   readonly reason: DataReason;
+  declare readonly message: SafeText;
 
-  constructor(reason: DataReason, message: string, options?: ErrorOptions) {
+  constructor(reason: DataReason, message: SafeText, options?: ErrorOptions) {
     super(message, options);
     this.reason = reason;
   }
@@ -23,7 +26,7 @@ export class DataError extends Error {
 
 /** A table is empty. That is allowed if it is one of several parts. */
 export class NoRowsError extends DataError {
-  constructor(message: string) {
+  constructor(message: SafeText) {
     super('DataMalformed', message);
   }
 }
@@ -32,7 +35,7 @@ export class NoRowsError extends DataError {
 export class ImageColumnError extends DataError {
   readonly column: string;
 
-  constructor(column: string, message: string) {
+  constructor(column: string, message: SafeText) {
     super('DataMalformed', message);
     this.column = column;
   }

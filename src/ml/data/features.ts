@@ -3,6 +3,7 @@ import { CALENDAR, writeCalendar } from './calendar.ts';
 import { codeOf } from './codes/code-index.ts';
 import { classesOfEffect } from './codes/effects.ts';
 import { indexOfName, listed, plainText } from './names.ts';
+import { fromData, notData, type SafeText, safe } from './safe-text.ts';
 import type { SourceColumn, TableSchema } from './schema.ts';
 import { splitUnit } from './text/units.ts';
 import { booleanOf, type Decimal, dateOf, isListed, isMissing, isNullWord, numberOf } from './text/values.ts';
@@ -194,15 +195,21 @@ function withUnit(cell: string, unit: string, decimal: Decimal): number {
   return found.unit === unit ? numberOf(found.number, decimal) : Number.NaN;
 }
 
-/** What a cell of the column must be, for messages: "a number". */
-export function expectedValue({ kind, categories, unit }: SourceColumn): string {
-  if (unit !== undefined) return `a number with ${unit}`;
-  if (categories !== undefined) return `one of ${listed(categories)}`;
+/**
+ * What a cell of the column must be, for messages: "a number".
+ * @param shown marks the categories. An answer to a request lists them, a status does not
+ */
+export function expectedValue(
+  { kind, categories, unit }: SourceColumn,
+  shown: (list: string) => SafeText = fromData,
+): SafeText {
+  if (unit !== undefined) return safe`a number with ${notData(unit)}`;
+  if (categories !== undefined) return safe`one of ${shown(listed(categories))}`;
   return {
-    number: 'a number',
-    boolean: 'true or false',
-    date: 'a date such as 2024-01-31',
-    category: 'a category',
-    text: 'a text',
+    number: safe`a number`,
+    boolean: safe`true or false`,
+    date: safe`a date such as 2024-01-31`,
+    category: safe`a category`,
+    text: safe`a text`,
   }[kind];
 }

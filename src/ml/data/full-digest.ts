@@ -6,6 +6,7 @@ import { DEFAULT_DATA_LIMITS } from './files/limits.ts';
 import type { OnDataProgress } from './files/progress.ts';
 import { filesIn } from './images/image-files.ts';
 import { sourceOf } from './read-file.ts';
+import type { SafeText } from './safe-text.ts';
 
 const BLOCK_BYTES = 1024 * 1024;
 
@@ -14,7 +15,7 @@ const BLOCK_BYTES = 1024 * 1024;
  * @param name of the file, for messages
  * @throws DataError
  */
-export async function sha256OfData(data: DataFile, name: string, onProgress?: OnDataProgress): Promise<string> {
+export async function sha256OfData(data: DataFile, name: SafeText, onProgress?: OnDataProgress): Promise<string> {
   if (!('records' in data)) return sha256OfBytes(data, name, onProgress);
   const digests = [
     await sha256OfBytes(data.records, name, onProgress),
@@ -23,7 +24,11 @@ export async function sha256OfData(data: DataFile, name: string, onProgress?: On
   return createHash('sha256').update(digests.join()).digest('hex');
 }
 
-async function sha256OfBytes(bytes: DataBytes, name: string, onProgress: OnDataProgress | undefined): Promise<string> {
+async function sha256OfBytes(
+  bytes: DataBytes,
+  name: SafeText,
+  onProgress: OnDataProgress | undefined,
+): Promise<string> {
   const hash = createHash('sha256');
   if (!('folder' in bytes)) {
     const source = watchedSource(sourceOf(bytes, name), onProgress);

@@ -4,6 +4,7 @@ import { type DivideOptions, divideByRank, type RowSets } from './content-split.
 import type { Dataset } from './dataset.ts';
 import { rowsWhere } from './row-arrays.ts';
 import { allRows, keysOf } from './row-keys.ts';
+import { type SafeText, safe } from './safe-text.ts';
 
 /** The values of `Dataset.splitBy` for given sets. */
 export const GIVEN_SETS = { train: 0, validation: 1, test: 2 } as const;
@@ -56,9 +57,11 @@ export function divideAsGiven(
 }
 
 /** Says how many rows of the training files are held out because other files have them too. */
-export function repeatNotes(table: Dataset, sets: Float64Array): readonly string[] {
+export function repeatNotes(table: Dataset, sets: Float64Array): readonly SafeText[] {
   const given = rowsWhere(allRows(table), (row) => sets[row] === GIVEN_SETS.train).length;
   const repeats = given - withoutOverlap(keysOf(table), sets, allRows(table)).train.length;
   if (repeats === 0) return [];
-  return [`Training rows that have the input of a test or validation row are not trained on: ${repeats} of ${given}.`];
+  return [
+    safe`Training rows that have the input of a test or validation row are not trained on: ${repeats} of ${given}.`,
+  ];
 }

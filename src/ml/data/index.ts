@@ -21,6 +21,7 @@ export { type DataLimits, DEFAULT_DATA_LIMITS, sizeText } from './files/limits.t
 export type { DataProgress, OnDataProgress } from './files/progress.ts';
 export { ScratchFile } from './files/scratch-file.ts';
 export { redactedUrl } from './files/shown-address.ts';
+export { shownPath } from './files/shown-path.ts';
 export { type ArchivedFile, isContent } from './files/zip.ts';
 export { sha256OfData } from './full-digest.ts';
 export { GIVEN_SETS } from './given-split.ts';
@@ -65,6 +66,7 @@ export { profileOf } from './profile/profile-table.ts';
 export { hasGivenSets } from './read-file.ts';
 export { rowsWhere } from './row-arrays.ts';
 export { allRows, keyOfText, keysOf } from './row-keys.ts';
+export { concat, fromData, HIDDEN, hideData, joined, notData, type SafeText, safe } from './safe-text.ts';
 export { Batches, type Examples, Sample } from './sample.ts';
 export type { SourceColumn, TableSchema } from './schema.ts';
 export { tableSchema } from './schema-shape.ts';

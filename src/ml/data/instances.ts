@@ -3,6 +3,7 @@ import { isRecord } from '../../lib/base/index.ts';
 import { BadInputError } from './errors.ts';
 import { expectedValue, featuresIn, widthOf, writeCell, writeFill } from './features.ts';
 import { folded } from './names.ts';
+import { notData } from './safe-text.ts';
 import type { SourceColumn, TableSchema } from './schema.ts';
 import { isPlace } from './text/text-columns.ts';
 import { isMissing } from './text/values.ts';
@@ -162,7 +163,7 @@ function writeValues(
         );
       }
       const shown = value === undefined ? 'no value' : JSON.stringify(value)?.slice(0, 60);
-      throw new BadInputError(`Instance ${i} has ${shown} ${where}, which must be ${expectedValue(column)}.`);
+      throw new BadInputError(`Instance ${i} has ${shown} ${where}, which must be ${expectedValue(column, notData)}.`);
     }
     at += widthOf(column);
   });

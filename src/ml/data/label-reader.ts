@@ -3,6 +3,7 @@ import type { TaskName } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
 import { ClassNames, type ClassOptions } from './class-names.ts';
 import { Quantities } from './quantities.ts';
+import type { SafeText } from './safe-text.ts';
 import type { TableSchema } from './schema.ts';
 
 /** What is known about the labels before they are read. */
@@ -25,7 +26,7 @@ export interface ReadLabels {
   readonly unit?: string;
   /** The class for each number that `add` returned; absent for quantities. */
   readonly relabelled?: readonly number[];
-  readonly notes: readonly string[];
+  readonly notes: readonly SafeText[];
 }
 
 export interface LabelReader {
@@ -37,7 +38,7 @@ export interface LabelReader {
 
 /** @param isNamed whether the spec says where the labels are */
 export function labelReader(
-  file: string,
+  file: SafeText,
   { task, classes, schema }: LabelOptions,
   {
     decimal,

@@ -1,4 +1,6 @@
 /** Compares the names of columns, categories and classes, and lists them for messages. Pure. */
+
+import type { SafeText } from './safe-text.ts';
 import { escapeInvisible } from './text/control-characters.ts';
 
 /** Invisible characters, such as direction marks. Joiners are not included. */
@@ -23,15 +25,18 @@ export const plainText = (text: string): string =>
 /** Case-folds and normalizes a name for comparison. */
 export const folded = (name: string): string => normalized(plainText(name), 'NFKC').toLowerCase();
 
+/** A list is as safe as its items. */
+type ListOf<Name> = [Name] extends [SafeText] ? SafeText : string;
+
 /** The first names of a list, for a message. */
-export const listed = (names: readonly string[], maxLength = 200): string =>
-  names.slice(0, 8).join(', ').slice(0, maxLength) + (names.length > 8 ? ', ...' : '');
+export const listed = <Name extends string>(names: readonly Name[], maxLength = 200): ListOf<Name> =>
+  (names.slice(0, 8).join(', ').slice(0, maxLength) + (names.length > 8 ? ', ...' : '')) as ListOf<Name>;
 
 const MAX_FULL_NAMES = 30;
 
 /** For names that the user must learn of. Of very many, it says how many it does not show. */
-export const listedInFull = (names: readonly string[]): string =>
-  listedUpTo(names, MAX_FULL_NAMES, (name) => escapeInvisible(name.slice(0, 100)));
+export const listedInFull = <Name extends string>(names: readonly Name[]): ListOf<Name> =>
+  listedUpTo(names, MAX_FULL_NAMES, (name) => escapeInvisible(name.slice(0, 100))) as ListOf<Name>;
 
 /** `a, b and 3 more` */
 export function listedUpTo<T>(items: readonly T[], most: number, show: (item: T) => string): string {

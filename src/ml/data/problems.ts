@@ -1,15 +1,16 @@
 /** Collects the problems of a file, so that one refusal names all of them. Pure. */
 import { DataError, type DataReason } from './errors.ts';
 import { listed } from './names.ts';
+import { concat, joined, notData, type SafeText, safe } from './safe-text.ts';
 
 /** One kind of problem in one column, described by its first occurrence. */
 export interface Problem {
   /** Default: DataMalformed. */
   readonly reason?: DataReason;
   /** What is wrong, where, and the fix. */
-  readonly message: string;
+  readonly message: SafeText;
   /** A column that `data.ignore` must leave out. */
-  readonly ignore?: string;
+  readonly ignore?: SafeText;
   /** The value of `data.missing` that fixes it. */
   readonly missing?: 'drop' | 'drop or fill';
 }
@@ -30,13 +31,13 @@ export const MAX_OCCURRENCES = 100_000;
 const MAX_CELLS = 20_000_000;
 
 export class Problems {
-  readonly #file: string;
+  readonly #file: SafeText;
   readonly #groups = new Map<string, Group>();
   #occurrences = 0;
   #cells = 0;
   #isComplete = true;
 
-  constructor(file: string) {
+  constructor(file: SafeText) {
     this.#file = file;
   }
 
@@ -90,42 +91,45 @@ export class Problems {
     const groups = [...this.#groups.values()];
     const reason = groups[0]?.problem.reason ?? 'DataMalformed';
     const texts = groups.map((group) => this.#textOf(group));
-    if (texts.length === 1) return new Refusal(reason, texts.join(''), []);
+    if (texts.length === 1) return new Refusal(reason, concat(...texts), []);
     // Validators report only the start of a long message, so it has the fields to set.
-    const count = `${this.#isComplete ? '' : 'at least '}${groups.length}`;
-    const summary = `${this.#file} has ${count} problems.${settingsFor(groups.map(({ problem }) => problem))}`;
+    const count = safe`${this.#isComplete ? '' : 'at least '}${groups.length}`;
+    const summary = safe`${this.#file} has ${count} problems.${settingsFor(groups.map(({ problem }) => problem))}`;
     return new Refusal(reason, summary, texts);
   }
 
-  #textOf({ problem, rows, count }: Group): string {
+  #textOf({ problem, rows, count }: Group): SafeText {
     if (count === 1) return problem.message;
-    const shown = `${rows.join(', ')}${count > rows.length ? ', ...' : '.'}`;
-    return `${problem.message} ${this.#isComplete ? '' : 'At least '}${count} rows have this problem: ${shown}`;
+    const shown = safe`${notData(rows.join(', '))}${count > rows.length ? ', ...' : '.'}`;
+    return safe`${problem.message} ${this.#isComplete ? '' : 'At least '}${count} rows have this problem: ${shown}`;
   }
 }
 
 /** A file was refused for the problems that were collected. */
 export class Refusal extends DataError {
   /** The start of the message; all of it if there is only one problem. */
-  readonly summary: string;
+  readonly summary: SafeText;
   /** Each of several problems. The message has only the first ones. */
-  readonly problems: readonly string[];
+  readonly problems: readonly SafeText[];
 
-  constructor(reason: DataReason, summary: string, problems: readonly string[]) {
-    super(reason, [summary, ...problems.slice(0, GROUPS_IN_MESSAGE).map((text, i) => `(${i + 1}) ${text}`)].join(' '));
+  constructor(reason: DataReason, summary: SafeText, problems: readonly SafeText[]) {
+    super(
+      reason,
+      joined([summary, ...problems.slice(0, GROUPS_IN_MESSAGE).map((text, i) => safe`(${i + 1}) ${text}`)], ' '),
+    );
     this.summary = summary;
     this.problems = problems;
   }
 }
 
-function settingsFor(problems: readonly Problem[]): string {
+function settingsFor(problems: readonly Problem[]): SafeText {
   const ignored = problems.flatMap(({ ignore }) => ignore ?? []);
   const missing = problems.flatMap((problem) => problem.missing ?? []);
   const settings = [
-    ...(ignored.length === 0 ? [] : [`add ${listed(ignored)} to data.ignore`]),
-    ...(missing.length === 0 ? [] : [`set data.missing to ${missing.includes('drop') ? 'drop' : 'drop or fill'}`]),
+    ...(ignored.length === 0 ? [] : [safe`add ${listed(ignored)} to data.ignore`]),
+    ...(missing.length === 0 ? [] : [safe`set data.missing to ${missing.includes('drop') ? 'drop' : 'drop or fill'}`]),
   ];
-  if (settings.length === 0) return '';
+  if (settings.length === 0) return safe``;
   const fixed = ignored.length + missing.length;
-  return ` To fix ${fixed === problems.length ? 'them' : `${fixed} of them`}, ${settings.join(' and ')}.`;
+  return safe` To fix ${fixed === problems.length ? 'them' : safe`${fixed} of them`}, ${joined(settings, ' and ')}.`;
 }

@@ -1,5 +1,6 @@
 /** Labels that are quantities: parses them for regression, and recognises them among labels that are read as classes. Pure. */
 import { DataError } from './errors.ts';
+import { fromData, notData, type SafeText, safe } from './safe-text.ts';
 import { escapeInvisible } from './text/control-characters.ts';
 import { splitUnit } from './text/units.ts';
 import { type Decimal, numberOf } from './text/values.ts';
@@ -12,7 +13,7 @@ export function quantityOf(cell: string, decimal: Decimal): number {
 
 export interface QuantityOptions {
   /** Name of the file, for messages. */
-  readonly file: string;
+  readonly file: SafeText;
   readonly decimal?: Decimal | undefined;
   /** The unit of the labels in the model's table, empty for none. Absent if this is the model's table. */
   readonly unit?: string | undefined;
@@ -39,10 +40,10 @@ export class Quantities {
       const fix = Number.isNaN(value)
         ? 'Fix or remove the row. If the labels are classes, set task to classification. If another column has the labels, set data.label.'
         : 'Use the same unit in all rows.';
-      const expected = this.#unit ? `a number with ${this.#unit}` : 'a number';
+      const expected = this.#unit ? safe`a number with ${notData(this.#unit)}` : 'a number';
       throw new DataError(
         'DataMalformed',
-        `Row ${row} of ${file} has the label "${escapeInvisible(text.slice(0, 40))}", but with task regression it must be ${expected}. ${fix}`,
+        safe`Row ${row} of ${file} has the label "${fromData(escapeInvisible(text.slice(0, 40)))}", but with task regression it must be ${expected}. ${fix}`,
       );
     }
     this.#first ??= value;
@@ -50,13 +51,15 @@ export class Quantities {
     return value;
   }
 
-  finish(): { readonly classes: 0; readonly unit?: string; readonly notes: readonly string[] } {
+  finish(): { readonly classes: 0; readonly unit?: string; readonly notes: readonly SafeText[] } {
     const unit = this.#unit;
     const isShared = this.#options.unit === undefined;
     const notes = [
-      ...(unit ? [`The labels are numbers with ${unit}, which are used without it.`] : []),
+      ...(unit ? [safe`The labels are numbers with ${notData(unit)}, which are used without it.`] : []),
       ...(isShared && this.#isConstant
-        ? [`All labels are ${this.#first}, so there is nothing to learn. If another column has them, set data.label.`]
+        ? [
+            safe`All labels are ${fromData(this.#first)}, so there is nothing to learn. If another column has them, set data.label.`,
+          ]
         : []),
     ];
     return { classes: 0, ...(unit ? { unit } : {}), notes };

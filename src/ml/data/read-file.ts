@@ -15,6 +15,7 @@ import { withDialectCause } from './own/stated-dialect.ts';
 import { givenPartsIn, noGivenSets } from './parts/given-parts.ts';
 import { joinParts } from './parts/join-parts.ts';
 import { type TableParts, tablePartsIn } from './parts/table-parts.ts';
+import { notData, type SafeText, safe } from './safe-text.ts';
 import type { TableSpec } from './table-spec.ts';
 import type { CellTable } from './text/cell-table.ts';
 import type { CsvOptions } from './text/csv.ts';
@@ -32,14 +33,19 @@ export interface FileReaders<T> {
   arrays(read: () => Promise<Dataset>): Promise<T>;
 }
 
-/** Detects the format of a file, and passes it to the reader for its kind. @throws DataError */
-export async function readFile<T extends Pick<Dataset, 'notes'>>(
+/**
+ * Detects the format of a file, and passes it to the reader for its kind.
+ * @param fileName as the user has given it
+ * @throws DataError
+ */
+export async function readFile<T extends { readonly notes?: readonly string[] | undefined }>(
   file: DataFile,
-  name: string,
+  fileName: string,
   spec: TableSpec,
   context: ReadContext,
   given: FileReaders<T>,
 ): Promise<T> {
+  const name = notData(fileName);
   const readers = withMapping(given, name, spec);
   try {
     return await readByFormat(file, name, spec, context, readers);
@@ -55,7 +61,7 @@ export async function readFile<T extends Pick<Dataset, 'notes'>>(
 }
 
 /** Readers that get the cells of a table as the owner's mapping makes them. */
-function withMapping<T>(readers: FileReaders<T>, name: string, spec: TableSpec): FileReaders<T> {
+function withMapping<T>(readers: FileReaders<T>, name: SafeText, spec: TableSpec): FileReaders<T> {
   const { mapping, own } = spec;
   const refuse = (): Promise<T> => Promise.reject(onlyForTables(name));
   return {
@@ -73,9 +79,9 @@ function withMapping<T>(readers: FileReaders<T>, name: string, spec: TableSpec):
   };
 }
 
-async function readByFormat<T extends Pick<Dataset, 'notes'>>(
+async function readByFormat<T extends { readonly notes?: readonly string[] | undefined }>(
   file: DataFile,
-  name: string,
+  name: SafeText,
   spec: TableSpec,
   context: ReadContext,
   readers: FileReaders<T>,
@@ -106,7 +112,7 @@ async function readByFormat<T extends Pick<Dataset, 'notes'>>(
     if (spec.format !== 'auto' && spec.format !== 'images') {
       throw new DataError(
         'DataFormatUnknown',
-        `${name} is a folder, but data.format is ${spec.format}. Give the path of a file in it.`,
+        safe`${name} is a folder, but data.format is ${spec.format}. Give the path of a file in it.`,
       );
     }
     return readers.images({ folder: records.folder, name }, labelFile);
@@ -139,7 +145,7 @@ async function readByFormat<T extends Pick<Dataset, 'notes'>>(
       if (labelFile === undefined) {
         throw new DataError(
           'DataMalformed',
-          `${name} is an IDX file, which has no labels. Set data.labels.file to the file with the labels.`,
+          safe`${name} is an IDX file, which has no labels. Set data.labels.file to the file with the labels.`,
         );
       }
       return readers.arrays(() => readIdx(source, labelFile, spec, context));
@@ -149,7 +155,7 @@ async function readByFormat<T extends Pick<Dataset, 'notes'>>(
 /** Whether a file comes with tables or folders of images for `data.split.given`. @throws DataError */
 export async function hasGivenSets(
   file: DataFile,
-  name: string,
+  name: SafeText,
   spec: TableSpec,
   context: ReadContext,
 ): Promise<boolean> {
@@ -160,7 +166,7 @@ export async function hasGivenSets(
 /** Undefined unless the file has images in folders such as train and test. @throws DataError */
 async function givenImagesOf(
   file: DataFile,
-  name: string,
+  name: SafeText,
   { format }: TableSpec,
   context: ReadContext,
 ): Promise<ImageSource | undefined> {
@@ -174,7 +180,7 @@ async function givenImagesOf(
 /** The tables for training, validation and testing; undefined unless the file is a folder or an archive with such. @throws DataError */
 async function givenPartsOf(
   file: DataBytes,
-  name: string,
+  name: SafeText,
   { format }: Pick<TableSpec, 'format'>,
   context: ReadContext,
 ): Promise<TableParts | undefined> {
@@ -193,8 +199,8 @@ async function tableSpec(spec: TableSpec, labels: ByteSource | undefined, contex
 }
 
 const labelsSource = (labels: Exclude<DataBytes, { readonly folder: string }>, spec: TableSpec): ByteSource =>
-  sourceOf(labels, spec.labels?.file ?? 'the labels');
+  sourceOf(labels, notData(spec.labels?.file ?? 'the labels'));
 
-export function sourceOf(bytes: Exclude<DataBytes, { readonly folder: string }>, name: string): ByteSource {
+export function sourceOf(bytes: Exclude<DataBytes, { readonly folder: string }>, name: SafeText): ByteSource {
   return bytes instanceof Uint8Array ? memorySource(name, bytes) : diskSource(name, bytes.descriptor, bytes.size);
 }

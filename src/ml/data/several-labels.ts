@@ -1,9 +1,12 @@
 /** Recognises cells with several labels, such as `app;billing`. A Model cannot predict these one by one. Pure. */
+
+import { concat, type SafeText, safe } from './safe-text.ts';
 import { quotedCell } from './text/control-characters.ts';
 
-export const SEVERAL_LABELS_ADVICE =
-  'A Model predicts one label for each row. Keep one in each row. Or give each label a column of yes and no, and train a Model ' +
-  'for each, with that column as data.label and the others in data.ignore.';
+export const SEVERAL_LABELS_ADVICE = concat(
+  'A Model predicts one label for each row. Keep one in each row. Or give each label a column of yes and no, and train a Model ',
+  'for each, with that column as data.label and the others in data.ignore.',
+);
 
 /** The start of a list of texts, as Python, NumPy and JSON write it: ['a', 'b'] or ['a' 'b']. */
 const LIST_OF_TEXTS = /^[[({]\s*(?:'[^']*'|"[^"]*")[,\s]+['"]/;
@@ -16,12 +19,12 @@ const COMMA = /[,，、]/;
  * Says that rows have several labels, if they do.
  * @param classes the different cells of the label column
  */
-export function severalLabelsIn(classes: readonly string[]): string | undefined {
+export function severalLabelsIn(classes: readonly string[]): SafeText | undefined {
   const example =
     classes.find((name) => LIST_OF_TEXTS.test(name)) ??
     combinationIn(classes, LIST_SEPARATOR) ??
     combinationIn(classes, COMMA);
-  return example && `Rows have several labels, such as ${quotedCell(example)}`;
+  return example === undefined ? undefined : safe`Rows have several labels, such as ${quotedCell(example)}`;
 }
 
 /** Labels occur in several combinations. The ends of paths such as `animal|dog` and `animal|cat` do not. */

@@ -2,6 +2,7 @@ import { free, seeded, shuffle } from '../../lib/base/index.ts';
 import type { Dataset, Labels } from './dataset.ts';
 import { DataError, ModelError } from './errors.ts';
 import { rowsWhere, sortedRows, withTemporary } from './row-arrays.ts';
+import { concat, safe } from './safe-text.ts';
 
 /** Partition `index` of `of` equal partitions of the training rows. */
 export interface PartitionSlot {
@@ -38,8 +39,10 @@ export function checkTestRows(rows: number, testRows: number): void {
   if (testRows < rows) return;
   throw new DataError(
     'DataMalformed',
-    `The data have ${rows} rows and data.split.testRows is ${testRows}, so nothing is left to train on. ` +
+    concat(
+      safe`The data have ${rows} rows and data.split.testRows is ${testRows}, so nothing is left to train on. `,
       'Set data.split.testRows to about a fifth of the rows.',
+    ),
   );
 }
 
@@ -76,7 +79,7 @@ export function partitionRows(
   if (train.length < of) {
     throw new DataError(
       'DataMalformed',
-      `${train.length} rows to train on are too few for ${of} validators. Use more rows or fewer validators.`,
+      safe`${train.length} rows to train on are too few for ${of} validators. Use more rows or fewer validators.`,
     );
   }
   if (partition === 'iid') return rowsWhere(train, (_, i) => i % of === index);

@@ -9,6 +9,7 @@ import { DataError } from './errors.ts';
 import { divideAsGiven, keysIn } from './given-split.ts';
 import { withTemporary } from './row-arrays.ts';
 import { keyColumnsOf, keysOf } from './row-keys.ts';
+import { safe } from './safe-text.ts';
 import { concatRows, splitRows } from './split.ts';
 import { holdOut } from './validation-rows.ts';
 
@@ -154,7 +155,7 @@ function initialSplit(context: Context, resets: number): Choice {
   if (table.splitBy !== undefined) {
     const split = byContent(context, { ...unlimited, by: table.splitBy.kind });
     if (split !== undefined && split.test.length > 0) return split;
-    throw new DataError('DataMalformed', NOTHING_LEFT[table.splitBy.kind]);
+    throw new DataError('DataMalformed', safe`${NOTHING_LEFT[table.splitBy.kind]}`);
   }
   const hasFewInputs = !hasPieces && (areFew(distinct, table) || hasFewInputsPerCode(context));
   if (hasFewInputs || (isConstant && distinct === table.rows)) return byPosition(context, context);

@@ -12,6 +12,7 @@ import { readImages } from './images/images.ts';
 import { withEnoughRows } from './own/min-rows.ts';
 import { readOwnCells } from './own/read-own-cells.ts';
 import { readFile } from './read-file.ts';
+import { concat, notData, safe } from './safe-text.ts';
 import type { TableSchema } from './schema.ts';
 import { BUILTIN_DATASETS } from './sources/builtin.ts';
 import { fileNameOf } from './sources/sources.ts';
@@ -55,13 +56,15 @@ export interface DataInit {
 }
 
 /** How messages call the validator's own data. */
-export const OWN_DATA = "the validator's own data";
+export const OWN_DATA = safe`the validator's own data`;
 
 export const noOwnData = (): DataError =>
   new DataError(
     'DataUnreachable',
-    'data.partition is own, but this validator has no data of its own. Send it a file with murmur own-data, set ' +
+    concat(
+      'data.partition is own, but this validator has no data of its own. Send it a file with murmur own-data, set ',
       'data.claimName or data.configMap in the ValidatorNode, or set data.partition of the Model to iid.',
+    ),
   );
 
 /**
@@ -78,7 +81,7 @@ export async function prepareData(init: DataInit, context: ReadContext): Promise
     if (data.columnEncoding === 'extended' && shared.schema?.columns.some(isExtended) !== true) {
       throw new DataError(
         'DataMalformed',
-        'data.columnEncoding is for tables, but the data are images or arrays. Remove it.',
+        safe`data.columnEncoding is for tables, but the data are images or arrays. Remove it.`,
       );
     }
     const defaultScale = shared.scale ?? (shared.kind === 'uint8' ? BYTE_SCALE : Number.NaN);
@@ -87,7 +90,7 @@ export async function prepareData(init: DataInit, context: ReadContext): Promise
     if (data.schema !== undefined && columns === undefined && Number.isNaN(scale)) {
       throw new DataError(
         'DataMalformed',
-        'The features are not bytes, and data.schema does not say how to scale them. Set data.scale, or data.schema.columns.',
+        safe`The features are not bytes, and data.schema does not say how to scale them. Set data.scale, or data.schema.columns.`,
       );
     }
     const tables = {
@@ -109,7 +112,7 @@ export async function prepareData(init: DataInit, context: ReadContext): Promise
       own.close();
       throw new DataError(
         'DataShapeMismatch',
-        `The validator's own data have ${own.columns} feature columns, but the model's data have ${shared.columns}. Use the same columns.`,
+        safe`The validator's own data have ${own.columns} feature columns, but the model's data have ${shared.columns}. Use the same columns.`,
       );
     }
     return { ...tables, own };
@@ -145,10 +148,11 @@ export async function readTable(
     images: (source, labels) => readImages(source, labels, spec, context),
     arrays: (read) => read(),
   });
-  if (!isListed || table.columns === featuresIn(columns)) return asDeclared(withEnoughRows(table, name, spec), spec);
+  if (!isListed || table.columns === featuresIn(columns))
+    return asDeclared(withEnoughRows(table, notData(name), spec), spec);
   table.close();
   throw new DataError(
     'DataShapeMismatch',
-    `The records of ${name} have ${table.columns} numbers, but data.schema.columns describes ${featuresIn(columns)}. Use a table with these columns.`,
+    safe`The records of ${notData(name)} have ${table.columns} numbers, but data.schema.columns describes ${featuresIn(columns)}. Use a table with these columns.`,
   );
 }

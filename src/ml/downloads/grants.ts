@@ -1,7 +1,7 @@
 import path from 'node:path';
 import { GRANTS_VARIABLE, type Grant, GrantList, isWebUrl, TOKEN_KEY } from '../../api/index.ts';
 import { readIfThere, realDisk } from '../../lib/disk/index.ts';
-import { DataError } from '../data/index.ts';
+import { DataError, notData, safe } from '../data/index.ts';
 import type { Environment, Reach } from './dispatcher.ts';
 
 export type Access = 'read' | 'write';
@@ -58,7 +58,7 @@ export async function optionalKey({ secrets }: Grants, name: string, key: string
   if (!/[^!-~]/.test(value)) return value || undefined;
   throw new DataError(
     'DataUnreachable',
-    `The key ${key} of the Secret ${name} has characters that no credential has. Store only the value under it.`,
+    safe`The key ${notData(key)} of the Secret ${notData(name)} has characters that no credential has. Store only the value under it.`,
   );
 }
 
@@ -68,7 +68,7 @@ export async function requiredKey(grants: Grants, name: string, key: string): Pr
   if (value !== undefined) return value;
   throw new DataError(
     'DataUnreachable',
-    `The Secret ${name} is missing, or has no key ${key}. Create it in the namespace of the fleet, or correct secretRef of the grant.`,
+    safe`The Secret ${notData(name)} is missing, or has no key ${notData(key)}. Create it in the namespace of the fleet, or correct secretRef of the grant.`,
   );
 }
 

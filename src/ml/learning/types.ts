@@ -17,6 +17,7 @@ import type {
   Labels,
   OnDataProgress,
   PartitionSlot,
+  SafeText,
   SplitBasis,
   SplitSummary,
   TableSchema,
@@ -128,7 +129,7 @@ export interface ModelInput {
   /** Names and kinds of the table's columns, and names of the classes; absent if all are numbers without names. */
   readonly schema?: TableSchema | undefined;
   /** What was assumed when the shared data were read, because the file does not say it. Each is a sentence for the user. */
-  readonly notes?: readonly string[] | undefined;
+  readonly notes?: readonly SafeText[] | undefined;
   /** The same for the validator's own data. */
   readonly ownNotes?: readonly string[] | undefined;
   readonly columns: number;

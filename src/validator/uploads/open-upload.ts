@@ -1,4 +1,4 @@
-import { DataError, type OpenUpload } from '../../ml/data/index.ts';
+import { concat, DataError, notData, type OpenUpload, safe } from '../../ml/data/index.ts';
 import type { World } from '../world.ts';
 import type { Replication } from './replication.ts';
 import type { UploadStore } from './upload-store.ts';
@@ -12,7 +12,7 @@ export function uploadOpener(store: UploadStore, replication: Replication, sleep
       replication.check();
       while (!store.isWhole(upload)) {
         if (!store.isWanted(upload))
-          throw new DataError('DataChanged', 'The data were replaced. The new ones are read next.');
+          throw new DataError('DataChanged', safe`The data were replaced. The new ones are read next.`);
         const failure = replication.failure(upload);
         if (failure !== undefined) throw failure;
         const { bytes, of } = store.progress(upload);
@@ -31,19 +31,24 @@ export function uploadOpener(store: UploadStore, replication: Replication, sleep
     const { files = [], salt, needsMapping } = (await store.manifest(upload)) ?? {};
     // Reports quote cells of shared data, and their embeddings are passed on.
     if (salt !== undefined && !isOwn)
-      throw new DataError('DataUnreachable', 'The upload has the own data of a validator. Name it in data.own only.');
+      throw new DataError(
+        'DataUnreachable',
+        safe`The upload has the own data of a validator. Name it in data.own only.`,
+      );
     if (needsMapping && !hasMapping)
       throw new DataError(
         'DataUnreachable',
-        'The file was sent with a mapping, which data.ownFiles no longer has. A rollback of the CRDs drops it. ' +
+        concat(
+          'The file was sent with a mapping, which data.ownFiles no longer has. A rollback of the CRDs drops it. ',
           'Send the file again with murmur own-data and all flags of its mapping, such as --factor.',
+        ),
       );
     const file = files.find((each) => name === undefined || each.name === name);
     if (file === undefined) {
       const names = files.map((each) => each.name).join(' and ');
       throw new DataError(
         'DataUnreachable',
-        `The upload has no file ${name}, only ${names}. Correct the name in the Model.`,
+        safe`The upload has no file ${notData(name ?? '')}, only ${notData(names)}. Correct the name in the Model.`,
       );
     }
     const parts = async function* () {

@@ -1,7 +1,7 @@
 import { CID } from 'multiformats/cid';
 import { deepEqual, oneAtATime } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
-import { DataError, DEFAULT_DATA_LIMITS, sizeText } from '../../ml/data/index.ts';
+import { DataError, DEFAULT_DATA_LIMITS, safe, sizeText } from '../../ml/data/index.ts';
 import {
   type ChunkStore,
   decodeUpload,
@@ -192,7 +192,7 @@ export class UploadStore {
     if (manifest.files.some(({ bytes }) => bytes > fileBytes))
       throw new DataError(
         'DataTooLarge',
-        `The upload is larger than ${sizeText(fileBytes)}, the limit. Use fewer rows.`,
+        safe`The upload is larger than ${sizeText(fileBytes)}, the limit. Use fewer rows.`,
       );
     const known = { manifest, lengths: new Map([[upload, block.length], ...uploadLengths(manifest)]), hasRoom: false };
     this.#known.set(upload, known);

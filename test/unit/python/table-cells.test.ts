@@ -1,6 +1,13 @@
 // Records the features that `murmur predict` gives to cells. python/tests/tables/ checks that the Python package gives the same.
 import { expect, it } from 'vitest';
-import { DataError, featuresIn, featuresOf, type SourceColumn, unlabelledRecords } from '../../../src/ml/data/index.ts';
+import {
+  DataError,
+  featuresIn,
+  featuresOf,
+  type SourceColumn,
+  safe,
+  unlabelledRecords,
+} from '../../../src/ml/data/index.ts';
 import { wordsOf } from '../../../src/ml/data/words/split-words.ts';
 
 const EMPTY = ['', 'NA', '?', 'None', '#DIV/0!'];
@@ -97,7 +104,7 @@ async function featuresOfCell(column: SourceColumn, cell: string): Promise<reado
     onNote() {},
   } as const;
   try {
-    const [record] = await Array.fromAsync(unlabelledRecords(file, 'rows.csv', options));
+    const [record] = await Array.fromAsync(unlabelledRecords(file, safe`rows.csv`, options));
     return [...featuresOf([record!.instance!], { ...inputs, model: 'model', vocabulary: undefined })];
   } catch (error) {
     if (error instanceof DataError) return null;

@@ -1,5 +1,6 @@
 /** Finds the arrays of records and labels in a file by their names. Pure. */
 import { DataError } from '../errors.ts';
+import { fromData, notData, type SafeText, safe } from '../safe-text.ts';
 
 export interface Pair {
   readonly label: string;
@@ -44,14 +45,15 @@ function partsOf(name: string): { readonly base: string; readonly part: Part } {
  * @param wanted name of the array of labels; `last`: one of the usual names
  * @throws DataError if the names are unusual or ambiguous
  */
-export function pairOf(names: readonly string[], wanted: string, file: string): Pair {
-  const contents = `it has ${names.length === 0 ? 'no arrays' : names.slice(0, 8).join(', ').slice(0, 300)}`;
+export function pairOf(names: readonly string[], wanted: string, file: SafeText): Pair {
+  const contents = safe`it has ${names.length === 0 ? 'no arrays' : fromData(names.slice(0, 8).join(', ').slice(0, 300))}`;
   const label = wanted === 'last' ? usualLabel(names) : wanted;
   if (label === undefined || !names.includes(label)) {
-    const missing = wanted === 'last' ? 'no array with a usual name for labels, such as y' : `no array "${wanted}"`;
+    const missing =
+      wanted === 'last' ? 'no array with a usual name for labels, such as y' : safe`no array "${notData(wanted)}"`;
     throw new DataError(
       'DataMalformed',
-      `${file} has ${missing}; ${contents}. Set data.label to the name of the array of labels.`,
+      safe`${file} has ${missing}; ${contents}. Set data.label to the name of the array of labels.`,
     );
   }
   const features = featuresFor(
@@ -61,18 +63,18 @@ export function pairOf(names: readonly string[], wanted: string, file: string): 
   if (features !== undefined) return { label, features };
   throw new DataError(
     'DataMalformed',
-    `${file} has no array with a usual name for records, such as x; ${contents}. Save it with numpy.savez(file, x=..., y=...).`,
+    safe`${file} has no array with a usual name for records, such as x; ${contents}. Save it with numpy.savez(file, x=..., y=...).`,
   );
 }
 
 /** The array of records in a file to predict. Those for testing are preferred. @throws DataError if the names are unusual */
-export function recordsName(names: readonly string[], file: string): string {
+export function recordsName(names: readonly string[], file: SafeText): string {
   const others = names.filter((name) => name !== UNNAMED[1] && !MORE_LABELS.has(partsOf(name).base));
   const found = featuresFor('y_test', others.length === 0 ? names : others);
   if (found !== undefined) return found;
   throw new DataError(
     'DataMalformed',
-    `${file} has no array with a usual name for records, such as x. Save it with numpy.savez(file, x=...).`,
+    safe`${file} has no array with a usual name for records, such as x. Save it with numpy.savez(file, x=...).`,
   );
 }
 

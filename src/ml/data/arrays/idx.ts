@@ -1,6 +1,7 @@
 import type { Dataset, ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { ByteReader, type ByteSource, unpacked } from '../files/byte-source.ts';
+import { safe } from '../safe-text.ts';
 import { numbersOf } from './elements.ts';
 import { readLabels } from './read-labels.ts';
 import { type ArrayOptions, type OpenArray, readRecords } from './read-records.ts';
@@ -41,7 +42,7 @@ export const arrayIn =
     const head = Buffer.from(await reader.take(4));
     const element = isIdx(head) ? numbersOf(TYPES[head[2] ?? 0] ?? '', false) : undefined;
     if (element === undefined) {
-      throw new DataError('DataFormatUnknown', `${name} is not an IDX file, the format of MNIST. Fix data.format.`);
+      throw new DataError('DataFormatUnknown', safe`${name} is not an IDX file, the format of MNIST. Fix data.format.`);
     }
     const dimensions = head[3] ?? 0;
     const sides = await reader.take(4 * dimensions);

@@ -2,6 +2,7 @@ import type { Dataset, ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { ByteReader, type ByteSource, unpacked } from '../files/byte-source.ts';
 import { isContent, zipEntries } from '../files/zip.ts';
+import { concat, fromData, notData, type SafeText, safe } from '../safe-text.ts';
 import { pairOf } from './array-names.ts';
 import { readNpyHeader } from './npy.ts';
 import { readLabels } from './read-labels.ts';
@@ -22,14 +23,14 @@ export async function readNpz(source: ByteSource, wanted: NpzOptions, context: R
   const names = await namesIn(source, context);
   const [only] = names;
   if (names.length === 1 && only !== undefined && wanted.label !== only) {
-    return readSingle(arrayIn(source, only, context), `array ${only} of ${source.name}`, wanted, context);
+    return readSingle(arrayIn(source, only, context), safe`array ${fromData(only)} of ${source.name}`, wanted, context);
   }
   const { label, features } = pairOf(names, wanted.label ?? 'last', source.name);
   const labels = await arrayIn(source, label, context)((array) => readLabels(array, wanted, context));
   const table = await readRecords(arrayIn(source, features, context), labels, wanted, context);
   const left = names.filter((name) => name !== label && name !== features);
   if (left.length === 0) return table;
-  const note = `The records are in array ${features}, the labels in array ${label}. Not used: ${left.slice(0, 8).join(', ').slice(0, 200)}.`;
+  const note = safe`The records are in array ${fromData(features)}, the labels in array ${fromData(label)}. Not used: ${fromData(left.slice(0, 8).join(', ').slice(0, 200))}.`;
   return { ...table, notes: [note, ...(table.notes ?? [])] };
 }
 
@@ -49,7 +50,7 @@ export const npyArray =
     return await use({ reader, ...(await readNpyHeader(reader, source.name)), name: source.name });
   };
 
-async function readSingle(open: OpenArray, name: string, wanted: NpzOptions, context: ReadContext): Promise<Dataset> {
+async function readSingle(open: OpenArray, name: SafeText, wanted: NpzOptions, context: ReadContext): Promise<Dataset> {
   const { label = 'last' } = wanted;
   const column = await open(async ({ shape }) => {
     const [, width = 0] = shape;
@@ -57,8 +58,10 @@ async function readSingle(open: OpenArray, name: string, wanted: NpzOptions, con
     if (shape.length === 2 && width >= 2 && Number.isInteger(at) && at >= 0 && at < width) return at;
     throw new DataError(
       'DataShapeMismatch',
-      `${name} is a single array of shape (${shape.join(', ')}). Either save records and labels with numpy.savez(file, x=..., y=...), ` +
+      concat(
+        safe`${name} is a single array of shape (${notData(shape.join(', '))}). Either save records and labels with numpy.savez(file, x=..., y=...), `,
         'or save an array with two dimensions and set data.label to the column with the labels: first, last or its number.',
+      ),
     );
   });
   return readRecords(open, { column }, wanted, context);
@@ -71,7 +74,7 @@ export async function namesIn(source: ByteSource, context: ReadContext): Promise
     if (names.length > MAX_ARRAYS) {
       throw new DataError(
         'DataMalformed',
-        `${source.name} has more than ${MAX_ARRAYS} arrays. Save only the records and the labels.`,
+        safe`${source.name} has more than ${MAX_ARRAYS} arrays. Save only the records and the labels.`,
       );
     }
   }
@@ -83,9 +86,9 @@ export const arrayIn =
   async (use) => {
     for await (const entry of zipEntries(source, context.limits)) {
       if (entry.path !== `${wanted}.npy`) continue;
-      const name = `array ${wanted} of ${source.name}`;
+      const name = safe`array ${notData(wanted)} of ${source.name}`;
       await using reader = new ByteReader(entry.bytes());
       return await use({ reader, ...(await readNpyHeader(reader, name)), name });
     }
-    throw new DataError('DataMalformed', `${source.name} has no array "${wanted}".`);
+    throw new DataError('DataMalformed', safe`${source.name} has no array "${notData(wanted)}".`);
   };

@@ -5,6 +5,7 @@ import { DataError } from '../errors.ts';
 import { originsOf } from '../features.ts';
 import { type LabelOptions, labelReader, labelSchema, type ReadLabels } from '../label-reader.ts';
 import { type Problem, Problems } from '../problems.ts';
+import { concat, fromData, notData, type SafeText, safe } from '../safe-text.ts';
 import type { SourceColumn, TableSchema } from '../schema.ts';
 import type { NumberElement } from './elements.ts';
 import { type ArrayLabels, checkRows } from './read-labels.ts';
@@ -51,7 +52,7 @@ function numbersIn(array: RecordArray): RecordArray<NumberElement> {
   if (element.kind === 'number') return { ...array, element };
   throw new DataError(
     'DataMalformed',
-    `${name} has text, but records must be numbers. Save x.astype("float32"), or save the table as a CSV file.`,
+    safe`${name} has text, but records must be numbers. Save x.astype("float32"), or save the table as a CSV file.`,
   );
 }
 
@@ -114,12 +115,12 @@ function layoutOf(
 ): Layout {
   const [rows = 0, ...sides] = sizes;
   if (sizes.length === 0 || rows === 0) {
-    throw new DataError('DataMalformed', `${name} has no records: its shape is (${sizes.join(', ')}).`);
+    throw new DataError('DataMalformed', safe`${name} has no records: its shape is (${notData(sizes.join(', '))}).`);
   }
   if ('values' in labels && labels.values.length !== rows) {
     throw new DataError(
       'DataShapeMismatch',
-      `${name} has ${rows} records, but ${labels.name} has ${labels.values.length} labels. Each record needs one label.`,
+      safe`${name} has ${rows} records, but ${labels.name} has ${labels.values.length} labels. Each record needs one label.`,
     );
   }
   checkRows(rows, name, context);
@@ -130,13 +131,15 @@ function layoutOf(
   if (elementsOf(shape) !== columns) {
     throw new DataError(
       'DataShapeMismatch',
-      `The records of ${name} have shape [${own.join(', ')}], but data.shape is [${shape.join(', ')}]. ` +
+      concat(
+        safe`The records of ${name} have shape [${notData(own.join(', '))}], but data.shape is [${notData(shape.join(', '))}]. `,
         'Set data.shape to the shape of a record, or remove it.',
+      ),
     );
   }
   return { shape, columns, kind: element.isByte && 'values' in labels ? 'uint8' : 'float32' };
 }
 
-const notFinite = (value: number, row: number, column: number, name: string): Problem => ({
-  message: `Row ${row + 1} of ${name} has ${value} in column ${column + 1}, which must be a finite number. Fix or remove the row.`,
+const notFinite = (value: number, row: number, column: number, name: SafeText): Problem => ({
+  message: safe`Row ${row + 1} of ${name} has ${fromData(value)} in column ${column + 1}, which must be a finite number. Fix or remove the row.`,
 });

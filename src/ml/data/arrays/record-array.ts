@@ -3,6 +3,7 @@ import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { ByteReader, ByteSource } from '../files/byte-source.ts';
 import { unpackedFile } from '../files/unpacked-file.ts';
+import { type SafeText, safe } from '../safe-text.ts';
 import type { Element } from './elements.ts';
 
 /** An array whose first dimension is the records. Its header has been read; the next byte of the reader is the first element. */
@@ -13,7 +14,7 @@ export interface RecordArray<E extends Element = Element> {
   readonly isFortranOrder: boolean;
   readonly element: E;
   /** Name of the array or its file, for messages. */
-  readonly name: string;
+  readonly name: SafeText;
 }
 
 /** Gets a view of elements, the index of the row's first element, and the row number. */
@@ -84,7 +85,7 @@ function cOrderIndexes(sides: readonly number[]): Uint32Array {
   return places;
 }
 
-function pieceOf(source: ByteSource, offset: number, length: number, name: string): Buffer {
+function pieceOf(source: ByteSource, offset: number, length: number, name: SafeText): Buffer {
   const piece = source.read(offset, length);
   if (piece.length < length) throw truncated(name);
   return piece;
@@ -109,12 +110,12 @@ async function* storedBytes(array: RecordArray, count: number): AsyncGenerator<B
 
 async function checkEnd({ reader, name }: RecordArray): Promise<void> {
   if ((await reader.take(1)).length === 0) return;
-  throw new DataError('DataMalformed', `${name} is longer than its header says. Save it again.`);
+  throw new DataError('DataMalformed', safe`${name} is longer than its header says. Save it again.`);
 }
 
-export function truncated(file: string): DataError {
+export function truncated(file: SafeText): DataError {
   return new DataError(
     'DataTruncated',
-    `${file} is incomplete: it is shorter than its header says. Save or copy it again.`,
+    safe`${file} is incomplete: it is shorter than its header says. Save or copy it again.`,
   );
 }

@@ -1,5 +1,6 @@
 /** Collects the texts of a column that has too many for one feature each. */
 import { plainText } from '../names.ts';
+import { safe } from '../safe-text.ts';
 import type { TableRecord } from '../text/cells.ts';
 import { freeTextAdvice } from '../text/column-notes.ts';
 import { hasControlCharacter, isGarbled } from '../text/control-characters.ts';
@@ -49,6 +50,6 @@ export class CodeSurvey {
     const codes = [...this.#codes].sort();
     const isValidText = this.#options.isValidText?.();
     const isDamaged = codes.some((code) => isGarbled(code, isValidText) || hasControlCharacter(code));
-    return isDamaged || freeTextAdvice('', codes).length > 0 ? undefined : codes;
+    return isDamaged || freeTextAdvice(safe``, codes).length > 0 ? undefined : codes;
   }
 }

@@ -5,6 +5,7 @@
 import type { Dataset } from '../dataset.ts';
 import { featuresIn, needsEffects, startsOf, valueWidthOf, widthOf } from '../features.ts';
 import { labelsAt } from '../label-arrays.ts';
+import { safe } from '../safe-text.ts';
 import type { SourceColumn, TableSchema } from '../schema.ts';
 import type { Rows } from '../split.ts';
 import type { Tables } from '../tables.ts';
@@ -52,8 +53,9 @@ export function fitCodes(tables: Tables, { train, hasRepeats, stored }: FitCodes
       ? fitWords(column, texts.indexOf(column), training)
       : fitColumn(column, featureOf(shared, rows, starts[i] as number), training);
   });
-  const names = columns.map(({ name = '' }) => name);
-  const notes = fitted.flatMap(({ note }, i) => note?.(nameOfColumn(names, i)) ?? []);
+  // The names are those of the model's inputs.
+  const header = { names: columns.map(({ name = '' }) => name), isHeaderSure: true };
+  const notes = fitted.flatMap(({ note }, i) => note?.(nameOfColumn(header, i)) ?? []);
   return {
     ...tables,
     shared: { ...viewOf(shared, fitted, folds), notes: [...notes, ...(shared.notes ?? [])] },
@@ -104,7 +106,7 @@ function fitColumn(column: SourceColumn, indexes: Int32Array, training: Training
     },
     note: (name) =>
       leftOut > 0
-        ? `The ${leftOut} rarest codes of column ${name} do not fit into a version, and count as unknown.`
+        ? safe`The ${leftOut} rarest codes of column ${name} do not fit into a version, and count as unknown.`
         : undefined,
   };
 }

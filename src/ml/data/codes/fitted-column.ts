@@ -1,5 +1,6 @@
 /** What columns of codes and of words have in common: effects that are fitted in folds, and that must fit into a version. Pure. */
 import type { Dataset } from '../dataset.ts';
+import type { SafeText } from '../safe-text.ts';
 import type { SourceColumn } from '../schema.ts';
 import type { Rows } from '../split.ts';
 import { type Effects, effectCount } from './effects.ts';
@@ -37,7 +38,7 @@ export interface FittedColumn {
   /** Writes a feature for each of the column's effects. Absent if it has none. */
   readonly write?: (cell: ReadCell, into: Float32Array, at: number) => void;
   /** What the user should know, given the name of the column. */
-  readonly note?: (name: string) => string | undefined;
+  readonly note?: (name: SafeText) => SafeText | undefined;
 }
 
 /**

@@ -11,6 +11,7 @@ import { listed } from '../names.ts';
 import { tooFewRows } from '../own/min-rows.ts';
 import { type PartsOptions, tablePartsIn } from '../parts/table-parts.ts';
 import { sourceOf } from '../read-file.ts';
+import { fromData, type SafeText, safe } from '../safe-text.ts';
 import { shownName } from '../typed/typed-table.ts';
 import { fieldsOf } from './fields.ts';
 import { answerOf, type Content, contentOf, FORMS, type Form, formOf } from './forms.ts';
@@ -18,7 +19,7 @@ import { comparisonIn, refuseComparison } from './judgements.ts';
 import { type ConversationSpec, type FileRecord, recordsOf } from './records.ts';
 
 /** One row of a file. */
-export type Conversation = { readonly row: number; readonly file?: string } & Content;
+export type Conversation = { readonly row: number; readonly file?: SafeText } & Content;
 
 const TABLE = /\.(jsonl?|ndjson|parquet|[ct]sv|xlsx)(\.gz)?$/i;
 const DOCUMENT = /\.(txt|md)(\.gz)?$/i;
@@ -43,30 +44,30 @@ const SAMPLE_ROWS = 50;
  */
 export async function* readConversations(
   data: DataFile,
-  name: string,
+  name: SafeText,
   spec: ConversationSpec,
   context: ReadContext,
 ): AsyncGenerator<Conversation> {
   if (spec.mapping !== undefined) throw onlyForTables(name);
-  const ofSplits: string[] = [];
+  const ofSplits: SafeText[] = [];
   const choose = (all: readonly string[]): readonly string[] => {
     const paths = PARTS.choose(all);
     const splits = Map.groupBy(paths, (path) => SPLIT.exec(path)?.[1] ?? '');
     splits.delete('');
     if (splits.size < 2) return paths;
-    const has = `${name} has the splits ${listed([...splits.keys()].map(shownName))}`;
+    const has = safe`${name} has the splits ${fromData(listed([...splits.keys()].map(shownName)))}`;
     const fix = 'Name the file of one, or a folder with only its files. A URL can end in SPLIT-*.';
     if ((spec.tokenization ?? TOKENIZATION) < 3) {
-      ofSplits[0] = `${has}, which are learned together. ${fix}`;
+      ofSplits[0] = safe`${has}, which are learned together. ${fix}`;
       return paths;
     }
     const training = splits.get('train');
-    if (training === undefined) throw new DataError('DataMalformed', `${has}. ${fix}`);
+    if (training === undefined) throw new DataError('DataMalformed', safe`${has}. ${fix}`);
     return training;
   };
   let rows = 0;
   for await (const { row, file, record, notes } of allRecords(data, name, spec, context, { ...PARTS, choose })) {
-    const content = contentOf(record, `Row ${row} of ${file}`, spec.text);
+    const content = contentOf(record, safe`Row ${row} of ${file}`, spec.text);
     if (content.isBad !== true) rows++;
     yield { row, file, ...content, notes: [...notes, ...ofSplits, ...(content.notes ?? [])] };
   }
@@ -85,7 +86,7 @@ export const needsTokenization3 = (row: Conversation): boolean =>
  */
 export async function conversationFormOf(
   data: DataFile,
-  name: string,
+  name: SafeText,
   spec: ConversationSpec,
   context: ReadContext,
 ): Promise<Form | undefined> {
@@ -122,11 +123,11 @@ export async function conversationFormOf(
 
 async function* allRecords(
   data: DataFile,
-  name: string,
+  name: SafeText,
   spec: ConversationSpec,
   context: ReadContext,
   options: PartsOptions,
-): AsyncGenerator<FileRecord & { readonly file: string; readonly notes: readonly string[] }> {
+): AsyncGenerator<FileRecord & { readonly file: SafeText; readonly notes: readonly SafeText[] }> {
   const bytes = 'records' in data ? data.records : data;
   const source = 'folder' in bytes ? { ...bytes, name } : watchedSource(sourceOf(bytes, name), context.onProgress);
   const parts =
@@ -134,7 +135,7 @@ async function* allRecords(
       ? await tablePartsIn(source, options, context)
       : { notes: [], each: () => [{ source, context }] };
   if (parts === undefined)
-    throw new DataError('DataFormatUnknown', `${name} has no texts. Add .txt files, or JSON Lines with ${FORMS}.`);
+    throw new DataError('DataFormatUnknown', safe`${name} has no texts. Add .txt files, or JSON Lines with ${FORMS}.`);
   for await (const part of parts.each())
     for await (const one of recordsOf(part.source, spec, part.context))
       yield { ...one, file: part.source.name, notes: [...parts.notes, ...(one.notes ?? [])] };

@@ -2,6 +2,7 @@
 import { isRecord } from '../../../lib/base/index.ts';
 import { DataError } from '../errors.ts';
 import { listed } from '../names.ts';
+import { fromData, notData, type SafeText, safe } from '../safe-text.ts';
 import { shownName } from '../typed/typed-table.ts';
 import { type Fields, fieldsOf, firstOf, keyOf } from './fields.ts';
 import { isMarkedBad, JUDGEMENTS, refuseComparison } from './judgements.ts';
@@ -30,7 +31,7 @@ interface Chat {
 /** A plain text is a completion without a prompt. */
 export type Content = (Chat | { readonly prompt: string; readonly completion: string }) & {
   /** What was left out. */
-  readonly notes?: readonly string[];
+  readonly notes?: readonly SafeText[];
   /** Whether somebody has marked the row as bad. */
   readonly isBad?: boolean;
 };
@@ -73,14 +74,14 @@ export const answerOf = (fields: Fields): string | undefined => textOf(firstOf(f
  * @param textKeys `data.text`
  * @throws DataError that names the row and the fix
  */
-export function contentOf(record: unknown, place: string, textKeys?: readonly string[]): Content {
-  if (!isRecord(record)) return refuse(place, `is not ${FORMS}`);
+export function contentOf(record: unknown, place: SafeText, textKeys?: readonly string[]): Content {
+  if (!isRecord(record)) return refuse(place, safe`is not ${FORMS}`);
   const fields = fieldsOf(record);
   const text = (key: string): string =>
-    textOf(fields.get(keyOf(key))) ?? refuse(place, `has no text in "${shownName(key)}"`);
+    textOf(fields.get(keyOf(key))) ?? refuse(place, safe`has no text in "${notData(shownName(key))}"`);
   if (textKeys !== undefined) {
     const lacking = textKeys.find((key) => !fields.has(keyOf(key)));
-    if (lacking !== undefined) refuse(place, `has no text in "${shownName(lacking)}" of data.text`);
+    if (lacking !== undefined) refuse(place, safe`has no text in "${notData(shownName(lacking))}" of data.text`);
     return { prompt: '', completion: textKeys.map(text).join('\n') };
   }
   const texts = (keys: readonly string[]): string[] => keys.map(text).filter((one) => one.trim() !== '');
@@ -97,7 +98,8 @@ export function contentOf(record: unknown, place: string, textKeys?: readonly st
     case 'prompts with completions': {
       const unused = [...SYSTEMS, ...REQUESTS, ...THOUGHTS].filter((key) => key !== 'prompt' && fields.get(key));
       const notes = unused.map(
-        (key) => `"${key}" is not read beside "completion". For a chat with it, rename "completion" to "response".`,
+        (key) =>
+          safe`"${notData(key)}" is not read beside "completion". For a chat with it, rename "completion" to "response".`,
       );
       return { prompt: text('prompt'), completion: text('completion'), notes, ...judged };
     }
@@ -110,7 +112,7 @@ export function contentOf(record: unknown, place: string, textKeys?: readonly st
         (turn) =>
           Array.isArray(turn) && turn.length === 2 && turn.every((one) => typeof one === 'string')
             ? turn.map((content, at) => ({ role: at === 0 ? 'user' : 'assistant', content }))
-            : refuse(place, 'has a "history" that is not a list of pairs of texts'),
+            : refuse(place, safe`has a "history" that is not a list of pairs of texts`),
       );
       const last = { role: 'assistant', content: answer, ...remarksIn(fields) };
       return { ...withSystem(withTools(messages.with(-1, last), fields)), ...judged };
@@ -119,16 +121,16 @@ export function contentOf(record: unknown, place: string, textKeys?: readonly st
       refuseComparison(fields, place);
       throw new DataError(
         'DataMalformed',
-        `${place} is not ${FORMS}. It has the keys ${listed(Object.keys(record).map(shownName))}. Rename them, or name those with texts in data.text.`,
+        safe`${place} is not ${FORMS}. It has the keys ${fromData(listed(Object.keys(record).map(shownName)))}. Rename them, or name those with texts in data.text.`,
       );
   }
 }
 
-function refuse(place: string, problem: string): never {
-  throw new DataError('DataMalformed', `${place} ${problem}. Fix or remove the row.`);
+function refuse(place: SafeText, problem: SafeText): never {
+  throw new DataError('DataMalformed', safe`${place} ${problem}. Fix or remove the row.`);
 }
 
-function chatOf(fields: Fields, place: string): Chat {
+function chatOf(fields: Fields, place: SafeText): Chat {
   const [prompt, completion] = [fields.get('prompt'), fields.get('completion')];
   const isPair = Array.isArray(prompt) && Array.isArray(completion);
   const turns = (isPair ? [...prompt, ...completion] : listOf(firstOf(fields, CHATS), place)).map((turn) =>
@@ -147,8 +149,8 @@ function chatOf(fields: Fields, place: string): Chat {
         ...remarksIn(turn),
       };
     return role !== undefined && Array.isArray(given)
-      ? refuse(place, `has a part that is not text, such as an image, in message ${at + 1}`)
-      : refuse(place, `has no texts in "role" and "content" of message ${at + 1}`);
+      ? refuse(place, safe`has a part that is not text, such as an image, in message ${at + 1}`)
+      : refuse(place, safe`has no texts in "role" and "content" of message ${at + 1}`);
   });
   const chat = withTools(
     asWritten.map((one) => ({ ...one, role: usualRole(one.role) })),
@@ -192,23 +194,23 @@ function textOf(value: unknown): string | undefined {
 }
 
 /** A cell has a list as JSON. */
-function listOf(value: unknown, place: string): readonly unknown[] {
+function listOf(value: unknown, place: SafeText): readonly unknown[] {
   let list = value || [];
   try {
     if (typeof list === 'string') list = JSON.parse(list);
   } catch (cause) {
     const fix = 'pandas writes lists to CSV in the syntax of Python, so save the table with to_parquet.';
-    throw new DataError('DataMalformed', `${place} has messages that are not valid JSON. ${fix}`, { cause });
+    throw new DataError('DataMalformed', safe`${place} has messages that are not valid JSON. ${fix}`, { cause });
   }
-  return Array.isArray(list) ? list : refuse(place, 'has messages that are not a list');
+  return Array.isArray(list) ? list : refuse(place, safe`has messages that are not a list`);
 }
 
-function wrongWeightIn(turns: readonly Fields[]): string | undefined {
+function wrongWeightIn(turns: readonly Fields[]): SafeText | undefined {
   const at = turns.findIndex((turn) => {
     const weight = turn.get('weight') ?? 0;
     return weight !== 0 && !(weight === 1 && usualRole(writtenRole(turn)) === 'assistant');
   });
   return at < 0
     ? undefined
-    : `The "weight" of message ${at + 1} must be 0, or 1 for the role "assistant". Change or remove it.`;
+    : safe`The "weight" of message ${at + 1} must be 0, or 1 for the role "assistant". Change or remove it.`;
 }

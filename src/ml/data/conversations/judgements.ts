@@ -1,5 +1,6 @@
 /** What a file says about the worth of its answers. Pure. */
 import { DataError } from '../errors.ts';
+import { notData, type SafeText, safe } from '../safe-text.ts';
 import type { Fields } from './fields.ts';
 
 /** As KTO in trl and LLaMA-Factory has them, and as products export their thumbs. */
@@ -25,14 +26,14 @@ export const comparisonIn = (fields: Fields): (typeof COMPARISONS)[number] | und
   COMPARISONS.find(({ keys }) => keys.every((key) => fields.has(key)));
 
 /** @param place a file or a row @throws DataError if it has preferences or pairs */
-export function refuseComparison(fields: Fields, place: string): void {
+export function refuseComparison(fields: Fields, place: SafeText): void {
   const { keys, good } = comparisonIn(fields) ?? {};
   if (keys === undefined) return;
-  const what = `${good === undefined ? 'pairs of related texts' : 'preferences'} ("${keys.join('" and "')}")`;
+  const what = safe`${good === undefined ? safe`pairs of related texts` : safe`preferences`} ("${notData(keys.join('" and "'))}")`;
   const instead =
-    good === undefined ? '' : ` To learn only the good answers, put "${good}" under the key "completion".`;
+    good === undefined ? '' : safe` To learn only the good answers, put "${notData(good)}" under the key "completion".`;
   throw new DataError(
     'DataMalformed',
-    `${place} has ${what}, which are trained with your own code. Start from samples/code/preferences/train.py.${instead}`,
+    safe`${place} has ${what}, which are trained with your own code. Start from samples/code/preferences/train.py.${instead}`,
   );
 }

@@ -4,6 +4,7 @@ import { DataError } from '../errors.ts';
 import type { ByteSource } from '../files/byte-source.ts';
 import { type TableFormat, tableFormatOf } from '../files/file-format.ts';
 import { jsonTexts, parseRecord } from '../json/json-values.ts';
+import { concat, notData, type SafeText, safe } from '../safe-text.ts';
 import type { DataSpec, TableSpec } from '../table-spec.ts';
 import { type Head, headOf, linesOf } from '../text/records.ts';
 import { openTable } from '../typed/open-table.ts';
@@ -22,7 +23,7 @@ export interface FileRecord {
   /** Whether the table has columns that the record lacks. */
   readonly isPartial?: boolean;
   /** What was inferred about its table, such as the sheet. */
-  readonly notes?: readonly string[];
+  readonly notes?: readonly SafeText[];
 }
 
 /** A paragraph ends with the line that makes it longer than this. */
@@ -106,8 +107,10 @@ async function* rowsOf(
   if (header === undefined) {
     throw new DataError(
       'DataMalformed',
-      `${source.name} has no header with the columns ${names.map((name) => `"${shownName(name)}"`).join(', ')}. ` +
-        `Name the columns with texts in data.text, or name them as in ${FORMS}.`,
+      concat(
+        safe`${source.name} has no header with the columns ${notData(names.map((name) => `"${shownName(name)}"`).join(', '))}. `,
+        safe`Name the columns with texts in data.text, or name them as in ${FORMS}.`,
+      ),
     );
   }
   const isUsed = hasAll(header.cells, names) ? isText : isField;
@@ -120,7 +123,7 @@ async function* rowsOf(
       if (cells.slice(keys.length).some((cell) => cell !== '')) {
         throw new DataError(
           'DataShapeMismatch',
-          `Row ${row} of ${source.name} has ${cells.length} cells, but the header has ${keys.length}. Put its text in quotes.`,
+          safe`Row ${row} of ${source.name} has ${cells.length} cells, but the header has ${keys.length}. Put its text in quotes.`,
         );
       }
       const record = Object.fromEntries(columns.map(([key, at]) => [key, cells[at] ?? '']));

@@ -1,6 +1,7 @@
 /** Tools and their calls in fine-tuning files: those of OpenAI, transformers and ShareGPT. Pure. */
 import { z } from 'zod';
 import { defined, isRecord } from '../../../lib/base/index.ts';
+import { safe } from '../safe-text.ts';
 import type { Fields } from './fields.ts';
 
 export const TOOL_KEYS = ['tool_calls', 'function_call', 'tools', 'functions'];
@@ -67,7 +68,7 @@ export function toolsIn(row: Fields, turns: readonly Turn[]): RowTools {
   const given = [row, ...turns.map(({ fields }) => fields)].map((one) => one.get('tools') || one.get('functions'));
   const { data: tools } = definitions.safeParse(given.find(Boolean));
   if (tools === undefined)
-    return { problem: `Each of its "tools" needs ${NAME_RULE}, and "parameters" as a JSON object. Correct them.` };
+    return { problem: safe`Each of its "tools" needs ${NAME_RULE}, and "parameters" as a JSON object. Correct them.` };
   if (calls.safeParse(callsIn(row)).data?.length !== 0)
     return { problem: 'It has "tool_calls" outside of a message. Put them into that of the assistant in "messages".' };
   const uses: ToolUse[] = [];
@@ -78,7 +79,7 @@ export function toolsIn(row: Fields, turns: readonly Turn[]): RowTools {
     const { data: made } = calls.safeParse(isCall ? content : callsIn(fields));
     if (made === undefined)
       return {
-        problem: `The "tool_calls" of message ${at + 1} need ${NAME_RULE}, and "arguments" as a JSON object. Correct them.`,
+        problem: safe`The "tool_calls" of message ${at + 1} need ${NAME_RULE}, and "arguments" as a JSON object. Correct them.`,
       };
     const toolCalls = made.map((call, index) => ({
       id: call.id ?? `call_${at}_${index}`,

@@ -3,6 +3,7 @@ import type { Dataset, ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { sizeText } from '../files/limits.ts';
 import { ScratchFile } from '../files/scratch-file.ts';
+import { notData, type SafeText, safe } from '../safe-text.ts';
 import type { RawExamples } from './types.ts';
 
 /** The shape of a record in the table of digests: the bytes of a SHA-256. */
@@ -12,26 +13,26 @@ export const digestOfExample = (bytes: Uint8Array): Uint8Array => createHash('sh
 
 /** Keeps texts or image files on the scratch volume, so that they can be read in any order. */
 export class ExampleStore {
-  readonly #name: string;
+  readonly #name: SafeText;
   readonly #maxBytes: number;
   readonly #file: ScratchFile;
   /** Where each example ends. It starts with the length of its place in two bytes, and that place. */
   readonly #ends: number[] = [];
 
   /** @param name of the data file, for messages */
-  constructor(name: string, { scratch, limits }: ReadContext) {
+  constructor(name: SafeText, { scratch, limits }: ReadContext) {
     this.#name = name;
     this.#maxBytes = limits.scratchBytes;
     this.#file = new ScratchFile(scratch, name);
   }
 
   /** @param place where the user finds it in the data file, such as `Row 7` @throws DataError if there is no space */
-  add(content: Uint8Array, place: string): void {
+  add(content: Uint8Array, place: SafeText): void {
     const shown = Buffer.from(place.slice(0, 200));
     if (this.#file.size + content.length > this.#maxBytes) {
       throw new DataError(
         'DataTooLarge',
-        `${this.#name} has more than ${sizeText(this.#maxBytes)} of texts or images, the limit. Use fewer of them.`,
+        safe`${this.#name} has more than ${sizeText(this.#maxBytes)} of texts or images, the limit. Use fewer of them.`,
       );
     }
     this.#file.append(Buffer.concat([Uint8Array.of(shown.length & 0xff, shown.length >> 8), shown, content]));
@@ -53,7 +54,7 @@ export class ExampleStore {
         const { content } = this.#at(row);
         return kind === 'text' ? content.toString() : content;
       },
-      placeOf: (row) => `${this.#at(row).place} ${kind === 'text' ? 'of' : 'in'} ${this.#name}`,
+      placeOf: (row) => safe`${this.#at(row).place} ${kind === 'text' ? 'of' : 'in'} ${this.#name}`,
       close: () => {
         this.discard();
         digests.close();
@@ -65,12 +66,12 @@ export class ExampleStore {
     this.#file.close();
   }
 
-  #at(row: number): { readonly place: string; readonly content: Buffer } {
+  #at(row: number): { readonly place: SafeText; readonly content: Buffer } {
     const [start, end] = [this.#ends[row - 1] ?? 0, this.#ends[row]];
     if (end === undefined) throw new RangeError(`${this.#name} has no example ${row}.`);
     const bytes = Buffer.alloc(end - start);
     this.#file.read(bytes, start);
     const split = 2 + bytes.readUInt16LE();
-    return { place: bytes.toString('utf8', 2, split), content: bytes.subarray(split) };
+    return { place: notData(bytes.toString('utf8', 2, split)), content: bytes.subarray(split) };
   }
 }

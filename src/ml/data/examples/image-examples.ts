@@ -1,5 +1,6 @@
 import { type ReadContext, TableBuilder } from '../dataset.ts';
 import type { ByteSource } from '../files/byte-source.ts';
+import { shownPath } from '../files/shown-path.ts';
 import { ClassFolders } from '../images/class-folders.ts';
 import { ImageDecoder } from '../images/image-decoder.ts';
 import type { ImageSource } from '../images/image-files.ts';
@@ -35,7 +36,7 @@ export async function readImageExamples(
   try {
     const { left, splitBy } = await visitImages(folders, layout, source, context, async (entry, label) => {
       const { bytes } = await decoder.check(entry);
-      store.add(bytes, entry.path);
+      store.add(bytes, shownPath(entry.path));
       builder.next.set(digestOfExample(bytes));
       builder.add(label);
       context.onProgress?.({ file, step: 'reading', rows: builder.rows });

@@ -4,6 +4,7 @@ import { DataError } from '../errors.ts';
 import type { DataFile } from '../files/data-file.ts';
 import { withEnoughRows } from '../own/min-rows.ts';
 import { readFile } from '../read-file.ts';
+import { notData, type SafeText, safe } from '../safe-text.ts';
 import { fileNameOf } from '../sources/sources.ts';
 import { asDeclared, asOwn, ownSpec, type TableSpec, tableSpecOf } from '../table-spec.ts';
 import { type DataInit, noOwnData, OWN_DATA } from '../tables.ts';
@@ -49,24 +50,26 @@ export async function readExamples(
   context: ReadContext,
 ): Promise<RawExamples> {
   const { text } = spec;
-  const refuse = (what: string): never => {
-    throw new DataError('DataFormatUnknown', `${name} ${what}`);
+  const refuse = (what: SafeText): never => {
+    throw new DataError('DataFormatUnknown', safe`${notData(name)} ${what}`);
   };
   const label = spec.labels === undefined ? [spec.label ?? spec.schema?.label ?? 'last'] : [];
   const examples = await readFile<RawExamples>(file, name, spec, context, {
     isIgnored: text && allBut([...text, ...label]),
     table: (table, wanted) =>
       text === undefined
-        ? refuse('is a table, but a pretrained model reads texts or images. Set data.text to the columns with text.')
+        ? refuse(
+            safe`is a table, but a pretrained model reads texts or images. Set data.text to the columns with text.`,
+          )
         : readTextExamples(table, wanted, context),
     images: (source, labels) =>
       text === undefined
         ? readImageExamples(source, labels, spec, context)
-        : refuse('has images, but data.text names columns of a table. Remove data.text, or use a table.'),
+        : refuse(safe`has images, but data.text names columns of a table. Remove data.text, or use a table.`),
     arrays: () =>
       refuse(
-        'has arrays of numbers, but a pretrained model reads texts or images. Use a table, or PNG, JPEG or WebP files.',
+        safe`has arrays of numbers, but a pretrained model reads texts or images. Use a table, or PNG, JPEG or WebP files.`,
       ),
   });
-  return withEnoughRows(examples, name, spec);
+  return withEnoughRows(examples, notData(name), spec);
 }

@@ -1,5 +1,6 @@
 import { type ReadContext, TableBuilder } from '../dataset.ts';
 import { labelReader } from '../label-reader.ts';
+import { safe } from '../safe-text.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import { type CsvOptions, noRows, openedTable } from '../text/csv.ts';
 import { RowWriter } from '../text/row-writer.ts';
@@ -56,7 +57,7 @@ export async function readTextExamples(
         const before = builder.rows;
         builder.next.set(digestOfExample(text));
         writer.add(record);
-        if (builder.rows > before) store.add(text, `Row ${record.row}`);
+        if (builder.rows > before) store.add(text, safe`Row ${record.row}`);
       }
     }
     const label = layout.names?.[layout.labelAt] || wanted.schema?.label;

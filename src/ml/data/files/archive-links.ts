@@ -1,5 +1,6 @@
 import path from 'node:path/posix';
 import { DataError } from '../errors.ts';
+import { type SafeText, safe } from '../safe-text.ts';
 import { sizeText } from './limits.ts';
 
 /** Maximum number of links in a chain of links to a file. */
@@ -19,7 +20,7 @@ export function linkedPath(link: string, target: string): string {
 
 /** The links in an archive, to find out under which other paths its files can be reached. */
 export class ArchiveLinks {
-  readonly #file: string;
+  readonly #file: SafeText;
   readonly #byTarget = new Map<string, string[]>();
   readonly #limit: number;
   #size = 0;
@@ -29,7 +30,7 @@ export class ArchiveLinks {
    * @param file for messages
    * @param limit bytes that links may add to the archive, as if they were copies. Names that are looked up count too.
    */
-  constructor(file: string, limit: number) {
+  constructor(file: SafeText, limit: number) {
     this.#file = file;
     this.#limit = limit;
   }
@@ -80,14 +81,14 @@ export class ArchiveLinks {
     if (this.#spent <= this.#limit) return;
     throw new DataError(
       'DataTooLarge',
-      `The links in ${this.#file} stand for more than ${sizeText(this.#limit)}, the limit for a file of its size. Use fewer links.`,
+      safe`The links in ${this.#file} stand for more than ${sizeText(this.#limit)}, the limit for a file of its size. Use fewer links.`,
     );
   }
 
   #tooMany(limit: number): DataError {
     return new DataError(
       'DataTooLarge',
-      `${this.#file} has more than ${limit} links, or links that point to each other. Pack the files instead of links (tar -h).`,
+      safe`${this.#file} has more than ${limit} links, or links that point to each other. Pack the files instead of links (tar -h).`,
     );
   }
 }

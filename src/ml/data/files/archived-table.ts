@@ -1,10 +1,12 @@
-import type { Dataset, ReadContext } from '../dataset.ts';
+import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { listedInFull, preview } from '../names.ts';
+import { fromData, type SafeText, safe } from '../safe-text.ts';
 import { headOf } from '../text/records.ts';
 import { readSeparateLabels, type SeparateLabels, withClassNames } from '../text/separate-labels.ts';
 import { archiveEntries } from './archive.ts';
 import type { ByteSource } from './byte-source.ts';
+import { shownPath } from './shown-path.ts';
 import { classNamesIn, columnNamesIn, type SplitTable, splitTableIn } from './table-companions.ts';
 import { unpackedFile } from './unpacked-file.ts';
 import { type ArchivedFile, isContent } from './zip.ts';
@@ -65,7 +67,7 @@ export interface Companions {
  * next to it.
  * @throws DataError if it is not clear which one to use
  */
-export async function readArchivedTable<T extends Pick<Dataset, 'notes'>>(
+export async function readArchivedTable<T extends { readonly notes?: readonly string[] | undefined }>(
   source: ByteSource,
   context: ReadContext,
   read: (table: ByteSource, companions: Companions) => Promise<T>,
@@ -79,7 +81,7 @@ export async function readArchivedTable<T extends Pick<Dataset, 'notes'>>(
     const table = await read(file, companions);
     const unused = [...left, ...skipped];
     if (unused.length === 0) return table;
-    const note = `The table is ${path} in ${source.name}. Not used: ${listedInFull(unused)}.`;
+    const note = safe`The table is ${shownPath(path)} in ${source.name}. Not used: ${fromData(listedInFull(unused))}.`;
     return { ...table, notes: [note, ...(table.notes ?? [])] };
   });
 }
@@ -92,14 +94,14 @@ async function inArchive<T>(
 ): Promise<T> {
   for await (const entry of archiveEntries(source, context)) {
     if (entry.path !== path) continue;
-    const file = await unpackedFile(`${path} in ${source.name}`, entry.bytes(), context);
+    const file = await unpackedFile(safe`${shownPath(path)} in ${source.name}`, entry.bytes(), context);
     try {
       return await use({ ...file.source, archiveSize: source.size });
     } finally {
       file.close();
     }
   }
-  throw new DataError('DataMalformed', `${source.name} has no file ${path}.`);
+  throw new DataError('DataMalformed', safe`${source.name} has no file ${shownPath(path)}.`);
 }
 
 const othersIn = (names: readonly string[], split: SplitTable): readonly string[] => {
@@ -134,7 +136,7 @@ export async function archivedTables(
     if (names.length > MAX_TABLES) {
       throw new DataError(
         'DataMalformed',
-        `${source.name} has more than ${MAX_TABLES} tables. Use an archive with one table.`,
+        safe`${source.name} has more than ${MAX_TABLES} tables. Use an archive with one table.`,
       );
     }
   }
@@ -164,15 +166,15 @@ export function forTraining(best: readonly string[]): readonly string[] {
   return best.length > 1 && training.length > 0 ? training : best;
 }
 
-function chosen(names: readonly string[], file: string): { readonly path: string; readonly left: readonly string[] } {
+function chosen(names: readonly string[], file: SafeText): { readonly path: string; readonly left: readonly string[] } {
   const best = trainingTables(names);
   const [path, second] = best;
   if (path === undefined) {
-    throw new DataError('DataMalformed', `${file} has no table. Pack a CSV file whose name ends with .csv.`);
+    throw new DataError('DataMalformed', safe`${file} has no table. Pack a CSV file whose name ends with .csv.`);
   }
   if (second === undefined) return { path, left: names.filter((name) => name !== path) };
   throw new DataError(
     'DataMalformed',
-    `${file} has ${best.length} tables: ${preview(best)}. Use an archive with only the table to learn from.`,
+    safe`${file} has ${best.length} tables: ${fromData(preview(best))}. Use an archive with only the table to learn from.`,
   );
 }

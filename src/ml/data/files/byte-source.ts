@@ -3,6 +3,7 @@ import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { errorMessage } from '../../../lib/base/index.ts';
 import { DataError } from '../errors.ts';
+import { fromData, type SafeText, safe } from '../safe-text.ts';
 import { type DataLimits, sizeText, unpackedLimit } from './limits.ts';
 import type { OnDataProgress } from './progress.ts';
 
@@ -11,7 +12,7 @@ const CHUNK_BYTES = 256 * 1024;
 /** A file with random access, in memory or on disk. */
 export interface ByteSource {
   /** Name of the file, for messages. */
-  readonly name: string;
+  readonly name: SafeText;
   readonly size: number;
   /** Size of the archive, if the file was unpacked from one. */
   readonly archiveSize?: number;
@@ -25,7 +26,7 @@ export interface ByteSource {
   readonly onRead?: (position: number) => void;
 }
 
-export function memorySource(name: string, bytes: Uint8Array): ByteSource {
+export function memorySource(name: SafeText, bytes: Uint8Array): ByteSource {
   const memory = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   return {
     name,
@@ -51,7 +52,7 @@ export function watchedSource(source: ByteSource, onProgress: OnDataProgress | u
 }
 
 /** @param descriptor an open file, which the caller closes after the source was used */
-export function diskSource(name: string, descriptor: number, size: number): ByteSource {
+export function diskSource(name: SafeText, descriptor: number, size: number): ByteSource {
   return {
     name,
     size,
@@ -112,7 +113,7 @@ export async function* unpacked(source: ByteSource, limits: DataLimits): AsyncGe
     const why = errorMessage(error);
     throw new DataError(
       'DataTruncated',
-      `${source.name} is an incomplete or damaged gzip file (${why}). Pack or copy it again.`,
+      safe`${source.name} is an incomplete or damaged gzip file (${fromData(why)}). Pack or copy it again.`,
       {
         cause: error,
       },
@@ -129,10 +130,10 @@ export async function readAll(parts: AsyncIterable<Buffer>): Promise<Buffer> {
   return Buffer.concat(held);
 }
 
-export function unpackedTooLarge(name: string, limit: number): DataError {
+export function unpackedTooLarge(name: SafeText, limit: number): DataError {
   return new DataError(
     'DataTooLarge',
-    `${name} unpacks to more than ${sizeText(limit)}, the limit for a file of its size. Use fewer rows, or do not pack it.`,
+    safe`${name} unpacks to more than ${sizeText(limit)}, the limit for a file of its size. Use fewer rows, or do not pack it.`,
   );
 }
 

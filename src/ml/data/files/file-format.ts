@@ -5,11 +5,13 @@ import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { isImage, isPngOrJpeg } from '../images/image-index.ts';
 import { isJson } from '../json/json-values.ts';
+import { notData, type SafeText, safe } from '../safe-text.ts';
 import { isText, strayCharacter } from '../text/control-characters.ts';
 import { archiveEntries } from './archive.ts';
 import { isDoubtfulTable, mayBeTable } from './archived-table.ts';
 import { ByteReader, type ByteSource, isGzip, unpacked } from './byte-source.ts';
 import { type ForeignFormat, foreignFormat, foreignZip } from './foreign-format.ts';
+import { shownPath } from './shown-path.ts';
 import { isTar } from './tar.ts';
 import { isContent, isZip } from './zip.ts';
 
@@ -59,7 +61,7 @@ export async function formatOf(
     if (!CONTAINERS[wanted].includes(container)) throw other(source.name, NAMES[container], wanted);
     if (isTable(wanted) && (container === 'zip' || container === 'tar')) {
       if (await holdsTable(source, context)) return 'archivedTable';
-      throw other(source.name, `${NAMES[container]} without a table`, wanted);
+      throw other(source.name, safe`${notData(NAMES[container])} without a table`, wanted);
     }
     return wanted === 'npz' && container === 'npy' ? 'npy' : wanted;
   }
@@ -76,7 +78,7 @@ export async function formatOf(
     case 'zip':
       return formatOfArchive(source, container, context);
     case 'unknown':
-      throw new DataError('DataFormatUnknown', `${source.name} is ${NAMES.unknown}. ${ADVICE}.`);
+      throw new DataError('DataFormatUnknown', safe`${source.name} is ${notData(NAMES.unknown)}. ${ADVICE}.`);
   }
 }
 
@@ -97,21 +99,21 @@ export async function tableFormatOf(
   if (!isTable(format)) {
     throw new DataError(
       'DataFormatUnknown',
-      `${source.name} is ${NAMES[container]}, but it must be a table. Save it as CSV.`,
+      safe`${source.name} is ${notData(NAMES[container])}, but it must be a table. Save it as CSV.`,
     );
   }
   if (wanted !== 'auto' && wanted !== format) throw other(source.name, NAMES[container], wanted);
   return format;
 }
 
-const other = (name: string, found: string, wanted: string): DataError =>
+const other = (name: SafeText, found: string, wanted: string): DataError =>
   new DataError(
     'DataFormatUnknown',
-    `${name} is ${found}, but data.format is ${wanted}. Set data.format to auto, or use another file.`,
+    safe`${name} is ${notData(found)}, but data.format is ${notData(wanted)}. Set data.format to auto, or use another file.`,
   );
 
-const unsupported = (name: string, { name: format, fix }: ForeignFormat): DataError =>
-  new DataError('DataFormatUnknown', `${name} is ${format}, which cannot be read. ${fix}`);
+const unsupported = (name: SafeText, { name: format, fix }: ForeignFormat): DataError =>
+  new DataError('DataFormatUnknown', safe`${name} is ${notData(format)}, which cannot be read. ${notData(fix)}`);
 
 async function holdsTable(source: ByteSource, context: ReadContext): Promise<boolean> {
   for await (const entry of archiveEntries(source, context))
@@ -174,12 +176,12 @@ async function formatOfArchive(
   if (inner !== undefined) {
     throw new DataError(
       'DataFormatUnknown',
-      `${source.name} contains the archive ${inner}. Unpack it, and use that archive.`,
+      safe`${source.name} contains the archive ${shownPath(inner)}. Unpack it, and use that archive.`,
     );
   }
   if (mayHaveTable) return 'archivedTable';
   throw new DataError(
     'DataFormatUnknown',
-    `${source.name} is ${NAMES[container]} without tables, arrays or images. ${ADVICE}.`,
+    safe`${source.name} is ${notData(NAMES[container])} without tables, arrays or images. ${ADVICE}.`,
   );
 }

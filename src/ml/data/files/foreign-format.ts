@@ -70,7 +70,7 @@ export function foreignFormat(head: Buffer, isText: boolean): ForeignFormat | un
   if (!isText || !isSparse(start)) return undefined;
   return {
     name: 'a sparse table in the format of LIBSVM',
-    fix: 'Convert it to an array with load_svmlight_file of scikit-learn, and save it with numpy.savez.',
+    fix: `Convert it to an array with load_svmlight_file of scikit-learn, and save it with numpy.savez.`,
   };
 }
 

@@ -1,3 +1,5 @@
+import { type SafeText, safe } from '../safe-text.ts';
+
 /** Limits for data files. Larger ones are refused with DataTooLarge. Sizes are in bytes. */
 export interface DataLimits {
   /** The file as stored. */
@@ -54,7 +56,7 @@ export function unpackedLimit(stored: number, limits: DataLimits): number {
 export const lineLimit = (stored: number, limits: DataLimits): number => Math.max(2 * limits.rows, stored);
 
 /** Formats a size with its unit. */
-export function sizeText(bytes: number): string {
-  if (bytes >= gibibyte) return `${Math.round(bytes / gibibyte)} GiB`;
-  return bytes >= mebibyte ? `${Math.round(bytes / mebibyte)} MiB` : `${bytes} bytes`;
+export function sizeText(bytes: number): SafeText {
+  if (bytes >= gibibyte) return safe`${Math.round(bytes / gibibyte)} GiB`;
+  return bytes >= mebibyte ? safe`${Math.round(bytes / mebibyte)} MiB` : safe`${bytes} bytes`;
 }

@@ -1,7 +1,9 @@
+import type { SafeText } from '../safe-text.ts';
+
 /** Progress of loading and reading a data file. */
 export interface DataProgress {
   /** Name of the file. */
-  readonly file: string;
+  readonly file: SafeText;
   /**
    * `loading`: downloading or copying the file, and computing its sha256. `reading`: parsing rows. `embedding`: running a pretrained
    * model on them; `bytes` and `of` then count parts. `preparing`: scaling them.

@@ -3,18 +3,19 @@ import path from 'node:path';
 import { errorMessage } from '../../../lib/base/index.ts';
 import { isVolumeFull } from '../../../lib/disk/index.ts';
 import { DataError } from '../errors.ts';
+import { notData, type SafeText, safe } from '../safe-text.ts';
 import { readFully } from './byte-source.ts';
 
 /** A temporary file that is unlinked while open, so that its space is freed even if the process is killed. */
 export class ScratchFile {
   readonly descriptor: number;
   readonly #folder: string;
-  readonly #forFile: string;
+  readonly #forFile: SafeText;
   #size = 0;
   #isOpen = true;
 
   /** @throws DataError if no file can be created in the folder */
-  constructor(folder: string, forFile: string) {
+  constructor(folder: string, forFile: SafeText) {
     this.#folder = folder;
     this.#forFile = forFile;
     const name = path.join(folder, `table-${process.pid}-${crypto.randomUUID()}`);
@@ -47,7 +48,7 @@ export class ScratchFile {
     if (readFully(this.descriptor, into, position) === into.length) return;
     throw new DataError(
       'DataUnreachable',
-      `The rows of ${this.#forFile} cannot be read from the scratch volume any more. Restart the pod.`,
+      safe`The rows of ${this.#forFile} cannot be read from the scratch volume any more. Restart the pod.`,
     );
   }
 
@@ -58,15 +59,19 @@ export class ScratchFile {
   }
 }
 
-function scratchError(error: unknown, folder: string, file: string): DataError {
+function scratchError(error: unknown, folder: string, file: SafeText): DataError {
   const why = errorMessage(error);
   return isVolumeFull(error)
     ? new DataError(
         'DataTooLarge',
-        `${folder} is too small for the rows of ${file}. Use fewer rows, or mount a larger volume there (podTemplate).`,
+        safe`${notData(folder)} is too small for the rows of ${file}. Use fewer rows, or mount a larger volume there (podTemplate).`,
         { cause: error },
       )
-    : new DataError('DataUnreachable', `The rows of ${file} cannot be written to ${folder} (${why}).`, {
-        cause: error,
-      });
+    : new DataError(
+        'DataUnreachable',
+        safe`The rows of ${file} cannot be written to ${notData(folder)} (${notData(why)}).`,
+        {
+          cause: error,
+        },
+      );
 }

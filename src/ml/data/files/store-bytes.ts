@@ -3,6 +3,7 @@ import { type FileHandle, open, unlink } from 'node:fs/promises';
 import path from 'node:path';
 import { isVolumeFull } from '../../../lib/disk/index.ts';
 import { DataError } from '../errors.ts';
+import { notData, type SafeText, safe } from '../safe-text.ts';
 import { sizeText } from './limits.ts';
 
 /** Where files are stored, and how large they may be. */
@@ -30,7 +31,7 @@ export interface StoredBytes {
  */
 export async function storeBytes(
   parts: AsyncIterable<Uint8Array> | readonly Uint8Array[],
-  name: string,
+  name: SafeText,
   options: StoreOptions,
   onPart: (bytes: number) => void,
 ): Promise<StoredBytes> {
@@ -53,8 +54,8 @@ export async function storeBytes(
   return { bytes, sha256: hash.digest('hex') };
 }
 
-export function tooLarge(file: string, maxBytes: number): DataError {
-  return new DataError('DataTooLarge', `${file} is larger than ${sizeText(maxBytes)}, the limit. Use fewer rows.`);
+export function tooLarge(file: SafeText, maxBytes: number): DataError {
+  return new DataError('DataTooLarge', safe`${file} is larger than ${sizeText(maxBytes)}, the limit. Use fewer rows.`);
 }
 
 /** A file that is unlinked while open, so that its space is freed even if the process is killed. */
@@ -79,6 +80,6 @@ async function write(file: FileHandle, bytes: Uint8Array, scratch: string): Prom
 export const scratchFull = (scratch: string, cause: unknown): DataError =>
   new DataError(
     'DataTooLarge',
-    `${scratch} is too small for the data file. Use fewer rows, or mount a larger volume there (podTemplate).`,
+    safe`${notData(scratch)} is too small for the data file. Use fewer rows, or mount a larger volume there (podTemplate).`,
     { cause },
   );

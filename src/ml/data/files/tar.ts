@@ -3,6 +3,7 @@
  * for each pax header that follows, which takes quadratic time.
  */
 import { DataError } from '../errors.ts';
+import { type SafeText, safe } from '../safe-text.ts';
 import { linkedPath } from './archive-links.ts';
 import { type ByteReader, unpackedTooLarge } from './byte-source.ts';
 import type { DataLimits } from './limits.ts';
@@ -21,7 +22,11 @@ export const isTar = (head: Buffer): boolean =>
  * not read are skipped.
  * @throws DataError
  */
-export async function* tarEntries(reader: ByteReader, file: string, limits: DataLimits): AsyncGenerator<ArchivedFile> {
+export async function* tarEntries(
+  reader: ByteReader,
+  file: SafeText,
+  limits: DataLimits,
+): AsyncGenerator<ArchivedFile> {
   let long: LongNames = {};
   for (;;) {
     const header = Buffer.from(await reader.take(BLOCK));
@@ -29,7 +34,7 @@ export async function* tarEntries(reader: ByteReader, file: string, limits: Data
     if (header.length === 0 || header.every((byte) => byte === 0)) return;
     if (header.length < BLOCK) throw truncated(file);
     if (!isHeader(header)) {
-      throw new DataError('DataMalformed', `${file} is damaged: a tar header has a wrong checksum. Pack it again.`);
+      throw new DataError('DataMalformed', safe`${file} is damaged: a tar header has a wrong checksum. Pack it again.`);
     }
     const size = sizeOf(header);
     if (size === undefined || size > limits.unpackedBytes) throw unpackedTooLarge(file, limits.unpackedBytes);
@@ -39,7 +44,7 @@ export async function* tarEntries(reader: ByteReader, file: string, limits: Data
       if (size > MAX_NAME_BYTES)
         throw new DataError(
           'DataMalformed',
-          `${file} has a file name of ${size} bytes, but the limit is ${MAX_NAME_BYTES}. Rename the file.`,
+          safe`${file} has a file name of ${size} bytes, but the limit is ${MAX_NAME_BYTES}. Rename the file.`,
         );
       const stored = Buffer.from(await reader.take(size));
       if (stored.length < size || !(await reader.skip(padding))) throw truncated(file);
@@ -129,5 +134,5 @@ function text(header: Buffer, start: number, length: number): string {
   return field.toString('utf8', 0, end < 0 ? length : end);
 }
 
-const truncated = (file: string): DataError =>
-  new DataError('DataTruncated', `${file} is incomplete. Pack or copy it again.`);
+const truncated = (file: SafeText): DataError =>
+  new DataError('DataTruncated', safe`${file} is incomplete. Pack or copy it again.`);

@@ -1,4 +1,5 @@
 import type { ReadContext } from '../dataset.ts';
+import type { SafeText } from '../safe-text.ts';
 import { type ByteSource, diskSource, memorySource, watchedSource } from './byte-source.ts';
 import { ScratchFile } from './scratch-file.ts';
 
@@ -14,7 +15,7 @@ export interface UnpackedFile {
 
 /** Stores a stream in memory or on the scratch volume. @throws DataError */
 export async function unpackedFile(
-  name: string,
+  name: SafeText,
   parts: AsyncIterable<Buffer>,
   { limits, scratch, onProgress }: ReadContext,
 ): Promise<UnpackedFile> {

@@ -2,9 +2,11 @@ import { crc32 } from 'node:zlib';
 import yauzl, { type Entry, type ZipFile } from 'yauzl';
 import { errorMessage } from '../../../lib/base/index.ts';
 import { DataError } from '../errors.ts';
+import { fromData, type SafeText, safe } from '../safe-text.ts';
 import { linkedPath } from './archive-links.ts';
 import { type ByteSource, readAll, storedSize, unpackedTooLarge } from './byte-source.ts';
 import { type DataLimits, unpackedLimit } from './limits.ts';
+import { shownPath } from './shown-path.ts';
 
 const MAX_TARGET_BYTES = 4096;
 
@@ -46,7 +48,7 @@ export async function* zipEntries(source: ByteSource, limits: DataLimits): Async
       if (entry.isEncrypted()) {
         throw new DataError(
           'DataMalformed',
-          `${entry.fileName} in ${source.name} is encrypted. Pack it without a password.`,
+          safe`${shownPath(entry.fileName)} in ${source.name} is encrypted. Pack it without a password.`,
         );
       }
       const bytes = () => bytesOf(zip, entry, source);
@@ -95,23 +97,27 @@ async function* bytesOf(zip: ZipFile, entry: Entry, { name: file, onRead }: Byte
       yield part;
     }
   } catch (error) {
-    throw broken(error, `${entry.fileName} in ${file}`);
+    throw broken(error, safe`${shownPath(entry.fileName)} in ${file}`);
   }
   if (size !== entry.uncompressedSize || checksum !== entry.crc32) {
     throw new DataError(
       'DataMalformed',
-      `${entry.fileName} in ${file} is damaged: its checksum is wrong. Pack or copy it again.`,
+      safe`${shownPath(entry.fileName)} in ${file} is damaged: its checksum is wrong. Pack or copy it again.`,
     );
   }
 }
 
-function broken(error: unknown, what: string): DataError {
+function broken(error: unknown, what: SafeText): DataError {
   if (error instanceof DataError) return error;
   const why = errorMessage(error).split('\n')[0];
   const reason = /truncated|EOF|not enough bytes|signature not found|unexpected end/i.test(why ?? '')
     ? 'DataTruncated'
     : 'DataMalformed';
-  return new DataError(reason, `${what} is an incomplete or damaged zip file (${why}). Pack or copy it again.`, {
-    cause: error,
-  });
+  return new DataError(
+    reason,
+    safe`${what} is an incomplete or damaged zip file (${fromData(why)}). Pack or copy it again.`,
+    {
+      cause: error,
+    },
+  );
 }

@@ -2,6 +2,7 @@ import { DataError } from '../errors.ts';
 import { categoryOf } from '../features.ts';
 import type { LabelOptions } from '../label-reader.ts';
 import { listed } from '../names.ts';
+import { concat, fromData, type SafeText, safe } from '../safe-text.ts';
 import { MAX_CLASSES } from '../schema-shape.ts';
 
 /** A folder that may hold images of a class. */
@@ -24,7 +25,7 @@ const NUMBER = /^(0|[1-9][0-9]{0,5})$/;
 
 /** Finds the class of each folder of images: by the class names of the model, by its number, or by the order of the folder names. */
 export class ClassFolders {
-  readonly #file: string;
+  readonly #file: SafeText;
   readonly #known: LabelOptions;
   /** In the order in which they were read. */
   readonly #folders = new Map<string, number>();
@@ -34,7 +35,7 @@ export class ClassFolders {
   readonly #used = new Set<string>();
 
   /** @param file the archive or folder that contains them, for messages */
-  constructor(file: string, known: LabelOptions) {
+  constructor(file: SafeText, known: LabelOptions) {
     this.#file = file;
     this.#known = known;
   }
@@ -51,8 +52,10 @@ export class ClassFolders {
     const { classes = MAX_CLASSES } = this.#known;
     if (this.#used.size <= classes) return this.#folders.get(name) ?? 0;
     throw this.#wrong(
-      `has images in more than ${classes} folders (${listed([...this.#used])}), but data.classes is ${classes}. ` +
+      concat(
+        safe`has images in more than ${classes} folders (${fromData(listed([...this.#used]))}), but data.classes is ${classes}. `,
         'Set data.classes to the number of folders.',
+      ),
     );
   }
 
@@ -70,8 +73,10 @@ export class ClassFolders {
     // Folders that are numbered from 1 on are treated like names.
     if (schema !== undefined || (areNumbers && (used.includes('0') || used.length !== count))) {
       throw this.#wrong(
-        `has images in folder ${outside}, but with data.classes ${count}, folders must be named 0 to ${count - 1}. ` +
+        concat(
+          safe`has images in folder ${fromData(outside)}, but with data.classes ${count}, folders must be named 0 to ${count - 1}. `,
           'Rename the folder or fix data.classes.',
+        ),
       );
     }
     return this.#inOrder(used, count, areNumbers);
@@ -83,8 +88,10 @@ export class ClassFolders {
     const named = used.length === classes ? used : [...this.#folders.keys()].filter(isClass);
     if (named.length !== classes) {
       throw this.#wrong(
-        `has images in ${used.length} folders (${listed(used)}), but data.classes is ${classes}. ` +
-          `Use one folder for each class, or name the folders 0 to ${classes - 1}.`,
+        concat(
+          safe`has images in ${used.length} folders (${fromData(listed(used))}), but data.classes is ${classes}. `,
+          safe`Use one folder for each class, or name the folders 0 to ${classes - 1}.`,
+        ),
       );
     }
     const names = areNumbers ? named.toSorted((a, b) => Number(a) - Number(b)) : named.toSorted();
@@ -98,8 +105,10 @@ export class ClassFolders {
     const unknown = [...this.#used].find((name) => labelOf(name) < 0);
     if (unknown !== undefined) {
       throw this.#wrong(
-        `has images in folder ${unknown.slice(0, 100)}, but the classes of the model's data are ` +
-          `${listed(names)}. Rename or remove the folder, or add the class to the model's data.`,
+        concat(
+          safe`has images in folder ${fromData(unknown.slice(0, 100))}, but the classes of the model's data are `,
+          safe`${fromData(listed(names))}. Rename or remove the folder, or add the class to the model's data.`,
+        ),
       );
     }
     return { classes: this.#known.classes ?? names.length, names, relabelled: this.#labels(labelOf) };
@@ -110,7 +119,7 @@ export class ClassFolders {
     return [...this.#folders.keys()].map((name) => (this.#used.has(name) ? labelOf(name) : 0));
   }
 
-  #wrong(what: string): DataError {
-    return new DataError('LabelOutOfRange', `${this.#file} ${what}`);
+  #wrong(what: SafeText): DataError {
+    return new DataError('LabelOutOfRange', safe`${this.#file} ${what}`);
   }
 }

@@ -1,6 +1,7 @@
 /** Checks the size of an image, and chooses its decoder. Held-out rows depend on the pixels, so that choice must stay. See ADR 115. */
 import { collectAllGarbage } from '../../../lib/threads/index.ts';
 import { type DataLimits, DEFAULT_DATA_LIMITS, sizeText } from '../files/limits.ts';
+import { concat, type SafeText, safe } from '../safe-text.ts';
 import { inDecoderTurn } from './decoder-turn.ts';
 import { decodeJpeg, isJpeg, jpegHeader, releaseJpegDecoder } from './jpeg.ts';
 import type { ImageFile, ImageHeader, Picture } from './picture.ts';
@@ -26,30 +27,30 @@ export const maxRecordPixels = ({ columns }: DataLimits): number => Math.floor(c
 export const startsLikeImage = (bytes: Buffer): boolean => isPng(bytes) || isJpeg(bytes) || isWebp(bytes);
 
 /** @throws UnreadableImageError if the file of an image is too large */
-export function checkFileSize(bytes: number, name: string): void {
+export function checkFileSize(bytes: number, name: SafeText): void {
   if (bytes <= MAX_IMAGE_BYTES) return;
   throw new UnreadableImageError(
     'DataTooLarge',
-    `${name} is larger than ${sizeText(MAX_IMAGE_BYTES)}. Use smaller images.`,
+    safe`${name} is larger than ${sizeText(MAX_IMAGE_BYTES)}. Use smaller images.`,
   );
 }
 
 /** Checks the size in the header, since decoding could need any amount of memory. @throws UnreadableImageError */
-export function checkedImage(bytes: Buffer, name: string, limits: DataLimits): ImageFile {
+export function checkedImage(bytes: Buffer, name: SafeText, limits: DataLimits): ImageFile {
   const header = headerOf(bytes, name);
   const { width, height } = header;
   const pixels = width * height;
   if (pixels === 0) {
     throw new UnreadableImageError(
       'DataShapeMismatch',
-      `${name} has no pixels: it is ${width} x ${height}. Save it again, or remove it.`,
+      safe`${name} has no pixels: it is ${width} x ${height}. Save it again, or remove it.`,
     );
   }
   if (pixels <= maxRecordPixels(limits)) return { bytes, name, header, shrink: 1 };
   if (pixels > limits.largePixels || Math.max(width, height) > MAX_SIDE) {
     throw new UnreadableImageError(
       'DataTooLarge',
-      `${name} is ${width} x ${height}, but the limit is ${limits.largePixels} pixels, and ${MAX_SIDE} on a side. Make it smaller.`,
+      safe`${name} is ${width} x ${height}, but the limit is ${limits.largePixels} pixels, and ${MAX_SIDE} on a side. Make it smaller.`,
     );
   }
   const file = { bytes, name, header, shrink: shrinkOf(header, limits) };
@@ -63,8 +64,10 @@ function checkHeldBytes({ name, header: { format, width, height, heldBytes } }: 
   if (heldBytes <= limit) return;
   throw new UnreadableImageError(
     'DataTooLarge',
-    `${name} is a ${format} of ${width} x ${height} that takes ${Math.ceil(heldBytes / 1e6)} MB to decode, but the limit is ${limit / 1e6} MB. ` +
+    concat(
+      safe`${name} is a ${format} of ${width} x ${height} that takes ${Math.ceil(heldBytes / 1e6)} MB to decode, but the limit is ${limit / 1e6} MB. `,
       'Make it smaller, or save it as a baseline JPEG.',
+    ),
   );
 }
 
@@ -97,13 +100,13 @@ export async function checkDecodable(file: ImageFile): Promise<void> {
 }
 
 /** The format is detected from the bytes, not from the name. */
-function headerOf(bytes: Buffer, name: string): ImageHeader {
+function headerOf(bytes: Buffer, name: SafeText): ImageHeader {
   if (isPng(bytes)) return pngHeader(bytes, name);
   if (isJpeg(bytes)) return jpegHeader(bytes, name);
   if (isWebp(bytes)) return webpHeader(bytes, name);
   throw new UnreadableImageError(
     'DataMalformed',
-    `${name} is not a PNG, JPEG or WebP image. Save it again as one of them, or remove it.`,
+    safe`${name} is not a PNG, JPEG or WebP image. Save it again as one of them, or remove it.`,
   );
 }
 

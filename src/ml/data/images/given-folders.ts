@@ -1,11 +1,14 @@
 /** Finds the folders for training, validation and testing that a set of images comes with. */
+
 import type { ReadContext, SplitBy } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { mayBeTable } from '../files/archived-table.ts';
 import { isArchive } from '../files/file-format.ts';
+import { shownPath } from '../files/shown-path.ts';
 import { GIVEN_SETS, type GivenSet } from '../given-split.ts';
 import { listed } from '../names.ts';
 import { givenSetOf } from '../parts/given-parts.ts';
+import { concat, fromData, joined, notData, type SafeText, safe } from '../safe-text.ts';
 import { MAX_CLASSES } from '../schema-shape.ts';
 import { shownName } from '../typed/typed-table.ts';
 import { filesIn, type ImageSource } from './image-files.ts';
@@ -15,7 +18,7 @@ import type { ImageLabels } from './label-table.ts';
 export interface GivenFolders {
   /** Undefined for an image that is in none of the sets. */
   setOf(path: string): GivenSet | undefined;
-  readonly notes: readonly string[];
+  readonly notes: readonly SafeText[];
 }
 
 /** What the folders of one set hold. */
@@ -105,15 +108,15 @@ export async function givenFoldersIn(
   const origins = [...contents]
     .filter(([set]) => roles.has(set))
     .sort(([a], [b]) => GIVEN_SETS[a] - GIVEN_SETS[b])
-    .map(([set, { example }]) => `${roles.get(set)} images such as ${shownName(example)}`);
+    .map(([set, { example }]) => safe`${roles.get(set)} images such as ${shownPath(example)}`);
   const untrained = [...new Set(heldOut.flatMap(classesIn))].filter((name) => !trained.has(name)).map(shownName);
   return {
     setOf: (path) => roles.get(namedSetOf(path)),
     notes: [
-      `The sets are as given: ${origins.join('; ')}.`,
+      safe`The sets are as given: ${joined(origins, '; ')}.`,
       ...(untrained.length === 0
         ? []
-        : [`These classes have no training images, so they cannot be learned: ${listed(untrained)}.`]),
+        : [safe`These classes have no training images, so they cannot be learned: ${fromData(listed(untrained))}.`]),
     ],
   };
 }
@@ -132,35 +135,39 @@ export class UntrainedFolders {
     if (!this.#trained.has(name) && setAboveClass(path) === 'train') this.#trained.add(name);
   }
 
-  notes(): readonly string[] {
+  notes(): readonly SafeText[] {
     const untrained = [...this.#paths].filter(([name]) => !this.#trained.has(name)).map(([, path]) => shownName(path));
     if (this.#trained.size === 0 || untrained.length === 0) return [];
     return [
-      `These folders are read as classes, although the training images have no such class: ${listed(untrained)}. ` +
+      concat(
+        safe`These folders are read as classes, although the training images have no such class: ${fromData(listed(untrained))}. `,
         'If their images have no labels, give only the folder of the training images.',
+      ),
     ];
   }
 }
 
 /** @param sets the set of each image that was read @throws DataError if none is left for training or for testing */
-export function splitByOf(sets: readonly GivenSet[], source: string): SplitBy {
+export function splitByOf(sets: readonly GivenSet[], source: SafeText): SplitBy {
   for (const needed of ['train', 'test'] as const) if (!sets.includes(needed)) throw noLabelledImages(source, needed);
   return { kind: 'given', values: Float64Array.from(sets, (set) => GIVEN_SETS[set]) };
 }
 
-const noLabelledImages = (source: string, folder: string): DataError =>
+const noLabelledImages = (source: SafeText, folder: string): DataError =>
   new DataError(
     'DataMalformed',
-    `${source} has no readable images with labels in a folder named ${folder}. Give it a folder for each class, such as ${folder}/cat.`,
+    safe`${source} has no readable images with labels in a folder named ${notData(folder)}. Give it a folder for each class, such as ${notData(folder)}/cat.`,
   );
 
 /** @param folders those of the validation and test images */
-function nothingToHoldOut(source: string, folders: readonly string[]): DataError {
+function nothingToHoldOut(source: SafeText, folders: readonly string[]): DataError {
   if (folders.length === 0)
-    return new DataError('DataMalformed', `The validation and test images of ${source} have no labels.`);
+    return new DataError('DataMalformed', safe`The validation and test images of ${source} have no labels.`);
   return new DataError(
     'DataMalformed',
-    `The validation and test images of ${source} are in folders that are no classes of the training images: ` +
-      `${listed(folders.map(shownName))}. Rename these folders. If the images have no labels, give only the folder of the training images.`,
+    concat(
+      safe`The validation and test images of ${source} are in folders that are no classes of the training images: `,
+      safe`${fromData(listed(folders.map(shownName)))}. Rename these folders. If the images have no labels, give only the folder of the training images.`,
+    ),
   );
 }

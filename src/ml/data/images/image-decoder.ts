@@ -2,7 +2,9 @@ import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { readAll } from '../files/byte-source.ts';
 import { type DataLimits, unpackedLimit } from '../files/limits.ts';
+import { shownPath } from '../files/shown-path.ts';
 import type { ArchivedFile } from '../files/zip.ts';
+import { safe } from '../safe-text.ts';
 import { checkDecodable, checkedImage, checkFileSize, decodeImage, maxRecordPixels } from './decode.ts';
 import type { ImageSource } from './image-files.ts';
 import type { ImageFile, ImageHeader, Picture } from './picture.ts';
@@ -38,7 +40,7 @@ export class ImageDecoder {
 
   async #read(entry: ArchivedFile): Promise<ImageFile> {
     const { name: archive } = this.#source;
-    const name = entry.path === archive ? archive : `${entry.path.slice(0, 200)} in ${archive}`;
+    const name = entry.path === archive ? archive : safe`${shownPath(entry.path)} in ${archive}`;
     checkFileSize(entry.size, name);
     const file = checkedImage(await readAll(entry.bytes()), name, this.#limits);
     this.#count(file);
@@ -55,7 +57,7 @@ export class ImageDecoder {
     if (this.#pixels <= limit) return;
     throw new DataError(
       'DataTooLarge',
-      `The images of ${this.#source.name} have more than ${limit} pixels in all, the limit for their size in bytes. Make them smaller.`,
+      safe`The images of ${this.#source.name} have more than ${limit} pixels in all, the limit for their size in bytes. Make them smaller.`,
     );
   }
 }

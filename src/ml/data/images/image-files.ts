@@ -7,14 +7,16 @@ import { ArchiveLinks, MAX_PATHS } from '../files/archive-links.ts';
 import { type ByteSource, diskSource, readAll } from '../files/byte-source.ts';
 import type { DataFolder } from '../files/data-file.ts';
 import { unpackedLimit } from '../files/limits.ts';
+import { shownPath } from '../files/shown-path.ts';
 import type { ArchivedFile } from '../files/zip.ts';
+import { fromData, type SafeText, safe } from '../safe-text.ts';
 import type { CellTable } from '../text/cell-table.ts';
 
 const MAX_DEPTH = 8;
 const PART_BYTES = 1024 * 1024;
 
 /** An archive of images, or a folder on disk. */
-export type ImageSource = (ByteSource | (DataFolder & { readonly name: string })) & {
+export type ImageSource = (ByteSource | (DataFolder & { readonly name: SafeText })) & {
   /** Present if the images are cells of its table. See embedded-images.ts. */
   readonly embedded?: { readonly labels: CellTable; files(): AsyncIterable<ArchivedFile> };
 };
@@ -67,7 +69,7 @@ async function* underOtherNames(entry: ArchivedFile, paths: readonly string[]): 
  * @param ancestors real paths of its ancestors. Links back to them are skipped, since they would never end.
  */
 function* filesBelow(
-  place: { readonly root: string; readonly name: string; readonly visits: Map<string, number> },
+  place: { readonly root: string; readonly name: SafeText; readonly visits: Map<string, number> },
   folder: string,
   within: string,
   ancestors: readonly string[],
@@ -75,7 +77,7 @@ function* filesBelow(
   if (ancestors.length > MAX_DEPTH) {
     throw new DataError(
       'DataMalformed',
-      `${place.name} has folders nested deeper than ${MAX_DEPTH} levels. Move the images up.`,
+      safe`${place.name} has folders nested deeper than ${MAX_DEPTH} levels. Move the images up.`,
     );
   }
   const visits = (place.visits.get(folder) ?? 0) + 1;
@@ -83,7 +85,7 @@ function* filesBelow(
   if (visits > MAX_PATHS) {
     throw new DataError(
       'DataTooLarge',
-      `${place.name} has links that lead to one folder by more than ${MAX_PATHS} paths, such as ${within.slice(0, 200)}. Remove these links.`,
+      safe`${place.name} has links that lead to one folder by more than ${MAX_PATHS} paths, such as ${shownPath(within)}. Remove these links.`,
     );
   }
   const entries = readdirSync(folder, { withFileTypes: true });
@@ -124,7 +126,7 @@ async function* nothing(): AsyncGenerator<Buffer> {}
 async function* bytesOf(file: string, size: number): AsyncGenerator<Buffer> {
   const descriptor = openSync(file, 'r');
   try {
-    const source = diskSource(file, descriptor, size);
+    const source = diskSource(fromData(file), descriptor, size);
     for (let at = 0; at < size; at += PART_BYTES) yield source.read(at, PART_BYTES);
   } finally {
     closeSync(descriptor);

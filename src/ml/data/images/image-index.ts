@@ -1,5 +1,7 @@
 /** Recognizes images by their names, and finds the one that a cell of a table names. Pure. */
+import { shownPath } from '../files/shown-path.ts';
 import { isContent } from '../files/zip.ts';
+import { type SafeText, safe } from '../safe-text.ts';
 import { UnreadableImageError } from './unreadable.ts';
 
 export const PNG_OR_JPEG = /\.(png|jpe?g|jfif)$/i;
@@ -18,10 +20,10 @@ export const isLinkedImage = (path: string): boolean => PNG_OR_JPEG.test(path) |
 /** Whether a path is that of an image in a format that cannot be read. */
 export const isOtherImage = (path: string): boolean => OTHER_IMAGES.test(path) && isContent(path);
 
-export const otherFormatError = (path: string, archive: string): UnreadableImageError =>
+export const otherFormatError = (path: string, archive: SafeText): UnreadableImageError =>
   new UnreadableImageError(
     'DataFormatUnknown',
-    `${path.slice(0, 200)} in ${archive} is not PNG, JPEG or WebP. Other formats cannot be read. Convert the images to PNG.`,
+    safe`${shownPath(path)} in ${archive} is not PNG, JPEG or WebP. Other formats cannot be read. Convert the images to PNG.`,
   );
 
 /** More images than this with the same name and folder name are not told apart. */

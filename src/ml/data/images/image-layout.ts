@@ -1,11 +1,14 @@
 /** Finds out where the labels of images are: in the names of their folders, or in a table. */
+
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { mayBeTable } from '../files/archived-table.ts';
 import type { ByteSource } from '../files/byte-source.ts';
 import { tableFormatOf } from '../files/file-format.ts';
+import { shownPath } from '../files/shown-path.ts';
 import { unpackedFile } from '../files/unpacked-file.ts';
 import { indexOfName } from '../names.ts';
+import { concat, notData, safe } from '../safe-text.ts';
 import type { CsvOptions } from '../text/csv.ts';
 import { openTable } from '../typed/open-table.ts';
 import { ignoring } from '../typed/typed-table.ts';
@@ -85,25 +88,27 @@ async function layoutOfLabels(
     if (table !== undefined) return { table, hasSplits };
   }
   if (labels === undefined && source.embedded !== undefined)
-    throw new DataError('DataMalformed', `${name} has images, but no labels. Add a column with them.`);
+    throw new DataError('DataMalformed', safe`${name} has images, but no labels. Add a column with them.`);
   if (labels !== undefined) {
     throw new DataError(
       'DataMalformed',
-      `${labels.name} does not name the images of ${name}. It needs a column with their file names, and one with their labels.`,
+      safe`${labels.name} does not name the images of ${name}. It needs a column with their file names, and one with their labels.`,
     );
   }
   if (isRegression) {
     throw new DataError(
       'DataMalformed',
-      `${name} has no table of labels, which task regression needs. To fix it, ${TABLE_ADVICE}.`,
+      safe`${name} has no table of labels, which task regression needs. To fix it, ${TABLE_ADVICE}.`,
     );
   }
   const areClasses = [...splits].every((split) => wanted.schema?.classes?.includes(split));
   if (classes.size === 0 && !hasSplits && !areClasses) {
     throw new DataError(
       'DataMalformed',
-      `The images of ${name} are directly in ${[...splits].sort().join(' and ')}, which are splits and not classes. ` +
-        `Put them into a folder for each class, such as train/cat, or ${TABLE_ADVICE}.`,
+      concat(
+        safe`The images of ${name} are directly in ${notData([...splits].sort().join(' and '))}, which are splits and not classes. `,
+        safe`Put them into a folder for each class, such as train/cat, or ${TABLE_ADVICE}.`,
+      ),
     );
   }
   return { hasSplits };
@@ -153,7 +158,7 @@ async function labelsIn(
   if (images === undefined) {
     throw new DataError(
       'DataTooLarge',
-      `${source.name} has too many images for a table of labels: the limit is ${MAX_LISTED.images}. Use a folder for each class.`,
+      safe`${source.name} has too many images for a table of labels: the limit is ${MAX_LISTED.images}. Use a folder for each class.`,
     );
   }
   const index = new ImageIndex(images);
@@ -168,7 +173,7 @@ async function labelsIn(
   for (const location of ranked.slice(0, MAX_TRIED_TABLES)) {
     for await (const entry of filesIn(source, () => false, context)) {
       if (entry.path !== location || entry.size === 0) continue;
-      const file = await unpackedFile(`${location.slice(0, 200)} in ${source.name}`, entry.bytes(), context);
+      const file = await unpackedFile(safe`${shownPath(location)} in ${source.name}`, entry.bytes(), context);
       try {
         const found = await read(
           { ...file.source, ...('size' in source ? { archiveSize: source.size } : {}) },

@@ -2,6 +2,7 @@ import type { ArrayOptions } from '../arrays/read-records.ts';
 import { type Dataset, type ReadContext, TableBuilder } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { labelSchema, type ReadLabels } from '../label-reader.ts';
+import { concat, joined, notData, type SafeText, safe } from '../safe-text.ts';
 import { copyPixels } from './copy-pixels.ts';
 import { maxRecordPixels } from './decode.ts';
 import type { DecodedImage } from './image-decoder.ts';
@@ -30,7 +31,7 @@ interface ImageSize {
 
 /** Builds a table of images, which are resized to one size. */
 export class ImageTable {
-  readonly #archive: string;
+  readonly #archive: SafeText;
   readonly #wanted: ArrayOptions;
   readonly #context: ReadContext;
   readonly #form: PixelFormat;
@@ -38,7 +39,7 @@ export class ImageTable {
   #builder: TableBuilder | undefined;
   #resized = 0;
 
-  constructor(archive: string, wanted: ArrayOptions, form: PixelFormat, context: ReadContext) {
+  constructor(archive: SafeText, wanted: ArrayOptions, form: PixelFormat, context: ReadContext) {
     this.#archive = archive;
     this.#wanted = wanted;
     this.#context = context;
@@ -69,18 +70,18 @@ export class ImageTable {
   }
 
   /** @param left notes on files that were skipped */
-  finish(labelsOf: () => ReadLabels, left: readonly string[]): Dataset {
+  finish(labelsOf: () => ReadLabels, left: readonly SafeText[]): Dataset {
     if (this.#builder === undefined || this.#size === undefined) throw noImages(this.#archive, left);
     const labels = labelsOf();
     const { height, width, channels } = this.#size;
     const shape = [height, width, channels];
-    const resizing = `Images are resized to a height of ${height} and a width of ${width}: ${this.#resized} of ${this.#builder.rows}.`;
-    const advice = this.#isGiven ? '' : ` For another size, set data.shape, such as [128, 128, ${channels}].`;
+    const resizing = safe`Images are resized to a height of ${height} and a width of ${width}: ${this.#resized} of ${this.#builder.rows}.`;
+    const advice = this.#isGiven ? '' : safe` For another size, set data.shape, such as [128, 128, ${channels}].`;
     return this.#builder.finish({
       classes: labels.classes,
       relabelled: labels.relabelled,
       schema: { columns: [], image: shape, ...labelSchema(labels) },
-      notes: [...left, ...labels.notes, ...(this.#resized === 0 ? [] : [resizing + advice])],
+      notes: [...left, ...labels.notes, ...(this.#resized === 0 ? [] : [concat(resizing, advice)])],
     });
   }
 
@@ -109,8 +110,10 @@ export class ImageTable {
     if (!isImageShape(shape)) {
       throw new DataError(
         'DataShapeMismatch',
-        `data.shape is [${shape.join(', ')}], but for images it must be [height, width, channels] with 1 (grey), 3 (colour) or ` +
-          `4 (colour and alpha) channels. Set it to [${size.height}, ${size.width}, ${size.channels}].`,
+        concat(
+          safe`data.shape is [${notData(shape.join(', '))}], but for images it must be [height, width, channels] with 1 (grey), 3 (colour) or `,
+          safe`4 (colour and alpha) channels. Set it to [${size.height}, ${size.width}, ${size.channels}].`,
+        ),
       );
     }
     return { height, width, channels };
@@ -122,12 +125,15 @@ export const isImageShape = (shape: readonly number[]): boolean =>
   shape.length === 2 || (shape.length === 3 && [1, 3, 4].includes(shape[2] ?? 0));
 
 /** @param left notes on files that were skipped */
-export const noImages = (archive: string, left: readonly string[]): DataError =>
+export const noImages = (archive: SafeText, left: readonly SafeText[]): DataError =>
   new DataError(
     'DataMalformed',
-    [
-      `${archive} has no PNG, JPEG or WebP images.`,
-      ...left,
-      'Use a folder, zip or tar with a folder of images for each class.',
-    ].join(' '),
+    joined(
+      [
+        safe`${archive} has no PNG, JPEG or WebP images.`,
+        ...left,
+        safe`Use a folder, zip or tar with a folder of images for each class.`,
+      ],
+      ' ',
+    ),
   );

@@ -1,8 +1,10 @@
 import type { Dataset, ReadContext, SplitBy } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { ByteSource } from '../files/byte-source.ts';
+import { shownPath } from '../files/shown-path.ts';
 import { type ArchivedFile, isContent } from '../files/zip.ts';
 import type { GivenSet } from '../given-split.ts';
+import { concat, fromData, notData, type SafeText, safe } from '../safe-text.ts';
 import type { CsvOptions } from '../text/csv.ts';
 import { ClassFolders } from './class-folders.ts';
 import { splitByOf, UntrainedFolders } from './given-folders.ts';
@@ -57,7 +59,7 @@ interface Reading {
   /** The pixel format that the table needs, if an image did not fit. */
   readonly wider?: PixelFormat;
   /** Notes on files that were skipped, and on splits that were merged. */
-  readonly left: readonly string[];
+  readonly left: readonly SafeText[];
   /** Present with `data.split.given`. */
   readonly splitBy?: SplitBy;
 }
@@ -71,9 +73,9 @@ class LeftOut {
     if (this.#count++ === 0) this.#first = path.slice(0, 200);
   }
 
-  notes(what: string): readonly string[] {
-    const more = this.#count > 1 ? ` and ${this.#count - 1} more` : '';
-    return this.#count === 0 ? [] : [`${what} are left out: ${this.#first}${more}.`];
+  notes(what: SafeText): readonly SafeText[] {
+    const more = this.#count > 1 ? safe` and ${this.#count - 1} more` : '';
+    return this.#count === 0 ? [] : [safe`${what} are left out: ${shownPath(this.#first)}${more}.`];
   }
 }
 
@@ -101,7 +103,7 @@ export async function visitImages(
     if (folder === undefined) {
       throw new DataError(
         'DataMalformed',
-        `${path.slice(0, 200)} in ${source.name} is not in a folder. Put each image into the folder of its class, or ${TABLE_ADVICE}.`,
+        safe`${shownPath(path)} in ${source.name} is not in a folder. Put each image into the folder of its class, or ${TABLE_ADVICE}.`,
       );
     }
     const { name, parent = '' } = folder;
@@ -152,19 +154,21 @@ export async function visitImages(
   unreadable.checkShare(readable, source.name);
   const [lost] = [...counts].find(([, count]) => count === 0) ?? [];
   if (lost !== undefined)
-    unreadable.refuse(`No image in the folder ${lost.slice(0, 100)} of ${source.name} can be read.`);
+    unreadable.refuse(safe`No image in the folder ${fromData(lost.slice(0, 100))} of ${source.name} can be read.`);
   return {
     ...(given && { splitBy: splitByOf(sets, source.name) }),
     left: [
       ...(given?.notes ?? []),
       ...unreadable.notes(),
-      ...links.notes(`Links to files that are missing or outside of ${source.name}`),
-      ...unlabelled.notes(given === undefined ? 'Images without a label' : 'Images without a label or a set'),
+      ...links.notes(safe`Links to files that are missing or outside of ${source.name}`),
+      ...unlabelled.notes(given === undefined ? safe`Images without a label` : safe`Images without a label or a set`),
       ...(splits.size < 2 || given !== undefined
         ? []
         : [
-            `The folders ${[...splits].sort().join(', ')} are read as one set, from which data.split holds out images for testing. ` +
+            concat(
+              safe`The folders ${notData([...splits].sort().join(', '))} are read as one set, from which data.split holds out images for testing. `,
               'To learn from one of them only, use a path or an archive with only that folder.',
+            ),
           ]),
       ...untrained.notes(),
     ],

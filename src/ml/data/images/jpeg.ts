@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import type { JpegDecoder } from '@jsquash/jpeg/codec/dec/mozjpeg_dec.js';
+import { fromData, type SafeText, safe } from '../safe-text.ts';
 import type { ImageHeader, Picture } from './picture.ts';
 import { isOutOfMemory, UnreadableImageError } from './unreadable.ts';
 
@@ -24,7 +25,7 @@ export const isJpeg = (bytes: Buffer): boolean =>
  * Reads size and colours of a JPEG, before it is rotated according to its EXIF data.
  * @throws UnreadableImageError if it is incomplete, or of a kind that cannot be decoded
  */
-export function jpegHeader(bytes: Buffer, name: string): ImageHeader {
+export function jpegHeader(bytes: Buffer, name: SafeText): ImageHeader {
   let header: ImageHeader | undefined;
   let scans = 0;
   let isReadByLines = true;
@@ -46,23 +47,24 @@ export function jpegHeader(bytes: Buffer, name: string): ImageHeader {
       }
       // The first pixel is known only at the end if scans refine the image, or have only some of its colours.
       if (marker === MARKER.progressive || (marker === MARKER.scan && bytes[at + 4] !== colours)) isReadByLines = false;
-      if (OTHER_FRAMES.has(marker)) throw unsupported(name, 'of an unusual kind');
-      if (marker === MARKER.scan && ++scans > MAX_SCANS) throw unsupported(name, `with more than ${MAX_SCANS} scans`);
+      if (OTHER_FRAMES.has(marker)) throw unsupported(name, safe`of an unusual kind`);
+      if (marker === MARKER.scan && ++scans > MAX_SCANS)
+        throw unsupported(name, safe`with more than ${MAX_SCANS} scans`);
       const length = bytes.readUInt16BE(at + 2);
       if (marker >= METADATA.first && marker <= METADATA.last) fileBytes += METADATA.copies * length;
       at += 2 + length;
     }
   }
   if (header === undefined || scans === 0)
-    throw new UnreadableImageError('DataMalformed', `${name} is a JPEG without an image.`);
+    throw new UnreadableImageError('DataMalformed', safe`${name} is a JPEG without an image.`);
   return { ...header, heldBytes: fileBytes + (isReadByLines ? 0 : header.heldBytes) };
 }
 
-function frameOf(bytes: Buffer, at: number, name: string): ImageHeader {
+function frameOf(bytes: Buffer, at: number, name: SafeText): ImageHeader {
   if (at + 6 > bytes.length) throw truncated(name);
   const [bits, colours] = [bytes[at], bytes[at + 5]];
-  if (bits !== 8) throw unsupported(name, `with ${bits} bits a colour`);
-  if (colours !== 1 && colours !== 3 && colours !== 4) throw unsupported(name, `with ${colours} colour channels`);
+  if (bits !== 8) throw unsupported(name, safe`with ${bits} bits a colour`);
+  if (colours !== 1 && colours !== 3 && colours !== 4) throw unsupported(name, safe`with ${colours} colour channels`);
   // Each colour has three bytes. The second one has its horizontal and vertical sampling factors.
   const samples = Array.from({ length: colours }, (_, colour) => {
     const factors = bytes[at + 7 + 3 * colour] ?? 0;
@@ -79,12 +81,12 @@ function frameOf(bytes: Buffer, at: number, name: string): ImageHeader {
   };
 }
 
-const truncated = (name: string): UnreadableImageError =>
-  new UnreadableImageError('DataTruncated', `${name} is incomplete. Copy it again.`);
-const unsupported = (name: string, what: string): UnreadableImageError =>
+const truncated = (name: SafeText): UnreadableImageError =>
+  new UnreadableImageError('DataTruncated', safe`${name} is incomplete. Copy it again.`);
+const unsupported = (name: SafeText, what: SafeText): UnreadableImageError =>
   new UnreadableImageError(
     'DataFormatUnknown',
-    `${name} is a JPEG ${what}, which cannot be read. Save it as a baseline JPEG, or as PNG.`,
+    safe`${name} is a JPEG ${what}, which cannot be read. Save it as a baseline JPEG, or as PNG.`,
   );
 
 /** Warnings of the decoder that are treated as errors: it would replace missing parts by grey. */
@@ -135,7 +137,7 @@ async function load(): Promise<Codec> {
  * Decodes a JPEG and rotates it according to its EXIF data. Check its size first.
  * @throws UnreadableImageError if it is damaged
  */
-export async function decodeJpeg(bytes: Buffer, name: string): Promise<Picture> {
+export async function decodeJpeg(bytes: Buffer, name: SafeText): Promise<Picture> {
   codec ??= load();
   const { decoder, warnings } = await codec;
   warnings.length = 0;
@@ -154,9 +156,9 @@ export async function decodeJpeg(bytes: Buffer, name: string): Promise<Picture> 
   return { width: picture.width, height: picture.height, data: picture.data, maxValue: 255 };
 }
 
-const damaged = (name: string, why: string, cause?: unknown): UnreadableImageError =>
+const damaged = (name: SafeText, why: string, cause?: unknown): UnreadableImageError =>
   new UnreadableImageError(
     'DataMalformed',
-    `${name} is a damaged JPEG (${why.slice(0, 200)}). Save or copy it again.`,
+    safe`${name} is a damaged JPEG (${fromData(why.slice(0, 200))}). Save or copy it again.`,
     { cause },
   );

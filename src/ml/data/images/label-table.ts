@@ -1,7 +1,10 @@
 /** Reads the labels of images from a table that has a column of file names. */
+
 import path from 'node:path';
 import { DataError } from '../errors.ts';
+import { shownPath } from '../files/shown-path.ts';
 import { labelReader, type ReadLabels } from '../label-reader.ts';
+import { fromData, notData, type SafeText, safe } from '../safe-text.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import type { TableRecord } from '../text/cells.ts';
 import { columnFor, indexOfColumn } from '../text/column-names.ts';
@@ -52,25 +55,30 @@ export async function readLabelTable(
     for (const { cells, row } of records) {
       if (row < first.row + (hasHeader ? 1 : 0) || cells.every((one) => one === '')) continue;
       const [shown, label] = [shownName(cells[fileAt] ?? ''), cells[labelAt] ?? ''];
-      const wrong = (what: string) => new DataError('DataMalformed', `Row ${row} of ${file} ${what}`);
+      const wrong = (what: SafeText) => new DataError('DataMalformed', safe`Row ${row} of ${file} ${what}`);
       if (cells.slice(first.cells.length).some(Boolean)) {
         throw wrong(
-          `has ${cells.length} columns, but row ${first.row} has ${first.cells.length}. Fix or remove the row.`,
+          safe`has ${cells.length} columns, but row ${first.row} has ${first.cells.length}. Fix or remove the row.`,
         );
       }
       const [image, other] = find(cells[fileAt]);
       if (image === undefined || (isMissing(label) && !isClass(label, wanted))) {
-        const what = image === undefined ? `names "${shown}", but there is no such image` : `has no label for ${shown}`;
-        if (wanted.missing !== 'drop') throw wrong(`${what}. Fix or remove the row, or set data.missing to drop.`);
+        const what =
+          image === undefined
+            ? safe`names "${fromData(shown)}", but there is no such image`
+            : safe`has no label for ${fromData(shown)}`;
+        if (wanted.missing !== 'drop') throw wrong(safe`${what}. Fix or remove the row, or set data.missing to drop.`);
         dropped++;
         continue;
       }
       if (other !== undefined) {
-        throw wrong(`names "${shown}", which can be ${shownName(image)} or ${shownName(other)}. Write its whole path.`);
+        throw wrong(
+          safe`names "${fromData(shown)}", which can be ${shownPath(image)} or ${shownPath(other)}. Write its whole path.`,
+        );
       }
       const value = reader.add(label, row);
       if ((byPath.get(image) ?? value) !== value) {
-        throw wrong(`has another label for ${shown} than a row above. Give each image one label.`);
+        throw wrong(safe`has another label for ${fromData(shown)} than a row above. Give each image one label.`);
       }
       byPath.set(image, value);
     }
@@ -79,10 +87,10 @@ export async function readLabelTable(
   const labels = reader.finish();
   const shownColumn = (at: number): string => shownName(names?.[at] || String(at + 1));
   const notes = [
-    `The labels are in column ${shownColumn(labelAt)} of ${file}, and the names of the images in column ${shownColumn(fileAt)}.`,
+    safe`The labels are in column ${fromData(shownColumn(labelAt))} of ${file}, and the names of the images in column ${fromData(shownColumn(fileAt))}.`,
     ...table.notes,
     ...labels.notes,
-    ...(dropped === 0 ? [] : [`Rows without an image or a label are left out: ${dropped}.`]),
+    ...(dropped === 0 ? [] : [safe`Rows without an image or a label are left out: ${dropped}.`]),
   ];
   return { byPath, labels: { ...labels, notes } };
 }
@@ -112,6 +120,6 @@ function labelColumn(columns: Parameters<typeof columnFor>[2], fileAt: number, {
   if (at !== fileAt) return at;
   throw new DataError(
     'DataMalformed',
-    `Column "${label}" of ${file} has the names of the images, but data.label is set to it. Set data.label to the column with the labels.`,
+    safe`Column "${notData(label)}" of ${file} has the names of the images, but data.label is set to it. Set data.label to the column with the labels.`,
   );
 }

@@ -1,10 +1,11 @@
 import { BadInputError, DataError } from '../errors.ts';
 import { DEFAULT_DATA_LIMITS } from '../files/limits.ts';
+import { safe } from '../safe-text.ts';
 import { checkedImage, checkFileSize, decodeImage } from './decode.ts';
 import { releaseJpegDecoder } from './jpeg.ts';
 import type { Picture } from './picture.ts';
 
-const NAME = 'The image';
+const NAME = safe`The image`;
 
 /** An image with three bytes for each pixel: red, green and blue. */
 export interface Photo {

@@ -1,3 +1,5 @@
+import type { SafeText } from '../safe-text.ts';
+
 /** What is known of an image before it is decoded. */
 export interface ImageHeader {
   readonly format: 'PNG' | 'JPEG' | 'WebP';
@@ -16,7 +18,7 @@ export interface ImageHeader {
 export interface ImageFile {
   readonly bytes: Buffer;
   /** For messages. */
-  readonly name: string;
+  readonly name: SafeText;
   readonly header: ImageHeader;
   /** Its width and height are divided by this while it is decoded. */
   readonly shrink: 1 | 2 | 4;

@@ -1,6 +1,7 @@
 import { inflateSync } from 'node:zlib';
 import { PNG } from 'pngjs';
 import { errorMessage } from '../../../lib/base/index.ts';
+import { fromData, type SafeText, safe } from '../safe-text.ts';
 import type { ImageHeader, Picture } from './picture.ts';
 import { isOutOfMemory, UnreadableImageError } from './unreadable.ts';
 
@@ -31,9 +32,9 @@ const PASSES = [
 export const isPng = (bytes: Buffer): boolean => bytes.subarray(0, SIGNATURE.length).equals(SIGNATURE);
 
 /** Reads size and colours of a PNG. @throws UnreadableImageError if the header is incomplete, or it has too many chunks */
-export function pngHeader(bytes: Buffer, name: string): ImageHeader {
+export function pngHeader(bytes: Buffer, name: SafeText): ImageHeader {
   if (bytes.length < HEADER_BYTES) {
-    throw new UnreadableImageError('DataTruncated', `${name} is incomplete. Copy it again.`);
+    throw new UnreadableImageError('DataTruncated', safe`${name} is incomplete. Copy it again.`);
   }
   const is16Bit = bytes[24] === 16;
   const isInterlaced = bytes[28] !== 0;
@@ -51,14 +52,14 @@ export function pngHeader(bytes: Buffer, name: string): ImageHeader {
 }
 
 /** @throws UnreadableImageError if the chunks would fill the heap, however small the image is */
-function checkChunks(bytes: Buffer, name: string): void {
+function checkChunks(bytes: Buffer, name: SafeText): void {
   let parts = 0;
   for (const { kind, at, end } of placesOfChunks(bytes)) {
     parts += kind === 'PLTE' ? (Math.min(end, bytes.length) - at) / 3 : 1;
     if (parts <= MAX_PARTS) continue;
     throw new UnreadableImageError(
       'DataTooLarge',
-      `${name} is a PNG with more than ${MAX_PARTS} chunks or colours in its palette. Save it again.`,
+      safe`${name} is a PNG with more than ${MAX_PARTS} chunks or colours in its palette. Save it again.`,
     );
   }
 }
@@ -67,7 +68,7 @@ function checkChunks(bytes: Buffer, name: string): void {
  * Decodes a PNG. Check its size first. Pixels of the transparent colour keep their colour.
  * @throws UnreadableImageError if it is damaged
  */
-export function decodePng(bytes: Buffer, name: string): Picture {
+export function decodePng(bytes: Buffer, name: SafeText): Picture {
   try {
     const { width, height } = pngHeader(bytes, name);
     const depth = bytes[24] ?? 8;
@@ -83,7 +84,7 @@ export function decodePng(bytes: Buffer, name: string): Picture {
     const why = errorMessage(error);
     throw new UnreadableImageError(
       'DataMalformed',
-      `${name} is a damaged PNG (${why.slice(0, 200)}). Save or copy it again.`,
+      safe`${name} is a damaged PNG (${fromData(why.slice(0, 200))}). Save or copy it again.`,
       {
         cause: error,
       },

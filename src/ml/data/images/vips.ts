@@ -4,6 +4,7 @@
  */
 import { systemClock } from '../../../lib/base/index.ts';
 import { startWorker, Thread } from '../../../lib/threads/index.ts';
+import { fromData, safe } from '../safe-text.ts';
 import { FATAL_WARNINGS } from './jpeg.ts';
 import type { ImageFile, Picture } from './picture.ts';
 import { withoutMetadata } from './png.ts';
@@ -116,7 +117,7 @@ export async function decodeWithVips(file: ImageFile): Promise<Picture> {
       : ' If it is intact, it needs too much memory: save it as a JPEG.';
   throw new UnreadableImageError(
     'DataMalformed',
-    `${name} is a damaged ${header.format} (${why.slice(0, 200)}). Save or copy it again.${advice}`,
+    safe`${name} is a damaged ${header.format} (${fromData(why.slice(0, 200))}). Save or copy it again.${advice}`,
   );
 }
 

@@ -1,4 +1,6 @@
 /** Reads the header of a WebP image (RFC 9649). Pure. */
+
+import { type SafeText, safe } from '../safe-text.ts';
 import type { ImageHeader } from './picture.ts';
 import { UnreadableImageError } from './unreadable.ts';
 
@@ -24,9 +26,9 @@ export const isWebp = (bytes: Buffer): boolean =>
   bytes.toString('latin1', 0, 4) === 'RIFF' && bytes.toString('latin1', 8, 12) === 'WEBP';
 
 /** Reads the size of a WebP image, before it is rotated according to its EXIF data. @throws UnreadableImageError */
-export function webpHeader(bytes: Buffer, name: string): ImageHeader {
+export function webpHeader(bytes: Buffer, name: SafeText): ImageHeader {
   if (bytes.length < HEADER_BYTES || bytes.length < RIFF_BYTES + bytes.readUInt32LE(4))
-    throw new UnreadableImageError('DataTruncated', `${name} is incomplete. Copy it again.`);
+    throw new UnreadableImageError('DataTruncated', safe`${name} is incomplete. Copy it again.`);
   const groups = Math.min(CODE_GROUPS.max, (8 * bytes.length) / CODE_GROUPS.minBits);
   const header = (width: number, height: number, kind: keyof typeof HELD_BYTES): ImageHeader => ({
     format: 'WebP',
@@ -49,7 +51,7 @@ export function webpHeader(bytes: Buffer, name: string): ImageHeader {
       return header(1 + bytes.readUIntLE(DATA + 4, 3), 1 + bytes.readUIntLE(DATA + 7, 3), kind);
     }
     default:
-      throw new UnreadableImageError('DataMalformed', `${name} is a WebP without an image. Save or copy it again.`);
+      throw new UnreadableImageError('DataMalformed', safe`${name} is a WebP without an image. Save or copy it again.`);
   }
 }
 
@@ -67,13 +69,13 @@ function kindOfStill(bytes: Buffer): keyof typeof HELD_BYTES {
 }
 
 /** Counts the name of a frame's chunk wherever it occurs, since libwebp also finds frames inside of others. @throws UnreadableImageError */
-function checkFrames(bytes: Buffer, name: string): void {
+function checkFrames(bytes: Buffer, name: SafeText): void {
   let frames = 0;
   for (let at = bytes.indexOf('ANMF'); at >= 0; at = bytes.indexOf('ANMF', at + 1)) {
     if (++frames <= MAX_FRAMES) continue;
     throw new UnreadableImageError(
       'DataTooLarge',
-      `${name} is an animation of more than ${MAX_FRAMES} frames. Save its first frame as an image.`,
+      safe`${name} is an animation of more than ${MAX_FRAMES} frames. Save its first frame as an image.`,
     );
   }
 }

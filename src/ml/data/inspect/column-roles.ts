@@ -3,6 +3,7 @@ import { MAX_CODE_LENGTH, MAX_UNIQUE_SHARE } from '../codes/code-survey.ts';
 import { DataError } from '../errors.ts';
 import { listed } from '../names.ts';
 import { looksLikeQuantity, quantityOf } from '../quantities.ts';
+import { fromData, type SafeText, safe } from '../safe-text.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import type { TableRecord } from '../text/cells.ts';
 import { determines, ID_NAME, isCorrelated } from '../text/column-notes.ts';
@@ -157,7 +158,7 @@ export function columnsIn(
 export const namesOf = (columns: readonly SampledColumn[]): readonly string[] => columns.map(({ name }) => name);
 
 /** The only column that is named like a label, or else the last one if it has classes. @throws DataError if that is in doubt */
-export function guessLabel(file: string, columns: readonly SampledColumn[]): SampledColumn {
+export function guessLabel(file: SafeText, columns: readonly SampledColumn[]): SampledColumn {
   const possible = columns.filter((column) => !column.isFreeText && !column.isIdentifier && !column.hasWords(6));
   const hasX = columns.some(({ name }) => /^x$/i.test(name));
   const named = possible.filter(({ name }) => LIKELY_NAME.test(name) || (!hasX && /^y$/i.test(name)));
@@ -173,7 +174,7 @@ export function guessLabel(file: string, columns: readonly SampledColumn[]): Sam
   const names = (likely.length > 1 ? likely : columns).map(({ name }) => name);
   throw new DataError(
     'DataMalformed',
-    `It is not clear which column of ${file} is to be predicted. Set data.label to one of: ${names.length > 40 ? listed(names) : names.join(', ')}.`,
+    safe`It is not clear which column of ${file} is to be predicted. Set data.label to one of: ${fromData(names.length > 40 ? listed(names) : names.join(', '))}.`,
   );
 }
 

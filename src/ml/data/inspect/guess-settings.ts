@@ -3,6 +3,7 @@ import { defined } from '../../../lib/base/index.ts';
 import { MAX_CODES } from '../codes/code-survey.ts';
 import { DataError } from '../errors.ts';
 import { listedInFull } from '../names.ts';
+import { concat, fromData, type SafeText, safe } from '../safe-text.ts';
 import { SEVERAL_LABELS_ADVICE, severalLabelsIn } from '../several-labels.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import type { TableRecord } from '../text/cells.ts';
@@ -39,8 +40,10 @@ export function guessSettings(
     const several = label.hasWords(SENTENCE_WORDS) ? undefined : severalLabelsIn([...new Set(label.cells)]);
     throw new DataError(
       'LabelOutOfRange',
-      `Nearly every row of ${table.name} has another text in column ${label.name}, so these are no classes. ` +
-        (several === undefined ? 'Set data.label to another column.' : `${several}. ${SEVERAL_LABELS_ADVICE}`),
+      concat(
+        safe`Nearly every row of ${table.name} has another text in column ${fromData(label.name)}, so these are no classes. `,
+        several === undefined ? 'Set data.label to another column.' : safe`${several}. ${SEVERAL_LABELS_ADVICE}`,
+      ),
     );
   }
   const doubts = (spec.task ?? spec.classes) === undefined ? taskNotes(label, isRegression) : [];
@@ -141,7 +144,7 @@ function codedAmong(columns: readonly SampledColumn[], share: number): readonly 
 }
 
 /** With `fill`, later exports and rows to predict may have gaps too. A label cannot be filled. @throws DataError if `drop` loses much */
-function missingFor(file: string, label: SampledColumn, features: readonly SampledColumn[]): 'fill' | 'drop' {
+function missingFor(file: SafeText, label: SampledColumn, features: readonly SampledColumn[]): 'fill' | 'drop' {
   const labelled = [...label.cells.keys()].filter((row) => label.cells[row] !== '');
   if (labelled.length === label.cells.length) return 'fill';
   const present = features.filter(({ cells }) => cells.some((cell) => cell !== ''));
@@ -149,8 +152,10 @@ function missingFor(file: string, label: SampledColumn, features: readonly Sampl
   if (lost <= MAX_DROPPED_SHARE * labelled.length) return 'drop';
   throw new DataError(
     'DataMalformed',
-    `Some rows of ${file} have no ${label.name}. Remove them. Or set data.missing to drop, which also leaves out the ` +
-      `${Math.round((100 * lost) / labelled.length)} % of the others that have missing cells.`,
+    concat(
+      safe`Some rows of ${file} have no ${fromData(label.name)}. Remove them. Or set data.missing to drop, which also leaves out the `,
+      safe`${Math.round((100 * lost) / labelled.length)} % of the others that have missing cells.`,
+    ),
   );
 }
 
@@ -159,13 +164,13 @@ const extended = (given: string[] | undefined, columns: readonly SampledColumn[]
   columns.length === 0 ? given : [...new Set([...(given ?? []), ...namesOf(columns)])];
 
 /** Those with several words, such as subject and body, or else those with any. @throws DataError if there is none */
-function textColumns(file: string, features: readonly SampledColumn[]): readonly SampledColumn[] {
+function textColumns(file: SafeText, features: readonly SampledColumn[]): readonly SampledColumn[] {
   for (const words of [TITLE_WORDS, 1]) {
     const found = features.filter((one) => one.hasWords(words) && !one.isIdentifier);
     if (found.length > 0) return found;
   }
   throw new DataError(
     'DataMalformed',
-    `${file} has no column of texts for a pretrained model. If it has, set data.text to its name.`,
+    safe`${file} has no column of texts for a pretrained model. If it has, set data.text to its name.`,
   );
 }

@@ -18,6 +18,7 @@ import type { ImageHeader } from '../images/picture.ts';
 import { hasWebpBesideTables } from '../images/webp-set.ts';
 import { classNames } from '../names.ts';
 import { readFile, sourceOf } from '../read-file.ts';
+import { notData } from '../safe-text.ts';
 import type { TableSpec } from '../table-spec.ts';
 import { allBut } from '../text/text-columns.ts';
 import { UNUSED_CLASS_NAMES } from '../typed/class-labels.ts';
@@ -40,8 +41,8 @@ export async function inspectData(
   const { spec } = options;
   const { task, label, text } = spec;
   const isOpen = (task ?? label ?? text ?? spec.labels ?? spec.classes) === undefined;
-  if (task === 'generation' || (isOpen && (await conversationFormOf(file, name, spec, context)) !== undefined))
-    return inspectConversations(readConversations(file, name, spec, context), spec);
+  if (task === 'generation' || (isOpen && (await conversationFormOf(file, notData(name), spec, context)) !== undefined))
+    return inspectConversations(readConversations(file, notData(name), spec, context), spec);
   if ((await formatToRead(file, name, options, context)) !== spec.format) {
     const found = await inspectData(file, name, { ...options, spec: { ...spec, format: 'images' } }, context);
     return { ...found, data: { ...found.data, format: 'images' } };
@@ -88,7 +89,8 @@ export async function formatToRead(
   context: ReadContext,
 ): Promise<TableSpec['format']> {
   const records = 'records' in file ? file.records : file;
-  const source = 'folder' in records ? { folder: records.folder, name } : sourceOf(records, name);
+  const source =
+    'folder' in records ? { folder: records.folder, name: notData(name) } : sourceOf(records, notData(name));
   const isOpen = spec.format === 'auto' && spec.text === undefined && isSettled !== true;
   return isOpen && (await hasWebpBesideTables(source, MIN_IMAGES, context)) ? 'images' : spec.format;
 }

@@ -1,5 +1,6 @@
 /** Lists of one length in JSON Lines and Parquet become the columns `tags[0]`, `tags[1]` and so on. As labels, they are several. Pure. */
 import { DataError } from '../errors.ts';
+import { notData, safe } from '../safe-text.ts';
 import { SEVERAL_LABELS_ADVICE } from '../several-labels.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import { indexOfColumn } from '../text/column-names.ts';
@@ -13,7 +14,7 @@ export function checkListLabel({ name, hasNames, head }: CellTable, label: strin
   if (label === undefined || indexOfColumn(names, label) >= 0 || !hasSeveralItems(names, label)) return;
   throw new DataError(
     'DataMalformed',
-    `Column ${label} of ${name} has lists, so rows have several labels. ${SEVERAL_LABELS_ADVICE}`,
+    safe`Column ${notData(label)} of ${name} has lists, so rows have several labels. ${SEVERAL_LABELS_ADVICE}`,
   );
 }
 

@@ -1,5 +1,5 @@
 /** Warns the user of rows that are no records or that belong together, and of columns that a Model of texts does not use. */
-import type { Dataset, ReadContext } from '../dataset.ts';
+import type { ReadContext } from '../dataset.ts';
 import type { DataFile } from '../files/data-file.ts';
 import { readFile } from '../read-file.ts';
 import type { TableSpec } from '../table-spec.ts';
@@ -15,7 +15,7 @@ import { FurtherHeaders, firstRowNotes, hasOverlookedHeader } from './doubtful-h
 import { sampleTable } from './sample-table.ts';
 import { besideTextNotes } from './unused-columns.ts';
 
-type ReaderNotes = Pick<Dataset, 'notes' | 'totalNote'>;
+type ReaderNotes = { readonly notes?: readonly string[] | undefined; readonly totalNote?: string | undefined };
 
 /** Of a wider table, the first columns and the label are looked at. */
 const MAX_COLUMNS = 32;
@@ -63,7 +63,7 @@ export async function reviewTable(
   context: ReadContext,
   read: ReaderNotes,
 ): Promise<readonly string[]> {
-  let reviewed = read.notes ?? [];
+  let reviewed: readonly string[] = read.notes ?? [];
   const label = spec.labels === undefined ? [spec.label ?? 'last'] : [];
   await readFile(file, name, spec, context, {
     isIgnored: spec.text && allBut([...spec.text, ...label]),

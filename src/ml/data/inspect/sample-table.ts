@@ -3,6 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import { seeded } from '../../../lib/base/index.ts';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
+import { safe } from '../safe-text.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import type { TableRecord } from '../text/cells.ts';
 import type { Layout } from '../text/layout.ts';
@@ -49,7 +50,10 @@ export async function sampleTable(
     for (const record of records) {
       if (record.row <= layout.above || isBlank(record)) continue;
       if (++rows > limits.rows)
-        throw new DataError('DataTooLarge', `${table.name} has more than ${limits.rows} rows, the limit. Use fewer.`);
+        throw new DataError(
+          'DataTooLarge',
+          safe`${table.name} has more than ${limits.rows} rows, the limit. Use fewer.`,
+        );
       onRecord(record);
       if (table.setOf?.(record.row) !== set) {
         set = table.setOf?.(record.row);

@@ -5,6 +5,7 @@ import { DataError } from '../errors.ts';
 import { GIVEN_SETS, withoutOverlap } from '../given-split.ts';
 import { classNames, listedInFull } from '../names.ts';
 import { allRows, keysOf } from '../row-keys.ts';
+import { fromData, safe } from '../safe-text.ts';
 import type { Rows } from '../split.ts';
 import { MAX_DEFAULT_VALIDATION_ROWS } from '../validation-rows.ts';
 import type { InspectOptions } from './inspection.ts';
@@ -30,7 +31,7 @@ function columnNotes({ kind, values }: SplitBy, rows: number): readonly string[]
   if (size < 3) {
     throw new DataError(
       'DataMalformed',
-      `Training, validation and testing need at least 3 different ${kind}s, but there are only ${size}. Set data.split.${kind} to another column.`,
+      safe`Training, validation and testing need at least 3 different ${kind}s, but there are only ${size}. Set data.split.${kind} to another column.`,
     );
   }
   // Otherwise, a set ends within a small group, and only a few rows are lost.
@@ -41,7 +42,7 @@ function columnNotes({ kind, values }: SplitBy, rows: number): readonly string[]
   return [...(kind === 'group' && size < FEW_GROUPS ? [few] : []), ...(canLoseMany ? [unused] : [])];
 }
 
-const unusable = (message: string): DataError => new DataError('DataMalformed', message);
+const unusable = (message: string): DataError => new DataError('DataMalformed', fromData(message));
 
 function givenNotes(table: Dataset, sets: Float64Array, isGuessed: boolean): readonly string[] {
   const { train, validation, test } = withoutOverlap(keysOf(table), sets, allRows(table));

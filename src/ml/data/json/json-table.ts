@@ -3,6 +3,7 @@ import { isRecord } from '../../../lib/base/index.ts';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { ByteSource } from '../files/byte-source.ts';
+import { concat, fromData, type SafeText, safe } from '../safe-text.ts';
 import {
   checkWidth,
   type IsIgnored,
@@ -105,12 +106,12 @@ async function keysOf(source: ByteSource, isIgnored: IsIgnored, context: ReadCon
 }
 
 /** Checks a value against the earlier ones of its key. @returns the length of its list, if it is the first */
-function measure(key: Key, value: unknown, row: number, file: string): number {
+function measure(key: Key, value: unknown, row: number, file: SafeText): number {
   if (value === null) return 0;
   if (!isValue(value) && !(Array.isArray(value) && value.every(isValue))) {
     const nested = nestedColumn(key.name, file);
     // By default, pandas writes one object with an object for each column.
-    throw row === 1 ? new DataError(nested.reason, `${nested.message} ${RECORDS_ADVICE}`) : nested;
+    throw row === 1 ? new DataError(nested.reason, safe`${nested.message} ${RECORDS_ADVICE}`) : nested;
   }
   const length = Array.isArray(value) ? value.length : 'single';
   if (key.length === undefined) {
@@ -121,13 +122,15 @@ function measure(key: Key, value: unknown, row: number, file: string): number {
   if (length !== 'single' && key.length !== 'single') throw unevenList(row, file, key.name, length, key.length);
   throw new DataError(
     'DataMalformed',
-    `Row ${row} of ${file} has ${length === 'single' ? 'no' : 'a'} list in column "${shownName(key.name)}", unlike the rows above. ` +
-      listAdvice(length === 'single' ? Number(key.length) : length, 'fix or remove the row'),
+    concat(
+      safe`Row ${row} of ${file} has ${length === 'single' ? 'no' : 'a'} list in column "${fromData(shownName(key.name))}", unlike the rows above. `,
+      listAdvice(length === 'single' ? Number(key.length) : length, safe`fix or remove the row`),
+    ),
   );
 }
 
-const otherRecord = (row: number, file: string): DataError =>
+const otherRecord = (row: number, file: SafeText): DataError =>
   new DataError(
     'DataMalformed',
-    `Row ${row} of ${file} is not a record: all rows must be objects, or all must be flat lists. Fix or remove the row.`,
+    safe`Row ${row} of ${file} is not a record: all rows must be objects, or all must be flat lists. Fix or remove the row.`,
   );

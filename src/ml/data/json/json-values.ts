@@ -3,6 +3,7 @@ import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { type ByteSource, storedSize, unpacked } from '../files/byte-source.ts';
 import { lineLimit } from '../files/limits.ts';
+import { type SafeText, safe } from '../safe-text.ts';
 import { asUtf8, decoded, formOf } from '../text/encoding.ts';
 
 /** A record as text, and the number of its line, or its place in the array. */
@@ -98,16 +99,16 @@ export async function* jsonTexts(
     yield texts;
     rest = from === 0 ? Buffer.concat([rest, part]) : part.subarray(from);
     if (rest.length > MAX_RECORD_BYTES) {
-      throw new DataError('DataTooLarge', `Row ${row + 1} of ${name} is longer than 4 MiB. ${RECORDS_ADVICE}`);
+      throw new DataError('DataTooLarge', safe`Row ${row + 1} of ${name} is longer than 4 MiB. ${RECORDS_ADVICE}`);
     }
     if (row > maxRows) {
-      throw new DataError('DataTooLarge', `${name} has more than ${maxRows} rows, the limit. Use fewer rows.`);
+      throw new DataError('DataTooLarge', safe`${name} has more than ${maxRows} rows, the limit. Use fewer rows.`);
     }
   }
   if (!splitter.isComplete) {
     throw new DataError(
       'DataTruncated',
-      `${name} ends before its array is closed. Copy it again, or check the quotes and brackets of row ${row + 1}.`,
+      safe`${name} ends before its array is closed. Copy it again, or check the quotes and brackets of row ${row + 1}.`,
     );
   }
   if (rest.toString().trim() !== '') yield [{ text: decoded(rest, found), row: row + 1 }];
@@ -126,13 +127,13 @@ const withAllDigits = (_key: string, value: unknown, { source = '' }: { source?:
   /^-?\d{16,40}$/.test(source) ? BigInt(source) : value;
 
 /** Parses a record. NaN is read as null. @throws DataError if it is not JSON */
-export function parseRecord({ text, row }: JsonText, file: string, keepsDigits = false): unknown {
+export function parseRecord({ text, row }: JsonText, file: SafeText, keepsDigits = false): unknown {
   try {
     const json = text.includes('NaN') ? text.replace(TOKEN, (token) => (token === 'NaN' ? 'null' : token)) : text;
     return JSON.parse(json, keepsDigits && /(?<![.\d])\d{16}/.test(json) ? withAllDigits : undefined);
   } catch (error) {
     const fix = text.trim() === '{' ? RECORDS_ADVICE : 'Fix or remove the row.';
-    throw new DataError('DataMalformed', `Row ${row} of ${file} is not valid JSON. ${fix}`, { cause: error });
+    throw new DataError('DataMalformed', safe`Row ${row} of ${file} is not valid JSON. ${fix}`, { cause: error });
   }
 }
 

@@ -1,5 +1,6 @@
 /** Says which flags would make an owner's file fit the Model. The owner decides, so a guess is only ever printed. Pure. */
 import { folded, listed } from '../names.ts';
+import { fromData, notData, type SafeText, safe } from '../safe-text.ts';
 import { escapeInvisible } from '../text/control-characters.ts';
 import { booleanOf } from '../text/values.ts';
 import { mappingFlags } from './flags.ts';
@@ -36,21 +37,24 @@ function likeliest(name: string, candidates: readonly string[]): string | undefi
 }
 
 /** @param unused the columns of the file that the Model does not take */
-export function renameAdvice(name: string, unused: readonly string[]): string {
+export function renameAdvice(name: string, unused: readonly string[]): SafeText {
   const named = unused.filter((one) => one !== '');
   const mine = likeliest(name, named);
-  const flag = mappingFlags.rename(mine?.slice(0, 253) ?? 'NAME', name);
-  if (mine !== undefined) return escapeInvisible(`If it is column "${mine.slice(0, 60)}", use ${flag}.`);
-  const choice = named.length === 0 ? '' : `, where NAME is one of ${listed(named)}`;
-  return escapeInvisible(`If it has another name, use ${flag}${choice}.`);
+  const flagFor = (from: string) => escapeInvisible(mappingFlags.rename(from, name));
+  const flag = fromData(flagFor(mine?.slice(0, 253) ?? 'NAME'), notData(flagFor('NAME')));
+  if (mine !== undefined) return safe`If it is column "${fromData(escapeInvisible(mine.slice(0, 60)))}", use ${flag}.`;
+  const choice = named.length === 0 ? '' : safe`, where NAME is one of ${fromData(escapeInvisible(listed(named)))}`;
+  return safe`If it has another name, use ${flag}${choice}.`;
 }
 
 /** @param missing `data.missing` of the Model */
-export function missingColumnAdvice(name: string, unused: readonly string[], missing: string | undefined): string {
-  const flag = escapeInvisible(mappingFlags.absent(name));
+export function missingColumnAdvice(name: string, unused: readonly string[], missing: string | undefined): SafeText {
+  const flag = notData(escapeInvisible(mappingFlags.absent(name)));
   const absent =
-    missing === 'fill' ? `If the file lacks it, use ${flag}.` : 'With data.missing: fill, a file could lack it.';
-  return unused.some(Boolean) ? `${renameAdvice(name, unused)} ${absent}` : absent;
+    missing === 'fill'
+      ? safe`If the file lacks it, use ${flag}.`
+      : safe`With data.missing: fill, a file could lack it.`;
+  return unused.some(Boolean) ? safe`${renameAdvice(name, unused)} ${absent}` : absent;
 }
 
 /** Only an abbreviation or a truth value is guessed: "illiterate" is much like "literate". */
@@ -67,19 +71,21 @@ export function spelledOut(value: string, known: readonly string[]): string | un
 }
 
 /** For values of a column that are none of its categories or classes. */
-export function mapAdvice(column: string, values: readonly string[], known: readonly string[]): string {
+export function mapAdvice(column: string, values: readonly string[], known: readonly string[]): SafeText {
   const rules = values.map((value) => ({ value: value.slice(0, MAX_VALUE_LENGTH), to: spelledOut(value, known) }));
   const flags = rules.map(({ value, to = 'NAME' }) => mappingFlags.map(column, [value], to)).join(' ');
-  const choice = rules.every(({ to }) => to !== undefined) ? '' : `, where NAME is one of ${listed(known)}`;
-  return escapeInvisible(`For ${values.length === 1 ? 'another spelling' : 'other spellings'}, use ${flags}${choice}.`);
+  const choice = rules.every(({ to }) => to !== undefined)
+    ? ''
+    : safe`, where NAME is one of ${fromData(escapeInvisible(listed(known)))}`;
+  return safe`For ${values.length === 1 ? 'another spelling' : 'other spellings'}, use ${fromData(escapeInvisible(flags), safe`--map`)}${choice}.`;
 }
 
 /** For such values that the owner knows to be none of them. Empty if all seem to be other spellings. */
-export function acceptAdvice(column: string, values: readonly string[], known: readonly string[]): string {
+export function acceptAdvice(column: string, values: readonly string[], known: readonly string[]): SafeText {
   const further = values.filter((value) => value.length <= MAX_VALUE_LENGTH && spelledOut(value, known) === undefined);
-  if (further.length === 0) return '';
+  if (further.length === 0) return safe``;
   const flags = further.map((value) => mappingFlags.unknown(column, value)).join(' ');
-  return escapeInvisible(` To take them as empty cells without this warning, use ${flags}.`);
+  return safe` To take them as empty cells without this warning, use ${fromData(escapeInvisible(flags), safe`--unknown`)}.`;
 }
 
 interface Moments {

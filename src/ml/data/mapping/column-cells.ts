@@ -2,6 +2,7 @@
 import type { MappedColumn } from '../../../api/index.ts';
 import { DataError } from '../errors.ts';
 import { folded } from '../names.ts';
+import { notData, safe } from '../safe-text.ts';
 import type { SourceColumn } from '../schema.ts';
 import { splitUnit } from '../text/units.ts';
 import { type Decimal, isListed, isMissing, isNullWord, numberOf, plainNumber } from '../text/values.ts';
@@ -56,7 +57,7 @@ export class ColumnCells {
     if (kind !== 'number')
       throw new DataError(
         'DataMalformed',
-        `The mapping has ${this.#factorFlag}, but the model has no numbers in that column. Use ${mappingFlags.factor(name, '1')} to remove it.`,
+        safe`The mapping has ${notData(this.#factorFlag)}, but the model has no numbers in that column. Use ${notData(mappingFlags.factor(name, '1'))} to remove it.`,
       );
   }
 
@@ -83,7 +84,7 @@ export class ColumnCells {
     const { name } = this.#column;
     throw new DataError(
       'DataShapeMismatch',
-      `The mapping has ${mappingFlags.absent(name)}, but the file has values in that column. To read them, use ${mappingFlags.rename(name, name)}.`,
+      safe`The mapping has ${notData(mappingFlags.absent(name))}, but the file has values in that column. To read them, use ${notData(mappingFlags.rename(name, name))}.`,
     );
   }
 
@@ -92,7 +93,10 @@ export class ColumnCells {
     for (const value of rule.from) {
       const other = this.#exact.get(value);
       if (other !== undefined && other.to !== rule.to)
-        throw new DataError('DataMalformed', `The mapping has both ${other.flag} and ${rule.flag}. Remove one.`);
+        throw new DataError(
+          'DataMalformed',
+          safe`The mapping has both ${notData(other.flag)} and ${notData(rule.flag)}. Remove one.`,
+        );
       this.#exact.set(value, rule);
       const key = keyOf(value, 'point');
       const similar = this.#alike.get(key);

@@ -2,6 +2,7 @@
 import type { MappedColumn, Mapping } from '../../../api/index.ts';
 import { DataError } from '../errors.ts';
 import { listed } from '../names.ts';
+import { notData, safe } from '../safe-text.ts';
 import type { TableSchema } from '../schema.ts';
 import { isPlace } from '../text/text-columns.ts';
 import { ignoring } from '../typed/typed-table.ts';
@@ -29,6 +30,6 @@ export function mappedLabelOf(options: MappedLabelOptions): MappedColumn | undef
   if (others.length <= 1) return others[0];
   throw new DataError(
     'DataMalformed',
-    `It is not clear which of ${listed(others.map(({ name }) => name))} in the mapping is the label. Name it with murmur own-data --label.`,
+    safe`It is not clear which of ${notData(listed(others.map(({ name }) => name)))} in the mapping is the label. Name it with murmur own-data --label.`,
   );
 }

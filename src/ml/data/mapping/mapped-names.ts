@@ -2,13 +2,14 @@
 import type { MappedColumn, Mapping } from '../../../api/index.ts';
 import { DataError } from '../errors.ts';
 import { folded, listed } from '../names.ts';
+import { concat, fromData, notData, type SafeText, safe } from '../safe-text.ts';
 import { indexOfColumn } from '../text/column-names.ts';
 import { usualWidth } from '../text/dialect.ts';
 import type { HeaderSplit } from '../text/header.ts';
 import { shownName } from '../typed/typed-table.ts';
 import { mappingFlags } from './flags.ts';
 
-const refused = (message: string): DataError => new DataError('DataShapeMismatch', message);
+const refused = (message: SafeText): DataError => new DataError('DataShapeMismatch', message);
 
 const FORGET = 'To start again without the earlier flags, add --no-mapping.';
 
@@ -17,22 +18,28 @@ export const modelNameOf = (mapping: Mapping | undefined, name: string): string 
   mapping?.columns?.find(({ from }) => from !== undefined && folded(from) === folded(name))?.name ?? name;
 
 /** The names that `--header` gives. @throws DataError if the file has a header, or another number of columns */
-export function givenNames(file: string, header: readonly string[], { names, below }: HeaderSplit): readonly string[] {
+export function givenNames(
+  file: SafeText,
+  header: readonly string[],
+  { names, below }: HeaderSplit,
+): readonly string[] {
   if (names !== undefined) {
     throw refused(
-      `The mapping has --header, but ${file} has a header: ${listed(names.map(shownName))}. If that row is a record, use ` +
-        `--dialect header=absent. Otherwise, use --rename in place of --header. ${FORGET}`,
+      concat(
+        safe`The mapping has --header, but ${file} has a header: ${fromData(listed(names.map(shownName)))}. If that row is a record, use `,
+        safe`--dialect header=absent. Otherwise, use --rename in place of --header. ${FORGET}`,
+      ),
     );
   }
   const width = usualWidth(below);
   const endsEmpty = below.every(({ cells }) => cells.slice(header.length, width).every((cell) => cell === ''));
   if (header.length <= width && endsEmpty) return header;
-  throw refused(`${file} has ${width} columns, but --header has ${header.length} names. Give one for each column.`);
+  throw refused(safe`${file} has ${width} columns, but --header has ${header.length} names. Give one for each column.`);
 }
 
 /** Where each column of a mapping is among `names`; -1 for those that the file need not have. @throws DataError */
 export function placesOf(
-  file: string,
+  file: SafeText,
   names: readonly string[],
   columns: readonly MappedColumn[],
   mayLack: (name: string) => boolean,
@@ -47,14 +54,18 @@ export function placesOf(
     if (at < 0 && (absent === true || mayLack(name))) return at;
     if (at < 0) {
       throw refused(
-        `The mapping names the column "${shownName(from ?? name)}", but ${file} has only ${listed(names.map(shownName))}. ` +
-          `If it has another name there, use ${mappingFlags.rename('NAME', name)}. ${FORGET}`,
+        concat(
+          safe`The mapping names the column "${notData(shownName(from ?? name))}", but ${file} has only ${fromData(listed(names.map(shownName)))}. `,
+          safe`If it has another name there, use ${notData(mappingFlags.rename('NAME', name))}. ${FORGET}`,
+        ),
       );
     }
     if (same < 0 || same === at) return at;
     throw refused(
-      `The mapping has ${mappingFlags.rename(from ?? '', name)}, but ${file} also has a column "${shownName(name)}". ` +
-        `To set that one aside, use ${mappingFlags.rename(name, `${name}_unused`)}.`,
+      concat(
+        safe`The mapping has ${notData(mappingFlags.rename(from ?? '', name))}, but ${file} also has a column "${notData(shownName(name))}". `,
+        safe`To set that one aside, use ${notData(mappingFlags.rename(name, `${name}_unused`))}.`,
+      ),
     );
   });
   const twice = columns.find(
@@ -63,12 +74,12 @@ export function placesOf(
       ((places[i] ?? -1) >= 0 && places.indexOf(places[i] ?? -1) < i),
   );
   if (twice === undefined) return places;
-  throw refused(`The mapping has the column "${shownName(twice.from ?? twice.name)}" twice. ${FORGET}`);
+  throw refused(safe`The mapping has the column "${notData(shownName(twice.from ?? twice.name))}" twice. ${FORGET}`);
 }
 
 function checkAbsent({ name, from, unknown, values, factor }: MappedColumn): void {
   if ((from ?? unknown ?? values ?? factor) === undefined) return;
   throw refused(
-    `The mapping has ${mappingFlags.absent(name)}, and also says how that column is written. Remove one of both.`,
+    safe`The mapping has ${notData(mappingFlags.absent(name))}, and also says how that column is written. Remove one of both.`,
   );
 }

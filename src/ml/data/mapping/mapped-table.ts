@@ -2,6 +2,7 @@
 import type { MappedColumn, Mapping } from '../../../api/index.ts';
 import { DataError } from '../errors.ts';
 import { folded } from '../names.ts';
+import { notData, type SafeText, safe } from '../safe-text.ts';
 import type { TableSpec } from '../table-spec.ts';
 import { type CellTable, mapRecords } from '../text/cell-table.ts';
 import type { TableRecord } from '../text/cells.ts';
@@ -33,10 +34,10 @@ export interface MappingOptions
 /** How the note on a part of a mapping that has no effect starts. */
 export const UNUSED_MAPPING = 'No cell matches';
 
-export const onlyForTables = (file: string): DataError =>
+export const onlyForTables = (file: SafeText): DataError =>
   new DataError(
     'DataFormatUnknown',
-    `The mapping is for tables of numbers, categories or labelled texts, which ${file} is not. Remove it with --no-mapping.`,
+    safe`The mapping is for tables of numbers, categories or labelled texts, which ${file} is not. Remove it with --no-mapping.`,
   );
 
 /** Options for opening a file that know its columns by the names of the Model. */
@@ -78,7 +79,7 @@ export function mappedTable(
   if (given === undefined) {
     throw new DataError(
       'DataShapeMismatch',
-      `The mapping names columns, but ${file} has no header. Give their names with --header.`,
+      safe`The mapping names columns, but ${file} has no header. Give their names with --header.`,
     );
   }
   const places = placesOf(file, given, columns, mayLack);
@@ -118,7 +119,7 @@ export function mappedTable(
       stored.timeUnits && new Map([...stored.timeUnits].map(([name, unit]) => [modelNameOf(mapping, name), unit])),
     get notes() {
       const unused = isRead && !isForPrediction ? changes.flatMap(({ cells }) => cells.unused) : [];
-      return [...unused.map((flag) => `${UNUSED_MAPPING} ${flag}.`), ...found.notes, ...source.notes];
+      return [...unused.map((flag) => safe`${UNUSED_MAPPING} ${notData(flag)}.`), ...found.notes, ...source.notes];
     },
     async *records() {
       yield [first];
@@ -183,13 +184,14 @@ function expectedOf(name: string, { schema, categories, task }: MappingOptions):
 /** Those that this Model reads: the mapping of a ValidatorNode is for all Models. @throws DataError if their cells cannot be missing */
 function absentColumns(columns: readonly MappedColumn[], options: MappingOptions): readonly string[] {
   const absent = columns.flatMap(({ name, absent }) => (absent === true ? name : []));
-  const refuse = (name: string, why: string): never => {
-    throw new DataError('DataShapeMismatch', `The mapping has ${mappingFlags.absent(name)}, but ${why}`);
+  const refuse = (name: string, why: SafeText): never => {
+    throw new DataError('DataShapeMismatch', safe`The mapping has ${notData(mappingFlags.absent(name))}, but ${why}`);
   };
   return absent.filter((name) => {
     const { schema, text, missing } = options;
-    if (schema === undefined) return refuse(name, 'this file defines the columns of the Model. Leave that flag out.');
+    if (schema === undefined)
+      return refuse(name, safe`this file defines the columns of the Model. Leave that flag out.`);
     if (!ignoring(text ?? schema.columns.map((column) => column.name ?? ''))(name)) return false;
-    return missing === 'fill' || refuse(name, 'the Model allows no missing cells. Its data.missing must be fill.');
+    return missing === 'fill' || refuse(name, safe`the Model allows no missing cells. Its data.missing must be fill.`);
   });
 }

@@ -3,6 +3,7 @@ import type { SplitWay } from '../../../api/index.ts';
 import { DataError } from '../errors.ts';
 import { listed } from '../names.ts';
 import { Problems } from '../problems.ts';
+import { fromData, notData, type SafeText, safe } from '../safe-text.ts';
 import type { TableSchema } from '../schema.ts';
 import type { Columns } from '../text/column-names.ts';
 import { isPlace } from '../text/text-columns.ts';
@@ -37,16 +38,16 @@ export function checkOwnColumns({ file, names }: Columns, options: OwnColumnOpti
     if (named === undefined) return;
     throw new DataError(
       'DataMalformed',
-      `${file} has no header, but the model needs the column "${named}". Add a header, or name all columns with --header.`,
+      safe`${file} has no header, but the model needs the column "${notData(named)}". Add a header, or name all columns with --header.`,
     );
   }
   const isUsed = ignoring([...inputs, ...others, ...ignore]);
   const has = ignoring(names);
   const unused = names.filter((name) => !isUsed(name));
   const problems = new Problems(file);
-  const add = (name: string, advice: string): void =>
+  const add = (name: string, advice: SafeText): void =>
     problems.addOne({
-      message: `There is no column "${name}" in ${file}, but the model needs it. The columns are ${listed(names)}. ${advice}`,
+      message: safe`There is no column "${notData(name)}" in ${file}, but the model needs it. The columns are ${fromData(listed(names))}. ${advice}`,
     });
   for (const name of inputs.filter((one) => !has(one)).slice(0, MAX_ADVISED))
     add(name, missingColumnAdvice(name, unused, missing));

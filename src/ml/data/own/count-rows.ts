@@ -4,6 +4,7 @@ import type { ReadContext } from '../dataset.ts';
 import type { DataFile } from '../files/data-file.ts';
 import { inspectData } from '../inspect/inspect-data.ts';
 import { readFile } from '../read-file.ts';
+import { notData } from '../safe-text.ts';
 import type { TableSpec } from '../table-spec.ts';
 import { isBlank } from '../text/row-writer.ts';
 import { headerOf } from '../unlabelled/table-records.ts';
@@ -12,7 +13,7 @@ import { tooFewRows } from './min-rows.ts';
 /** Rows that `data.missing` would leave out still count, so a validator can find fewer. @throws DataError below `data.minRows` */
 export async function checkRowCount(file: DataFile, name: string, own: TableSpec, context: ReadContext): Promise<void> {
   if (own.task === 'generation') {
-    for await (const _ of readConversations(file, name, own, context));
+    for await (const _ of readConversations(file, notData(name), own, context));
     return;
   }
   const spec = { ...own, mapping: undefined, splitWay: undefined };
@@ -34,6 +35,6 @@ export async function checkRowCount(file: DataFile, name: string, own: TableSpec
       },
     },
   );
-  const error = tooFewRows(rows, name, own);
+  const error = tooFewRows(rows, notData(name), own);
   if (error !== undefined) throw error;
 }

@@ -8,6 +8,7 @@ import type { Dataset } from '../dataset.ts';
 import { likelyFactor } from '../mapping/advice.ts';
 import { mappingFlags } from '../mapping/flags.ts';
 import { folded } from '../names.ts';
+import { fromData, notData, type SafeText, safe } from '../safe-text.ts';
 import { columnSamples, labelSample, pooledSample, type Spread, spreadOf } from './column-samples.ts';
 
 /** Fewer values say nothing about a column. */
@@ -61,17 +62,17 @@ interface Column {
 }
 
 /** A sentence or two for each column that does not fit. They describe private rows. */
-export function misfitsOf(options: MisfitOptions): readonly string[] {
+export function misfitsOf(options: MisfitOptions): readonly SafeText[] {
   const columns = [...featureColumns(options), ...labelColumns(options)];
   const swaps = swappedPairs(columns);
   const swapped = new Set(swaps.flat());
-  const standard = options.reference === undefined ? 'the Model expects' : 'the reference file has';
+  const standard = options.reference === undefined ? safe`the Model expects` : safe`the reference file has`;
   return [
     ...(options.own.misfits ?? []),
     ...negativeLabels(options),
     ...swaps.map(
       ([one, other]) =>
-        `Columns ${one.name} and ${other.name} seem to be swapped: each has the values that ${standard} in the other. Correct the file.`,
+        safe`Columns ${notData(one.name ?? '')} and ${notData(other.name ?? '')} seem to be swapped: each has the values that ${standard} in the other. Correct the file.`,
     ),
     ...columns
       .filter((column) => !swapped.has(column) && (isOutOfRange(column) || isTooSmall(column) || hasZeroAsCode(column)))
@@ -83,11 +84,13 @@ function negativeLabels({
   own,
   schema,
   isNonNegative = schema?.target?.nonNegative,
-}: MisfitOptions): readonly string[] {
+}: MisfitOptions): readonly SafeText[] {
   if (isNonNegative !== true || !own.labels.some((label) => label < 0)) return [];
   const fix =
     schema === undefined ? 'add such rows to the reference file' : 'set data.schema.target.nonNegative to false';
-  return [`Some labels are negative, but the model answers 0 in place of negative values. Correct them, or ${fix}.`];
+  return [
+    safe`Some labels are negative, but the model answers 0 in place of negative values. Correct them, or ${fix}.`,
+  ];
 }
 
 function featureColumns({ own, reference, schema, scale, hasQuantities }: MisfitOptions): readonly Column[] {
@@ -175,21 +178,21 @@ function codeOf({ values, expected }: Column): number | undefined {
 }
 
 /** The values have been multiplied already, while flags describe the file. */
-function flagAdvice(column: Column, name: string, mapping: Mapping | undefined): string {
+function flagAdvice(column: Column, name: string, mapping: Mapping | undefined): SafeText {
   const applied = Number(mapping?.columns?.find((one) => folded(one.name) === folded(name))?.factor ?? 1);
   const text = (value: number): string =>
     value.toLocaleString('en', { useGrouping: false, maximumSignificantDigits: FLOAT32_DIGITS });
   const { found, expected } = column;
   const code = codeOf(column);
   if (code !== undefined)
-    return `If ${text(code / applied)} means a missing value, use ${mappingFlags.unknown(name, text(code / applied))}.`;
+    return safe`If ${fromData(text(code / applied))} means a missing value, use ${fromData(mappingFlags.unknown(name, text(code / applied)), notData(mappingFlags.unknown(name, 'CODE')))}.`;
   const factor = likelyFactor({ mean: found.mean / applied, deviation: found.deviation / applied }, expected);
   if (factor !== undefined)
-    return `If it has another unit, give the exact factor, such as ${mappingFlags.factor(name, text(factor))}.`;
-  return `For another unit, use ${mappingFlags.factor(name, 'FACTOR')}. For a code that means a missing value, use ${mappingFlags.unknown(name, 'CODE')}.`;
+    return safe`If it has another unit, give the exact factor, such as ${notData(mappingFlags.factor(name, text(factor)))}.`;
+  return safe`For another unit, use ${notData(mappingFlags.factor(name, 'FACTOR'))}. For a code that means a missing value, use ${notData(mappingFlags.unknown(name, 'CODE'))}.`;
 }
 
-function misfitText(column: Column, standard: string, mapping: Mapping | undefined): string {
+function misfitText(column: Column, standard: SafeText, mapping: Mapping | undefined): SafeText {
   const { name, isDate, found, expected } = column;
   const rounded = (value: number): number => Number(value.toPrecision(3));
   const text = ({ mean, deviation }: Spread): string =>
@@ -202,6 +205,6 @@ function misfitText(column: Column, standard: string, mapping: Mapping | undefin
       : name === undefined || isDate === true
         ? 'Check the unit, and codes for missing values.'
         : flagAdvice(column, name, mapping);
-  const subject = name === undefined ? 'The records have' : `Column ${name} has`;
-  return `${subject} values around ${text(found)}, but ${standard} ${text(expected)}. ${fix}`;
+  const subject = name === undefined ? 'The records have' : safe`Column ${notData(name)} has`;
+  return safe`${subject} values around ${fromData(text(found))}, but ${standard} ${notData(text(expected))}. ${fix}`;
 }

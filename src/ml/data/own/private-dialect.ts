@@ -2,6 +2,7 @@
 import type { Dataset, ReadContext } from '../dataset.ts';
 import type { DataFile } from '../files/data-file.ts';
 import { readFile } from '../read-file.ts';
+import { concat, type SafeText, safe } from '../safe-text.ts';
 import type { TableSpec } from '../table-spec.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import { withoutListed } from '../text/csv.ts';
@@ -25,12 +26,14 @@ const fieldsOf = (dialect: object, test: (field: keyof Dialect, value: unknown) 
   Object.fromEntries(Object.entries(dialect).filter(([field, value]) => test(field as keyof Dialect, value)));
 
 /** None if nothing was detected. */
-export const detectionWarnings = (detected: Dialect): readonly string[] =>
+export const detectionWarnings = (detected: Dialect): readonly SafeText[] =>
   Object.keys(detected).length === 0
     ? []
     : [
-        'One private row can change how all are read, which learning.privacy does not cover. If your exports are always written like ' +
-          `this one, send it with ${dialectFlag(detected)}, or set these fields in data.dialect of the ValidatorNode.`,
+        concat(
+          'One private row can change how all are read, which learning.privacy does not cover. If your exports are always written like ',
+          safe`this one, send it with ${dialectFlag(detected)}, or set these fields in data.dialect of the ValidatorNode.`,
+        ),
       ];
 
 /** All are empty unless the file is a table. */

@@ -5,6 +5,7 @@ import { categoryOf, isExtended } from '../features.ts';
 import { acceptAdvice, mapAdvice } from '../mapping/advice.ts';
 import { mappingFlags } from '../mapping/flags.ts';
 import { indexOfName } from '../names.ts';
+import { concat, notData, type SafeText, safe } from '../safe-text.ts';
 import type { SourceColumn } from '../schema.ts';
 import type { TableSpec } from '../table-spec.ts';
 import type { CellTable } from '../text/cell-table.ts';
@@ -34,14 +35,15 @@ type OwnOptions = CsvOptions & Pick<TableSpec, 'mapping' | 'isPrivate'>;
 /** Sees all cells of a column, and then says how to read it. */
 interface ColumnCheck {
   add(cell: string): void;
-  finish(name: string): { readonly dates?: DateOrder; readonly isDetected?: boolean; readonly misfit?: string };
+  finish(name: SafeText): { readonly dates?: DateOrder; readonly isDetected?: boolean; readonly misfit?: SafeText };
 }
 
 /** @throws DataError that names the row and the fix */
 export async function readOwnCells(source: CellTable, wanted: OwnOptions, context: ReadContext): Promise<Dataset> {
   const { schema, mapping } = wanted;
   if (schema === undefined) return readCells(source, wanted, context);
-  const { features, names, above, sample } = openedTable(source, wanted, context).layout;
+  const { layout } = openedTable(source, wanted, context);
+  const { features, names, above, sample } = layout;
   const checks = schema.columns.flatMap((column, i) => {
     const at = features[i] ?? -1;
     const startsEmpty = sample.every(({ cells }) => isEmpty(cells[at] ?? '', column, wanted));
@@ -52,7 +54,7 @@ export async function readOwnCells(source: CellTable, wanted: OwnOptions, contex
       if (row > above) for (const { at, check } of checks) check.add(cells[at] ?? '');
     }
   }
-  const found = checks.map(({ column, at, check }) => ({ column, ...check.finish(nameOfColumn(names, at)) }));
+  const found = checks.map(({ column, at, check }) => ({ column, ...check.finish(nameOfColumn(layout, at)) }));
   const orders = new Map(found.flatMap(({ column, dates }) => (dates === undefined ? [] : [[column, dates]])));
   const columns = schema.columns.map((column) => {
     const dates = orders.get(column);
@@ -99,8 +101,11 @@ function emptyCheck(column: SourceColumn, wanted: OwnOptions): ColumnCheck {
       hasValue ||= !isEmpty(cell, column, wanted);
     },
     finish(name) {
-      const fix = column.name === undefined ? '' : ` If you do not record it, use ${mappingFlags.absent(column.name)}.`;
-      return hasValue ? {} : { misfit: `Column ${name} is empty in all rows. Check the export.${fix}` };
+      const fix =
+        column.name === undefined
+          ? ''
+          : safe` If you do not record it, use ${notData(mappingFlags.absent(column.name))}.`;
+      return hasValue ? {} : { misfit: safe`Column ${name} is empty in all rows. Check the export.${fix}` };
     },
   };
 }
@@ -129,7 +134,7 @@ function dateCheck(column: SourceColumn, { own, dialect, isPrivate }: OwnOptions
       if (isPrivate === true && isExtended(column) && dates !== expected) {
         throw new DataError(
           'DataMalformed',
-          `Column ${name} has dates that are ${dates}, but with learning.privacy their order is not taken from private rows. ${SET_DATES}`,
+          safe`Column ${name} has dates that are ${dates}, but with learning.privacy their order is not taken from private rows. ${SET_DATES}`,
         );
       }
       // Monthly dates that are read the wrong way round become the first days of one month.
@@ -137,7 +142,7 @@ function dateCheck(column: SourceColumn, { own, dialect, isPrivate }: OwnOptions
       const isDetected =
         (stated ?? agreed) === undefined && !isExtended(column) && (shown !== undefined || days.size > 0);
       if ((stated ?? shown) !== undefined || !isDoubtful) return { dates, isDetected };
-      const misfit = `Column ${name} is read as ${dates}, but has no day above 12, so day and month may be swapped. ${SET_DATES}`;
+      const misfit = safe`Column ${name} is read as ${dates}, but has no day above 12, so day and month may be swapped. ${SET_DATES}`;
       return { dates, isDetected, misfit };
     },
   };
@@ -164,7 +169,7 @@ function categoryCheck(
     },
     finish(name) {
       if (misread !== undefined) {
-        const misfit = `Column ${name} has ${quotedCell(misread)}, so the file seems to be read in the wrong encoding. Such cells count as ${result}. ${SET_ENCODING}`;
+        const misfit = safe`Column ${name} has ${quotedCell(misread)}, so the file seems to be read in the wrong encoding. Such cells count as ${result}. ${SET_ENCODING}`;
         return { misfit };
       }
       if (unknown <= cells * MAX_UNKNOWN_SHARE) return {};
@@ -172,11 +177,12 @@ function categoryCheck(
         .sort((a, b) => b[1] - a[1])
         .slice(0, MAX_ADVISED)
         .map(([cell]) => cell);
-      const misfit =
-        `Column ${name} has unknown categories in ${Math.round((100 * unknown) / cells)} % of the rows, which count as ${result}. ` +
-        mapAdvice(column.name ?? name, frequent, categories) +
-        acceptAdvice(column.name ?? name, frequent, categories) +
-        (frequent.some((cell) => /[^ -~]/.test(cell)) ? CHECK_ENCODING : '');
+      const misfit = concat(
+        safe`Column ${name} has unknown categories in ${Math.round((100 * unknown) / cells)} % of the rows, which count as ${result}. `,
+        mapAdvice(column.name ?? name, frequent, categories),
+        acceptAdvice(column.name ?? name, frequent, categories),
+        frequent.some((cell) => /[^ -~]/.test(cell)) ? CHECK_ENCODING : '',
+      );
       return { misfit };
     },
   };

@@ -2,6 +2,7 @@
 import type { OwnReading } from '../../../api/index.ts';
 import { DataError } from '../errors.ts';
 import { Refusal } from '../problems.ts';
+import { concat, notData, type SafeText, safe } from '../safe-text.ts';
 import type { TableSpec } from '../table-spec.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import { expectedNames } from '../text/layout.ts';
@@ -15,12 +16,14 @@ const fieldsText = (dialect: Dialect): string =>
     .join(' ');
 
 /** Such as `--dialect separator=comma header=absent`. */
-export const dialectFlag = (dialect: Dialect): string => `--dialect ${fieldsText(dialect)}`;
+export const dialectFlag = (dialect: Dialect): SafeText => safe`--dialect ${notData(fieldsText(dialect))}`;
 
 /** @param seen the fields in which the file differs from its stated dialect */
-export const otherDialectAdvice = (file: string, seen: Dialect, own: OwnReading | undefined): string =>
-  `${file} seems to be written with ${fieldsText(seen)}, which is not the dialect that is set for it. ` +
-  `If so, send it with ${dialectFlag({ ...own?.dialect, ...seen })}, or set these fields in data.dialect of the ValidatorNode.`;
+export const otherDialectAdvice = (file: SafeText, seen: Dialect, own: OwnReading | undefined): SafeText =>
+  concat(
+    safe`${file} seems to be written with ${notData(fieldsText(seen))}, which is not the dialect that is set for it. `,
+    safe`If so, send it with ${dialectFlag({ ...own?.dialect, ...seen })}, or set these fields in data.dialect of the ValidatorNode.`,
+  );
 
 /** Puts the likely cause before an error in an owner's table. With a wrong dialect, that error only names missing columns or cells. */
 export function withDialectCause(error: unknown, table: CellTable, spec: TableSpec): unknown {
@@ -32,8 +35,8 @@ export function withDialectCause(error: unknown, table: CellTable, spec: TableSp
   const advice = otherDialectAdvice(table.name, seen, spec.own);
   // With another separator, no column was found, and the advice of the error is wrong.
   if (seen.separator !== undefined) return new DataError(error.reason, advice, { cause: error });
-  if (error instanceof Refusal) return new Refusal(error.reason, `${advice} ${error.summary}`, error.problems);
-  return new DataError(error.reason, `${advice} ${error.message}`, { cause: error });
+  if (error instanceof Refusal) return new Refusal(error.reason, safe`${advice} ${error.summary}`, error.problems);
+  return new DataError(error.reason, safe`${advice} ${error.message}`, { cause: error });
 }
 
 const lacksStatedHeader = (table: CellTable, spec: TableSpec): boolean =>

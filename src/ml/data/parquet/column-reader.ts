@@ -5,6 +5,7 @@ import { parquetHeader } from 'hyparquet/src/column.js';
 import { decompressPage } from 'hyparquet/src/datapage.js';
 import { DataError } from '../errors.ts';
 import { type ByteSource, unpackedTooLarge } from '../files/byte-source.ts';
+import { safe } from '../safe-text.ts';
 import type { Value } from '../typed/typed-table.ts';
 import { readerOf, skipStruct } from './bounds.ts';
 import { decodeRuns, decodeValues, type Encoding, isBoxed, shortest } from './values.ts';
@@ -160,7 +161,7 @@ export class ColumnReader {
     if (size <= MAX_PAGE_BYTES && usage.held <= MAX_HELD_BYTES && !(hasObjects && count > MAX_BOXED_VALUES)) return;
     throw new DataError(
       'DataTooLarge',
-      `The pages of ${name} do not fit into memory. Save it with smaller row groups, for example with pandas: to_parquet(..., row_group_size=10000).`,
+      safe`The pages of ${name} do not fit into memory. Save it with smaller row groups, for example with pandas: to_parquet(..., row_group_size=10000).`,
     );
   }
 

@@ -1,6 +1,7 @@
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { ByteSource } from '../files/byte-source.ts';
+import { notData, safe } from '../safe-text.ts';
 import { shownName } from '../typed/typed-table.ts';
 import { isFileColumn } from './features.ts';
 import { columnTrees, damaged, leavesIn, metadataOf, passOver, readerIn } from './parquet-table.ts';
@@ -31,7 +32,7 @@ export function* filesInColumn(source: ByteSource, name: string, context: ReadCo
             'If it has only a path, use the folder with the images, or push the data set to a hub, which embeds them.';
           throw new DataError(
             'DataMalformed',
-            `Row ${row + 1} of ${source.name} has no image in "${shownName(name)}". ${fix}`,
+            safe`Row ${row + 1} of ${source.name} has no image in "${notData(shownName(name))}". ${fix}`,
           );
         }
         yield Buffer.from(bytes);

@@ -3,6 +3,7 @@ import type { SchemaTree } from 'hyparquet';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { type ByteSource, unpackedTooLarge } from '../files/byte-source.ts';
+import { safe } from '../safe-text.ts';
 import type { ColumnReader, Leaf } from './column-reader.ts';
 import { columnTrees, damaged, isListType, metadataOf, type Pass, passOver, readerIn } from './parquet-table.ts';
 
@@ -87,7 +88,10 @@ function* rowsOf(trees: readonly SchemaTree[], isWanted: (column: string) => boo
           record[name] ??= null;
           if (reader !== undefined) bytes += fill(record, steps, reader, MAX_ROW_BYTES - bytes);
           if (bytes > MAX_ROW_BYTES)
-            throw new DataError('DataTooLarge', `Row ${row} of ${source.name} is longer than 4 MiB. Remove the row.`);
+            throw new DataError(
+              'DataTooLarge',
+              safe`Row ${row} of ${source.name} is longer than 4 MiB. Remove the row.`,
+            );
         }
         total += bytes;
         if (total > usage.maxUnpacked) throw unpackedTooLarge(source.name, usage.maxUnpacked);

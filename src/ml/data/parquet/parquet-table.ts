@@ -8,6 +8,7 @@ import type { ReadContext } from '../dataset.ts';
 import { DataError, ImageColumnError } from '../errors.ts';
 import { type ByteSource, storedSize, unpackedTooLarge } from '../files/byte-source.ts';
 import { unpackedLimit } from '../files/limits.ts';
+import { concat, fromData, notData, type SafeText, safe } from '../safe-text.ts';
 import { type NamesClasses, UNUSED_CLASS_NAMES } from '../typed/class-labels.ts';
 import {
   checkWidth,
@@ -85,7 +86,7 @@ export function openParquet(
     return {
       names: columns.flatMap(({ name, length }) => (length === undefined ? name : itemNames(name, length))),
       notes: [
-        ...(columns.length < all.length ? ['The index that pandas saved without a name is left out.'] : []),
+        ...(columns.length < all.length ? [safe`The index that pandas saved without a name is left out.`] : []),
         ...(hasUnusedNames ? [UNUSED_CLASS_NAMES] : []),
       ],
       timeUnits: new Map(timeUnits.filter(([name]) => !isIgnored(name))),
@@ -100,7 +101,10 @@ export function metadataOf(source: ByteSource): FileMetaData {
   const { name, size } = source;
   const trailer = source.read(Math.max(0, size - TRAILER_BYTES), TRAILER_BYTES);
   if (trailer.toString('latin1', 4) !== 'PAR1') {
-    throw new DataError('DataTruncated', `${name} is an incomplete Parquet file: its end is missing. Copy it again.`);
+    throw new DataError(
+      'DataTruncated',
+      safe`${name} is an incomplete Parquet file: its end is missing. Copy it again.`,
+    );
   }
   const length = trailer.readUInt32LE(0) + TRAILER_BYTES;
   if (length > size) throw new Error('its metadata are longer than the file');
@@ -108,7 +112,7 @@ export function metadataOf(source: ByteSource): FileMetaData {
   if (bytes === undefined || skipStruct(readerOf(bytes)) > MAX_METADATA_HEAP_BYTES) {
     throw new DataError(
       'DataTooLarge',
-      `The metadata of ${name} do not fit into memory. Save it with fewer row groups, or with fewer columns.`,
+      safe`The metadata of ${name} do not fit into memory. Save it with fewer row groups, or with fewer columns.`,
     );
   }
   // Statistics are not needed, and JSON or shapes in them could take any amount of memory.
@@ -116,10 +120,10 @@ export function metadataOf(source: ByteSource): FileMetaData {
   return withTimeLimit(() => parquetMetadata(bytes, { geoparquet: false, parsers }));
 }
 
-export function columnTrees(metadata: FileMetaData, file: string): readonly SchemaTree[] {
+export function columnTrees(metadata: FileMetaData, file: SafeText): readonly SchemaTree[] {
   // Each node of the tree has a copy of its path.
   if (metadata.schema.filter(({ num_children: children }) => children).length ** 2 > MAX_METADATA_BYTES) {
-    throw new DataError('DataTooLarge', `${file} has too many nested columns. Save it without them.`);
+    throw new DataError('DataTooLarge', safe`${file} has too many nested columns. Save it without them.`);
   }
   return parquetSchema(metadata).children;
 }
@@ -128,7 +132,7 @@ export const leavesIn = ({ children }: SchemaTree): number =>
   children.length === 0 ? 1 : children.reduce((sum, child) => sum + leavesIn(child), 0);
 
 /** The columns in the order of CSV: pandas saves the index last in Parquet, but first in CSV. */
-function columnsOf(metadata: FileMetaData, isIgnored: IsIgnored, file: string): readonly Column[] {
+function columnsOf(metadata: FileMetaData, isIgnored: IsIgnored, file: SafeText): readonly Column[] {
   let next = 0;
   const columns = columnTrees(metadata, file).map((tree): Column => {
     const { name } = tree.element;
@@ -152,12 +156,12 @@ function indexColumns({ key_value_metadata: pairs }: FileMetaData): readonly unk
 export const isListType = (element: SchemaElement): boolean =>
   element.converted_type === 'LIST' || element.logical_type?.type === 'LIST';
 
-function leafOf(tree: SchemaTree, file: string): Leaf {
+function leafOf(tree: SchemaTree, file: SafeText): Leaf {
   const { name } = tree.element;
   if (isFileColumn(tree))
     throw new ImageColumnError(
       name,
-      `Column "${shownName(name)}" of ${file} has files, which cannot be features. Add its name to data.ignore.`,
+      safe`Column "${notData(shownName(name))}" of ${file} has files, which cannot be features. Add its name to data.ignore.`,
     );
   if (tree.children.length > 0 && !isListType(tree.element)) throw nestedColumn(name, file);
   let defined = 0;
@@ -175,8 +179,10 @@ function leafOf(tree: SchemaTree, file: string): Leaf {
     else {
       throw new DataError(
         'DataMalformed',
-        `Column "${shownName(name)}" of ${file} has values of type ${element.logical_type?.type ?? element.converted_type ?? element.type}, ` +
+        concat(
+          safe`Column "${notData(shownName(name))}" of ${file} has values of type ${element.logical_type?.type ?? element.converted_type ?? element.type}, `,
           'which cannot be features. Add its name to data.ignore.',
+        ),
       );
     }
   }
@@ -194,7 +200,10 @@ export function passOver(source: ByteSource, metadata: FileMetaData, { limits }:
   const groups = metadata.row_groups.filter(({ num_rows: rows }) => rows > 0);
   const rows = groups.reduce((sum, group) => sum + Number(group.num_rows), 0);
   if (rows > limits.rows)
-    throw new DataError('DataTooLarge', `${source.name} has more than ${limits.rows} rows, the limit. Use fewer rows.`);
+    throw new DataError(
+      'DataTooLarge',
+      safe`${source.name} has more than ${limits.rows} rows, the limit. Use fewer rows.`,
+    );
   return {
     source,
     groups,
@@ -210,7 +219,7 @@ export function readerIn(group: RowGroup, { chunk, leaf }: Column, { source, usa
   if (CODECS.includes(metadata.codec)) return new ColumnReader(source, leaf, metadata, usage);
   throw new DataError(
     'DataFormatUnknown',
-    `${source.name} is compressed with ${metadata.codec ?? 'an unknown codec'}, which cannot be read. Save it with snappy, gzip, zstd or brotli.`,
+    safe`${source.name} is compressed with ${metadata.codec ?? 'an unknown codec'}, which cannot be read. Save it with snappy, gzip, zstd or brotli.`,
   );
 }
 
@@ -264,11 +273,11 @@ const classOf = (value: Value, names: readonly string[]): Value =>
 /** A list that is too long is counted up to this many further items, for the message. */
 const MAX_COUNTED_ITEMS = 100_000;
 
-export function damaged(error: unknown, file: string): DataError {
+export function damaged(error: unknown, file: SafeText): DataError {
   if (error instanceof DataError) return error;
   return new DataError(
     'DataMalformed',
-    `${file} is a damaged Parquet file (${shownName(errorMessage(error))}). Save or copy it again.`,
+    safe`${file} is a damaged Parquet file (${fromData(shownName(errorMessage(error)))}). Save or copy it again.`,
     { cause: error },
   );
 }

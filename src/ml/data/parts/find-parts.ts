@@ -1,7 +1,9 @@
 /** Finds the files that together are one table, as Spark, Dask, DuckDB, pyarrow and Hugging Face's datasets write them. Pure. */
+
 import { unescape as percentDecoded } from 'node:querystring';
 import { DataError } from '../errors.ts';
-import { shownName } from '../typed/typed-table.ts';
+import { shownPath } from '../files/shown-path.ts';
+import { type SafeText, safe } from '../safe-text.ts';
 
 const PARTITION = /^([^=]+)=(.*)$/s;
 /** The value of a partition with missing cells. */
@@ -38,7 +40,7 @@ const patternOf = (path: string): string =>
  * @param name of the folder or archive, for messages
  * @throws DataError if a part is missing
  */
-export function partsAmong(parts: readonly string[], name: string): readonly string[] {
+export function partsAmong(parts: readonly string[], name: SafeText): readonly string[] {
   const [first = ''] = parts;
   if (
     new Set(parts.map(patternOf)).size > 1 ||
@@ -49,6 +51,6 @@ export function partsAmong(parts: readonly string[], name: string): readonly str
   if (parts.length === 1 || parts.length >= expected) return parts;
   throw new DataError(
     'DataTruncated',
-    `${name} has ${parts.length} of ${expected} parts such as ${shownName(first)}. Copy the others, or rename these.`,
+    safe`${name} has ${parts.length} of ${expected} parts such as ${shownPath(first)}. Copy the others, or rename these.`,
   );
 }

@@ -1,11 +1,14 @@
 /** Finds the files for training, validation and testing in a folder or an archive. */
+
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { mayBeTable, trainingTables } from '../files/archived-table.ts';
+import { shownPath } from '../files/shown-path.ts';
 import { splitTableIn } from '../files/table-companions.ts';
 import type { GivenSet } from '../given-split.ts';
 import type { ImageSource } from '../images/image-files.ts';
 import { listed, listedInFull } from '../names.ts';
+import { concat, fromData, joined, type SafeText, safe } from '../safe-text.ts';
 import { shownName } from '../typed/typed-table.ts';
 import { partsAmong } from './find-parts.ts';
 import { type TableParts, tablePartsIn } from './table-parts.ts';
@@ -29,11 +32,13 @@ export function givenSetOf(path: string): GivenSet | undefined {
   return undefined;
 }
 
-export const noGivenSets = (name: string): DataError =>
+export const noGivenSets = (name: SafeText): DataError =>
   new DataError(
     'DataMalformed',
-    `data.split.given needs a folder or an archive with tables such as train.csv and test.csv, or with images in folders such as train/cat and test/cat, but ${name} is none. ` +
+    concat(
+      safe`data.split.given needs a folder or an archive with tables such as train.csv and test.csv, or with images in folders such as train/cat and test/cat, but ${name} is none. `,
       'In a bucket or on a hub, the files must be in one archive.',
+    ),
   );
 
 /** The parts of all sets. Undefined unless there are tables both for training and for testing. @throws DataError */
@@ -57,18 +62,18 @@ export async function givenPartsIn(
     const paths = inSet(set);
     if (paths.length === 0) continue;
     if (partsAmong(paths, source.name).length === 0) {
-      const message = `${source.name} has several tables for the ${set} rows: ${listed(paths.map(shownName))}. Keep only one of them.`;
+      const message = safe`${source.name} has several tables for the ${set} rows: ${fromData(listed(paths.map(shownName)))}. Keep only one of them.`;
       throw new DataError('DataMalformed', message);
     }
     sets.push({ set, paths, parts: await tablePartsIn(source, { collect: mayBeTable, choose: () => paths }, context) });
   }
   const used = new Set(sets.flatMap(({ paths }) => paths));
   const unused = [...tables.filter((path) => !used.has(path)), ...(all?.unused ?? [])];
-  const origins = sets.map(({ set, paths }) => `${set} rows from ${listed(paths.map(shownName), 80)}`);
+  const origins = sets.map(({ set, paths }) => safe`${set} rows from ${listed(paths.map(shownPath), 80)}`);
   return {
     name: source.name,
     notes: [
-      `The sets are as given: ${origins.join('; ')}.${unused.length === 0 ? '' : ` Not used: ${listedInFull(unused)}.`}`,
+      safe`The sets are as given: ${joined(origins, '; ')}.${unused.length === 0 ? '' : safe` Not used: ${fromData(listedInFull(unused))}.`}`,
     ],
     unused,
     async *each() {

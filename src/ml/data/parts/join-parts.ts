@@ -4,6 +4,7 @@ import { DataError, NoRowsError } from '../errors.ts';
 import { tableFormatOf } from '../files/file-format.ts';
 import { GIVEN_SETS, type GivenSet } from '../given-split.ts';
 import { listed } from '../names.ts';
+import { fromData, type SafeText, safe } from '../safe-text.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import type { TableRecord } from '../text/cells.ts';
 import { distinctNames } from '../text/column-names.ts';
@@ -35,7 +36,7 @@ export async function joinParts(parts: TableParts, options: Options): Promise<Ce
   const added = ({ partitions }: OpenPart) => partitions.filter(([name]) => !names?.includes(name));
   // An index without a name can start again in each part.
   const from = names?.[0] === '' ? 1 : 0;
-  const notes = new Set([...parts.notes, ...(from === 0 ? [] : ['The first column has no name. It is left out.'])]);
+  const notes = new Set([...parts.notes, ...(from === 0 ? [] : [safe`The first column has no name. It is left out.`])]);
   let isValidText = true;
   let current: CellTable | undefined;
   /** The first row of each given set. Sets come in the order of their numbers. */
@@ -111,14 +112,14 @@ async function firstPart(
     const { names, below } = headerIn(table, { header: options.dialect?.header });
     if (below.length > 0) return { first, names };
   }
-  throw new NoRowsError(`The files of ${parts.name} have no rows. Use files with one record per row.`);
+  throw new NoRowsError(safe`The files of ${parts.name} have no rows. Use files with one record per row.`);
 }
 
 /** The last row of a part's header, and where it has each of the wanted columns. @throws DataError if it has other columns */
 function columnsOf(
   table: CellTable,
   wanted: Names | undefined,
-  first: string,
+  first: SafeText,
 ): { readonly above: number; readonly order?: readonly number[] } {
   if (wanted === undefined) return { above: table.above };
   const { names = [], above } = table.hasNames
@@ -130,6 +131,6 @@ function columnsOf(
   const shown = (all: Names): string => listed(all.map(shownName));
   throw new DataError(
     'DataShapeMismatch',
-    `${table.name} has the columns ${shown(names)}, but ${first} has ${shown(wanted)}. Give all parts the same header.`,
+    safe`${table.name} has the columns ${fromData(shown(names))}, but ${first} has ${fromData(shown(wanted))}. Give all parts the same header.`,
   );
 }

@@ -1,4 +1,5 @@
 /** The parts of a table in a folder or an archive. */
+
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { archiveEntries } from '../files/archive.ts';
@@ -12,6 +13,7 @@ import {
 } from '../files/archived-table.ts';
 import type { ByteSource } from '../files/byte-source.ts';
 import { unpackedLimit } from '../files/limits.ts';
+import { shownPath } from '../files/shown-path.ts';
 import { tooLarge } from '../files/store-bytes.ts';
 import { splitTableIn } from '../files/table-companions.ts';
 import { unpackedFile } from '../files/unpacked-file.ts';
@@ -20,6 +22,7 @@ import type { GivenSet } from '../given-split.ts';
 import { filesIn, type ImageSource } from '../images/image-files.ts';
 import { isImage, isPngOrJpeg } from '../images/image-index.ts';
 import { listed, listedInFull } from '../names.ts';
+import { fromData, type SafeText, safe } from '../safe-text.ts';
 import { shownName } from '../typed/typed-table.ts';
 import { partsAmong } from './find-parts.ts';
 
@@ -38,8 +41,8 @@ export interface Part {
 }
 
 export interface TableParts {
-  readonly name: string;
-  readonly notes: readonly string[];
+  readonly name: SafeText;
+  readonly notes: readonly SafeText[];
   /** The paths of the other files that may have rows. */
   readonly unused: readonly string[];
   /** Each part can be read until the next one is requested. @throws DataError */
@@ -75,11 +78,11 @@ export async function tablePartsIn(
   const alike = splitTableIn(tables) === undefined ? partsAmong(choose(tables), name) : [];
   const paths = new Set(collect === undefined ? alike : choose(tables));
   if (collect === undefined && !('folder' in source) && paths.size < 2) return undefined;
-  if (found.refusal !== undefined) throw new DataError('DataMalformed', `${name} ${found.refusal}`);
+  if (found.refusal !== undefined) throw new DataError('DataMalformed', safe`${name} ${found.refusal}`);
   if (paths.size === 0) {
     throw new DataError(
       'DataMalformed',
-      `${name} has ${tables.length} tables: ${listed(tables.map(shownName))}. Give the path of one, or name its parts like part-0.csv and part-1.csv.`,
+      safe`${name} has ${tables.length} tables: ${fromData(listed(tables.map(shownName)))}. Give the path of one, or name its parts like part-0.csv and part-1.csv.`,
     );
   }
   const total = [...paths].reduce((sum, path) => sum + (found.sizes.get(path) ?? 0), 0);
@@ -89,11 +92,11 @@ export async function tablePartsIn(
   const unused = [...tables.filter((path) => !paths.has(path)), ...found.skipped];
   const used =
     paths.size === 1
-      ? `The table is ${shownName(first)}.`
-      : `${paths.size} files such as ${shownName(first)} are read as one table.`;
+      ? safe`The table is ${shownPath(first)}.`
+      : safe`${paths.size} files such as ${shownPath(first)} are read as one table.`;
   return {
     name,
-    notes: [unused.length === 0 ? used : `${used} Not used: ${listedInFull(unused)}.`],
+    notes: [unused.length === 0 ? used : safe`${used} Not used: ${fromData(listedInFull(unused))}.`],
     unused,
     async *each() {
       const left = new Set(paths);
@@ -101,7 +104,7 @@ export async function tablePartsIn(
         if (!left.delete(path) || size === 0) continue;
         const share = Math.ceil((limit * size) / total);
         const limits = { ...context.limits, unpackedBytes: share, freelyUnpackedBytes: share };
-        const file = await unpackedFile(`${shownName(path)} in ${name}`, bytes(), context);
+        const file = await unpackedFile(safe`${shownPath(path)} in ${name}`, bytes(), context);
         try {
           yield { path, source: file.source, context: { ...context, limits } };
         } finally {
@@ -109,7 +112,7 @@ export async function tablePartsIn(
         }
       }
       if (left.size > 0)
-        throw new DataError('DataUnreachable', `${name} lost files while it was read. Wait until it is complete.`);
+        throw new DataError('DataUnreachable', safe`${name} lost files while it was read. Wait until it is complete.`);
     },
   };
 }
@@ -119,26 +122,26 @@ async function tablesIn(
   source: ImageSource,
   { mayBeImages, collect = mayBeTable }: PartsOptions,
   context: ReadContext,
-): Promise<{ sizes: Map<string, number>; skipped: string[]; refusal: string | undefined } | undefined> {
+): Promise<{ sizes: Map<string, number>; skipped: string[]; refusal: SafeText | undefined } | undefined> {
   let [hasImages, hasDoubtful] = [false, false];
   const sizes = new Map<string, number>();
   const skipped = 'folder' in source ? [...(source.skipped ?? [])] : [];
-  let refusal: string | undefined;
+  let refusal: SafeText | undefined;
   for await (const entry of entriesOf(source, context)) {
     const { linkTo, ...file } = entry;
     const { path } = file;
     if (mayBeImages && isContent(path) && isPngOrJpeg(path)) return undefined;
     hasImages ||= isImage(path);
     hasDoubtful ||= isDoubtfulTable(file);
-    if (TRANSACTION_LOG.test(path)) refusal = HAS_TRANSACTION_LOG;
+    if (TRANSACTION_LOG.test(path)) refusal = safe`${HAS_TRANSACTION_LOG}`;
     if (!collect(file) || BOOKKEEPING.test(path)) {
       if (isWorthNaming(file) && skipped.length < MAX_TABLES) skipped.push(path);
       continue;
     }
     if (linkTo !== undefined)
-      refusal = `has the link ${shownName(path)}, which is not followed. Replace it with the file.`;
+      refusal = safe`has the link ${shownPath(path)}, which is not followed. Replace it with the file.`;
     if (sizes.size < MAX_TABLES) sizes.set(path, file.size);
-    else refusal = `has more than ${MAX_TABLES} tables. Write fewer parts.`;
+    else refusal = safe`has more than ${MAX_TABLES} tables. Write fewer parts.`;
   }
   if (sizes.size === 0 && hasDoubtful && !hasImages) return tablesIn(source, { collect: isDoubtfulTable }, context);
   return { sizes, skipped, refusal };

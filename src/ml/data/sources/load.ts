@@ -8,6 +8,7 @@ import type { DataFile } from '../files/data-file.ts';
 import { DEFAULT_DATA_LIMITS } from '../files/limits.ts';
 import type { OnDataProgress } from '../files/progress.ts';
 import { StallTimer } from '../files/stall-timer.ts';
+import { notData, safe } from '../safe-text.ts';
 import { localSource } from './local.ts';
 import type { DataSource, Folders, Opened, SourceContext } from './source.ts';
 import { dataSourceOf } from './sources.ts';
@@ -39,7 +40,8 @@ const DEFAULT_MEMORY_BYTES = 32 * mebibyte;
  */
 export async function loadData(spec: ModelData, context: SourceContext): Promise<LoadedFile> {
   const source = dataSourceOf(spec.source);
-  if (source === undefined) throw new DataError('DataUnreachable', 'The Model has no shared data. Set data.source.');
+  if (source === undefined)
+    throw new DataError('DataUnreachable', safe`The Model has no shared data. Set data.source.`);
   return load(source, spec, context);
 }
 
@@ -71,7 +73,10 @@ const withLabels = (file: string | undefined): Partial<ModelData> => (file === u
 export async function loadWhole(source: DataSource, maxBytes: number, context: LoadContext): Promise<Uint8Array> {
   const { file } = await load(source, {}, { ...context, maxBytes, memoryBytes: maxBytes });
   if (file instanceof Uint8Array) return file;
-  throw new DataError('DataUnreachable', `${source.describe().file} is a folder. Put the file itself in its place.`);
+  throw new DataError(
+    'DataUnreachable',
+    safe`${notData(source.describe().file)} is a folder. Put the file itself in its place.`,
+  );
 }
 
 /** A fingerprint of a model's files that does not need their content. Undefined if they cannot change, or cannot be read now. */
@@ -101,13 +106,17 @@ async function load(source: DataSource, spec: Partial<ModelData>, context: LoadC
     for (const copy of copies.splice(0)) await copy.release?.();
   };
   const options = { ...context, scratch, maxBytes, memoryBytes, opened, signal: watchdog.signal };
-  const open = async (one: DataSource, sha256: string | undefined, field: string): Promise<Opened> => {
+  const open = async (
+    one: DataSource,
+    sha256: string | undefined,
+    field: 'data.sha256' | 'data.labels.sha256',
+  ): Promise<Opened> => {
     const { file } = one.describe();
     const verify = (found: string): void => {
       if (sha256 === undefined || found === sha256) return;
       throw new DataError(
         'DataDigestMismatch',
-        `${file} has sha256 ${found}, but ${field} is ${sha256}. Set ${field} to the digest of the file, or restore the file.`,
+        safe`${notData(file)} has sha256 ${notData(found)}, but ${field} is ${notData(sha256)}. Set ${field} to the digest of the file, or restore the file.`,
       );
     };
     const copy = await one.open({
@@ -145,7 +154,7 @@ class LoadingWatchdog {
     this.signal = signal === undefined ? this.#stalled.signal : AbortSignal.any([this.#stalled.signal, signal]);
     this.#onProgress = onProgress;
     this.#timer = new StallTimer(deadlineMilliseconds, () => {
-      const message = `hardly any data arrived for ${deadlineMilliseconds / second} s`;
+      const message = safe`hardly any data arrived for ${deadlineMilliseconds / second} s`;
       this.#stalled.abort(new DOMException(message, 'TimeoutError'));
     });
   }
@@ -158,7 +167,7 @@ class LoadingWatchdog {
       this.#counted = bytes;
       this.#timer.advance();
     }
-    this.#onProgress?.({ file, step: 'loading', bytes, of });
+    this.#onProgress?.({ file: notData(file), step: 'loading', bytes, of });
   }
 
   end(): void {

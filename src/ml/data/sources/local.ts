@@ -5,6 +5,7 @@ import { errorCode } from '../../../lib/disk/index.ts';
 import { DataError } from '../errors.ts';
 import { folderDigest, sampledDigest } from '../files/data-digest.ts';
 import { storeBytes, tooLarge } from '../files/store-bytes.ts';
+import { fromData, notData, safe } from '../safe-text.ts';
 import type { DataSource, Folders, Opened, OpenOptions } from './source.ts';
 
 const COPY_BYTES = 1024 * 1024;
@@ -23,8 +24,14 @@ export function localSource(file: string, volumeOf: (folders: Folders) => string
         return await read(volumeOf(options), file, options);
       } catch (error) {
         if (error instanceof DataError) throw error;
-        const why = errorCode(error) === 'ENOENT' ? 'it does not exist' : errorMessage(error);
-        throw new DataError('DataUnreachable', `${file} cannot be read (${why}). ${fix}`, { cause: error });
+        // The message can name a file inside a folder.
+        const why =
+          errorCode(error) === 'ENOENT'
+            ? 'it does not exist'
+            : fromData(errorMessage(error), notData(errorCode(error) ?? 'unknown error'));
+        throw new DataError('DataUnreachable', safe`${notData(file)} cannot be read (${why}). ${notData(fix)}`, {
+          cause: error,
+        });
       }
     },
     async fingerprint(folders) {
@@ -39,14 +46,17 @@ export function localSource(file: string, volumeOf: (folders: Folders) => string
 /** @throws DataError if there is no such folder */
 export function mounted(folder: string | undefined, volume: string): string {
   if (folder !== undefined) return folder;
-  throw new DataError('DataUnreachable', `The ${volume} is not mounted in this pod. Restart the pod.`);
+  throw new DataError('DataUnreachable', safe`The ${notData(volume)} is not mounted in this pod. Restart the pod.`);
 }
 
 /** Joins the paths. @throws DataError if `file` is outside of `directory` */
 function inside(directory: string, file: string): string {
   const joined = path.resolve(directory, file);
   if (joined.startsWith(path.resolve(directory) + path.sep)) return joined;
-  throw new DataError('DataUnreachable', `${file} is not inside the volume. Set data.source to a path without "..".`);
+  throw new DataError(
+    'DataUnreachable',
+    safe`${notData(file)} is not inside the volume. Set data.source to a path without "..".`,
+  );
 }
 
 async function read(volume: string, file: string, options: OpenOptions): Promise<Opened> {
@@ -55,7 +65,7 @@ async function read(volume: string, file: string, options: OpenOptions): Promise
   if (!location.startsWith((await realpath(volume)) + path.sep)) {
     throw new DataError(
       'DataUnreachable',
-      `${file} is a link to a file outside of the volume. Put the file itself into the volume.`,
+      safe`${notData(file)} is a link to a file outside of the volume. Put the file itself into the volume.`,
     );
   }
   // Checked before opening, because opening a pipe would wait for its writer.
@@ -64,22 +74,22 @@ async function read(volume: string, file: string, options: OpenOptions): Promise
     if (options.sha256 === undefined) return { bytes: { folder: location }, digest: await folderDigest(location) };
     throw new DataError(
       'DataDigestMismatch',
-      `${file} is a folder, so data.sha256 cannot be checked. Remove data.sha256, or pack the folder as a tar.gz.`,
+      safe`${notData(file)} is a folder, so data.sha256 cannot be checked. Remove data.sha256, or pack the folder as a tar.gz.`,
     );
   }
-  if (!found.isFile()) throw new DataError('DataUnreachable', `${file} is neither a file nor a folder.`);
+  if (!found.isFile()) throw new DataError('DataUnreachable', safe`${notData(file)} is neither a file nor a folder.`);
   const handle = await open(location, 'r');
   let isKept = false;
   try {
     const { size } = await handle.stat();
-    if (size > options.maxBytes) throw tooLarge(file, options.maxBytes);
+    if (size > options.maxBytes) throw tooLarge(notData(file), options.maxBytes);
     if (size > options.memoryBytes && options.sha256 === undefined) {
       isKept = true;
       options.opened.push(handle);
       return { bytes: { descriptor: handle.fd, size }, digest: await sampledDigest(handle, size) };
     }
     const parts = handle.createReadStream({ autoClose: false, highWaterMark: COPY_BYTES });
-    const { bytes, sha256 } = await storeBytes(parts, file, options, (done) => options.onPart(done, size));
+    const { bytes, sha256 } = await storeBytes(parts, notData(file), options, (done) => options.onPart(done, size));
     options.verify(sha256);
     return { bytes, digest: sha256 };
   } finally {

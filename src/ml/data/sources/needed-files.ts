@@ -8,9 +8,11 @@ import {
   mayBeData,
   mayBeTable,
 } from '../files/archived-table.ts';
+import { shownPath } from '../files/shown-path.ts';
 import { isContent } from '../files/zip.ts';
 import { isImage, isPngOrJpeg } from '../images/image-index.ts';
 import { HAS_TRANSACTION_LOG, TRANSACTION_LOG } from '../parts/table-parts.ts';
+import { type SafeText, safe } from '../safe-text.ts';
 import type { RemoteFile } from './source.ts';
 
 /** Up to this many images beside tables illustrate a README. */
@@ -37,16 +39,16 @@ export interface ChosenFiles {
  */
 export function neededFiles(
   all: readonly RemoteFile[],
-  name: string,
+  name: SafeText,
   matches: (file: RemoteFile) => boolean = () => true,
 ): ChosenFiles {
   if (all.some(({ path }) => TRANSACTION_LOG.test(path)))
-    throw new DataError('DataMalformed', `${name} ${HAS_TRANSACTION_LOG}`);
+    throw new DataError('DataMalformed', safe`${name} ${HAS_TRANSACTION_LOG}`);
   const has = (name: string): boolean => all.some(({ path }) => path.split('/').includes(name));
   if (has('_temporary') && !has('_SUCCESS'))
     throw new DataError(
       'DataUnreachable',
-      `${name} is still being written. Wait for the export, or delete its folder _temporary.`,
+      safe`${name} is still being written. Wait for the export, or delete its folder _temporary.`,
     );
   const files = all.filter((file) => isPlainPath(file.path) && matches(file));
   files.sort((a, b) => (a.path < b.path ? -1 : 1));
@@ -58,7 +60,7 @@ export function neededFiles(
   if (other !== undefined && !BOOKKEEPING.test(other.path)) {
     throw new DataError(
       'DataFormatUnknown',
-      `${name} has neither tables nor images. Add the name of one file to the URL, such as ${other.path.slice(0, 100)}.`,
+      safe`${name} has neither tables nor images. Add the name of one file to the URL, such as ${shownPath(other.path)}.`,
     );
   }
   const training = new Set(forTraining(tables.map(({ path }) => path)));

@@ -3,6 +3,7 @@ import path from 'node:path';
 import { errorMessage } from '../../../lib/base/index.ts';
 import { DataError } from '../errors.ts';
 import { storeBytes, tooLarge } from '../files/store-bytes.ts';
+import { notData, safe } from '../safe-text.ts';
 import { copyFolder } from './copy-folder.ts';
 import { type ChosenFiles, neededFiles } from './needed-files.ts';
 import type { DataSource, Folders, Opened, OpenOptions, RemoteFile } from './source.ts';
@@ -24,7 +25,10 @@ export function remoteSource(url: string): DataSource {
       download(url, options).catch((error: unknown) => {
         if (error instanceof DataError) throw error;
         const fix = 'Check the network connection to it.';
-        throw new DataError('DataUnreachable', `${url} cannot be read (${errorMessage(error)}). ${fix}`);
+        throw new DataError(
+          'DataUnreachable',
+          safe`${notData(url)} cannot be read (${notData(errorMessage(error))}). ${fix}`,
+        );
       }),
     ...(!isCommit && { fingerprint: (context) => fingerprint(url, context) }),
     // Stores charge for requests, and hubs limit them.
@@ -36,10 +40,10 @@ async function download(url: string, options: OpenOptions): Promise<Opened> {
   const { signal, maxBytes, onPart } = options;
   const { files, skipped } = await filesAt(url, options, signal);
   const size = files.reduce((sum, file) => sum + file.size, 0);
-  if (size > maxBytes) throw tooLarge(url, maxBytes);
+  if (size > maxBytes) throw tooLarge(notData(url), maxBytes);
   const [first] = files;
   if (first?.path === '') {
-    const { bytes, sha256 } = await storeBytes(first.read(signal), url, options, (done) => onPart(done, size));
+    const { bytes, sha256 } = await storeBytes(first.read(signal), notData(url), options, (done) => onPart(done, size));
     options.verify(sha256);
     return { bytes, digest: sha256 };
   }
@@ -47,7 +51,7 @@ async function download(url: string, options: OpenOptions): Promise<Opened> {
     return copyFolder({ files, skipped }, { ...options, onPart: (done) => onPart(done, size) });
   throw new DataError(
     'DataDigestMismatch',
-    `${url} is a folder, so data.sha256 cannot be checked. Remove data.sha256, or name one file.`,
+    safe`${notData(url)} is a folder, so data.sha256 cannot be checked. Remove data.sha256, or name one file.`,
   );
 }
 
@@ -66,21 +70,28 @@ async function fingerprint(url: string, context: Folders): Promise<string> {
 
 /** The files to download; at least one. */
 async function filesAt(url: string, { list }: Folders, signal: AbortSignal): Promise<ChosenFiles> {
-  if (list === undefined) throw new DataError('DataUnreachable', `Only validators can read ${url}. Use a copy.`);
+  if (list === undefined)
+    throw new DataError('DataUnreachable', safe`Only validators can read ${notData(url)}. Use a copy.`);
   const folder = url.slice(0, url.lastIndexOf('/') + 1);
   const [start = '', end, ...more] = url.slice(folder.length).split('*');
   if (folder.includes('*') || more.length > 0)
-    throw new DataError('DataUnreachable', `${url} may have only one *, in its last name. Name the folder instead.`);
+    throw new DataError(
+      'DataUnreachable',
+      safe`${notData(url)} may have only one *, in its last name. Name the folder instead.`,
+    );
   const matches = ({ path }: RemoteFile): boolean =>
     !path.includes('/') && path.startsWith(start) && path.slice(start.length).endsWith(end ?? '');
   const found = await list(end === undefined ? url : folder, signal);
   const { files, skipped } =
     found[0]?.path === ''
       ? { files: found, skipped: [] }
-      : neededFiles(found, url, end === undefined ? undefined : matches);
+      : neededFiles(found, notData(url), end === undefined ? undefined : matches);
   if (files.length > 0)
     return { files: files.map((file) => ({ ...file, read: (signal) => wholeFile(file, url, signal) })), skipped };
-  throw new DataError('DataUnreachable', `There are no data at ${url}. Correct the URL, or put the files there.`);
+  throw new DataError(
+    'DataUnreachable',
+    safe`There are no data at ${notData(url)}. Correct the URL, or put the files there.`,
+  );
 }
 
 /** The limit was checked with the listed sizes, so the content must keep to them. */
@@ -92,5 +103,8 @@ async function* wholeFile(file: RemoteFile, url: string, signal: AbortSignal): A
     yield part;
   }
   if (size !== file.size)
-    throw new DataError('DataUnreachable', `${url} changed during the download. Wait until the export is complete.`);
+    throw new DataError(
+      'DataUnreachable',
+      safe`${notData(url)} changed during the download. Wait until the export is complete.`,
+    );
 }

@@ -1,5 +1,6 @@
 import { DataError } from '../errors.ts';
 import { storeBytes } from '../files/store-bytes.ts';
+import { notData, safe } from '../safe-text.ts';
 import type { DataSource } from './source.ts';
 
 /**
@@ -18,15 +19,22 @@ export function uploadSource(
     async open(options) {
       const { uploads, signal, onPart } = options;
       if (uploads === undefined)
-        throw new DataError('DataUnreachable', `${file} is an upload, which only validators can read. Use your copy.`);
+        throw new DataError(
+          'DataUnreachable',
+          safe`${notData(file)} is an upload, which only validators can read. Use your copy.`,
+        );
       try {
         const { size, parts } = await uploads(cid, name, { signal, onPart, isOwn });
-        const { bytes, sha256 } = await storeBytes(parts, file, options, (done) => onPart(done, size));
+        const { bytes, sha256 } = await storeBytes(parts, notData(file), options, (done) => onPart(done, size));
         options.verify(sha256);
         return { bytes, digest: sha256 };
       } catch (cause) {
         if (!signal.aborted) throw cause;
-        throw new DataError('DataUnreachable', `${file} has not arrived, or only in part. ${fix}`, { cause });
+        throw new DataError(
+          'DataUnreachable',
+          safe`${notData(file)} has not arrived, or only in part. ${notData(fix)}`,
+          { cause },
+        );
       }
     },
   };

@@ -5,6 +5,7 @@ import type { DataBytes } from '../files/data-file.ts';
 import { DEFAULT_DATA_LIMITS } from '../files/limits.ts';
 import { redactedUrl } from '../files/shown-address.ts';
 import { type StoredBytes, storeBytes } from '../files/store-bytes.ts';
+import { notData, safe } from '../safe-text.ts';
 import type { DataSource, OpenOptions } from './source.ts';
 
 /** A file on a web server. @param fix what to do if it cannot be read */
@@ -21,7 +22,10 @@ export function urlSource(url: string, fix = 'Fix data.source.url, or the networ
         if (error instanceof DataError) throw error;
         // The error itself only says "fetch failed". It is not passed on, since it may contain the whole address with secrets.
         const why = errorMessage(error instanceof Error && error.cause instanceof Error ? error.cause : error);
-        throw new DataError('DataUnreachable', `${shown} cannot be read (${why.replaceAll(url, shown)}). ${fix}`);
+        throw new DataError(
+          'DataUnreachable',
+          safe`${notData(shown)} cannot be read (${notData(why.replaceAll(url, shown))}). ${notData(fix)}`,
+        );
       }
     },
   };
@@ -39,11 +43,12 @@ async function download(url: string, options: OpenOptions): Promise<DataBytes> {
   if (status === 401 || status === 403) {
     throw new DataError(
       'DataUnreachable',
-      `${name} answered with status ${status}. Fix the URL, or give it a valid token in spec.template.spec.grants of the fleet.`,
+      safe`${notData(name)} answered with status ${status}. Fix the URL, or give it a valid token in spec.template.spec.grants of the fleet.`,
     );
   }
-  if (!ok) throw new DataError('DataUnreachable', `${name} answered with status ${status}. Fix data.source.url.`);
-  const sent = await storeBytes(body ?? [], name, options, (bytes) => options.onPart(bytes, size));
+  if (!ok)
+    throw new DataError('DataUnreachable', safe`${notData(name)} answered with status ${status}. Fix data.source.url.`);
+  const sent = await storeBytes(body ?? [], notData(name), options, (bytes) => options.onPart(bytes, size));
   if (sent.sha256 === options.sha256) return sent.bytes;
   const isCompressed = encoding !== undefined && /^(x-)?gzip$/i.test(encoding.trim());
   const file = isCompressed ? await decoded(sent, name, options) : sent;
@@ -51,7 +56,8 @@ async function download(url: string, options: OpenOptions): Promise<DataBytes> {
   return file.bytes;
 }
 
-async function decoded({ bytes }: StoredBytes, name: string, options: OpenOptions): Promise<StoredBytes> {
+async function decoded({ bytes }: StoredBytes, file: string, options: OpenOptions): Promise<StoredBytes> {
+  const name = notData(file);
   const isInMemory = bytes instanceof Uint8Array;
   const source = isInMemory ? memorySource(name, bytes) : diskSource(name, bytes.descriptor, bytes.size);
   const plain = await storeBytes(unpacked(source, DEFAULT_DATA_LIMITS), name, options, (done) => options.onPart(done));

@@ -1,3 +1,4 @@
+import type { SafeText } from '../safe-text.ts';
 import type { TimeUnits } from '../schema.ts';
 import type { TableRecord } from './cells.ts';
 import type { Dialect, DialectSpec } from './dialect.ts';
@@ -5,7 +6,7 @@ import type { Dialect, DialectSpec } from './dialect.ts';
 /** The cells of a table as text, whatever the format of its file. */
 export interface CellTable {
   /** Name of the file, for messages. */
-  readonly name: string;
+  readonly name: SafeText;
   readonly dialect: Dialect;
   /** The first records, including titles and the header. */
   readonly head: readonly TableRecord[];
@@ -14,7 +15,7 @@ export interface CellTable {
   /** Rows up to this one are not part of the table. */
   readonly above: number;
   /** What was inferred about the format. Reading the records may add to it. */
-  readonly notes: readonly string[];
+  readonly notes: readonly SafeText[];
   readonly timeUnits?: TimeUnits | undefined;
   /** In a table to predict: the names of the columns before a mapping. */
   readonly storedNames?: readonly string[];
@@ -33,7 +34,7 @@ export interface CellTable {
 
 interface Changes extends Partial<Pick<CellTable, 'head' | 'timeUnits'>> {
   /** Notes besides those of the table. */
-  readonly notes?: () => readonly string[];
+  readonly notes?: () => readonly SafeText[];
 }
 
 /** A table with other records. Those for which `change` returns undefined are left out. */

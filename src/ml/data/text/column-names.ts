@@ -1,21 +1,35 @@
 /** Finds columns by the names and positions in a Model's spec. Pure. */
 import { DataError } from '../errors.ts';
 import { folded, indexOfName, listed } from '../names.ts';
+import { fromData, notData, type SafeText, safe } from '../safe-text.ts';
 import { escapeInvisible } from './control-characters.ts';
 
+/** The names of the columns of a table. */
+export interface Header {
+  /** Absent if there is no header. */
+  readonly names: readonly string[] | undefined;
+  /** Whether the format or the spec confirms the names. Otherwise they can be the cells of a record that was taken for a header. */
+  readonly isHeaderSure?: boolean;
+}
+
 /** How messages call a column: by its name, or else by its number. */
-export const nameOfColumn = (names: readonly string[] | undefined, at: number): string =>
-  escapeInvisible((names?.[at] ?? '').slice(0, 60)) || String(at + 1);
+export function nameOfColumn({ names, isHeaderSure }: Header, at: number): SafeText {
+  const [name, number] = [escapeInvisible((names?.[at] ?? '').slice(0, 60)), safe`${at + 1}`];
+  if (name === '') return number;
+  return isHeaderSure === true ? notData(name) : fromData(name, number);
+}
 
 const trimmed = (name: string): string => folded(name.trim());
 
 /** A warning if two names differ only in letter case. They are treated as different. */
-export function caseNotes(what: string, names: readonly string[]): readonly string[] {
+export function caseNotes(what: SafeText, names: readonly string[]): readonly SafeText[] {
   const seen = new Map<string, string>();
   for (const name of names) {
     const twin = seen.get(trimmed(name));
     if (twin !== undefined)
-      return [`${what} ${twin} and ${name} differ only in letter case, and are treated as different.`];
+      return [
+        safe`${what} ${fromData(twin)} and ${fromData(name)} differ only in letter case, and are treated as different.`,
+      ];
     seen.set(trimmed(name), name);
   }
   return [];
@@ -68,10 +82,8 @@ export class UnusedColumns {
 }
 
 /** The columns of a table. */
-export interface Columns {
-  readonly file: string;
-  /** Absent if there is no header. */
-  readonly names: readonly string[] | undefined;
+export interface Columns extends Header {
+  readonly file: SafeText;
   readonly width: number;
 }
 
@@ -91,11 +103,11 @@ export function columnFor(wanted: string, field: string, { file, names, width }:
   if (names === undefined) {
     throw new DataError(
       'DataMalformed',
-      `${field} is "${wanted}", but ${file} has no header. Add one, or set ${field} to first, last or a number from 1 to ${width}.`,
+      safe`${notData(field)} is "${notData(wanted)}", but ${file} has no header. Add one, or set ${notData(field)} to first, last or a number from 1 to ${width}.`,
     );
   }
   throw new DataError(
     'DataMalformed',
-    `${file} has no column "${wanted}"; its columns are ${listed(names)}. Set ${field} to one of them.`,
+    safe`${file} has no column "${notData(wanted)}"; its columns are ${fromData(listed(names))}. Set ${notData(field)} to one of them.`,
   );
 }

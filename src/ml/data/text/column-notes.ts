@@ -2,8 +2,10 @@
 import type { Dataset } from '../dataset.ts';
 import { widthOf } from '../features.ts';
 import { listedInFull } from '../names.ts';
+import { concat, fromData, type SafeText, safe } from '../safe-text.ts';
 import type { SourceColumn } from '../schema.ts';
 import type { TableRecord } from './cells.ts';
+import { type Header, nameOfColumn } from './column-names.ts';
 import { quotedCell } from './control-characters.ts';
 
 /** In fewer rows, values may be unique by chance. */
@@ -14,20 +16,20 @@ export const ID_NAME = /(?:^|[^a-zA-Z])(?:id|Id|ID)$|[a-z](?:Id|ID)$/;
 const DATE_LIKE =
   /^(?:\d{1,2}([-/])(?:\d{1,2}|[a-z]{3})\1\d{2}|\d{4}[-/](?:0[1-9]|1[0-2])(?:$|[-/])|[a-z]{3},? (?:\d{1,2} [a-z]{3}|[a-z]{3} \d{1,2}) )/i;
 
-const identifierNote = (name: string): string =>
-  `Column ${name} looks like an identifier: nearly every row has another value. To leave it out, add it to data.ignore.`;
+const identifierNote = (name: SafeText): SafeText =>
+  safe`Column ${name} looks like an identifier: nearly every row has another value. To leave it out, add it to data.ignore.`;
 
 export const looksLikeDate = (text: string): boolean => DATE_LIKE.test(text);
 
 /** @param cells number of cells in the column that are not missing */
-export function categoryNotes(name: string, categories: readonly string[], cells: number): readonly string[] {
+export function categoryNotes(name: SafeText, categories: readonly string[], cells: number): readonly SafeText[] {
   const [first] = categories;
   const replaced = categories.find((text) => text.includes('\ufffd'));
   if (replaced !== undefined)
-    return [`Column ${name} has the category ${quotedCell(replaced)}, in which a character was lost.`];
+    return [safe`Column ${name} has the category ${quotedCell(replaced)}, in which a character was lost.`];
   if (first !== undefined && categories.every(looksLikeDate)) {
     return [
-      `Column ${name} has dates such as ${quotedCell(first)}, which are used as categories. To use them as dates, write them like 2024-01-31.`,
+      safe`Column ${name} has dates such as ${quotedCell(first)}, which are used as categories. To use them as dates, write them like 2024-01-31.`,
     ];
   }
   return categories.length >= MIN_UNIQUE_ROWS && categories.length >= 0.9 * cells
@@ -39,21 +41,23 @@ export function categoryNotes(name: string, categories: readonly string[], cells
 const SENTENCE_WORDS = 6;
 
 /** Suggests `data.text` and `data.words` if most of these cells of a column are sentences. */
-export function freeTextAdvice(name: string, cells: readonly string[]): readonly string[] {
+export function freeTextAdvice(name: SafeText, cells: readonly string[]): readonly SafeText[] {
   const sentences = cells.filter((cell) => cell.split(' ', SENTENCE_WORDS).length === SENTENCE_WORDS);
   if (2 * sentences.length <= cells.length) return [];
   return [
-    `To learn from free text, set data.text to [${name}], and architecture.pretrained.hub to sentence-transformers/all-MiniLM-L6-v2. ` +
+    concat(
+      safe`To learn from free text, set data.text to [${name}], and architecture.pretrained.hub to sentence-transformers/all-MiniLM-L6-v2. `,
       'To use its words beside the other columns, add it to data.words.',
+    ),
   ];
 }
 
 /** For a column of whole numbers. These are often unique without being identifiers, so its name must say so too. */
-export function numericIdNotes(name: string, at: number, first: readonly TableRecord[]): readonly string[] {
-  if (first.length < MIN_UNIQUE_ROWS || !ID_NAME.test(name)) return [];
+export function numericIdNotes(header: Header, at: number, first: readonly TableRecord[]): readonly SafeText[] {
+  if (first.length < MIN_UNIQUE_ROWS || !ID_NAME.test(header.names?.[at] ?? '')) return [];
   const cells = first.map((record) => record.cells[at] ?? '');
   return cells.every((cell) => /^\d+$/.test(cell)) && new Set(cells).size >= 0.9 * cells.length
-    ? [identifierNote(name)]
+    ? [identifierNote(nameOfColumn(header, at))]
     : [];
 }
 
@@ -62,21 +66,22 @@ const MAX_CODE_NOTES = 3;
 
 /** For the columns of numbers. Two digits are usually a month or an hour. */
 export function leadingZeroNotes(
-  columns: readonly { readonly name: string; readonly at: number }[],
+  header: Header,
+  columns: readonly number[],
   first: readonly TableRecord[],
-): readonly string[] {
-  const found = columns.flatMap(({ name, at }) => {
+): readonly SafeText[] {
+  const found = columns.flatMap((at) => {
     const code = first.find(({ cells }) => /^0\d{2,}$/.test(cells[at] ?? ''))?.cells[at];
-    return code === undefined ? [] : [{ name, code }];
+    return code === undefined ? [] : [{ name: nameOfColumn(header, at), code }];
   });
   const notes = found
     .slice(0, MAX_CODE_NOTES)
     .map(
       ({ name, code }) =>
-        `Column ${name} is read as numbers, so ${quotedCell(code)} is ${Number(code)}. If it has codes, add it to data.categories.`,
+        safe`Column ${name} is read as numbers, so ${quotedCell(code)} is ${fromData(Number(code))}. If it has codes, add it to data.categories.`,
     );
   const others = found.slice(MAX_CODE_NOTES).map(({ name }) => name);
-  return others.length === 0 ? notes : [...notes, `These columns lose leading zeros too: ${listedInFull(others)}.`];
+  return others.length === 0 ? notes : [...notes, safe`These columns lose leading zeros too: ${listedInFull(others)}.`];
 }
 
 /** date, visit_date, BirthDay or created_at, but not update or candidates. */
@@ -99,24 +104,27 @@ function dateInNumber(cell: string): string | undefined {
 
 /** For the columns of numbers. Prices can be in the range of Excel's days, so the name must be that of a date too. */
 export function numberedDateNotes(
-  columns: readonly { readonly name: string; readonly at: number }[],
+  header: Header,
+  columns: readonly number[],
   first: readonly TableRecord[],
-): readonly string[] {
-  const found = columns.flatMap(({ name, at }) => {
-    if (!DATE_NAME.test(name.replace(/(?<=[a-z])(?=[A-Z])/g, ' ').toLowerCase())) return [];
+): readonly SafeText[] {
+  const found = columns.flatMap((at) => {
+    if (!DATE_NAME.test((header.names?.[at] ?? '').replace(/(?<=[a-z])(?=[A-Z])/g, ' ').toLowerCase())) return [];
     const numbers = first.map(({ cells }) => cells[at] ?? '').filter((cell) => /\d/.test(cell));
     // Exports write 0 or 99999999 for a date that is not known.
     const dates = numbers.filter((cell) => dateInNumber(cell) !== undefined);
-    return dates[0] !== undefined && dates.length >= 0.9 * numbers.length ? [{ name, cell: dates[0] }] : [];
+    return dates[0] !== undefined && dates.length >= 0.9 * numbers.length
+      ? [{ name: nameOfColumn(header, at), cell: dates[0] }]
+      : [];
   });
   const [example, ...others] = found;
   if (example === undefined) return [];
   const { name, cell } = example;
   const notation = COMPACT_DATE.test(cell) ? '' : " in Excel's day numbers";
   return [
-    `Column ${name} is read as a quantity, but seems to have dates: ${quotedCell(cell)} is ${dateInNumber(cell)}${notation}. To use them as dates, write them like 2024-01-31.`,
+    safe`Column ${name} is read as a quantity, but seems to have dates: ${quotedCell(cell)} is ${fromData(dateInNumber(cell))}${notation}. To use them as dates, write them like 2024-01-31.`,
     ...(others.length > 0
-      ? [`These columns seem to have dates too: ${listedInFull(others.map((one) => one.name))}.`]
+      ? [safe`These columns seem to have dates too: ${listedInFull(others.map((one) => one.name))}.`]
       : []),
   ];
 }
@@ -137,8 +145,8 @@ const MAX_LEAKS = 2;
 export function leakNotes(
   table: Dataset,
   columns: readonly SourceColumn[],
-  nameOf: (column: number) => string,
-): readonly string[] {
+  nameOf: (column: number) => SafeText,
+): readonly SafeText[] {
   const count = Math.min(table.rows, MAX_ROWS, Math.floor(MAX_FEATURES / table.columns));
   if (count < MIN_ROWS) return [];
   const rows = Int32Array.from({ length: count }, (_, i) => Math.floor((i * table.rows) / count));
@@ -147,7 +155,7 @@ export function leakNotes(
   if (count - usual < MIN_ROWS / 2) return [];
   const features = table.read(rows);
   const restates = table.classes === 0 ? isCorrelated : determines;
-  const notes: string[] = [];
+  const notes: SafeText[] = [];
   let next = 0;
   for (const [i, column] of columns.entries()) {
     const [start, width] = [next, widthOf(column)];
@@ -163,7 +171,7 @@ export function leakNotes(
     if (column.kind === 'text' && column.empty !== 'feature') continue;
     if (notes.length === MAX_LEAKS || !restates(valueAt, labels)) continue;
     notes.push(
-      `Column ${nameOf(i)} gives away the label in all ${count} rows that were checked. If it is not known at prediction time, add it to data.ignore.`,
+      safe`Column ${nameOf(i)} gives away the label in all ${count} rows that were checked. If it is not known at prediction time, add it to data.ignore.`,
     );
   }
   return notes;

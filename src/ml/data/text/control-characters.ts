@@ -1,5 +1,6 @@
 /** Finds characters that do not belong into a text table. Pure. */
 import { DataError } from '../errors.ts';
+import { fromData, notData, type SafeText, safe } from '../safe-text.ts';
 import { markedEncoding, transcoded, unmarkedUnicode } from './encoding.ts';
 
 const NEWLINE = 0x0a;
@@ -28,10 +29,10 @@ function isWellFormed(head: Buffer, encoding: string): boolean {
 }
 
 /** The error for a file that is text except for some control characters; undefined if it is something else. */
-export function strayCharacter(head: Buffer, file: string): DataError | undefined {
+export function strayCharacter(head: Buffer, file: SafeText): DataError | undefined {
   const end = head.findLastIndex((byte) => byte !== 0) + 1;
   if (end === 0)
-    return new DataError('DataMalformed', `${file} has only zero bytes. Copy it again: a copy was interrupted.`);
+    return new DataError('DataMalformed', safe`${file} has only zero bytes. Copy it again: a copy was interrupted.`);
   const filled = head.subarray(0, end);
   const others = filled.filter((byte) => byte > 0x7f || !isAllowed(byte)).length;
   if (others > MAX_BINARY_SHARE * filled.length || !filled.includes(NEWLINE)) return undefined;
@@ -43,7 +44,7 @@ export function strayCharacter(head: Buffer, file: string): DataError | undefine
       : 'Remove it. If it separates cells, replace it by a tab or a comma.';
   return new DataError(
     'DataMalformed',
-    `Row ${row} of ${file} has the control character ${codeOf(head[at] ?? 0)}. ${fix}`,
+    safe`Row ${row} of ${file} has the control character ${notData(codeOf(head[at] ?? 0))}. ${fix}`,
   );
 }
 
@@ -61,7 +62,7 @@ export const hasControlCharacter = (text: string): boolean =>
   /\p{Cc}/u.test(text) && /\p{Cc}/u.test(text.replace(/[\t\n\r\v\f]/g, ''));
 
 /** The start of a cell in quotes, for messages. */
-export const quotedCell = (cell: string): string => `"${escapeInvisible(cell.slice(0, 40))}"`;
+export const quotedCell = (cell: string): SafeText => fromData(`"${escapeInvisible(cell.slice(0, 40))}"`);
 
 /** Escapes control characters and invisible characters, for messages. */
 export const escapeInvisible = (text: string): string =>

@@ -7,6 +7,7 @@ import { featuresIn, needsEffects } from '../features.ts';
 import type { ByteSource } from '../files/byte-source.ts';
 import { type LabelOptions, labelReader } from '../label-reader.ts';
 import { Problems } from '../problems.ts';
+import { concat, notData, type SafeText, safe } from '../safe-text.ts';
 import type { SourceColumn, TimeUnits } from '../schema.ts';
 import { declaredTimeUnits, inTimeUnits, timeUnitNotes } from '../typed/time-units.ts';
 import { WordLists } from '../words/word-lists.ts';
@@ -124,7 +125,7 @@ export async function openCsv(
   const { form, lines } = await headOf(source, context, spec?.encoding);
   const { name: file } = source;
   if (lines.length === 0) {
-    throw new NoRowsError(`${file} is empty. Use a CSV file with one record per row.`);
+    throw new NoRowsError(safe`${file} is empty. Use a CSV file with one record per row.`);
   }
   const { separator, decimal } = spec ?? {};
   const hints = { separator: separator && SEPARATORS[separator], decimal };
@@ -156,7 +157,7 @@ export async function openCsv(
 }
 
 /** The detected separator and decimal mark, if that separator splits the first line and the stated one does not. */
-function otherSeparator(lines: Lines, stated: Dialect, file: string): DialectSpec {
+function otherSeparator(lines: Lines, stated: Dialect, file: SafeText): DialectSpec {
   const start = lines.slice(declaredSeparator(lines[0]?.text) === undefined ? 0 : 1);
   const splits = (separator: Separator): boolean => (recordsIn(start, separator)[0]?.cells.length ?? 0) > 1;
   const { separator } = dialectOf(lines, file, { decimal: stated.decimal });
@@ -181,6 +182,7 @@ export function openedTable(table: CellTable, wanted: CsvOptions, context: ReadC
   const found = layoutOf(records, dialect, file, {
     ...wanted,
     header,
+    hasNames: source.hasNames,
     classes,
     hasLabelsBeside: wanted.beside !== undefined,
   });
@@ -191,7 +193,7 @@ export function openedTable(table: CellTable, wanted: CsvOptions, context: ReadC
   if (layout.features.length < 1 && layout.sample.length > 0) {
     throw new DataError(
       'DataMalformed',
-      `${file} has one column, but a label column and at least one feature column are needed. Separate columns by commas, semicolons, tabs or blanks.`,
+      safe`${file} has one column, but a label column and at least one feature column are needed. Separate columns by commas, semicolons, tabs or blanks.`,
     );
   }
   return { source, dialect, layout, wanted, context, problems: new Problems(file) };
@@ -211,7 +213,7 @@ export async function noRows({ source }: Opened): Promise<DataError> {
   for await (const records of source.records()) for (const _ of records);
   return new DataError(
     'DataMalformed',
-    `${source.name} has a header but no rows. Use a CSV file with one record per row.`,
+    safe`${source.name} has a header but no rows. Use a CSV file with one record per row.`,
   );
 }
 
@@ -222,21 +224,21 @@ export const separatorName = (separator: Separator): DialectSpec['separator'] =>
 function notesOn(
   { isAssumed }: TextFormat,
   { separator, decimal, rival, isDecimalGuessed }: Dialect,
-): readonly string[] {
+): readonly SafeText[] {
   const between =
     rival === undefined
-      ? `Cells are separated by ${PLURALS[separator]}.`
-      : `Cells are read as separated by blanks, but ${PLURALS[rival]} would fit too. If these separate them, set data.dialect.separator to ${separatorName(rival)}.`;
+      ? safe`Cells are separated by ${PLURALS[separator]}.`
+      : safe`Cells are read as separated by blanks, but ${PLURALS[rival]} would fit too. If these separate them, set data.dialect.separator to ${separatorName(rival)}.`;
   return [
     ...(separator === ',' ? [] : [between]),
-    ...(decimal === 'comma' ? ['Numbers have a decimal comma.'] : []),
+    ...(decimal === 'comma' ? [safe`Numbers have a decimal comma.`] : []),
     ...(isDecimalGuessed
       ? [
-          `Three digits follow each ${decimal}, which is read as a decimal mark. If it separates thousands, set data.dialect.decimal to ${decimal === 'point' ? 'comma' : 'point'}.`,
+          safe`Three digits follow each ${decimal}, which is read as a decimal mark. If it separates thousands, set data.dialect.decimal to ${decimal === 'point' ? 'comma' : 'point'}.`,
         ]
       : []),
     ...(isAssumed
-      ? [`The text is not Unicode and is read as ${WESTERN}. If that is wrong, set data.dialect.encoding.`]
+      ? [safe`The text is not Unicode and is read as ${WESTERN}. If that is wrong, set data.dialect.encoding.`]
       : []),
   ];
 }
@@ -282,8 +284,10 @@ async function rowsOf(opened: Opened, columns: readonly SourceColumn[]): Promise
   if (columnsOf(arranged, file, context.limits) !== count && problems.isEmpty) {
     throw new DataError(
       'DataShapeMismatch',
-      `${file} has ${count} feature columns, but data.shape [${arranged.join(', ')}] needs ` +
-        `${elementsOf(arranged)}. Set data.shape to the shape of a record, or remove it.`,
+      concat(
+        safe`${file} has ${count} feature columns, but data.shape [${notData(arranged.join(', '))}] needs `,
+        safe`${elementsOf(arranged)}. Set data.shape to the shape of a record, or remove it.`,
+      ),
     );
   }
   const { task, classes } = wanted;
@@ -334,16 +338,14 @@ function finished({ source, layout, wanted }: Opened, columns: readonly SourceCo
     ...layout.notes,
   ]);
   if (wanted.schema !== undefined) return table;
-  const nameOf = (i: number): string => nameOfColumn(layout.names, layout.features[i] as number);
+  const nameOf = (i: number): SafeText => nameOfColumn(layout, layout.features[i] as number);
   const whole = layout.sample.filter(({ cells }) => cells.length >= layout.width);
-  const numeric = columns.flatMap(({ kind }, i) =>
-    kind === 'number' ? [{ name: nameOf(i), at: layout.features[i] as number }] : [],
-  );
+  const numeric = columns.flatMap(({ kind }, i) => (kind === 'number' ? [layout.features[i] as number] : []));
   // First, because a report has room for a few notes only.
   const warnings = [
     ...leakNotes(table, columns, nameOf),
-    ...leadingZeroNotes(numeric, whole),
-    ...numberedDateNotes(numeric, whole),
+    ...leadingZeroNotes(layout, numeric, whole),
+    ...numberedDateNotes(layout, numeric, whole),
   ];
   return {
     ...table,

@@ -1,5 +1,6 @@
 /** Detects the separator and the decimal mark of a table from its first lines. Pure. */
 import { DataError } from '../errors.ts';
+import { concat, fromData, type SafeText, safe } from '../safe-text.ts';
 import { RecordReader, type Separator, type TableRecord } from './cells.ts';
 import { splitUnit } from './units.ts';
 import { type DateOrder, type Decimal, isMissing, numberOf, plainNumber } from './values.ts';
@@ -68,7 +69,7 @@ export function declaredSeparator(line: string | undefined): Separator | undefin
  * Separator and decimal mark of the table that starts with these lines.
  * @throws DataError if numbers such as 1,234 are ambiguous
  */
-export function dialectOf(lines: Lines, file: string, hints: DialectHints = {}): Dialect {
+export function dialectOf(lines: Lines, file: SafeText, hints: DialectHints = {}): Dialect {
   const separator =
     hints.separator ??
     declaredSeparator(lines[0]?.text) ??
@@ -165,7 +166,7 @@ const WHOLE = /^[+-]?\d{1,3}$/;
 
 type Mark = Pick<Dialect, 'decimal' | 'isDecimalGuessed'>;
 
-function decimalOf(records: readonly TableRecord[], separator: Separator, file: string): Mark {
+function decimalOf(records: readonly TableRecord[], separator: Separator, file: SafeText): Mark {
   // Between commas, a decimal comma is possible in quoted cells only.
   const mayBeComma = separator !== ',' || records.some(({ cells }) => cells.some((cell) => cell.includes(',')));
   const shown = mayBeComma ? decimalShownBy(records) : undefined;
@@ -191,7 +192,7 @@ export function decimalShownBy(records: readonly TableRecord[]): Decimal | undef
  * For tables in which all marked numbers are ambiguous. If all numbers of a column have a mark, it is taken for a decimal mark. If some
  * have none, it could also be a thousands separator.
  */
-function undecided(records: readonly TableRecord[], file: string): Mark {
+function undecided(records: readonly TableRecord[], file: SafeText): Mark {
   let decimal: Decimal | undefined;
   const width = usualWidth(records);
   for (let column = 0; column < width; column++) {
@@ -201,8 +202,10 @@ function undecided(records: readonly TableRecord[], file: string): Mark {
     if (cells.some((cell) => WHOLE.test(cell))) {
       throw new DataError(
         'DataMalformed',
-        `Row ${records[marked]?.row} of ${file} has ${cells[marked]} in column ${column + 1}, which is ambiguous: the mark can separate ` +
+        concat(
+          safe`Row ${records[marked]?.row} of ${file} has ${fromData(cells[marked])} in column ${column + 1}, which is ambiguous: the mark can separate `,
           'thousands or decimals. Set data.dialect.decimal to point or comma.',
+        ),
       );
     }
     decimal = cells[marked]?.includes(',') === true ? 'comma' : (decimal ?? 'point');

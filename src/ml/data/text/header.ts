@@ -1,5 +1,6 @@
 /** Finds the start of a table, and detects whether its first record is a header. Pure. */
 import { listed } from '../names.ts';
+import { fromData, type SafeText, safe } from '../safe-text.ts';
 import type { TableRecord } from './cells.ts';
 import type { Dialect } from './dialect.ts';
 import { type CellKind, isMissing, isNullWord, kindOf, numberOf } from './values.ts';
@@ -25,17 +26,17 @@ export interface HeaderSplit {
   readonly below: readonly TableRecord[];
   /** Number of the last line above the records; 0 if there is none. */
   readonly above: number;
-  readonly notes: readonly string[];
+  readonly notes: readonly SafeText[];
 }
 
 /** Separates titles, comments, the header and a row of units from the records below them. */
 export function splitHeader(records: readonly TableRecord[], width: number, options: HeaderOptions): HeaderSplit {
-  const notes: string[] = [];
+  const notes: SafeText[] = [];
   let at = 0;
   while (at < records.length - 1 && isAboveHeader(records.slice(at, at + MAX_COMPARED_RECORDS), width, options)) at++;
   const last = records[at - 1];
   if (last !== undefined)
-    notes.push(`${rowsUpTo(records[0], last)} above the table ${at === 1 ? 'is' : 'are'} left out.`);
+    notes.push(safe`${rowsUpTo(records[0], last)} above the table ${at === 1 ? 'is' : 'are'} left out.`);
   const [first, ...rest] = records.slice(at);
   if (first === undefined) return { below: [], above: 0, notes };
   // numpy.savetxt writes # in front of a header.
@@ -44,17 +45,17 @@ export function splitHeader(records: readonly TableRecord[], width: number, opti
       ? first.cells.slice(1)
       : first.cells.map((cell, i) => (i === 0 && !isMissing(cell) ? cell.replace(/^#\s*/, '') : cell));
   const found = isHeader(cells, rest.slice(0, MAX_COMPARED_RECORDS), options);
-  const shown = `Row ${first.row} (${listed(cells)})`;
+  const shown = safe`Row ${first.row} (${fromData(listed(cells))})`;
   if (found === 'maybe')
-    notes.push(`${shown} is read as a record. If it is a header, set data.dialect.header to present.`);
+    notes.push(safe`${shown} is read as a record. If it is a header, set data.dialect.header to present.`);
   if (found === 'yes' && options.header === undefined && cells.every((cell) => /^\d+$/.test(cell)))
-    notes.push(`${shown} is read as a header. If it is a record, set data.dialect.header to absent.`);
+    notes.push(safe`${shown} is read as a header. If it is a record, set data.dialect.header to absent.`);
   if (found !== 'yes') return { below: [first, ...rest], above: last?.row ?? 0, notes };
   const [units, ...others] = rest;
   if (units === undefined || others.length === 0 || !isUnits(units, others, options)) {
     return { names: cells, below: rest, above: first.row, notes };
   }
-  notes.push(`Row ${units.row} below the header has no numbers and is left out.`);
+  notes.push(safe`Row ${units.row} below the header has no numbers and is left out.`);
   return { names: cells, below: others, above: units.row, notes };
 }
 
@@ -62,8 +63,8 @@ export function splitHeader(records: readonly TableRecord[], width: number, opti
 export const isSameName = (name: string, cell = ''): boolean =>
   name.length === cell.length && name.toLowerCase() === cell.toLowerCase();
 
-const rowsUpTo = (first: TableRecord | undefined, last: TableRecord): string =>
-  first === undefined || first === last ? `Row ${last.row}` : `Rows ${first.row} to ${last.row}`;
+const rowsUpTo = (first: TableRecord | undefined, last: TableRecord): SafeText =>
+  first === undefined || first === last ? safe`Row ${last.row}` : safe`Rows ${first.row} to ${last.row}`;
 
 const isAboveHeader = (records: readonly TableRecord[], width: number, options: HeaderOptions): boolean =>
   isTitle(records[0], records[1], width, options) || isGroups(records, options);

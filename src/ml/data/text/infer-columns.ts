@@ -5,6 +5,7 @@ import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { listedInFull } from '../names.ts';
 import { MAX_OCCURRENCES, type Problems } from '../problems.ts';
+import { type SafeText, safe } from '../safe-text.ts';
 import type { SourceColumn } from '../schema.ts';
 import { WordSurvey } from '../words/word-survey.ts';
 import type { CellTable } from './cell-table.ts';
@@ -52,7 +53,7 @@ export async function inferColumns(
     (at) =>
       new ColumnSurvey(
         at,
-        names?.[at] || undefined,
+        layout,
         forced.has(at),
         options.hasSigns === true && !withPlus.has(at) ? withoutSigns : options,
       ),
@@ -73,25 +74,25 @@ export async function inferColumns(
   }
   const columns: SourceColumn[] = [];
   const left: number[] = [];
-  const empty: string[] = [];
-  const warnings: string[] = [];
+  const empty: SafeText[] = [];
+  const warnings: SafeText[] = [];
   for (const [i, survey] of surveys.entries()) {
     const at = features[i] as number;
     const codes = codeSurveys.get(at)?.finish();
     const ofWords = wordSurveys.get(at)?.finish(names?.[at] || undefined);
     const found = ofWords ?? (codes === undefined ? survey.finish() : survey.withCodes(codes));
-    if (found === undefined) empty.push(nameOfColumn(names, at));
+    if (found === undefined) empty.push(nameOfColumn(layout, at));
     else if ('message' in found) problems.addOne(found);
     else {
       columns.push(found);
       left.push(at);
-      const [units, more] = [unitNotes(found), survey.notes(found)];
-      warnings.push(...caseNotes('Categories', found.categories ?? []), ...(units.length > 0 ? units : more));
+      const [units, more] = [unitNotes(nameOfColumn(layout, at), found), survey.notes(found)];
+      warnings.push(...caseNotes(safe`Categories`, found.categories ?? []), ...(units.length > 0 ? units : more));
     }
   }
   const notes = [
     ...layout.notes,
-    ...(empty.length === 0 ? [] : [`Empty columns are left out: ${listedInFull(empty)}.`]),
+    ...(empty.length === 0 ? [] : [safe`Empty columns are left out: ${listedInFull(empty)}.`]),
     ...warnings,
   ];
   return { layout: { ...layout, features: left, notes }, columns };
@@ -104,7 +105,7 @@ function textColumn(name: string, { source, layout }: Surveyed, categories: Read
   const use = at === layout.labelAt ? 'the label' : categories.has(at) ? 'in data.categories' : 'left out';
   throw new DataError(
     'DataMalformed',
-    `Column ${nameOfColumn(layout.names, at)} of ${source.name} is in data.words, but it is also ${use}. Give it one use.`,
+    safe`Column ${nameOfColumn(layout, at)} of ${source.name} is in data.words, but it is also ${use}. Give it one use.`,
   );
 }
 

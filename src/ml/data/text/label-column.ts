@@ -1,5 +1,6 @@
 /** Finds the label column of a table if the spec does not set it. Pure. */
 import { DataError } from '../errors.ts';
+import { concat, notData, type SafeText, safe } from '../safe-text.ts';
 import type { TableRecord } from './cells.ts';
 import { nameOfColumn } from './column-names.ts';
 import { kindOf, plainNumber } from './values.ts';
@@ -12,12 +13,12 @@ const LABEL_NAMES = ['label', 'class', 'target', 'y'];
  * @throws DataError if both columns could be the labels
  */
 export function defaultLabel(
-  file: string,
+  file: SafeText,
   names: readonly string[] | undefined,
   candidates: readonly number[],
   below: readonly TableRecord[],
   classes: number | undefined,
-  notes: string[],
+  notes: SafeText[],
 ): number {
   const last = candidates.at(-1) ?? 0;
   const rank = (at: number): number => LABEL_NAMES.indexOf((names?.[at] ?? '').toLowerCase());
@@ -30,12 +31,16 @@ export function defaultLabel(
   if (choice === undefined) {
     throw new DataError(
       'DataMalformed',
-      `${file} has two possible label columns: "${names[best]}" because of its name, and "${names[last]}" because it is the last one. ` +
-        `Set data.label to ${names[best]} or last.`,
+      concat(
+        safe`${file} has two possible label columns: "${usualName(names, best)}" because of its name, and "${nameOfColumn({ names }, last)}" because it is the last one. `,
+        safe`Set data.label to ${usualName(names, best)} or last.`,
+      ),
     );
   }
   if (choice === 'last') return last;
-  notes.push(`Column ${names[best]} is used as the labels because of its name. If that is wrong, set data.label.`);
+  notes.push(
+    safe`Column ${usualName(names, best)} is used as the labels because of its name. If that is wrong, set data.label.`,
+  );
   return best;
 }
 
@@ -43,16 +48,21 @@ export function defaultLabel(
 export function defaultQuantity(
   names: readonly string[] | undefined,
   candidates: readonly number[],
-  notes: string[],
+  notes: SafeText[],
 ): number {
   const last = candidates.at(-1) ?? 0;
   const called = (name: string) => candidates.findLast((at) => names?.[at]?.toLowerCase() === name);
   const usual = [called('target'), called('label'), called('x') === undefined ? called('y') : undefined];
   const best = usual.find((at) => at !== undefined);
   if (best === undefined || usual.includes(last)) return last;
-  notes.push(`Column ${names?.[best]} is used as the labels because of its name. If that is wrong, set data.label.`);
+  notes.push(
+    safe`Column ${usualName(names, best)} is used as the labels because of its name. If that is wrong, set data.label.`,
+  );
   return best;
 }
+
+/** For a column that was found by one of the names in this file. */
+const usualName = (names: readonly string[] | undefined, at: number): SafeText => notData(names?.[at] ?? '');
 
 /** Further names that columns of labels often have. */
 export const LIKELY_NAME =
@@ -64,14 +74,16 @@ export function lastColumnNotes(
   candidates: readonly number[],
   below: readonly TableRecord[],
   areQuantities: boolean,
-): readonly string[] {
+): readonly SafeText[] {
   const [first = 0] = candidates;
   const last = candidates.at(-1) ?? 0;
   if (names === undefined) {
     const isText = (at: number) => kindOf(below[0]?.cells[at] ?? '', 'point') === 'text';
     const isOnlyText = !areQuantities && isText(first) && !candidates.slice(1).some(isText);
     return isOnlyText && candidates.length > 2
-      ? ['The last column is used as the labels. If they are the texts in the first column, set data.label to first.']
+      ? [
+          safe`The last column is used as the labels. If they are the texts in the first column, set data.label to first.`,
+        ]
       : [];
   }
   if (LABEL_NAMES.includes(names[last]?.toLowerCase() ?? '')) return [];
@@ -80,8 +92,8 @@ export function lastColumnNotes(
   const fix =
     other === undefined
       ? 'If that is wrong, set data.label.'
-      : `If they are in column ${names[other]}, set data.label to it.`;
-  return [`The last column, ${nameOfColumn(names, last)}, is used as the labels. ${fix}`];
+      : safe`If they are in column ${usualName(names, other)}, set data.label to it.`;
+  return [safe`The last column, ${nameOfColumn({ names }, last)}, is used as the labels. ${fix}`];
 }
 
 /** How well a column fits as labels. */

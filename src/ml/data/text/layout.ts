@@ -2,11 +2,20 @@
 import type { SplitWay, TaskName } from '../../../api/index.ts';
 import { DataError } from '../errors.ts';
 import { checkOwnColumns } from '../mapping/own-columns.ts';
-import { listed } from '../names.ts';
+import { folded, listed } from '../names.ts';
 import { Problems } from '../problems.ts';
+import { concat, fromData, notData, type SafeText, safe } from '../safe-text.ts';
 import type { TableSchema } from '../schema.ts';
 import type { TableRecord } from './cells.ts';
-import { type Columns, columnFor, distinctNames, indexOfColumn, nameOfColumn, UnusedColumns } from './column-names.ts';
+import {
+  type Columns,
+  columnFor,
+  distinctNames,
+  type Header,
+  indexOfColumn,
+  nameOfColumn,
+  UnusedColumns,
+} from './column-names.ts';
 import { numericIdNotes } from './column-notes.ts';
 import { type Dialect, usualWidth, withoutComments } from './dialect.ts';
 import { splitHeader } from './header.ts';
@@ -25,6 +34,8 @@ export interface ColumnOptions {
   readonly ignore?: readonly string[] | undefined;
   readonly splitWay?: SplitWay | undefined;
   readonly header?: 'present' | 'absent' | undefined;
+  /** Whether the format has names for its columns, as Parquet does. */
+  readonly hasNames?: boolean | undefined;
   /** The columns of the model's table, if this is a different table. */
   readonly schema?: TableSchema | undefined;
   /** Whether `schema` is that of `data.schema`. Then other columns are left out. */
@@ -39,22 +50,20 @@ export interface ColumnOptions {
 }
 
 /** The structure of a table. */
-export interface Layout {
+export interface Layout extends Header {
   /** Number of the last line above the records; 0 if there is none. */
   readonly above: number;
   /** Number of cells in a record. Empty cells may follow. */
   readonly width: number;
   /** What determines the width, for messages: "the header". */
-  readonly standard: string;
-  /** Names of all columns, if there is a header. */
-  readonly names: readonly string[] | undefined;
+  readonly standard: SafeText;
   /** Indexes of the feature columns, in the order in which the model takes them. */
   readonly features: readonly number[];
   /** Index of the label column; -1 if the labels are in another file. */
   readonly labelAt: number;
   /** Index of the column of `data.split.group` or `data.split.time`. */
   readonly splitAt?: number | undefined;
-  readonly notes: readonly string[];
+  readonly notes: readonly SafeText[];
   /** The first records. */
   readonly sample: readonly TableRecord[];
 }
@@ -70,7 +79,7 @@ const MIN_COUNTED_ROWS = 5;
 export function layoutOf(
   records: readonly TableRecord[],
   dialect: Dialect,
-  file: string,
+  file: SafeText,
   options: ColumnOptions,
 ): Layout {
   const { schema, header, classes } = options;
@@ -83,14 +92,17 @@ export function layoutOf(
   const width = usedWidth(full, below);
   const given = full?.slice(0, width);
   const names = given && distinctNames(given);
+  const isHeaderSure = options.hasNames === true || (names !== undefined && hasStatedNames(names, options));
   const notes = [...found.notes];
   const renamed = names?.filter((name, i) => name !== given?.[i]) ?? [];
   if (renamed.length > 0)
-    notes.push(`Some columns have the same name as another one. They are called ${listed(renamed)}.`);
-  if (width < (full?.length ?? usual)) notes.push('Empty columns at the end are left out.');
+    notes.push(
+      safe`Some columns have the same name as another one. They are called ${isHeaderSure ? notData(listed(renamed)) : fromData(listed(renamed))}.`,
+    );
+  if (width < (full?.length ?? usual)) notes.push(safe`Empty columns at the end are left out.`);
   const index = names !== undefined && (isNumbered || isIndex(names[0] ?? '', below)) ? 0 : -1;
-  if (index === 0) notes.push('The first column has no name and only numbers the rows. It is left out.');
-  const columns = { file, names, width };
+  if (index === 0) notes.push(safe`The first column has no name and only numbers the rows. It is left out.`);
+  const columns = { file, names, isHeaderSure, width };
   const { kind, column } = options.splitWay ?? {};
   if (options.own !== undefined) checkOwnColumns(columns, options);
   const splitAt = column === undefined ? undefined : columnFor(column, `data.split.${kind}`, columns);
@@ -110,14 +122,14 @@ export function layoutOf(
   const labelAt =
     options.hasLabelsBeside === true ? -1 : labelOf(options, { ...columns, given }, candidates, below, notes);
   const features = candidates.filter((at) => at !== labelAt);
-  const standard = names === undefined ? `row ${below[0]?.row ?? 1}` : 'the header';
-  const common = { above, width, standard, names, labelAt, splitAt, notes, sample: below };
+  const standard = names === undefined ? safe`row ${below[0]?.row ?? 1}` : safe`the header`;
+  const common = { above, width, standard, names, isHeaderSure, labelAt, splitAt, notes, sample: below };
   if (texts !== undefined) return { ...common, features: texts };
   if (schema === undefined || schema.columns.length === 0) {
     // A short record ends every count, so only the columns that all records have are examined.
     const shortest = below.reduce((least, { cells }) => Math.min(least, cells.length), width);
     for (const at of features.filter((one) => one < shortest)) {
-      const [note] = [...countingNote(at, names, below), ...numericIdNotes(names?.[at] ?? '', at, below)];
+      const [note] = [...countingNote(at, columns, below), ...numericIdNotes(columns, at, below)];
       if (note !== undefined) notes.push(note);
     }
     return { ...common, features };
@@ -130,6 +142,14 @@ export function layoutOf(
 export function expectedNames({ text, schema }: Pick<ColumnOptions, 'text' | 'schema'>): readonly string[] | undefined {
   const known = text?.filter((name) => !isPlace(name)) ?? schema?.columns.flatMap(({ name }) => name ?? []);
   return known?.length === 0 ? undefined : known?.concat(schema?.label ?? []);
+}
+
+/** Whether a line has all the names that the spec and the schema give, and there are some. */
+function hasStatedNames(names: readonly string[], options: ColumnOptions): boolean {
+  const { label } = options;
+  const stated = [...(expectedNames(options) ?? []), ...(label === undefined || isPlace(label) ? [] : [label])];
+  const found = new Set(names.map(folded));
+  return stated.length > 0 && stated.every((name) => found.has(folded(name)));
 }
 
 /** @throws DataError if a column of `data.text` has another use too, or none is left for the labels */
@@ -145,14 +165,16 @@ function checkTexts(
   if (twice !== undefined) {
     throw new DataError(
       'DataMalformed',
-      `Column ${nameOfColumn(columns.names, twice)} of ${columns.file} is in data.text and in ` +
-        `${twice === labelAt ? 'data.label' : 'data.ignore'}. Remove it from one of them.`,
+      concat(
+        safe`Column ${nameOfColumn(columns, twice)} of ${columns.file} is in data.text and in `,
+        safe`${twice === labelAt ? 'data.label' : 'data.ignore'}. Remove it from one of them.`,
+      ),
     );
   }
   if (others.length > 0 || hasLabelsBeside === true) return;
   throw new DataError(
     'DataMalformed',
-    `${columns.file} has no column for the labels besides those of data.text. Add one, or set data.labels.file.`,
+    safe`${columns.file} has no column for the labels besides those of data.text. Add one, or set data.labels.file.`,
   );
 }
 
@@ -160,13 +182,13 @@ function checkTexts(
 function namesBeside(
   { columnNames }: ColumnOptions,
   below: readonly TableRecord[],
-  file: string,
+  file: SafeText,
 ): readonly string[] | undefined {
   const width = usualWidth(below);
   if (columnNames === undefined || columnNames.length === width) return columnNames;
   throw new DataError(
     'DataMalformed',
-    `${file} has ${width} columns, but the file with their names beside it has ${columnNames.length}. Fix or remove that file.`,
+    safe`${file} has ${width} columns, but the file with their names beside it has ${columnNames.length}. Fix or remove that file.`,
   );
 }
 
@@ -204,12 +226,12 @@ const isCount = (cells: readonly string[]): boolean =>
   /^[01](\.0+)?$/.test(cells[0] ?? '') &&
   cells.every((cell, i) => cell !== '' && Number(cell) === i + Number(cells[0]));
 
-function countingNote(at: number, names: readonly string[] | undefined, below: readonly TableRecord[]): string[] {
+function countingNote(at: number, header: Header, below: readonly TableRecord[]): SafeText[] {
   if (below.length < MIN_COUNTED_ROWS || (below[1]?.cells[at] ?? '') !== String(Number(below[0]?.cells[at]) + 1))
     return [];
   if (!isCount(below.map(({ cells }) => cells[at] ?? ''))) return [];
-  const name = names?.[at] || String(at + 1);
-  return [`Column ${name} numbers the rows, but is used as a feature. To leave it out, add it to data.ignore.`];
+  const name = nameOfColumn(header, at);
+  return [safe`Column ${name} numbers the rows, but is used as a feature. To leave it out, add it to data.ignore.`];
 }
 
 function labelOf(
@@ -217,7 +239,7 @@ function labelOf(
   columns: Columns & { readonly given: readonly string[] | undefined },
   candidates: readonly number[],
   below: readonly TableRecord[],
-  notes: string[],
+  notes: SafeText[],
 ): number {
   const { file, names } = columns;
   const [first = 0] = candidates;
@@ -228,7 +250,7 @@ function labelOf(
       const other = candidates.find((one) => one !== last && /^(label|target)$/i.test(names?.[one] ?? ''));
       if (other !== undefined)
         notes.push(
-          `The labels are in the last column because data.label is last, although there is a column ${names?.[other]}.`,
+          safe`The labels are in the last column because data.label is last, although there is a column ${nameOfColumn(columns, other)}.`,
         );
       return last;
     }
@@ -237,7 +259,7 @@ function labelOf(
     if (label.toLowerCase() === 'first') return first;
     throw new DataError(
       'DataMalformed',
-      `Column "${label}" of ${file} is left out, but data.label is set to it. Set data.label to another column.`,
+      safe`Column "${notData(label)}" of ${file} is left out, but data.label is set to it. Set data.label to another column.`,
     );
   }
   if (isDeclared === true && names !== undefined) {
@@ -246,7 +268,7 @@ function labelOf(
     if (only !== undefined && more.length === 0) return only;
     throw new DataError(
       'DataMalformed',
-      `It is not clear which column of ${file} has the labels; its columns are ${listed(names)}. Set data.label to its name.`,
+      safe`It is not clear which column of ${file} has the labels; its columns are ${fromData(listed(names))}. Set data.label to its name.`,
     );
   }
   if (schema !== undefined) {
@@ -255,7 +277,7 @@ function labelOf(
     if (at >= 0) return at;
     throw new DataError(
       'DataMalformed',
-      `There is no column "${schema.label}" in ${file}, but it is the label column of the model's data. The columns are ${listed(names)}.`,
+      safe`There is no column "${notData(schema.label)}" in ${file}, but it is the label column of the model's data. The columns are ${fromData(listed(names))}.`,
     );
   }
   const areQuantities = task === 'regression';
@@ -269,16 +291,17 @@ function labelOf(
 /** The feature columns of a table in the order of the schema, which comes from another table. */
 function matchedColumns(
   schema: TableSchema,
-  { file, names }: { readonly file: string; readonly names: readonly string[] | undefined },
+  columns: Columns,
   features: readonly number[],
   { isDeclared: mayHaveOthers = false, own }: ColumnOptions,
 ): readonly number[] {
+  const { file, names } = columns;
   const wanted = schema.columns;
   if (names === undefined || wanted.every(({ name }) => name === undefined)) {
     if (features.length === wanted.length) return features;
     throw new DataError(
       'DataShapeMismatch',
-      `The rows of ${file} have ${features.length} feature columns, but the model's data have ${wanted.length}. Use the same columns${own && names === undefined ? ', or name them with --header' : ''}.`,
+      safe`The rows of ${file} have ${features.length} feature columns, but the model's data have ${wanted.length}. Use the same columns${own && names === undefined ? ', or name them with --header' : ''}.`,
     );
   }
   const left = new UnusedColumns(names, features);
@@ -287,14 +310,14 @@ function matchedColumns(
     const at = left.take(name);
     if (at !== undefined) return at;
     problems.addOne({
-      message: `There is no column "${name}" in ${file}, but the model needs it. The columns are ${listed(names)}.`,
+      message: safe`There is no column "${notData(name)}" in ${file}, but the model needs it. The columns are ${fromData(listed(names))}.`,
     });
     return [];
   });
   const taken = new Set(places);
   for (const unknown of features.filter((at) => !mayHaveOthers && !taken.has(at))) {
     problems.addOne({
-      message: `There is a column "${names[unknown] || unknown + 1}" in ${file} that the model's data do not have. Remove it, or add it to data.ignore.`,
+      message: safe`There is a column "${nameOfColumn(columns, unknown)}" in ${file} that the model's data do not have. Remove it, or add it to data.ignore.`,
     });
   }
   problems.check();

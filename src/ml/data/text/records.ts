@@ -2,6 +2,7 @@ import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { ByteReader, type ByteSource, storedSize, unpacked } from '../files/byte-source.ts';
 import { lineLimit } from '../files/limits.ts';
+import { notData, type SafeText, safe } from '../safe-text.ts';
 import { RecordReader, type Separator, type TableRecord } from './cells.ts';
 import { type Lines, SEPARATORS } from './dialect.ts';
 import { asUtf8, decoded, formOf, type TextFormat } from './encoding.ts';
@@ -45,14 +46,14 @@ async function detectForm(source: ByteSource, { limits }: ReadContext, encoding?
   return formOf(await reader.take(HEAD_BYTES), known(encoding, source.name));
 }
 
-function known(encoding: string | undefined, file: string): string | undefined {
+function known(encoding: string | undefined, file: SafeText): string | undefined {
   if (encoding === undefined) return undefined;
   try {
     return new TextDecoder(encoding).encoding;
   } catch (error) {
     throw new DataError(
       'DataMalformed',
-      `data.dialect.encoding is "${encoding}", which is not a known encoding. Set it to the encoding of ${file}, such as utf-8 or windows-1252.`,
+      safe`data.dialect.encoding is "${notData(encoding)}", which is not a known encoding. Set it to the encoding of ${file}, such as utf-8 or windows-1252.`,
       { cause: error },
     );
   }
@@ -92,7 +93,7 @@ export async function* linesOf(
     if (row > maxLines) {
       throw new DataError(
         'DataTooLarge',
-        `${source.name} unpacks to more than ${maxLines} lines, the limit for a file of its size. Remove empty lines, or use fewer rows.`,
+        safe`${source.name} unpacks to more than ${maxLines} lines, the limit for a file of its size. Remove empty lines, or use fewer rows.`,
       );
     }
     pending.push(part.subarray(from));
@@ -100,7 +101,7 @@ export async function* linesOf(
     if (pendingBytes > MAX_LINE_BYTES) {
       throw new DataError(
         'DataMalformed',
-        `Row ${row + 1} of ${source.name} is longer than 32 MiB. Use a CSV file with one record per line.`,
+        safe`Row ${row + 1} of ${source.name} is longer than 32 MiB. Use a CSV file with one record per line.`,
       );
     }
   }
@@ -123,7 +124,7 @@ export async function* recordsOf(
   const unclosed = (row = reader.openSince) =>
     new DataError(
       'DataMalformed',
-      `Row ${row} of ${source.name} has a quote that is not closed. Add the closing quote, or remove the opening one.`,
+      safe`Row ${row} of ${source.name} has a quote that is not closed. Add the closing quote, or remove the opening one.`,
     );
   function* records(lines: readonly Line[]): Generator<TableRecord> {
     for (const line of lines) {
@@ -139,7 +140,7 @@ export async function* recordsOf(
 }
 
 /** Checks the number of cells before a line is split, because a line of commas would take very much memory. */
-function checkWidth({ text, row }: Line, separator: Separator, file: string, { limits }: ReadContext): void {
+function checkWidth({ text, row }: Line, separator: Separator, file: SafeText, { limits }: ReadContext): void {
   if (text.length <= limits.columns) return;
   let cells = 1;
   if (separator === 'blanks') for (const _ of text.matchAll(/\s+/g)) cells++;
@@ -147,6 +148,6 @@ function checkWidth({ text, row }: Line, separator: Separator, file: string, { l
   if (cells <= limits.columns + 1) return;
   throw new DataError(
     'DataTooLarge',
-    `Row ${row} of ${file} has ${cells} columns, but the limit is ${limits.columns}. Use fewer columns.`,
+    safe`Row ${row} of ${file} has ${cells} columns, but the limit is ${limits.columns}. Use fewer columns.`,
   );
 }

@@ -1,4 +1,6 @@
 /** Files that were appended to each other repeat their header, with its titles and units. Pure. */
+
+import { safe } from '../safe-text.ts';
 import { type CellTable, mapRecords } from './cell-table.ts';
 import type { TableRecord } from './cells.ts';
 import { usualWidth, withoutComments } from './dialect.ts';
@@ -41,6 +43,8 @@ export function withoutRepeatedHeader(
     notes: () =>
       first === undefined
         ? []
-        : [`Row ${first} repeats the header, as in files that were appended to each other. Such rows are left out.`],
+        : [
+            safe`Row ${first} repeats the header, as in files that were appended to each other. Such rows are left out.`,
+          ],
   });
 }

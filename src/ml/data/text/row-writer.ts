@@ -6,6 +6,7 @@ import { type LabelReader, labelSchema } from '../label-reader.ts';
 import { plainText } from '../names.ts';
 import type { Problem, Problems } from '../problems.ts';
 import { RowKeys } from '../row-keys.ts';
+import { type SafeText, safe } from '../safe-text.ts';
 import type { SourceColumn, TableSchema } from '../schema.ts';
 import { knownWordsOf } from '../words/split-words.ts';
 import type { WordLists } from '../words/word-lists.ts';
@@ -21,7 +22,7 @@ import { type Decimal, isListed, isMissing, isNullWord, plainNumber } from './va
 
 export interface RowOptions {
   /** Name of the file, for messages. */
-  readonly file: string;
+  readonly file: SafeText;
   readonly layout: Layout;
   /** The feature columns, in the order of the layout. */
   readonly columns: readonly SourceColumn[];
@@ -84,7 +85,7 @@ export class RowWriter {
     this.#hasSignedLabels = hasSignedLabels(options);
     this.#ranges = new ColumnRanges(columns);
     this.#keys = new RowKeys(columns);
-    this.#missing = new MissingCells(options.layout.names, this.#isEmptyValue);
+    this.#missing = new MissingCells(options.layout, this.#isEmptyValue);
   }
 
   /** Adds a record, or its problems. @throws DataError if the table is too large, or the search for problems ends */
@@ -133,13 +134,13 @@ export class RowWriter {
   }
 
   /** @throws DataError with all problems of the table */
-  finish(schema: Omit<TableSchema, 'classes'>, notes: readonly string[]): Dataset {
+  finish(schema: Omit<TableSchema, 'classes'>, notes: readonly SafeText[]): Dataset {
     const { builder, labels, file, beside, problems, split } = this.#options;
     try {
       if (beside !== undefined && beside.count !== this.#records) {
         throw new DataError(
           'DataShapeMismatch',
-          `${file} has ${this.#records} records, but ${beside.file} has ${beside.count} labels. Each record needs one label.`,
+          safe`${file} has ${this.#records} records, but ${beside.file} has ${beside.count} labels. Each record needs one label.`,
         );
       }
       // The labels as a whole can only be judged if nearly all of them were read.
@@ -148,7 +149,7 @@ export class RowWriter {
         split?.checkNotEmpty();
         const why = this.#dropped === 0 ? 'a header but no rows' : 'no row without missing cells';
         const advice = this.#missing.notes(0, this.#dropped).slice(-1)[0] ?? 'Use a CSV file with one record per row.';
-        throw new DataError('DataMalformed', `${file} has ${why}. ${advice}`);
+        throw new DataError('DataMalformed', safe`${file} has ${why}. ${advice}`);
       }
       const read = labels.finish();
       problems.check();
@@ -203,7 +204,7 @@ export class RowWriter {
     const problem = isStated ? 'missing' : writeCell(cell, column, decimal, into, start);
     if (column.codes !== undefined && problem !== 'missing') {
       this.#keys.addCode(i, plainText(cell));
-      if (problem === 'invalid') this.#missing.addUnknown(cell, at, 'counts as none of them');
+      if (problem === 'invalid') this.#missing.addUnknown(cell, at, safe`counts as none of them`);
       return undefined;
     }
     if (problem === undefined) {
@@ -222,7 +223,7 @@ export class RowWriter {
       const isNeutral = problem === 'invalid' && this.#isEmptyValue;
       if (!isNeutral) this.#missing.add(cell, at, mayBeValue);
       if (problem === 'invalid' && !isInferred)
-        this.#missing.addUnknown(cell, at, isNeutral ? 'counts as none of them' : 'is read as missing');
+        this.#missing.addUnknown(cell, at, isNeutral ? safe`counts as none of them` : safe`is read as missing`);
       return missing === 'drop' ? 'dropped' : undefined;
     }
     if (!isKept) return undefined;
@@ -245,7 +246,7 @@ export class RowWriter {
     if (missing === 'drop' || missing === 'fill') this.#missing.add('', at, false);
     else
       problems.add('no text', record.row, () =>
-        missingCell({ file, layout, record, at }, 'a text', 'drop or fill', false),
+        missingCell({ file, layout, record, at }, safe`a text`, 'drop or fill', false),
       );
     return missing === 'drop' ? 'dropped' : undefined;
   }
@@ -295,8 +296,8 @@ export class RowWriter {
     if (beside !== undefined && number >= beside.count) return;
     problems.add('no label', record.row, (): Problem => {
       if (beside === undefined)
-        return missingCell({ file, layout, record, at: layout.labelAt }, 'a label', 'drop', mayBeValue);
-      const message = `${beside.file} has no label for record ${number + 1}. Add it, or set data.missing to drop.`;
+        return missingCell({ file, layout, record, at: layout.labelAt }, safe`a label`, 'drop', mayBeValue);
+      const message = safe`${beside.file} has no label for record ${number + 1}. Add it, or set data.missing to drop.`;
       return { message, missing: 'drop' };
     });
   }

@@ -3,6 +3,7 @@ import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { ByteSource } from '../files/byte-source.ts';
 import { quantityOf } from '../quantities.ts';
+import { concat, type SafeText, safe } from '../safe-text.ts';
 import type { TableRecord } from './cells.ts';
 import { recordsIn } from './dialect.ts';
 import { splitHeader } from './header.ts';
@@ -14,7 +15,7 @@ const HEADER = /^(labels?|class(es)?|target|y|name|species|category|activity|kin
 
 /** Labels from a separate file with one label per line, in the order of the records. */
 export interface SeparateLabels {
-  readonly file: string;
+  readonly file: SafeText;
   readonly count: number;
   /** The label of a record, which is numbered from 0 on; empty if there is none. */
   at(record: number): string;
@@ -49,8 +50,10 @@ export async function readSeparateLabels(
       if (more.some((cell) => cell !== '')) {
         throw new DataError(
           'DataMalformed',
-          `Row ${row} of ${source.name} has ${cells.length} columns, but a file of labels must have one. Set data.labels.file to another file.` +
-            (areQuantities ? ' If the commas are part of numbers, set data.dialect.decimal.' : ''),
+          concat(
+            safe`Row ${row} of ${source.name} has ${cells.length} columns, but a file of labels must have one. Set data.labels.file to another file.`,
+            areQuantities ? ' If the commas are part of numbers, set data.dialect.decimal.' : '',
+          ),
         );
       }
       let id = known.get(text);

@@ -7,6 +7,7 @@ import { folded } from '../names.ts';
 import type { Problems } from '../problems.ts';
 import { GrowingArray } from '../row-arrays.ts';
 import { keyOfText } from '../row-keys.ts';
+import { concat, type SafeText, safe } from '../safe-text.ts';
 import type { CellTable } from './cell-table.ts';
 import type { TableRecord } from './cells.ts';
 import { nameOfColumn } from './column-names.ts';
@@ -42,11 +43,12 @@ interface SplitSource {
 export async function splitColumnOf(table: SplitSource): Promise<SplitColumn | undefined> {
   const { splitWay, dialect } = table.wanted;
   if (splitWay === undefined) return undefined;
-  const { labelAt, splitAt, names } = table.layout;
+  const { layout } = table;
+  const { labelAt, splitAt } = layout;
   if (splitAt === labelAt) {
     throw new DataError(
       'DataMalformed',
-      `Column ${nameOfColumn(names, labelAt)} has the labels. Set data.split.${splitWay.kind} or data.label to another column.`,
+      safe`Column ${nameOfColumn(layout, labelAt)} has the labels. Set data.split.${splitWay.kind} or data.label to another column.`,
     );
   }
   return new SplitColumn(table, splitWay.kind, dialect?.dates ?? (await dateOrderOf(table)));
@@ -54,7 +56,7 @@ export async function splitColumnOf(table: SplitSource): Promise<SplitColumn | u
 
 /** The order that the first date with a day above 12 shows. */
 async function dateOrderOf({ source, layout, wanted }: SplitSource): Promise<DateOrder | undefined> {
-  const { splitAt: at, sample, names } = layout;
+  const { splitAt: at, sample } = layout;
   if (at === undefined || !sample.some(({ cells }) => needsOrder(cells[at] ?? ''))) return undefined;
   for await (const records of source.records()) {
     for (const { cells } of records) {
@@ -65,8 +67,10 @@ async function dateOrderOf({ source, layout, wanted }: SplitSource): Promise<Dat
   if (wanted.splitWay?.kind !== 'time') return undefined;
   throw new DataError(
     'DataMalformed',
-    `Column ${nameOfColumn(names, at)} of ${source.name} has no day above 12, so the order of its dates is not clear. ` +
+    concat(
+      safe`Column ${nameOfColumn(layout, at)} of ${source.name} has no day above 12, so the order of its dates is not clear. `,
       'Set data.dialect.dates to dayFirst or monthFirst.',
+    ),
   );
 }
 
@@ -110,13 +114,12 @@ export class SplitColumn {
     const cell = cells[layout.splitAt] ?? '';
     if (this.#isEmpty(cell)) {
       if ((wanted.missing ?? 'refuse') !== 'refuse') this.#emptyRows++;
-      else this.#report(row, `no ${this.#kind}`, 'Fix or remove the row, or set data.missing to drop.');
+      else this.#report(row, safe`no ${this.#kind}`, safe`Fix or remove the row, or set data.missing to drop.`);
       return false;
     }
     this.#value = this.#kind === 'group' ? keyOfGroup(cell, source.dialect.decimal, this.#order) : this.#timeOf(cell);
     if (!Number.isNaN(this.#value)) return true;
-    const fix =
-      'All times must be dates such as 2024-01-31, or all must be numbers. Fix them, or set data.split.time to another column.';
+    const fix = safe`All times must be dates such as 2024-01-31, or all must be numbers. Fix them, or set data.split.time to another column.`;
     this.#report(row, quotedCell(cell), fix);
     return false;
   }
@@ -130,14 +133,14 @@ export class SplitColumn {
     if (this.#values.length > 0 || this.#emptyRows === 0) return;
     throw new DataError(
       'DataMalformed',
-      `Column ${this.#name} of ${this.#table.source.name} is empty. Set data.split.${this.#kind} to another column.`,
+      safe`Column ${this.#name} of ${this.#table.source.name} is empty. Set data.split.${this.#kind} to another column.`,
     );
   }
 
   /** The table with the values of its rows. Can be called once. */
   finish(table: Dataset): Dataset {
     const values = this.#values.finish();
-    const empty = `Rows without a ${this.#kind} in column ${this.#name} are left out: ${this.#emptyRows}.`;
+    const empty = safe`Rows without a ${this.#kind} in column ${this.#name} are left out: ${this.#emptyRows}.`;
     const notes = [
       ...(this.#emptyRows === 0 ? [] : [empty]),
       ...(this.#kind === 'given' ? repeatNotes(table, values) : []),
@@ -146,9 +149,9 @@ export class SplitColumn {
     return { ...table, splitBy: { kind: this.#kind, values }, ...(notes.length > 0 && { notes }) };
   }
 
-  get #name(): string {
-    const { names, splitAt = 0 } = this.#table.layout;
-    return nameOfColumn(names, splitAt);
+  get #name(): SafeText {
+    const { layout } = this.#table;
+    return nameOfColumn(layout, layout.splitAt ?? 0);
   }
 
   #isEmpty(cell: string): boolean {
@@ -163,9 +166,9 @@ export class SplitColumn {
     return this.#hasDates ? secondsOfDate(cell, this.#order) : numberOf(cell, decimal);
   }
 
-  #report(row: number, what: string, fix: string): void {
+  #report(row: number, what: SafeText, fix: SafeText): void {
     const { source, problems } = this.#table;
-    const message = () => `Row ${row} of ${source.name} has ${what} in column ${this.#name}. ${fix}`;
+    const message = () => safe`Row ${row} of ${source.name} has ${what} in column ${this.#name}. ${fix}`;
     problems.add(`split ${fix}`, row, () => ({ message: message() }));
   }
 }

@@ -2,10 +2,12 @@
 import { DataError } from '../errors.ts';
 import { plainText } from '../names.ts';
 import type { Problem } from '../problems.ts';
+import { concat, fromData, joined, notData, type SafeText, safe } from '../safe-text.ts';
 import type { SourceColumn } from '../schema.ts';
 import type { TableRecord } from './cells.ts';
+import { type Header, nameOfColumn } from './column-names.ts';
 import { categoryNotes, freeTextAdvice, looksLikeDate } from './column-notes.ts';
-import { escapeInvisible, hasControlCharacter, isGarbled, quotedCell } from './control-characters.ts';
+import { hasControlCharacter, isGarbled, quotedCell } from './control-characters.ts';
 import { needsOrigin, originOf } from './origin.ts';
 import { isSign } from './signs.ts';
 import { splitUnit, unitOf } from './units.ts';
@@ -32,7 +34,7 @@ const MOSTLY = 0.8;
 const MAX_WORDS = 20;
 
 export interface SurveyOptions {
-  readonly file: string;
+  readonly file: SafeText;
   readonly decimal: Decimal;
   readonly dates?: DateOrder | undefined;
   /** Whether missing cells are filled, so that a value must be imputed. */
@@ -51,23 +53,25 @@ export interface SurveyOptions {
  * @param maxFeatures maximum number of features in a record
  * @throws DataError if there are more than half as many columns
  */
-export function checkSurveyWidth(columns: number, file: string, maxFeatures: number): void {
+export function checkSurveyWidth(columns: number, file: SafeText, maxFeatures: number): void {
   const limit = Math.floor(maxFeatures / 2);
   if (columns <= limit) return;
   throw new DataError(
     'DataTooLarge',
-    `${file} has ${columns} feature columns, but the limit for a table with text, dates or cells to fill is ${limit}. ` +
+    concat(
+      safe`${file} has ${columns} feature columns, but the limit for a table with text, dates or cells to fill is ${limit}. `,
       'Use fewer columns, or only numbers.',
+    ),
   );
 }
 
 /** Ends a survey before the categories of very many columns fill the memory. @throws DataError if they are more than `limit` */
-export function checkCategories(surveys: readonly ColumnSurvey[], file: string, limit: number): void {
+export function checkCategories(surveys: readonly ColumnSurvey[], file: SafeText, limit: number): void {
   if (surveys.length * MAX_CATEGORIES <= limit) return;
   if (surveys.reduce((sum, { minFeatures }) => sum + minFeatures, 0) <= limit) return;
   throw new DataError(
     'DataTooLarge',
-    `The columns of ${file} have more than ${limit} categories in all, the limit. Use fewer columns with text.`,
+    safe`The columns of ${file} have more than ${limit} categories in all, the limit. Use fewer columns with text.`,
   );
 }
 
@@ -77,6 +81,8 @@ type Named = Pick<SourceColumn, 'name' | 'missingValues'>;
 export class ColumnSurvey {
   readonly #at: number;
   readonly #name: string | undefined;
+  /** How messages call the column. */
+  readonly #shown: SafeText;
   readonly #isCategory: boolean;
   readonly #options: SurveyOptions;
   #cells = 0;
@@ -112,9 +118,10 @@ export class ColumnSurvey {
    * @param at index of the column in the file
    * @param isCategory whether the spec says that it has categories, even if all cells are numbers
    */
-  constructor(at: number, name: string | undefined, isCategory: boolean, options: SurveyOptions) {
+  constructor(at: number, header: Header, isCategory: boolean, options: SurveyOptions) {
     this.#at = at;
-    this.#name = name;
+    this.#name = header.names?.[at] || undefined;
+    this.#shown = nameOfColumn(header, at);
     this.#isCategory = isCategory;
     this.#options = options;
     this.#order = options.dates;
@@ -182,7 +189,7 @@ export class ColumnSurvey {
   }
 
   /** Warnings for the column that `finish` returned. */
-  notes({ codes, categories = codes }: SourceColumn): readonly string[] {
+  notes({ codes, categories = codes }: SourceColumn): readonly SafeText[] {
     return categories === undefined || this.#isCategory ? [] : categoryNotes(this.#shown, categories, this.#filled);
   }
 
@@ -209,10 +216,6 @@ export class ColumnSurvey {
     return { fill: null, empty: values < this.#cells ? 'feature' : 'neutral', ...(mean === undefined ? {} : { mean }) };
   }
 
-  get #shown(): string {
-    return escapeInvisible(this.#name?.slice(0, 60) ?? '') || String(this.#at + 1);
-  }
-
   /** Counts a text. @returns whether it is new */
   #count(cell: string): boolean {
     if (this.#texts.size > MAX_CATEGORIES) return false;
@@ -232,13 +235,14 @@ export class ColumnSurvey {
 
   #tooMany(): Problem {
     const text = this.#text ?? '';
-    const advice = ['', ...freeTextAdvice(this.#shown, [...this.#texts.keys()])].join(' ');
+    const advice = joined([safe``, ...freeTextAdvice(this.#shown, [...this.#texts.keys()])], ' ');
     const number = unitOf(text) ? 'If they are numbers, remove the unit from the cells. Otherwise, add' : 'Add';
     const fix = looksLikeDate(text) ? 'If they are dates, write them like 2024-01-31. Otherwise, add' : number;
     return {
-      message:
-        `Column ${this.#shown} of ${this.#options.file} has more than ${MAX_CATEGORIES} different texts, such as ${quotedCell(text)}: ` +
-        `too many for categories. ${fix} it to data.ignore.${advice}`,
+      message: concat(
+        safe`Column ${this.#shown} of ${this.#options.file} has more than ${MAX_CATEGORIES} different texts, such as ${quotedCell(text)}: `,
+        safe`too many for categories. ${fix} it to data.ignore.${advice}`,
+      ),
       ignore: this.#shown,
     };
   }
@@ -248,15 +252,16 @@ export class ColumnSurvey {
     const categories = [...this.#texts.keys()].sort();
     if (categories.some((text) => isGarbled(text, this.#options.isValidText?.()))) {
       return {
-        message:
-          `Column ${this.#shown} of ${file} has text that is not valid UTF-8. Save the file as UTF-8, or set data.dialect.encoding to its ` +
+        message: concat(
+          safe`Column ${this.#shown} of ${file} has text that is not valid UTF-8. Save the file as UTF-8, or set data.dialect.encoding to its `,
           'encoding, such as windows-1252.',
+        ),
       };
     }
     const damaged = categories.find(hasControlCharacter);
     if (damaged !== undefined) {
       return {
-        message: `Column ${this.#shown} of ${file} has the text ${quotedCell(damaged)} with a control character. Remove this character.`,
+        message: safe`Column ${this.#shown} of ${file} has the text ${quotedCell(damaged)} with a control character. Remove this character.`,
       };
     }
     const [fill = ''] = categories.toSorted((a, b) => (this.#texts.get(b) ?? 0) - (this.#texts.get(a) ?? 0));
@@ -267,9 +272,10 @@ export class ColumnSurvey {
     if (this.#otherUnit === undefined) return this.#measured({ ...named, kind: 'number', unit });
     const { cell, row } = this.#otherUnit;
     return {
-      message:
-        `Row ${row} of ${this.#options.file} has ${cell.slice(0, 40)} in column ${this.#at + 1}, but other rows have numbers with ${unit}. ` +
+      message: concat(
+        safe`Row ${row} of ${this.#options.file} has ${fromData(cell.slice(0, 40))} in column ${this.#at + 1}, but other rows have numbers with ${notData(unit)}. `,
         'Use the same unit in all rows.',
+      ),
     };
   }
 
@@ -306,9 +312,10 @@ export class ColumnSurvey {
   #dated(named: Named): SourceColumn | Problem {
     if (this.#ambiguousDate !== undefined && this.#order === undefined) {
       return {
-        message:
-          `Row ${this.#ambiguousDate.row} of ${this.#options.file} has ${this.#ambiguousDate.cell.slice(0, 40)} in column ${this.#shown}, which is ambiguous: the day or the ` +
+        message: concat(
+          safe`Row ${this.#ambiguousDate.row} of ${this.#options.file} has ${fromData(this.#ambiguousDate.cell.slice(0, 40))} in column ${this.#shown}, which is ambiguous: the day or the `,
           'month can come first. Set data.dialect.dates to dayFirst or monthFirst.',
+        ),
       };
     }
     const dates = this.#order === undefined ? {} : { dates: this.#order };

@@ -1,6 +1,7 @@
 /** Finds the totals that spreadsheets and reports have among their records. Their labels would be outliers. Pure. */
 import { listed } from '../names.ts';
 import { quantityOf } from '../quantities.ts';
+import { notData, type SafeText, safe } from '../safe-text.ts';
 import type { TableRecord } from './cells.ts';
 import { quotedCell } from './control-characters.ts';
 import type { Decimal } from './values.ts';
@@ -163,9 +164,9 @@ export class TotalRows {
   }
 }
 
-function noteOn({ cell, rows, count }: Candidates): string {
+function noteOn({ cell, rows, count }: Candidates): SafeText {
   const sign = cell === undefined ? 'the sums of rows above' : quotedCell(cell);
   return count === 1
-    ? `Row ${rows[0]} has ${sign}, but is read like any other row. If it is a total, remove it.`
-    : `${count} rows look like totals, but are read like any other row: ${listed(rows.map(String))}. The first has ${sign}. If they are totals, remove them.`;
+    ? safe`Row ${rows[0]} has ${sign}, but is read like any other row. If it is a total, remove it.`
+    : safe`${count} rows look like totals, but are read like any other row: ${notData(listed(rows.map(String)))}. The first has ${sign}. If they are totals, remove them.`;
 }

@@ -1,4 +1,6 @@
 /** Numbers with a unit: 35 %, $1,200 or 12 kg. Pure. */
+
+import { fromData, notData, type SafeText, safe } from '../safe-text.ts';
 import type { SourceColumn } from '../schema.ts';
 
 const PREFIXED = /^([-+]?)(\p{Sc}) ?([-+]?\d.*)$/u;
@@ -32,18 +34,20 @@ export function splitUnit(cell: string): { readonly unit: string; readonly numbe
 }
 
 /** Notes for the user on the units in a column. */
-export function unitNotes({ name, unit, codes = [], categories = codes }: SourceColumn): readonly string[] {
-  const column = name === undefined ? 'A column' : `Column ${name}`;
-  if (unit !== undefined) return [`${column} has numbers with ${unit}, which are used without it.`];
-  const shown = `such as "${categories[0]?.slice(0, 40)}", which are used as categories`;
+export function unitNotes(name: SafeText, { unit, codes = [], categories = codes }: SourceColumn): readonly SafeText[] {
+  const column = safe`Column ${name}`;
+  if (unit !== undefined) return [safe`${column} has numbers with ${notData(unit)}, which are used without it.`];
+  const shown = safe`such as "${fromData(categories[0]?.slice(0, 40))}", which are used as categories`;
   if (categories.length < MIN_CATEGORIES) return [];
   if (categories.every((text) => DISGUISED.test(text))) {
-    return [`${column} has numbers with other characters, ${shown}. To use them as numbers, remove these characters.`];
+    return [
+      safe`${column} has numbers with other characters, ${shown}. To use them as numbers, remove these characters.`,
+    ];
   }
   const units = new Set(categories.map((text) => unitOf(text)));
   const [only] = units;
   if (units.size !== 1 || only === undefined || only === '') return [];
-  return [`${column} has numbers with a unit, ${shown}. To use them as numbers, remove the unit from the cells.`];
+  return [safe`${column} has numbers with a unit, ${shown}. To use them as numbers, remove the unit from the cells.`];
 }
 
 /** The unit of a number, also one of letters; empty if it has none, undefined for other texts. */

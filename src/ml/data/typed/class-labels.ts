@@ -1,10 +1,11 @@
 /** Whether a column of numbers is read by the names that its file has for them. See `data.classLabels`. Pure. */
+
+import { safe } from '../safe-text.ts';
 import type { TableSpec } from '../table-spec.ts';
 
 export type NamesClasses = (column: string, names: readonly string[]) => boolean;
 
-export const UNUSED_CLASS_NAMES =
-  'The file has names for its classes, but their numbers are read. For the names, create a Model with data.classLabels: names.';
+export const UNUSED_CLASS_NAMES = safe`The file has names for its classes, but their numbers are read. For the names, create a Model with data.classLabels: names.`;
 
 /** A file for a model that exists is read as that model knows the column. */
 export const namesClassesBy =

@@ -1,5 +1,6 @@
 /** Programs store the same duration in different units. A model keeps those of its table, and other files are converted. Pure. */
 import { folded, listed } from '../names.ts';
+import { notData, type SafeText, safe } from '../safe-text.ts';
 import { type TableSchema, TIME_UNITS, type TimeUnit, type TimeUnits } from '../schema.ts';
 import { type CellTable, mapRecords } from '../text/cell-table.ts';
 import { escapeInvisible } from '../text/control-characters.ts';
@@ -35,9 +36,11 @@ export function inTimeUnits(table: CellTable, wanted: TimeUnits | undefined): Ce
   );
 }
 
-export function timeUnitNotes({ timeUnits }: CellTable): readonly string[] {
-  const each = [...(timeUnits ?? [])].map(([name, unit]) => `${escapeInvisible(name.slice(0, 30))} in ${unit}`);
+export function timeUnitNotes({ timeUnits }: CellTable): readonly SafeText[] {
+  const each = [...(timeUnits ?? [])].map(
+    ([name, unit]) => safe`${notData(escapeInvisible(name.slice(0, 30)))} in ${unit}`,
+  );
   return each.length === 0
     ? []
-    : [`Times are read as numbers: ${listed(each)}. Training and predictions need the same unit.`];
+    : [safe`Times are read as numbers: ${listed(each)}. Training and predictions need the same unit.`];
 }

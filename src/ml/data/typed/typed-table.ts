@@ -5,6 +5,7 @@ import { DataError, NoRowsError } from '../errors.ts';
 import { type ByteSource, storedSize, unpackedTooLarge } from '../files/byte-source.ts';
 import { unpackedLimit } from '../files/limits.ts';
 import { folded } from '../names.ts';
+import { concat, notData, type SafeText, safe } from '../safe-text.ts';
 import type { TimeUnits } from '../schema.ts';
 import { SEVERAL_LABELS_ADVICE } from '../several-labels.ts';
 import type { CellTable } from '../text/cell-table.ts';
@@ -24,7 +25,7 @@ export interface TypedRow {
 export interface TypedTable {
   /** Absent if the format does not name columns. Then the first row may be a header. */
   readonly names?: readonly string[] | undefined;
-  readonly notes: readonly string[];
+  readonly notes: readonly SafeText[];
   readonly timeUnits?: TimeUnits;
   /** See {@link CellTable.isValidText}. Default: true, for formats that have only one encoding. */
   readonly isValidText?: () => boolean;
@@ -72,7 +73,10 @@ export async function cellTableOf(
           return text.trim();
         });
         if (total - before > MAX_ROW_CHARACTERS) {
-          throw new DataError('DataTooLarge', `Row ${row} of ${name} is longer than 32 MiB. Leave out its long texts.`);
+          throw new DataError(
+            'DataTooLarge',
+            safe`Row ${row} of ${name} is longer than 32 MiB. Leave out its long texts.`,
+          );
         }
         yield { row, cells };
       }
@@ -83,7 +87,7 @@ export async function cellTableOf(
   const head = await headOf(records());
   const hasNames = table.names !== undefined;
   if (head.length <= (hasNames ? 1 : 0)) {
-    throw new NoRowsError(`${name} has no rows. Use a file with one record per row.`);
+    throw new NoRowsError(safe`${name} has no rows. Use a file with one record per row.`);
   }
   const { notes, timeUnits, isValidText = () => true } = table;
   return {
@@ -126,31 +130,33 @@ export const shownName = (name: string): string => escapeInvisible(name.slice(0,
 export const itemNames = (name: string, length: number): string[] =>
   Array.from({ length }, (_, i) => `${name.slice(0, 100)}[${i}]`);
 
-export const nestedColumn = (name: string, file: string): DataError =>
+export const nestedColumn = (name: string, file: SafeText): DataError =>
   new DataError(
     'DataMalformed',
-    `Column "${shownName(name)}" of ${file} has nested values, which cannot be features. Split it into columns, or add its name to data.ignore.`,
+    safe`Column "${notData(shownName(name))}" of ${file} has nested values, which cannot be features. Split it into columns, or add its name to data.ignore.`,
   );
 
 /** Longer lists are not the labels of a row. */
 const MAX_LABELS_IN_LIST = 20;
 
 /** The end of a message about a column of lists. The readers of formats do not know which column has the labels. */
-export const listAdvice = (length: number, fix: string): string =>
+export const listAdvice = (length: number, fix: SafeText): SafeText =>
   length > MAX_LABELS_IN_LIST
-    ? `To read the column, ${fix}.`
-    : `If it is the label column, rows have several labels. ${SEVERAL_LABELS_ADVICE} For another column, ${fix}.`;
+    ? safe`To read the column, ${fix}.`
+    : safe`If it is the label column, rows have several labels. ${SEVERAL_LABELS_ADVICE} For another column, ${fix}.`;
 
-export const unevenList = (row: number, file: string, name: string, found: number, usual: number): DataError =>
+export const unevenList = (row: number, file: SafeText, name: string, found: number, usual: number): DataError =>
   new DataError(
     'DataShapeMismatch',
-    `Row ${row} of ${file} has ${found} values in column "${shownName(name)}", but the rows above have ${usual}. ` +
-      listAdvice(Math.min(found, usual), 'give all its lists the same length, or add its name to data.ignore'),
+    concat(
+      safe`Row ${row} of ${file} has ${found} values in column "${notData(shownName(name))}", but the rows above have ${usual}. `,
+      listAdvice(Math.min(found, usual), safe`give all its lists the same length, or add its name to data.ignore`),
+    ),
   );
 
 /** Names of columns take much more memory than their cells, so there may be fewer than in a table without names. */
-export function checkWidth(columns: number, file: string, { limits }: ReadContext): void {
+export function checkWidth(columns: number, file: SafeText, { limits }: ReadContext): void {
   const limit = Math.ceil(limits.columns / 4);
   if (columns <= limit) return;
-  throw new DataError('DataTooLarge', `${file} has more than ${limit} columns, the limit. Use fewer columns.`);
+  throw new DataError('DataTooLarge', safe`${file} has more than ${limit} columns, the limit. Use fewer columns.`);
 }

@@ -7,6 +7,7 @@ import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { diskSource } from '../files/byte-source.ts';
 import { ScratchFile } from '../files/scratch-file.ts';
+import { concat, fromData, notData, type SafeText, safe } from '../safe-text.ts';
 import { columnFor } from '../text/column-names.ts';
 import { type UnlabelledOptions, type UnlabelledRecord, valuesIn } from './model-inputs.ts';
 
@@ -16,7 +17,7 @@ import { type UnlabelledOptions, type UnlabelledRecord, valuesIn } from './model
  */
 export async function* arrayRecords(
   open: OpenArray,
-  file: string,
+  file: SafeText,
   options: UnlabelledOptions,
   context: ReadContext,
 ): AsyncGenerator<UnlabelledRecord> {
@@ -32,7 +33,7 @@ export async function* arrayRecords(
       if (element.kind !== 'number') {
         throw new DataError(
           'DataMalformed',
-          `${name} has text, but records must be numbers. Save the table as a CSV file.`,
+          safe`${name} has text, but records must be numbers. Save the table as a CSV file.`,
         );
       }
       const { shape, labelAt } = layoutOf(array.shape, name, options);
@@ -43,7 +44,7 @@ export async function* arrayRecords(
           if (!Number.isFinite(Math.fround(value))) {
             throw new DataError(
               'DataMalformed',
-              `Row ${row + 1} of ${name} has ${value} in column ${i + 1}, which must be a finite number. Fix or remove the row.`,
+              safe`Row ${row + 1} of ${name} has ${fromData(value)} in column ${i + 1}, which must be a finite number. Fix or remove the row.`,
             );
           }
           values[i] = value;
@@ -66,7 +67,7 @@ export async function* arrayRecords(
 /** The shape with the records as its first dimension, and the place of the label; behind the record if there is none. */
 function layoutOf(
   shape: readonly number[],
-  name: string,
+  name: SafeText,
   options: UnlabelledOptions,
 ): { readonly shape: readonly number[]; readonly labelAt: number } {
   const count = valuesIn(options);
@@ -92,7 +93,9 @@ function layoutOf(
   }
   throw new DataError(
     'DataShapeMismatch',
-    `${name} has shape (${shape.join(', ')}), but the model takes records of shape (${(options.shape ?? [count]).join(', ')}). ` +
+    concat(
+      safe`${name} has shape (${notData(shape.join(', '))}), but the model takes records of shape (${notData((options.shape ?? [count]).join(', '))}). `,
       'Save an array with one such record in each row.',
+    ),
   );
 }

@@ -3,6 +3,7 @@ import { isRecord } from '../../../lib/base/index.ts';
 import { isReplaced, widthOf, writeCell } from '../features.ts';
 import type { Instance } from '../instances.ts';
 import { folded } from '../names.ts';
+import type { SafeText } from '../safe-text.ts';
 import type { SourceColumn } from '../schema.ts';
 import { nameOfColumn } from '../text/column-names.ts';
 import { GuessedCells } from './guessed-cells.ts';
@@ -12,7 +13,7 @@ import type { UnlabelledOptions, UnlabelledRecord } from './model-inputs.ts';
 /** Notes say which cells the validator will fill. @throws DataError if a column to keep does not exist */
 export function* instanceRecords(
   instances: readonly Instance[],
-  file: string,
+  file: SafeText,
   { schema, keep, onNote }: Pick<UnlabelledOptions, 'schema' | 'keep' | 'onNote'>,
 ): Generator<UnlabelledRecord> {
   const columns = schema?.columns ?? [];
@@ -29,7 +30,7 @@ export function* instanceRecords(
     for (const [at, cell] of (mayBeFilled ? cellsOf(instance, modelNames) : []).entries()) {
       const source = columns[at];
       const kind = source && guessOf(cell.trim(), source, buffer);
-      if (source && kind) guessed.add({ kind, column: nameOfColumn(modelNames, at), cell, row, source });
+      if (source && kind) guessed.add({ kind, column: nameOfColumn({ names: modelNames }, at), cell, row, source });
     }
     yield { row, instance, ...(keep && kept.of(cellsOf(instance, names))) };
   }

@@ -3,6 +3,7 @@ import type { MappedColumn } from '../../../api/index.ts';
 import { DataError } from '../errors.ts';
 import { type LabelOptions, type LabelReader, labelReader } from '../label-reader.ts';
 import { ColumnCells } from '../mapping/column-cells.ts';
+import { safe } from '../safe-text.ts';
 import { type Decimal, isListed, isMissing, isNullWord } from '../text/values.ts';
 import type { LabelCell } from './model-inputs.ts';
 
@@ -48,7 +49,7 @@ export class KnownLabels {
 
   #quantity(text: string, decimal: Decimal): KnownLabel {
     if (isMissing(text) || isNullWord(text)) return 'missing';
-    const reader = this.#quantities ?? labelReader('', this.#options, { decimal });
+    const reader = this.#quantities ?? labelReader(safe``, this.#options, { decimal });
     this.#quantities = reader;
     return unlessRefused(() => reader.add(text, 0));
   }
@@ -57,7 +58,7 @@ export class KnownLabels {
     const { schema = { columns: [] }, missingValues } = this.#options;
     if (missingValues === undefined && isMissing(text) && !schema.classes?.includes(text)) return 'missing';
     // A reader judges its labels as a whole, so each text gets its own.
-    const reader = labelReader('', { ...this.#options, schema }, { decimal });
+    const reader = labelReader(safe``, { ...this.#options, schema }, { decimal });
     return unlessRefused(() => {
       const id = reader.add(text, 0);
       return reader.finish().relabelled?.[id] ?? id;

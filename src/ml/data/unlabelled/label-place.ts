@@ -1,6 +1,7 @@
 /** Finds the column with the labels in a table that a model is scored on. Pure. */
 import { DataError } from '../errors.ts';
 import { listed } from '../names.ts';
+import { fromData, safe } from '../safe-text.ts';
 import type { TableRecord } from '../text/cells.ts';
 import { type Columns, columnFor, indexOfColumn, nameOfColumn } from '../text/column-names.ts';
 import { defaultLabel, defaultQuantity } from '../text/label-column.ts';
@@ -40,11 +41,14 @@ export function labelPlace(table: LabelledTable, options: LabelPlaceOptions): nu
   const name = nameOf(options);
   const lacking = (what: string) => {
     const columns = names === undefined ? '' : ` Its columns are ${listed(names.map(shownName))}.`;
-    return new DataError('DataShapeMismatch', `${file} ${what}.${columns} Name the column of labels with --label.`);
+    return new DataError(
+      'DataShapeMismatch',
+      safe`${file} ${fromData(what)}.${fromData(columns)} Name the column of labels with --label.`,
+    );
   };
   const checked = (at: number): number => {
     if (!inputs.includes(at)) return at;
-    throw lacking(`cannot have its labels in column ${nameOfColumn(names, at)}, which is an input of the model`);
+    throw lacking(`cannot have its labels in column ${nameOfColumn({ names }, at)}, which is an input of the model`);
   };
   if (column !== undefined) return checked(columnFor(column, '--label', table));
   const isName = name !== undefined && (name === options.schema?.label || !isPlace(name));
@@ -66,6 +70,6 @@ export function labelPlace(table: LabelledTable, options: LabelPlaceOptions): nu
       : defaultLabel(file, names, free, table.below, undefined, []);
   };
   const at = checked(table.byPlace ?? usual());
-  options.onNote(`The labels are taken from column ${nameOfColumn(names, at)}. If that is wrong, add --label.`);
+  options.onNote(`The labels are taken from column ${nameOfColumn({ names }, at)}. If that is wrong, add --label.`);
   return at;
 }

@@ -12,6 +12,7 @@ import { formatOf } from '../files/file-format.ts';
 import { withEmbeddedImages } from '../images/embedded-images.ts';
 import { folderOf, imageLayout, SPLITS } from '../images/image-layout.ts';
 import { sourceOf } from '../read-file.ts';
+import { fromData, notData, safe } from '../safe-text.ts';
 import type { CsvOptions } from '../text/csv.ts';
 import { readSeparateLabels } from '../text/separate-labels.ts';
 import { namesClassesBy } from '../typed/class-labels.ts';
@@ -49,14 +50,18 @@ export async function labelsBeside(
   const labels = options.labels && fileOf(options.labels);
   if (areImages) return imageLabels(file, labels, options);
   if (labels !== undefined && options.column !== undefined)
-    throw new DataError('DataMalformed', `The labels are in ${labels.name}, so --label has no effect. Leave it out.`);
+    throw new DataError(
+      'DataMalformed',
+      safe`The labels are in ${labels.name}, so --label has no effect. Leave it out.`,
+    );
   if (labels !== undefined) return labelsInFile(labels, options);
   const source = fileOf(file);
   const names = (await formatOf(source, 'auto', USER_CONTEXT)) === 'npz' ? await namesIn(source, USER_CONTEXT) : [];
-  if (names.length < 2) throw new DataError('DataMalformed', `${file.name} has no labels. Give them with --labels.`);
-  const array = options.column ?? labelsName(names, recordsName(names, file.name), options.label);
+  if (names.length < 2)
+    throw new DataError('DataMalformed', safe`${fromData(file.name)} has no labels. Give them with --labels.`);
+  const array = options.column ?? labelsName(names, recordsName(names, source.name), options.label);
   if (array === undefined) {
-    const message = `${file.name} has no array with a usual name for labels, such as y. Name it with --label.`;
+    const message = safe`${fromData(file.name)} has no array with a usual name for labels, such as y. Name it with --label.`;
     throw new DataError('DataMalformed', message);
   }
   options.onNote(`The labels are in array ${shownName(array)}.`);
@@ -65,8 +70,8 @@ export async function labelsBeside(
 
 function fileOf({ name, bytes }: NamedBytes): ByteSource {
   if ('folder' in bytes)
-    throw new DataError('DataMalformed', `${name} is a folder. Give --labels a file with the labels.`);
-  return sourceOf(bytes, name);
+    throw new DataError('DataMalformed', safe`${fromData(name)} is a folder. Give --labels a file with the labels.`);
+  return sourceOf(bytes, notData(name));
 }
 
 async function labelsInFile(source: ByteSource, options: BesideOptions): Promise<LabelsBeside> {
@@ -74,7 +79,7 @@ async function labelsInFile(source: ByteSource, options: BesideOptions): Promise
   if (format === 'npy') return labelsInArray(npyArray(source, USER_CONTEXT));
   if (format === 'idx') return labelsInArray(idxArray(source, USER_CONTEXT));
   if (format !== 'csv') {
-    const message = `${source.name} cannot be read as labels. Give --labels a text with a label on each line, or an npy or idx array.`;
+    const message = safe`${source.name} cannot be read as labels. Give --labels a text with a label on each line, or an npy or idx array.`;
     throw new DataError('DataFormatUnknown', message);
   }
   const { at, count } = await readSeparateLabels(source, USER_CONTEXT, options);
@@ -88,7 +93,7 @@ const labelsInArray = (open: OpenArray): Promise<LabelsBeside> =>
     if (shape.length === 0 || shape.slice(1).some((side) => side !== 1)) {
       throw new DataError(
         'DataShapeMismatch',
-        `${name} has shape (${shape.join(', ')}), but labels must be one number or name for each record. If they are one-hot, save numpy.argmax(labels, axis=1).`,
+        safe`${name} has shape (${notData(shape.join(', '))}), but labels must be one number or name for each record. If they are one-hot, save numpy.argmax(labels, axis=1).`,
       );
     }
     checkRows(shape[0] ?? 0, name, USER_CONTEXT);
@@ -103,7 +108,7 @@ async function imageLabels(
   labels: ByteSource | undefined,
   options: BesideOptions,
 ): Promise<LabelsBeside> {
-  const source = 'folder' in bytes ? { folder: bytes.folder, name } : sourceOf(bytes, name);
+  const source = 'folder' in bytes ? { folder: bytes.folder, name: notData(name) } : sourceOf(bytes, notData(name));
   const wanted = { ...options, label: options.column ?? options.label, missing: 'drop' } as const;
   const reading = { choose: testTables, namesClasses: namesClassesBy(options) };
   const embedded = labels === undefined ? await withEmbeddedImages(source, reading, USER_CONTEXT) : undefined;

@@ -5,6 +5,7 @@ import { DataError } from '../errors.ts';
 import { cellValue, expectedValue, isExtended, isReplaced, widthOf, writeCell } from '../features.ts';
 import type { Cell } from '../instances.ts';
 import { folded, listed } from '../names.ts';
+import { fromData, type SafeText, safe } from '../safe-text.ts';
 import type { SourceColumn } from '../schema.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import type { TableRecord } from '../text/cells.ts';
@@ -86,7 +87,7 @@ export async function* tableRecords(stored: CellTable, options: UnlabelledOption
       const { cells, row } = record;
       if (row <= Math.max(header.above, table.above) || (!table.hasNames && cells.every((cell) => cell === '')))
         continue;
-      const wrong = (what: string) => new DataError('DataMalformed', `Row ${row} of ${file} ${what}`);
+      const wrong = (what: string) => new DataError('DataMalformed', safe`Row ${row} of ${file} ${fromData(what)}`);
       // Only cells that the model does not take, such as the label, may be left out at the end.
       if (cells.length < needed || cells.length < width - 1 || cells.slice(width).some(Boolean)) {
         throw wrong(`has ${cells.length} columns, but the table has ${width}. Fix or remove the row.`);
@@ -164,7 +165,7 @@ export function headerOf(
 /** The places of the model's columns; undefined if the table or the model has no names. */
 function byName(
   given: readonly string[] | undefined,
-  file: string,
+  file: SafeText,
   options: UnlabelledOptions,
 ): readonly number[] | undefined {
   if (given === undefined || namesOf(options).length === 0) return undefined;
@@ -176,7 +177,7 @@ function byName(
   if (lacking.length > 0) {
     throw new DataError(
       'DataShapeMismatch',
-      `${file} lacks columns that the model needs: ${listed(lacking.map(shownName))}. Its columns are ${listed(names.map(shownName))}. Add or rename them.`,
+      safe`${file} lacks columns that the model needs: ${fromData(listed(lacking.map(shownName)))}. Its columns are ${fromData(listed(names.map(shownName)))}. Add or rename them.`,
     );
   }
   return places;
@@ -195,7 +196,7 @@ function noteUnused(names: readonly string[], used: readonly number[], options: 
 function byPlace(
   names: readonly string[] | undefined,
   width: number,
-  file: string,
+  file: SafeText,
   options: UnlabelledOptions,
 ): Pick<LabelledTable, 'inputs' | 'byPlace'> {
   const count = valuesIn(options);
@@ -226,8 +227,8 @@ function byPlace(
   throw new DataError(
     'DataShapeMismatch',
     layout === undefined
-      ? `${file} has ${width} columns, but the model takes ${count}. Use the columns of the training data, with their header if they have one.`
-      : `${file} has one column more than the model takes, which can be the label or the ignored column. Remove it, or give both.`,
+      ? safe`${file} has ${width} columns, but the model takes ${count}. Use the columns of the training data, with their header if they have one.`
+      : safe`${file} has one column more than the model takes, which can be the label or the ignored column. Remove it, or give both.`,
   );
 }
 

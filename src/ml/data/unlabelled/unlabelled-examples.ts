@@ -4,6 +4,7 @@ import { DataError } from '../errors.ts';
 import type { DataBytes } from '../files/data-file.ts';
 import { DEFAULT_DATA_LIMITS } from '../files/limits.ts';
 import { ImageDecoder } from '../images/image-decoder.ts';
+import { fromData, notData, safe } from '../safe-text.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import type { TableRecord } from '../text/cells.ts';
 import { columnFor, distinctNames, indexOfColumn, nameOfColumn } from '../text/column-names.ts';
@@ -55,11 +56,11 @@ export function unlabelledExamples(
     throw new DataError(
       'DataShapeMismatch',
       text === undefined
-        ? `The model takes images. Use PNG, JPEG or WebP files instead of ${name}.`
-        : `The model takes texts. Use a table with the columns ${text.join(', ')} instead of ${name}.`,
+        ? safe`The model takes images. Use PNG, JPEG or WebP files instead of ${fromData(name)}.`
+        : safe`The model takes texts. Use a table with the columns ${notData(text.join(', '))} instead of ${fromData(name)}.`,
     );
   };
-  return readUnlabelled<UnlabelledExample>(file, name, options, context, {
+  return readUnlabelled<UnlabelledExample>(file, notData(name), options, context, {
     takesImages: text === undefined,
     isIgnored: text && alsoReading(options.keep?.columns ?? [], alsoReadingLabels(options, allBut(text))),
     async *table(table, reopen) {
@@ -92,7 +93,7 @@ async function* textsIn(
   const places = text.map((column) => columnFor(column, 'data.text', { file, names, width }));
   const kept = keptInTable(keep, table, { file, names, width });
   const labelAt = labelPlace({ file, names, width, below: header.below, inputs: places }, options);
-  const column = places.map((at) => nameOfColumn(names, at)).join(' + ');
+  const column = places.map((at) => nameOfColumn({ names }, at)).join(' + ');
   const source = { kind: 'category', ...(missing === 'fill' && { fill: '' }) } as const;
   const guessed = new GuessedCells();
   let rows = 0;
@@ -104,7 +105,7 @@ async function* textsIn(
       if (row <= Math.max(header.above, table.above) || (!table.hasNames && cells.every((cell) => cell === '')))
         continue;
       const wrong = (what: string) =>
-        new DataError('DataMalformed', `Row ${row} of ${file} ${what}. Fix or remove the row.`);
+        new DataError('DataMalformed', safe`Row ${row} of ${file} ${fromData(what)}. Fix or remove the row.`);
       if (cells.length < width - 1 || cells.slice(width).some(Boolean))
         throw wrong(`has ${cells.length} columns, but the table has ${width}`);
       const input = joinedText(record, places, missingValues);

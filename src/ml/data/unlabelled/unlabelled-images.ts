@@ -4,6 +4,7 @@ import type { ArchivedFile } from '../files/zip.ts';
 import { filesIn, type ImageSource } from '../images/image-files.ts';
 import { isImage, isOtherImage, otherFormatError } from '../images/image-index.ts';
 import { UnreadableImages } from '../images/unreadable.ts';
+import { safe } from '../safe-text.ts';
 import { shownName } from '../typed/typed-table.ts';
 import type { UnlabelledOptions } from './model-inputs.ts';
 
@@ -49,7 +50,7 @@ export async function* eachImage<T>(
     }
     yield { row: ++row, file: path, image };
   }
-  if (readable === 0) unreadable.refuse(`No image in ${source.name} can be read.`);
+  if (readable === 0) unreadable.refuse(safe`No image in ${source.name} can be read.`);
   unreadable.checkShare(readable, source.name);
   for (const note of unreadable.notes()) onNote(note);
 }

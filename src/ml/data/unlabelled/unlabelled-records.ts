@@ -13,6 +13,7 @@ import { type ByteSource, unpacked } from '../files/byte-source.ts';
 import type { DataBytes } from '../files/data-file.ts';
 import { formatOf, type TableFormat, tableFormatOf } from '../files/file-format.ts';
 import { DEFAULT_DATA_LIMITS } from '../files/limits.ts';
+import { shownPath } from '../files/shown-path.ts';
 import { unpackedFile } from '../files/unpacked-file.ts';
 import { copyPixels } from '../images/copy-pixels.ts';
 import { startsLikeImage } from '../images/decode.ts';
@@ -27,6 +28,7 @@ import { listed, listedInFull } from '../names.ts';
 import { joinParts } from '../parts/join-parts.ts';
 import { type TableParts, tablePartsIn } from '../parts/table-parts.ts';
 import { sourceOf } from '../read-file.ts';
+import { fromData, type SafeText, safe } from '../safe-text.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import { separatorName } from '../text/csv.ts';
 import type { DialectSpec } from '../text/dialect.ts';
@@ -62,7 +64,7 @@ interface Readers<T> {
  */
 export function unlabelledRecords(
   file: DataBytes,
-  name: string,
+  name: SafeText,
   options: UnlabelledOptions,
   context: ReadContext = USER_CONTEXT,
 ): AsyncGenerator<UnlabelledRecord> {
@@ -81,7 +83,7 @@ export function unlabelledRecords(
 /** Detects the format of a file, and passes it to the reader for its kind. @throws DataError */
 export async function* readUnlabelled<T>(
   file: DataBytes,
-  name: string,
+  name: SafeText,
   options: FileOptions,
   context: ReadContext,
   readers: Readers<T>,
@@ -215,7 +217,7 @@ async function* archivedRecords<T>(
   if (other !== undefined) {
     throw new DataError(
       'DataMalformed',
-      `${source.name} has ${tables.length} tables: ${listed(tables.map(shownName))}. Unpack the one to predict.`,
+      safe`${source.name} has ${tables.length} tables: ${fromData(listed(tables.map(shownName)))}. Unpack the one to predict.`,
     );
   }
   for await (const entry of archiveEntries(source, context)) {
@@ -223,7 +225,7 @@ async function* archivedRecords<T>(
     const unused = [...tables.filter((one) => one !== path), ...skipped];
     if (unused.length > 0)
       options.onNote(`The table is ${shownName(path)} in ${source.name}. Not used: ${listedInFull(unused)}.`);
-    const file = await unpackedFile(`${shownName(path)} in ${source.name}`, entry.bytes(), context);
+    const file = await unpackedFile(safe`${shownPath(path)} in ${source.name}`, entry.bytes(), context);
     try {
       const table = { ...file.source, archiveSize: source.size };
       return yield* read(table, await tableFormatOf(table, context));
@@ -244,7 +246,7 @@ async function* imageRecords(
   if (!isImageShape(size) || height * width * channels !== columns) {
     throw new DataError(
       'DataShapeMismatch',
-      `The model does not take images: its records are ${columns} numbers. Use a table or an array instead of ${source.name}.`,
+      safe`The model does not take images: its records are ${columns} numbers. Use a table or an array instead of ${source.name}.`,
     );
   }
   const decoder = new ImageDecoder(source, context);

@@ -4,6 +4,7 @@ import { type FittedColumn, FOLDS, mostFrequent, type TrainingRows } from '../co
 import type { Dataset } from '../dataset.ts';
 import { labelsAt } from '../label-arrays.ts';
 import { rowsWhere } from '../row-arrays.ts';
+import { safe } from '../safe-text.ts';
 import type { SourceColumn } from '../schema.ts';
 import type { Rows } from '../split.ts';
 import { mix } from '../validation-rows.ts';
@@ -55,7 +56,7 @@ export function fitWords(column: SourceColumn, text: number, training: TrainingR
     },
     note: (name) =>
       kept.length === 0
-        ? `No word of column ${name} is in ${MIN_WORD_ROWS} training rows, so nothing is learned from its texts.`
+        ? safe`No word of column ${name} is in ${MIN_WORD_ROWS} training rows, so nothing is learned from its texts.`
         : undefined,
   };
 }

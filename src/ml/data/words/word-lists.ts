@@ -2,6 +2,7 @@
 import type { Dataset, ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { ScratchFile } from '../files/scratch-file.ts';
+import { type SafeText, safe } from '../safe-text.ts';
 
 const BYTES_PER_WORD = Uint16Array.BYTES_PER_ELEMENT;
 /** Places of words have 32 bits. */
@@ -10,7 +11,7 @@ const INITIAL_LENGTH = 1024;
 
 /** Holds one list for each text of each row. When the memory for them is full, they are moved to the scratch volume. */
 export class WordLists {
-  readonly #file: string;
+  readonly #file: SafeText;
   readonly #textsPerRow: number;
   readonly #context: ReadContext;
   /** The words that follow those on the scratch volume. */
@@ -23,7 +24,7 @@ export class WordLists {
   #scratch: ScratchFile | undefined;
 
   /** @param file its name, for messages */
-  constructor(file: string, textsPerRow: number, context: ReadContext) {
+  constructor(file: SafeText, textsPerRow: number, context: ReadContext) {
     this.#file = file;
     this.#textsPerRow = textsPerRow;
     this.#context = context;
@@ -33,7 +34,10 @@ export class WordLists {
   add(words: readonly number[]): void {
     const { memoryBytes, scratchBytes } = this.#context.limits;
     if (this.#words + words.length > Math.min(MAX_STORED_WORDS, scratchBytes / BYTES_PER_WORD))
-      throw new DataError('DataTooLarge', `The columns of data.words in ${this.#file} are too long. Use fewer rows.`);
+      throw new DataError(
+        'DataTooLarge',
+        safe`The columns of data.words in ${this.#file} are too long. Use fewer rows.`,
+      );
     if ((this.#words - this.#wordsOnDisk + words.length) * BYTES_PER_WORD > memoryBytes / 2) this.#moveToDisk();
     const at = this.#words - this.#wordsOnDisk;
     while (at + words.length > this.#recent.length) this.#recent = new Uint16Array(doubled(this.#recent));

@@ -2,6 +2,7 @@
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { ByteSource } from '../files/byte-source.ts';
+import { concat, type SafeText, safe } from '../safe-text.ts';
 import { isMissing } from '../text/values.ts';
 import type { Value } from '../typed/typed-table.ts';
 import type { Sheet, Workbook } from './workbook.ts';
@@ -39,7 +40,7 @@ export async function* sheetRows(
 class SheetReader implements XmlListener {
   readonly rows: SparseRow[] = [];
   readonly #workbook: Workbook;
-  readonly #file: string;
+  readonly #file: SafeText;
   readonly #text = new RichText();
   /** Characters in `rows` and in the current row. */
   #characters = 0;
@@ -50,7 +51,7 @@ class SheetReader implements XmlListener {
   #style = 0;
   #hasFormula = false;
 
-  constructor(workbook: Workbook, file: string) {
+  constructor(workbook: Workbook, file: SafeText) {
     this.#workbook = workbook;
     this.#file = file;
   }
@@ -93,8 +94,10 @@ class SheetReader implements XmlListener {
       if (!this.#hasFormula || this.#type === 'str') return '';
       throw new DataError(
         'DataMalformed',
-        `Row ${this.#row} of ${this.#file} has a formula in column ${this.#column + 1} that was never calculated. ` +
+        concat(
+          safe`Row ${this.#row} of ${this.#file} has a formula in column ${this.#column + 1} that was never calculated. `,
           'Open the file in Excel or LibreOffice, and save it again.',
+        ),
       );
     }
     if (this.#type === 'b') return text === '1' || text === 'true';

@@ -3,6 +3,7 @@ import path from 'node:path';
 import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { ByteSource } from '../files/byte-source.ts';
+import { safe } from '../safe-text.ts';
 import { RichText, readXml } from './xml.ts';
 
 export interface Sheet {
@@ -117,7 +118,7 @@ async function readTexts(source: ByteSource, file: string, context: ReadContext)
   const add = (text: Buffer): void => {
     const start = ends[count++] ?? 0;
     if (start + text.length + 4 * (count + 1) > MAX_SHARED_BYTES) {
-      throw new DataError('DataTooLarge', `${source.name} has more than 128 MiB of text. Save the table as CSV.`);
+      throw new DataError('DataTooLarge', safe`${source.name} has more than 128 MiB of text. Save the table as CSV.`);
     }
     grow(bytes, start + text.length);
     grow(offsets, 4 * (count + 1));

@@ -3,6 +3,7 @@ import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { ByteSource } from '../files/byte-source.ts';
 import { indexOfName, listed, listedInFull } from '../names.ts';
+import { fromData, notData, type SafeText, safe } from '../safe-text.ts';
 import { shownName, type TypedRow, type TypedTable, type Value } from '../typed/typed-table.ts';
 import { type SparseRow, sheetRows } from './sheet-rows.ts';
 import { readWorkbook, type Sheet } from './workbook.ts';
@@ -36,15 +37,15 @@ export async function openXlsx(
   if (found === undefined && untried.length > 0) {
     throw new DataError(
       'DataMalformed',
-      `${source.name} has no rows in its first visible sheets. It also has ${namesOf(untried)}. To use another sheet, set data.dialect.sheet.`,
+      safe`${source.name} has no rows in its first visible sheets. It also has ${fromData(namesOf(untried))}. To use another sheet, set data.dialect.sheet.`,
     );
   }
   if (found === undefined) {
-    throw new DataError('DataMalformed', `${source.name} has no rows. Use a workbook with one record per row.`);
+    throw new DataError('DataMalformed', safe`${source.name} has no rows. Use a workbook with one record per row.`);
   }
   const { sheet, width } = found;
   const others = workbook.sheets.filter((other) => other !== sheet);
-  const note = `The table is sheet ${shownName(sheet.name)}. Not used: ${namesOf(others)}. To use another sheet, set data.dialect.sheet.`;
+  const note = safe`The table is sheet ${fromData(shownName(sheet.name))}. Not used: ${fromData(namesOf(others))}. To use another sheet, set data.dialect.sheet.`;
   function* filled(rows: readonly SparseRow[]): Generator<TypedRow> {
     for (const { row, cells } of rows) {
       const values = new Array<Value>(Math.max(width, widthOf(cells))).fill(null);
@@ -66,13 +67,13 @@ const namesOf = (sheets: readonly Sheet[]): string =>
 const widthOf = (cells: SparseRow['cells']): number =>
   [...cells.keys()].reduce((most, at) => Math.max(most, at + 1), 0);
 
-function named(sheets: readonly Sheet[], wanted: string, file: string): Sheet {
+function named(sheets: readonly Sheet[], wanted: string, file: SafeText): Sheet {
   const names = sheets.map(({ name }) => name);
   const sheet = sheets[indexOfName(names, wanted)];
   if (sheet !== undefined) return sheet;
   throw new DataError(
     'DataMalformed',
-    `${file} has no sheet "${wanted}"; its sheets are ${listed(names.map(shownName))}. Set data.dialect.sheet to one of them.`,
+    safe`${file} has no sheet "${notData(wanted)}"; its sheets are ${fromData(listed(names.map(shownName)))}. Set data.dialect.sheet to one of them.`,
   );
 }
 

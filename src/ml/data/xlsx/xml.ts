@@ -5,6 +5,7 @@ import type { ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import type { ByteSource } from '../files/byte-source.ts';
 import { zipEntries } from '../files/zip.ts';
+import { fromData, type SafeText, safe } from '../safe-text.ts';
 import { shownName } from '../typed/typed-table.ts';
 
 /** The value of an attribute, by its name without a prefix. */
@@ -82,11 +83,11 @@ export async function readXml(...options: Parameters<typeof xmlParts>): Promise<
   for await (const _ of xmlParts(...options));
 }
 
-function damaged(error: unknown, file: string): DataError {
+function damaged(error: unknown, file: SafeText): DataError {
   if (error instanceof DataError) return error;
   return new DataError(
     'DataMalformed',
-    `${file} is a damaged Excel workbook (${shownName(errorMessage(error))}). Save or copy it again.`,
+    safe`${file} is a damaged Excel workbook (${fromData(shownName(errorMessage(error)))}). Save or copy it again.`,
     { cause: error },
   );
 }

@@ -6,7 +6,7 @@ import { fromWebToken } from '@aws-sdk/credential-provider-web-identity';
 import type { Dispatcher } from 'undici';
 import { type Grant, S3_KEYS } from '../../../api/index.ts';
 import { shortErrorMessage } from '../../../lib/base/index.ts';
-import { DataError } from '../../data/index.ts';
+import { DataError, notData, safe } from '../../data/index.ts';
 import type { Environment } from '../dispatcher.ts';
 import { type Grants, optionalKey, requiredKey } from '../grants.ts';
 import { requestHandlerOf } from './request-handler.ts';
@@ -79,11 +79,11 @@ async function fromPod(env: Environment, region: string, dispatcher: Dispatcher)
   } catch (error) {
     throw new DataError(
       'DataUnreachable',
-      `The pod could not assume its role (${shortErrorMessage(error)}). Check that the role trusts the ServiceAccount of the validators.`,
+      safe`The pod could not assume its role (${notData(shortErrorMessage(error))}). Check that the role trusts the ServiceAccount of the validators.`,
     );
   }
   throw new DataError(
     'DataUnreachable',
-    'A grant has podIdentity, but the pod has no role. Set podTemplate.spec.serviceAccountName of the fleet to a ServiceAccount that has one, or use secretRef.',
+    safe`A grant has podIdentity, but the pod has no role. Set podTemplate.spec.serviceAccountName of the fleet to a ServiceAccount that has one, or use secretRef.`,
   );
 }

@@ -1,4 +1,4 @@
-import { DataError } from '../../data/index.ts';
+import { DataError, notData, safe } from '../../data/index.ts';
 import { type Access, type Grants, grantFor } from '../grants.ts';
 import type { S3Bucket } from './s3-bucket.ts';
 
@@ -9,7 +9,7 @@ export async function openBucket(url: string, access: Access, grants: Grants): P
     const entry = access === 'write' ? 'an entry with write: true' : 'an entry';
     throw new DataError(
       'DataUnreachable',
-      `No grant allows Models to ${access} ${url}. Correct the URL, or add ${entry} for it to spec.template.spec.grants of the fleet.`,
+      safe`No grant allows Models to ${access} ${notData(url)}. Correct the URL, or add ${entry} for it to spec.template.spec.grants of the fleet.`,
     );
   }
   const { S3Bucket } = await import('./s3-bucket.ts');

@@ -1,7 +1,7 @@
 import { fieldAt, type Grant } from '../../../api/index.ts';
 import { toError } from '../../../lib/base/index.ts';
 import { errorCode } from '../../../lib/disk/index.ts';
-import { DataError } from '../../data/index.ts';
+import { DataError, notData, type SafeText, safe } from '../../data/index.ts';
 
 const PERMISSIONS = { list: 's3:ListBucket', read: 's3:GetObject', write: 's3:PutObject' } as const;
 export type Action = keyof typeof PERMISSIONS;
@@ -10,7 +10,7 @@ export type Action = keyof typeof PERMISSIONS;
 export const statusOf = (error: unknown): unknown => fieldAt(error, '$metadata.httpStatusCode');
 
 /** Says why a request has failed, and how to fix it. Only the code of the answer is quoted: its text may repeat a credential. */
-export function refusal(error: unknown, action: Action, url: string, grant: Grant): DataError {
+export function refusal(error: unknown, action: Action, url: SafeText, grant: Grant): DataError {
   if (error instanceof DataError) return error;
   const status = statusOf(error);
   const { name } = toError(error);
@@ -18,7 +18,10 @@ export function refusal(error: unknown, action: Action, url: string, grant: Gran
   const code = status === undefined ? (errorCode(error) ?? 'no answer') : hasCode ? name : `status ${status}`;
   const store = grant.endpoint ?? 'Amazon S3';
   const fix = fixOf(code, status, action, grant);
-  return new DataError('DataUnreachable', `Could not ${action} ${url} at ${store} (${code}). ${fix}`);
+  return new DataError(
+    'DataUnreachable',
+    safe`Could not ${action} ${url} at ${notData(store)} (${notData(code)}). ${notData(fix)}`,
+  );
 }
 
 function fixOf(code: string, status: unknown, action: Action, { secretRef, podIdentity }: Grant): string {

@@ -8,7 +8,7 @@ import {
 } from '@aws-sdk/client-s3';
 import type { Dispatcher } from 'undici';
 import type { Grant } from '../../../api/index.ts';
-import { DataError } from '../../data/index.ts';
+import { concat, DataError, notData, type SafeText, safe, shownPath } from '../../data/index.ts';
 import { singleHopDispatcher } from '../dispatcher.ts';
 import { asFolder, covers, type Grants } from '../grants.ts';
 import type { Bucket, BucketObject } from './bucket.ts';
@@ -60,7 +60,7 @@ export class S3Bucket implements Bucket {
         if (objects.length <= MAX_OBJECTS && ++pages < MAX_PAGES) continue;
         throw new DataError(
           'DataTooLarge',
-          `${url} has more than ${MAX_OBJECTS} objects. Name a longer prefix, or pack the files as a tar.`,
+          safe`${notData(url)} has more than ${MAX_OBJECTS} objects. Name a longer prefix, or pack the files as a tar.`,
         );
       }
       return objects;
@@ -104,16 +104,25 @@ export class S3Bucket implements Bucket {
     return key === '' ? this.#url : asFolder(this.#url) + key;
   }
 
+  /** The name of an object in a folder can be that of a patient. */
+  #shown(url: string): SafeText {
+    const folder = asFolder(this.#url);
+    return url === this.#url ? notData(url) : concat(notData(folder), shownPath(url.slice(folder.length)));
+  }
+
   /** Every request passes here, since keys may come from files in the bucket. */
   #placeOf(url: string): { readonly Bucket: string; readonly Key: string } {
     if (!covers(this.#grant, url))
-      throw new DataError('DataUnreachable', `${url} leads out of ${this.#grant.url}. Use a key without "..".`);
+      throw new DataError(
+        'DataUnreachable',
+        safe`${this.#shown(url)} leads out of ${notData(this.#grant.url)}. Use a key without "..".`,
+      );
     const [Bucket = '', ...steps] = url.slice('s3://'.length).split('/');
     return { Bucket, Key: steps.join('/') };
   }
 
   #fail(error: unknown, action: Action, url: string, signal: AbortSignal): never {
     signal.throwIfAborted();
-    throw refusal(error, action, url, this.#grant);
+    throw refusal(error, action, this.#shown(url), this.#grant);
   }
 }

@@ -7,6 +7,7 @@ import {
   type RawExampleSets,
   type RawExamples,
   type ReadContext,
+  type SafeText,
   TableBuilder,
 } from '../../data/index.ts';
 import type { Embedder, Part } from './embedder.ts';
@@ -14,7 +15,7 @@ import type { EmbeddingKeeper, EmbeddingPart } from './embedding-keeper.ts';
 
 export interface EmbedContext extends ReadContext {
   /** Name of the shared file, for messages. */
-  readonly file: string;
+  readonly file: SafeText;
   readonly embedder: Embedder;
   /** Absent: everything is computed, and nothing is kept. */
   readonly keeper: EmbeddingKeeper | undefined;

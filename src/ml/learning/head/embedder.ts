@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { ARITHMETIC } from '../../../lib/base/index.ts';
-import { BadInputError, DataError, type RawExamples } from '../../data/index.ts';
+import { BadInputError, DataError, fromData, type RawExamples, safe } from '../../data/index.ts';
 import {
   type Encoder,
   type EncoderModel,
@@ -119,7 +119,7 @@ export class Embedder {
       return await this.#model.prepare(await examples.read(row));
     } catch (error) {
       if (!(error instanceof BadInputError)) throw error;
-      throw new DataError('DataMalformed', `${examples.placeOf(row)} cannot be used. ${error.message}`, {
+      throw new DataError('DataMalformed', safe`${examples.placeOf(row)} cannot be used. ${fromData(error.message)}`, {
         cause: error,
       });
     }

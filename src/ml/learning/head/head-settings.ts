@@ -9,7 +9,7 @@ import {
   servingPolicyOf,
 } from '../../../api/index.ts';
 import { deepEqual } from '../../../lib/base/index.ts';
-import { REFERENCE_ROWS } from '../../data/index.ts';
+import { REFERENCE_ROWS, type SafeText, safe } from '../../data/index.ts';
 import type { LearnableModelSpec } from '../spec.ts';
 
 /**
@@ -30,7 +30,7 @@ export interface HeadSettings {
   /** Divisor of the embeddings. */
   readonly scale: number;
   /** Sentences for the user. */
-  readonly notes: readonly string[];
+  readonly notes: readonly SafeText[];
 }
 
 /** How a head is trained. It depends only on the spec and the number of shared rows, so it is the same on all validators. Pure. */
@@ -48,7 +48,7 @@ export function headSettings(given: LearnableModelSpec, rows: number): HeadSetti
     },
     scale: 1 / INPUT_FACTOR[task === 'regression' ? task : 'classification'],
     notes: isCut
-      ? [`${split.testRows} of the ${rows} rows are test rows. For another number, set data.split.testRows.`]
+      ? [safe`${split.testRows} of the ${rows} rows are test rows. For another number, set data.split.testRows.`]
       : [],
   };
 }

@@ -1,5 +1,4 @@
-import type { Dataset, Tables } from '../../data/index.ts';
-import { DataError, isToken, ModelError } from '../../data/index.ts';
+import { concat, DataError, type Dataset, fromData, isToken, ModelError, safe, type Tables } from '../../data/index.ts';
 import type { LearnableModelSpec } from '../spec.ts';
 import { vocabularyOf } from './topology.ts';
 
@@ -31,8 +30,10 @@ function checkTable(table: Dataset, vocabulary: number): void {
     const row = start + Math.floor(at / table.columns);
     throw new DataError(
       'DataMalformed',
-      `Record ${row} has ${features[at]} at position ${at % table.columns}, but token ids must be whole numbers from 0 to ` +
-        `${vocabulary - 1}. Fix the record, or create a new Model with a larger vocabulary.`,
+      concat(
+        safe`Record ${row} has ${fromData(features[at])} at position ${at % table.columns}, but token ids must be whole numbers from 0 to `,
+        safe`${vocabulary - 1}. Fix the record, or create a new Model with a larger vocabulary.`,
+      ),
     );
   }
 }

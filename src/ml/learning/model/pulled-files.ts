@@ -9,7 +9,7 @@ import {
   manifestCid,
   WrongBytesError,
 } from '../../../network/chunks/index.ts';
-import { DataError, ModelError } from '../../data/index.ts';
+import { DataError, ModelError, safe } from '../../data/index.ts';
 import type { CodeVersion, PulledModel } from '../types.ts';
 import { descriptionOf, type ModelDescription } from './description.ts';
 import { sha256OfJson } from './spec-digest.ts';
@@ -82,7 +82,7 @@ async function readVersion<Description>(
     if (!(error instanceof WrongBytesError)) throw unreadable(error);
     throw new DataError(
       'DataDigestMismatch',
-      `The files group1-*.bin of architecture.from are not those that its ${MANIFEST_FILE} lists. Copy the pulled folder again.`,
+      safe`The files group1-*.bin of architecture.from are not those that its ${MANIFEST_FILE} lists. Copy the pulled folder again.`,
     );
   }
 }

@@ -3,14 +3,17 @@ import path from 'node:path';
 import { z } from 'zod';
 import { type ArchitectureSource, FILE_PATH, isWebUrl } from '../../../api/index.ts';
 import {
+  concat,
   DataError,
   type DataSource,
   loadWhole,
   localSource,
   ModelError,
   mounted,
+  notData,
   remoteSource,
   type SourceContext,
+  safe,
   urlSource,
 } from '../../data/index.ts';
 import type { CodeVersion, PulledModel, StartModel } from '../types.ts';
@@ -121,8 +124,10 @@ function checkDigest({ sha256 }: ArchitectureSource, found: string, subject: str
   if (found === sha256) return;
   throw new DataError(
     'DataDigestMismatch',
-    `${subject} sha256 ${found}, but architecture.from.sha256 is ${sha256}. Restore the files, or create a new Model with the ` +
-      `digest that "${command}" prints.`,
+    concat(
+      safe`${notData(subject)} sha256 ${notData(found)}, but architecture.from.sha256 is ${notData(sha256)}. Restore the files, or create a new Model with the `,
+      safe`digest that "${notData(command)}" prints.`,
+    ),
   );
 }
 

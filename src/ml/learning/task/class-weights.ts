@@ -1,5 +1,5 @@
 import type { ClassWeights } from '../../../api/index.ts';
-import { type Labels, listedUpTo, ModelError } from '../../data/index.ts';
+import { fromData, type Labels, listedUpTo, ModelError } from '../../data/index.ts';
 
 /** Number of class names that a message lists. */
 const MAX_LISTED = 10;
@@ -30,7 +30,7 @@ function named(byClass: Readonly<Record<string, string>>, names: readonly string
   const unknown = [...given.keys()].filter((name) => !known.has(name));
   if (unknown.length === 0) return names.map((name) => Number(given.get(name) ?? 1));
   throw new ModelError(
-    `learning.classWeights.byClass names ${listed(unknown)}, but the classes of the data are ${listed(names)}. Use these names.`,
+    `learning.classWeights.byClass names ${listed(unknown)}, but the classes of the data are ${fromData(listed(names))}. Use these names.`,
   );
 }
 

@@ -1,6 +1,6 @@
 import { errorMessage, systemClock, untilAborted } from '../../../lib/base/index.ts';
 import { startWorker, Thread } from '../../../lib/threads/index.ts';
-import { DataError } from '../../data/index.ts';
+import { DataError, fromData, safe } from '../../data/index.ts';
 import { LEARNING_ERRORS } from '../thread-errors.ts';
 import type { LearnerInit } from '../types.ts';
 import { HEAP_MB } from './sharing.ts';
@@ -23,7 +23,7 @@ export async function checkData(options: CheckDataOptions, signal: AbortSignal):
     return (await untilAborted(thread.call(options), signal)) as readonly string[];
   } catch (error) {
     if (signal.aborted || error instanceof DataError) throw error;
-    const message = `Reading the data failed (${errorMessage(error)}). Check the file with murmur data.`;
+    const message = safe`Reading the data failed (${fromData(errorMessage(error))}). Check the file with murmur data.`;
     throw new DataError('DataMalformed', message, { cause: error });
   } finally {
     await thread.close();

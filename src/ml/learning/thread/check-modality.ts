@@ -1,4 +1,4 @@
-import { DataError } from '../../data/index.ts';
+import { DataError, safe } from '../../data/index.ts';
 import type { EncoderModel } from '../../pretrained/index.ts';
 
 /** Checks that `data.text` fits the encoder. The API cannot, since only the files of a model say what it reads. @throws DataError */
@@ -7,7 +7,7 @@ export function checkModality({ modality }: EncoderModel, text: readonly string[
   throw new DataError(
     'DataShapeMismatch',
     modality === 'text'
-      ? 'The model of architecture.pretrained reads texts. Set data.text to the columns with text, or use a model for images.'
-      : 'The model of architecture.pretrained reads images. Remove data.text, or use a model for texts.',
+      ? safe`The model of architecture.pretrained reads texts. Set data.text to the columns with text, or use a model for images.`
+      : safe`The model of architecture.pretrained reads images. Remove data.text, or use a model for texts.`,
   );
 }

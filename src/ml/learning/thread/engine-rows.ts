@@ -5,11 +5,13 @@ import {
   DataError,
   type Dataset,
   givenScaling,
+  notData,
   originsOf,
   type PartitionSlot,
   type Rows,
   Sample,
   type Scaling,
+  safe,
   scalingOf,
   withoutRepeats,
 } from '../../data/index.ts';
@@ -68,7 +70,7 @@ export function engineRowsOf({ options, tables, split, compiled, input, lengthOf
   if (own?.rows === 0)
     throw new DataError(
       'DataMalformed',
-      "All rows of the validator's own data are test or validation rows of data.source, so nothing is left to train on. Add other rows.",
+      safe`All rows of the validator's own data are test or validation rows of data.source, so nothing is left to train on. Add other rows.`,
     );
   const trained = {
     model: options.model,
@@ -81,7 +83,7 @@ export function engineRowsOf({ options, tables, split, compiled, input, lengthOf
   const described = (): ModelInput => {
     const { task, notes } = compiled;
     const ofTables = modelInputOf(tables, spec.architecture, scaling, task.output.scaling, isPulled);
-    return notes.length === 0 ? ofTables : { ...ofTables, notes: [...notes, ...(ofTables.notes ?? [])] };
+    return notes.length === 0 ? ofTables : { ...ofTables, notes: [...notes.map(notData), ...(ofTables.notes ?? [])] };
   };
   return {
     input: input ?? { ...described(), ...(options.encoding && { encoding: options.encoding }) },

@@ -1,6 +1,7 @@
 import { isTabular } from '../../../api/index.ts';
 import {
   classNames,
+  concat,
   DataError,
   type Dataset,
   type Labels,
@@ -8,6 +9,8 @@ import {
   ModelError,
   type Rows,
   robustTargetScaling,
+  type SafeText,
+  safe,
 } from '../../data/index.ts';
 import type { LearnableModelSpec } from '../spec.ts';
 import { classWeightsOf } from '../task/class-weights.ts';
@@ -62,16 +65,18 @@ function isNonNegative({ data }: LearnableModelSpec, labels: Labels, given: Targ
   // With a schema, the labels may be a validator's own, on which a version must not depend. Only a DataError is concealed from others.
   throw new DataError(
     'LabelOutOfRange',
-    'The model of architecture.from predicts no negative values, but the labels have some. ' +
+    concat(
+      'The model of architecture.from predicts no negative values, but the labels have some. ',
       'Set data.columnEncoding to extended and data.schema.target.nonNegative to false.',
+    ),
   );
 }
 
 /** Says so if a restored version answers differently than before, because its labels have changed. */
-export function targetNotes({ data }: LearnableModelSpec, task: Task, given?: TargetScaling): readonly string[] {
+export function targetNotes({ data }: LearnableModelSpec, task: Task, given?: TargetScaling): readonly SafeText[] {
   return data.schema === undefined && given?.nonNegative === true && task.output.scaling?.nonNegative !== true
     ? [
-        'Some labels are negative now, so the model of architecture.from no longer answers 0 in place of negative values.',
+        safe`Some labels are negative now, so the model of architecture.from no longer answers 0 in place of negative values.`,
       ]
     : [];
 }

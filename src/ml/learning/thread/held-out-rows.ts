@@ -8,16 +8,20 @@ import {
 } from '../../../api/index.ts';
 import {
   checkTestRows,
+  concat,
   concatRows,
   DataError,
   type Dataset,
   defaultValidationRows,
+  fromData,
   GIVEN_SETS,
   MAX_DEFAULT_VALIDATION_ROWS,
   type Rows,
   referenceRows,
   rowsWhere,
+  type SafeText,
   type SplitSummary,
+  safe,
   splitRows,
   stableSplit,
 } from '../../data/index.ts';
@@ -52,7 +56,7 @@ export function heldOutRows(
   const isNeeded = hasValidationRows(spec, servingPolicyOf(spec));
   const way = splitWayOf(data.split);
   if (way !== undefined && table.splitBy?.kind !== way.kind)
-    throw new DataError('DataMalformed', `data.split.${way.kind} is for tables, but the data are none. Remove it.`);
+    throw new DataError('DataMalformed', safe`data.split.${way.kind} is for tables, but the data are none. Remove it.`);
   const counts =
     table.splitBy?.kind === 'given'
       ? givenSizesOf(table.splitBy.values, spec, isNeeded)
@@ -72,7 +76,7 @@ export function heldOutRows(
   const examples = oneOfEachClass(table, concatRows(validation, train));
   const others = (all: Rows): Rows => rowsWhere(all, (row) => !examples.has(row));
   const left = others(train);
-  if (left.length === 0) throw tooFew('too few rows to hold out one of each class');
+  if (left.length === 0) throw tooFew(safe`too few rows to hold out one of each class`);
   return {
     ...split,
     fitted,
@@ -100,8 +104,10 @@ function sizesOf(
   if (validationRows < left) return { testRows, validationRows };
   throw new DataError(
     'DataMalformed',
-    `The data have ${left} rows besides the test rows and data.split.validationRows is ${validationRows}, so nothing is left to ` +
+    concat(
+      safe`The data have ${left} rows besides the test rows and data.split.validationRows is ${validationRows}, so nothing is left to `,
       'train on. Set it to about a tenth of the rows, or remove it.',
+    ),
   );
 }
 
@@ -132,14 +138,18 @@ function oneOfEachClass({ labels, classes, schema }: Dataset, rows: Rows): Reado
   for (const row of rows) if (!firsts.has(labels[row])) firsts.set(labels[row], row);
   if (firsts.size === classes) return new Set(firsts.values());
   const absent = (schema?.classes ?? []).filter((_, label) => !firsts.has(label));
-  const more = absent.length > 3 ? ` and ${absent.length - 3} more` : '';
-  throw tooFew(`no row of class "${absent.slice(0, 3).join('", "').slice(0, 150)}"${more} besides the test rows`);
+  const more = absent.length > 3 ? safe` and ${absent.length - 3} more` : '';
+  throw tooFew(
+    safe`no row of class "${fromData(absent.slice(0, 3).join('", "').slice(0, 150))}"${more} besides the test rows`,
+  );
 }
 
-const tooFew = (what: string): DataError =>
+const tooFew = (what: SafeText): DataError =>
   new DataError(
     'DataMalformed',
-    `The validator's own data have ${what}, so it cannot judge the models of others. Add such rows, or set ` +
-      'data.source to a reference file that has all classes and that all validators may read. In a joint network, a Model ' +
+    concat(
+      safe`The validator's own data have ${what}, so it cannot judge the models of others. Add such rows, or set `,
+      'data.source to a reference file that has all classes and that all validators may read. In a joint network, a Model ',
       'with learning.commonRounds needs neither.',
+    ),
   );

@@ -1,7 +1,14 @@
 /** A model keeps the tokens of release 0.3.0 for as long as it keeps the split of that release; see docs/adr/0043. */
 import { isDeepStrictEqual } from 'node:util';
 import { ENCODER_TOKENIZATION, type Tokenization } from '../../../lib/base/index.ts';
-import { BadInputError, isInheritedSplit, type RawExamples, type SplitBasis } from '../../data/index.ts';
+import {
+  BadInputError,
+  isInheritedSplit,
+  type RawExamples,
+  type SafeText,
+  type SplitBasis,
+  safe,
+} from '../../data/index.ts';
 import type { EncoderModel } from '../../pretrained/index.ts';
 import type { EngineOptions } from './prepared.ts';
 import { pulledOf } from './restore.ts';
@@ -18,14 +25,12 @@ export const decoderTokenization = (options: Pick<EngineOptions, 'model' | 'star
     ? 3
     : tokenizationFor(options.split);
 
-export const OLD_TOKENS_NOTE =
-  'Some rows are still learned with the wrong tokens of release 0.4.0, or without their thoughts. Once all validators are upgraded, set data.tokenization to 3.';
+export const OLD_TOKENS_NOTE = safe`Some rows are still learned with the wrong tokens of release 0.4.0, or without their thoughts. Once all validators are upgraded, set data.tokenization to 3.`;
 
-export const INHERITED_TOKENS_NOTE =
-  'Some rows are still learned with the wrong tokens of release 0.3.0. Once all validators are upgraded, add or remove a row, or create the Model again.';
+export const INHERITED_TOKENS_NOTE = safe`Some rows are still learned with the wrong tokens of release 0.3.0. Once all validators are upgraded, add or remove a row, or create the Model again.`;
 
 /** The note, if the model gives one of the first texts other tokens than serving does. */
-export async function inheritedTokensNotes(model: EncoderModel, examples: RawExamples): Promise<readonly string[]> {
+export async function inheritedTokensNotes(model: EncoderModel, examples: RawExamples): Promise<readonly SafeText[]> {
   if (model.modality !== 'text' || model.tokenization === ENCODER_TOKENIZATION) return [];
   const current = model.withTokenization(ENCODER_TOKENIZATION);
   for (let row = 0; row < Math.min(examples.rows, MAX_COMPARED_TEXTS); row++) {

@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto';
 import { hasOwnProbe } from '../../../api/index.ts';
-import { fileNameOf, identitiesOf, readRawExamples } from '../../data/index.ts';
+import { fileNameOf, identitiesOf, notData, readRawExamples } from '../../data/index.ts';
 import { openCheckpoint, openEncoder } from '../../pretrained/index.ts';
 import { embedExamples } from '../head/embed-examples.ts';
 import { Embedder } from '../head/embedder.ts';
@@ -39,7 +39,7 @@ export async function prepareHead(
     const model = encoder.withTokenization(tokenizationFor(given.split && summary.record));
     embedder = new Embedder(model, context, () => randomInt(RANDOM_STEPS) / RANDOM_STEPS);
     const tokenNotes = await inheritedTokensNotes(model, shared);
-    const file = given.dataName ?? fileNameOf(spec.data.source);
+    const file = notData(given.dataName ?? fileNameOf(spec.data.source));
     const tables = await embedExamples(
       { ...examples, shared: { ...shared, notes: [...notes, ...tokenNotes, ...(shared.notes ?? [])] } },
       { ...context, file, embedder, keeper: given.embeddings, isPrivate: hasOwnProbe(spec.data) },

@@ -1,4 +1,4 @@
-import { ModelError, type Tables } from '../../data/index.ts';
+import { concat, ModelError, type Tables } from '../../data/index.ts';
 import { isSameScaling } from '../model/feature-scaling.ts';
 import type { RecordShape } from '../model/input-shape.ts';
 import { selfScalingOf } from '../model/scaling-layer.ts';
@@ -9,12 +9,14 @@ import type { TargetScaling } from '../types.ts';
 import type { EngineOptions } from './prepared.ts';
 import { checkScaling, checkTables } from './restore.ts';
 
-const UNNAMED =
-  'The model.json of architecture.from has no names of columns, categories and classes, so they must be in the order of its ' +
-  'training. With manifest.cbor instead, they are matched by name.';
-const SCALED_TWICE =
-  'The model of architecture.from scales its input itself, so it is scaled twice. Set data.scale to "1", or create a new Model ' +
-  'from the manifest.cbor beside it.';
+const UNNAMED = concat(
+  'The model.json of architecture.from has no names of columns, categories and classes, so they must be in the order of its ',
+  'training. With manifest.cbor instead, they are matched by name.',
+);
+const SCALED_TWICE = concat(
+  'The model of architecture.from scales its input itself, so it is scaled twice. Set data.scale to "1", or create a new Model ',
+  'from the manifest.cbor beside it.',
+);
 
 export interface PreparedStart {
   /** With the architecture and the scaling that are in effect. */

@@ -1,4 +1,4 @@
-import { type Dataset, type Examples, fileNameOf, type ReadContext, type Tables } from '../../data/index.ts';
+import { type Dataset, type Examples, fileNameOf, notData, type ReadContext, type Tables } from '../../data/index.ts';
 import type { LoadModelOptions } from '../../pretrained/index.ts';
 import type { ModelSize } from '../model/job-size.ts';
 import type { Blueprint } from '../rounds/setup.ts';
@@ -90,7 +90,7 @@ export function closeTables({ shared, own }: Tables): void {
 export function withProgress(table: Dataset, { model, dataName, onProgress }: EngineOptions): Dataset {
   if (onProgress === undefined) return table;
   const progress = {
-    file: dataName ?? fileNameOf(model.spec.data.source),
+    file: notData(dataName ?? fileNameOf(model.spec.data.source)),
     step: 'preparing',
     rows: table.rows,
   } as const;

@@ -10,6 +10,7 @@ import {
   indexOfName,
   isExtended,
   ModelError,
+  safe,
   type TableSchema,
   type Tables,
   withoutEffects,
@@ -53,7 +54,7 @@ export function explained(error: unknown): unknown {
   if (!(error instanceof DataError) || !/model's data|model needs|must be one of/.test(error.message)) return error;
   return new DataError(
     error.reason,
-    `Columns, categories and classes are fixed by architecture.from; others need a Model without it. ${error.message}`,
+    safe`Columns, categories and classes are fixed by architecture.from; others need a Model without it. ${error.message}`,
   );
 }
 

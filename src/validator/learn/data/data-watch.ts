@@ -1,4 +1,4 @@
-import { DataError } from '../../../ml/data/index.ts';
+import { DataError, safe } from '../../../ml/data/index.ts';
 
 const second = 1000;
 /** How often the files are polled, */
@@ -57,7 +57,7 @@ export class DataWatch {
     if (now !== undefined && now !== this.#read && isStill) {
       const found = await this.#digest(signal);
       if (found !== undefined && found !== digest) {
-        throw new DataError('DataChanged', 'The data were changed. This validator reads them again.');
+        throw new DataError('DataChanged', safe`The data were changed. This validator reads them again.`);
       }
       if (found !== undefined) this.#read = now;
     }

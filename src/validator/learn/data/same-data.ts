@@ -1,5 +1,5 @@
 import { LABELS } from '../../../api/index.ts';
-import { DataError } from '../../../ml/data/index.ts';
+import { concat, DataError, notData, safe } from '../../../ml/data/index.ts';
 import type { TrainingModel } from '../../../network/membership/index.ts';
 import type { ModelReport } from '../../../network/overlay/index.ts';
 import type { LoadedData } from '../learner/start-learner.ts';
@@ -73,10 +73,12 @@ export class SameData {
     if (most <= same) return;
     throw new DataError(
       'DataChanged',
-      `The data are not those that ${most} other validators have read: they were changed in the meantime. This validator waits ` +
-        'until they are the same, usually a few minutes. ' +
-        `If they stay different, delete all pods together: kubectl delete pods -l ${LABELS.network}=${spec.network}. ` +
+      concat(
+        safe`The data are not those that ${most} other validators have read: they were changed in the meantime. This validator waits `,
+        'until they are the same, usually a few minutes. ',
+        safe`If they stay different, delete all pods together: kubectl delete pods -l ${LABELS.network}=${notData(spec.network)}. `,
         'To keep the earlier data, restore them.',
+      ),
     );
   }
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { type InspectFlags, inspectFile } from '../../../../src/cli/train/inspect.ts';
-import { type UnlabelledOptions, unlabelledRecords } from '../../../../src/ml/data/index.ts';
+import { safe, type UnlabelledOptions, unlabelledRecords } from '../../../../src/ml/data/index.ts';
 import { zip } from '../../ml/data/data-files.ts';
 import { workbookParts } from '../../ml/data/typed/fixtures.ts';
 import { CHURN, csv, homeWith } from './files.ts';
@@ -13,7 +13,7 @@ const inspect = async (files: Files, flags: Partial<InspectFlags> = {}) =>
 async function toPredict(file: Uint8Array, options: Partial<UnlabelledOptions> & { readonly columns: number }) {
   const notes: string[] = [];
   const records = await Array.fromAsync(
-    unlabelledRecords(file, 'new', { ...options, onNote: (note) => notes.push(note) }),
+    unlabelledRecords(file, safe`new`, { ...options, onNote: (note) => notes.push(note) }),
   );
   return { first: records[0]?.instance, notes: notes.join('\n') };
 }

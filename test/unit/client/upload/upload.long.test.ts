@@ -9,7 +9,7 @@ import { FORWARD_FORBIDDEN } from '../../../../src/client/pod/tunnels.ts';
 import { type PackedUpload, packUpload } from '../../../../src/client/upload/pack.ts';
 import { type SendOptions, sendUpload } from '../../../../src/client/upload/send.ts';
 import { memorySource, readAll } from '../../../../src/ml/data/files/byte-source.ts';
-import { DEFAULT_DATA_LIMITS, filesIn, loadData, type SourceContext } from '../../../../src/ml/data/index.ts';
+import { DEFAULT_DATA_LIMITS, filesIn, loadData, type SourceContext, safe } from '../../../../src/ml/data/index.ts';
 import { createServer } from '../../../../src/validator/json-server.ts';
 import { serveUploads } from '../../../../src/validator/uploads/routes.ts';
 import { contentOf, holder, packed, signal, temporaryFolder } from '../../validator/uploads/holder.ts';
@@ -79,7 +79,7 @@ describe('packing', () => {
     const tar = await bytesOf(await packUpload(folder, { signal }));
     const found: Record<string, string> = {};
     const context = { limits: DEFAULT_DATA_LIMITS, scratch: folder };
-    for await (const entry of filesIn(memorySource('tar', tar), () => true, context))
+    for await (const entry of filesIn(memorySource(safe`tar`, tar), () => true, context))
       if (!entry.isFolder) found[entry.path] = `${await readAll(entry.bytes())}`;
     expect(found).toEqual(files);
   });

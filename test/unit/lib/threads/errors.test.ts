@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { systemClock } from '../../../../src/lib/base/index.ts';
 import { type ExpectedErrors, fromWire, startWorker, Thread, toWire } from '../../../../src/lib/threads/index.ts';
 import { BadInputError, DataError, ModelError, NoRowsError } from '../../../../src/ml/data/errors.ts';
+import { safe } from '../../../../src/ml/data/index.ts';
 import {
   BackendUnavailableError,
   LearnerStoppedError,
@@ -15,7 +16,7 @@ const carried = (error: unknown, expected: ExpectedErrors = LEARNING_ERRORS): Er
 
 describe('an error from a thread', () => {
   it.each([
-    new DataError('DataTooLarge', 'Too large.'),
+    new DataError('DataTooLarge', safe`Too large.`),
     new PretrainedError('VolumeFull', 'Full.'),
     new BadInputError('Too long.', { code: 'context_length_exceeded' }),
     new BadInputError('Wrong.'),
@@ -32,7 +33,7 @@ describe('an error from a thread', () => {
   });
 
   it('has the class whose name a subclass inherits', () => {
-    expect(carried(new NoRowsError('Empty.')).constructor).toBe(DataError);
+    expect(carried(new NoRowsError(safe`Empty.`)).constructor).toBe(DataError);
   });
 
   it.each(['TypeError', 'constructor', '__proto__'])('is a plain Error if its name %s is not expected', (name) => {
@@ -43,7 +44,7 @@ describe('an error from a thread', () => {
   it('is translated only if its class is not expected', () => {
     const expected: ExpectedErrors = { classes: { DataError }, translate: ({ reason }) => new RangeError(reason) };
     expect(carried(new ModelError('Invalid.'), expected)).toEqual(new RangeError('ModelInvalid'));
-    expect(carried(new DataError('DataChanged', 'Changed.'), expected)).toBeInstanceOf(DataError);
+    expect(carried(new DataError('DataChanged', safe`Changed.`), expected)).toBeInstanceOf(DataError);
   });
 
   it('has the text of a thrown value that is no error', () => {
@@ -59,7 +60,7 @@ describe('an error from a thread', () => {
       stoppedError: (what, options) => new Error(what, options),
       onFailure: failure.resolve,
     });
-    await expect(thread.call('fail')).rejects.toEqual(new DataError('DataTruncated', 'The file ends early.'));
+    await expect(thread.call('fail')).rejects.toEqual(new DataError('DataTruncated', safe`The file ends early.`));
     thread.send('crash');
     expect(await failure.promise).toMatchObject({ message: 'crashed: out of range', cause: { name: 'RangeError' } });
   });

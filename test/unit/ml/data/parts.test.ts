@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { folderDigest } from '../../../../src/ml/data/files/data-digest.ts';
-import { type DataFile, readTable } from '../../../../src/ml/data/index.ts';
+import { type DataFile, readTable, safe } from '../../../../src/ml/data/index.ts';
 import { unlabelledRecords } from '../../../../src/ml/data/unlabelled/unlabelled-records.ts';
 import { problemOf, refusal, scratch, shown } from './read-data.ts';
 
@@ -95,7 +95,7 @@ test('parts can be predicted', async () => {
   const parts = folderOf({ 'part-0.csv': ONE, 'part-1.csv': TWO });
   const { schema, columns } = await read(parts);
   const instances: unknown[] = [];
-  for await (const { instance } of unlabelledRecords(parts, 'rows', { schema, columns, onNote: () => undefined }))
+  for await (const { instance } of unlabelledRecords(parts, safe`rows`, { schema, columns, onNote: () => undefined }))
     instances.push(instance);
   expect(instances.flat()).toEqual([1, 5, 3, 4, 7, 8]);
 });

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { TableBuilder } from '../../../../src/ml/data/dataset.ts';
 import { DataError } from '../../../../src/ml/data/errors.ts';
 import { DEFAULT_DATA_LIMITS } from '../../../../src/ml/data/files/limits.ts';
+import { safe } from '../../../../src/ml/data/index.ts';
 import {
   applyScaling,
   judgedRows,
@@ -91,7 +92,7 @@ describe('judgedRows', () => {
 describe('scaling', () => {
   it('divides by the scale, or standardises by the training rows', () => {
     const builder = new TableBuilder(
-      { file: 'a table', shape: [2], classes: 2, kind: 'float32' },
+      { file: safe`a table`, shape: [2], classes: 2, kind: 'float32' },
       { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() },
     );
     for (const row of [

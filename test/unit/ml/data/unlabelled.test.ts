@@ -5,6 +5,7 @@ import {
   type DataBytes,
   featuresOf,
   readTable,
+  safe,
   type TableSpec,
   type UnlabelledOptions,
   type UnlabelledRecord,
@@ -24,7 +25,7 @@ async function read(trained: File, file: File, spec: Partial<TableSpec> & Pick<U
   const notes: string[] = [];
   const records: UnlabelledRecord[] = [];
   const instances = [];
-  for await (const record of unlabelledRecords(bytesOf(file), 'new', {
+  for await (const record of unlabelledRecords(bytesOf(file), safe`new`, {
     ...spec,
     columns,
     shape,

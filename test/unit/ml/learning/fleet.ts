@@ -6,6 +6,7 @@ import type { Dataset } from '../../../../src/ml/data/dataset.ts';
 import { memorySource } from '../../../../src/ml/data/files/byte-source.ts';
 import type { DataFile } from '../../../../src/ml/data/files/data-file.ts';
 import { DEFAULT_DATA_LIMITS } from '../../../../src/ml/data/files/limits.ts';
+import { safe } from '../../../../src/ml/data/index.ts';
 import type { PartitionSlot } from '../../../../src/ml/data/split.ts';
 import { openCsv, readCells } from '../../../../src/ml/data/text/csv.ts';
 import { type Backend, loadBackend } from '../../../../src/ml/learning/runtime/tensorflow/backend.ts';
@@ -19,7 +20,7 @@ export const SPAMBASE = readFileSync(new URL('../../../../data/spambase.csv.gz',
 
 export async function digits(): Promise<Dataset> {
   const context = { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() };
-  const table = await openCsv(memorySource('digits.csv.gz', DIGITS), undefined, context);
+  const table = await openCsv(memorySource(safe`digits.csv.gz`, DIGITS), undefined, context);
   return readCells(table, { label: 'last', classes: 10 }, context);
 }
 

@@ -2,7 +2,7 @@ import { setTimeout } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { sleep as sleepOn } from '../../../../src/lib/base/index.ts';
 import { type Disk, realDisk } from '../../../../src/lib/disk/index.ts';
-import { DataError, ModelError, type PartitionSlot } from '../../../../src/ml/data/index.ts';
+import { DataError, ModelError, type PartitionSlot, safe } from '../../../../src/ml/data/index.ts';
 import {
   BackendUnavailableError,
   CheckpointStore,
@@ -138,7 +138,7 @@ function task(
 
 it('shows how far the data are read until the model can be trained, and logs it every ten seconds', async () => {
   let now = 0;
-  const data = { file: 'large.csv', step: 'loading', of: 60 } as const;
+  const data = { file: safe`large.csv`, step: 'loading', of: 60 } as const;
   const seen: unknown[] = [];
   const slow = task({
     monotonic: () => now,
@@ -197,7 +197,7 @@ describe('a change of the spec', () => {
 it('keeps errors that quote cells out of the reports of a model with privacy', async () => {
   const spec = { data: { source: { builtin: 'digits' }, partition: 'own' }, learning: { privacy: { epsilon: '3' } } };
   const failing = task(
-    { loadData: () => Promise.reject(new DataError('DataMalformed', 'Row 7 has "Ada".')) },
+    { loadData: () => Promise.reject(new DataError('DataMalformed', safe`Row 7 has "Ada".`)) },
     { spec },
   );
   failing.task.start();
@@ -320,7 +320,7 @@ describe('the first weights of a model', () => {
 
 describe('a model that cannot be trained', () => {
   it.each([
-    [new DataError('DataDigestMismatch', 'set sha256'), 'DataDigestMismatch'],
+    [new DataError('DataDigestMismatch', safe`set sha256`), 'DataDigestMismatch'],
     [new ModelError('16 outputs for 10 classes'), 'ArchitectureInvalid'],
     [new TrainingDivergedError('lower the learning rate'), 'TrainingDiverged'],
     [new BackendUnavailableError('JIT compilation failed'), 'Stuck'],

@@ -1,4 +1,4 @@
-import { DataError, type Scaling, type Tables } from '../../../data/index.ts';
+import { concat, DataError, type Scaling, type Tables } from '../../../data/index.ts';
 import { DpSgd } from '../../privacy/dp-sgd.ts';
 import { wholeRows } from '../../privacy/whole-rows.ts';
 import type { FeatureContext } from '../built-in-model.ts';
@@ -28,8 +28,10 @@ function privateSteps(context: StepContext, { shared, own }: Tables, scaling: Sc
   if (shared.schema === undefined && (isFitted === true || own.schema?.classes !== undefined)) {
     throw new DataError(
       'DataShapeMismatch',
-      "With learning.privacy, categories, classes and fill values must not be inferred from the validator's own data. " +
+      concat(
+        "With learning.privacy, categories, classes and fill values must not be inferred from the validator's own data. ",
         'Make data.source a table with the same columns, or set data.schema.',
+      ),
     );
   }
   const batchSize = trainer.isRowByRow ? 1 : mostRows;

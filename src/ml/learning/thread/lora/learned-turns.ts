@@ -1,15 +1,14 @@
 /** Which tokens of a chat count in the loss. */
 
 import { commonLength, type Tokenization } from '../../../../lib/base/index.ts';
-import type { Conversation } from '../../../data/index.ts';
+import { type Conversation, notData, type SafeText, safe } from '../../../data/index.ts';
 import type { DecoderModel } from '../../../pretrained/index.ts';
 
 type Chat = Extract<Conversation, { readonly messages: unknown }>;
 type Messages = Chat['messages'];
 type Chatting = Pick<DecoderModel, 'chat' | 'answer' | 'endTokens'>;
 
-const NO_END_NOTE =
-  'The chat template writes no end token after an answer, so the model does not learn to stop. Give it a template with {{ eos_token }}.';
+const NO_END_NOTE = safe`The chat template writes no end token after an answer, so the model does not learn to stop. Give it a template with {{ eos_token }}.`;
 
 /** Tokens, and the spans of them that count. The end of a span is not part of it. */
 export interface Masked {
@@ -27,14 +26,14 @@ export function learnedTurns(
   { messages, tools }: Chat,
   limit: number,
   tokenization: Tokenization,
-): { readonly sequences: readonly Masked[]; readonly notes: readonly string[] } {
-  const notes: string[] = [];
+): { readonly sequences: readonly Masked[]; readonly notes: readonly SafeText[] } {
+  const notes: SafeText[] = [];
   const sequences: Masked[] = [];
   for (const [turn, { role, content, reasoning, toolCalls, isContext, isBad }] of messages.entries()) {
     if (role !== 'assistant' || isContext === true || (isBad && tokenization >= 3)) continue;
     const answer = model.answer(messages.slice(0, turn), content, { reasoning, toolCalls, tools, tokenization });
     const { tokens, start } = answer;
-    notes.push(...(answer.notes ?? []));
+    notes.push(...(answer.notes ?? []).map(notData));
     if (!tokens.slice(start).some((id) => model.endTokens.includes(id))) notes.push(NO_END_NOTE);
     const previous = sequences.at(-1);
     const earlier = previous && spansWithin(tokens, previous, model.endTokens);

@@ -9,11 +9,13 @@ import {
   keyOfText,
   keysOf,
   noOwnData,
+  notData,
   OWN_DATA,
   type RawExamples,
   type ReadContext,
   readConversations,
   readRawExamples,
+  type SafeText,
   TableBuilder,
   type Tables,
 } from '../../../data/index.ts';
@@ -47,7 +49,7 @@ export async function decoderTables(
   context: ReadContext,
 ): Promise<LoraTables> {
   const { data } = options.model.spec;
-  const read = (file: DataFile | undefined, name: string, isOwn: boolean): Promise<InputTable> => {
+  const read = (file: DataFile | undefined, name: SafeText, isOwn: boolean): Promise<InputTable> => {
     if (file === undefined) throw noOwnData();
     const spec = isOwn ? asOwn(data, options.ownReading) : data;
     const tokenization = decoderTokenization(options);
@@ -56,7 +58,7 @@ export async function decoderTables(
       tokenization,
     });
   };
-  const shared = await read(options.data, options.dataName ?? fileNameOf(data.source), hasOwnProbe(data));
+  const shared = await read(options.data, notData(options.dataName ?? fileNameOf(data.source)), hasOwnProbe(data));
   const hasBoth = data.partition === 'own' && !hasOwnProbe(data);
   return withOwn(shared, privateLength(options, maxTokensOf(model)), async () =>
     hasBoth ? read(options.ownData, OWN_DATA, true) : undefined,
@@ -66,7 +68,7 @@ export async function decoderTables(
 async function sequenceTable(
   model: DecoderModel & Pick<Lora, 'maxLength'>,
   conversations: ReturnType<typeof readConversations>,
-  file: string,
+  file: SafeText,
   { tokenization, ...context }: ReadContext & { readonly tokenization: Tokenization },
 ): Promise<InputTable> {
   const builder = new TableBuilder({ file, shape: [maxTokensOf(model)], classes: 0, kind: 'float32' }, context);
@@ -109,7 +111,7 @@ export async function encoderTables(
   const { data, task } = options.model.spec;
   checkModality(model, data.text);
   const { shared, own } = await readRawExamples(options, context);
-  const read = async (examples: RawExamples, file: string): Promise<InputTable> => {
+  const read = async (examples: RawExamples, file: SafeText): Promise<InputTable> => {
     const { rows, labels, classes, schema } = examples;
     const notes = [...(await inheritedTokensNotes(model, examples)), ...(examples.notes ?? [])];
     const prepare = (row: number) => inRow(row + 1, file, async () => model.prepare(await examples.read(row)));
@@ -135,7 +137,7 @@ export async function encoderTables(
     return { table, tokens, longest };
   };
   try {
-    const table = await read(shared, options.dataName ?? fileNameOf(data.source));
+    const table = await read(shared, notData(options.dataName ?? fileNameOf(data.source)));
     return await withOwn(table, privateLength(options, model.maxTokens), async () => own && read(own, OWN_DATA));
   } finally {
     shared.close();

@@ -6,7 +6,7 @@ import {
   servingPolicyOf,
 } from '../../../../api/index.ts';
 import { seeded, seedOf } from '../../../../lib/base/index.ts';
-import { BadInputError, DataError, GIVEN_SETS, isInheritedSplit } from '../../../data/index.ts';
+import { BadInputError, DataError, GIVEN_SETS, isInheritedSplit, notData } from '../../../data/index.ts';
 import {
   type AdapterNetwork,
   type AdapterSession,
@@ -189,7 +189,7 @@ async function assemble<Example>(
       columns: kind.dimensions,
       classes,
       scaling: { factor: 1 },
-      notes: [noteOf(settings, plan, spec.learning.privacy !== undefined), ...notes],
+      notes: [notData(noteOf(settings, plan, spec.learning.privacy !== undefined)), ...notes],
       ...(schema && { schema }),
       ...(ownNotes && { ownNotes }),
       ...(decoderTokenization(options) === 3 && { tokenization: 3 }),

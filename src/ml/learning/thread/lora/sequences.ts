@@ -1,6 +1,6 @@
 import type { Lora } from '../../../../api/index.ts';
 import { commonLength, TOKENIZATION, type Tokenization } from '../../../../lib/base/index.ts';
-import { BadInputError, type Conversation } from '../../../data/index.ts';
+import { BadInputError, type Conversation, type SafeText } from '../../../data/index.ts';
 import type { DecoderModel, TokenSequence } from '../../../pretrained/index.ts';
 import { allAssistantTurns, learnedTurns, type Masked } from './learned-turns.ts';
 
@@ -23,7 +23,7 @@ export const pieceTokensOf = (model: Tokenizing): number =>
 export interface Tokenized {
   readonly sequences: readonly TokenSequence[];
   readonly isTruncated: boolean;
-  readonly notes?: readonly string[];
+  readonly notes?: readonly SafeText[];
 }
 
 /**

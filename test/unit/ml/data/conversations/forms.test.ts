@@ -10,11 +10,12 @@ import {
   DataError,
   DEFAULT_DATA_LIMITS,
   readConversations,
+  safe,
 } from '../../../../../src/ml/data/index.ts';
 import { tarGz, zip } from '../data-files.ts';
 
 const context = { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() };
-const opened = (file: string | Buffer) => [Buffer.from(file), 'rows', { format: 'auto' }, context] as const;
+const opened = (file: string | Buffer) => [Buffer.from(file), safe`rows`, { format: 'auto' }, context] as const;
 const read = async (file: string | Buffer) =>
   (await Readable.from(readConversations(...opened(file))).toArray()).map((row: Conversation) =>
     'messages' in row ? row.messages.map(({ role, content }) => `${role}: ${content}`) : row.prompt + row.completion,

@@ -7,6 +7,7 @@ import { DEFAULT_DATA_LIMITS } from '../../../../../src/ml/data/files/limits.ts'
 import { checkedImage, decodeImage } from '../../../../../src/ml/data/images/decode.ts';
 import { inDecoderTurn } from '../../../../../src/ml/data/images/decoder-turn.ts';
 import { decodePhoto } from '../../../../../src/ml/data/images/photo.ts';
+import { safe } from '../../../../../src/ml/data/index.ts';
 import { readTable } from '../../../../../src/ml/data/tables.ts';
 import { featuresOf } from '../../learning/fleet.ts';
 import { png, rarePng, zip } from '../data-files.ts';
@@ -88,12 +89,12 @@ describe('WebP images', () => {
   });
 
   it('of more than 3.25 megapixels are decoded at half of their width and height', () => {
-    const shrinkOf = (side: number) => checkedImage(claiming(side, 'lossy'), 'a.webp', DEFAULT_DATA_LIMITS).shrink;
+    const shrinkOf = (side: number) => checkedImage(claiming(side, 'lossy'), safe`a.webp`, DEFAULT_DATA_LIMITS).shrink;
     expect([1800, 1810, 3600, 3610].map(shrinkOf)).toEqual([1, 2, 2, 4]);
   });
 
   it('of 50 megapixels are accepted with EXIF data if they are lossy', () => {
-    const check = (kind: 'lossy' | 'lossless') => checkedImage(claiming(7100, kind), 'a.webp', DEFAULT_DATA_LIMITS);
+    const check = (kind: 'lossy' | 'lossless') => checkedImage(claiming(7100, kind), safe`a.webp`, DEFAULT_DATA_LIMITS);
     expect(check('lossy').shrink).toBe(4);
     expect(() => check('lossless')).toThrow('the limit is 110 MB');
   });
@@ -144,7 +145,7 @@ describe('a PNG that is scaled down', () => {
     const chunks = { NOTE: [1], PLTE: [10, 20, 30], zTXt: [97, 0, 0], tRNS: [0] };
     const file = rarePng(80, 50, lines, { colour: 3, depth: 8, chunks });
     const limits = { ...DEFAULT_DATA_LIMITS, columns: 4000, pixels: 2000 };
-    const { width, data } = await decodeImage(checkedImage(file, 'a.png', limits));
+    const { width, data } = await decodeImage(checkedImage(file, safe`a.png`, limits));
     expect([width, ...data.subarray(0, 4)]).toEqual([20, 10, 20, 30, 0]);
   });
 });

@@ -12,6 +12,7 @@ import {
   prepareData,
   readConversations,
   readRawExamples,
+  safe,
   tableSpecOf,
 } from '../../../../../src/ml/data/index.ts';
 import { contentOf } from '../../../../../src/validator/learn/data/own/own-files.ts';
@@ -346,7 +347,7 @@ describe('data.minRows', () => {
 
   it('holds for conversations', async () => {
     const file = Buffer.from('{"text": "Hello"}\n'.repeat(19));
-    await expect(Array.fromAsync(readConversations(file, 'f', own, context))).rejects.toThrow(says);
+    await expect(Array.fromAsync(readConversations(file, safe`f`, own, context))).rejects.toThrow(says);
   });
 
   it('requires own data', () => {

@@ -10,6 +10,7 @@ import type { ModelData } from '../../../../../src/api/index.ts';
 import { DataError } from '../../../../../src/ml/data/errors.ts';
 import { diskSource } from '../../../../../src/ml/data/files/byte-source.ts';
 import type { DataFile } from '../../../../../src/ml/data/files/data-file.ts';
+import { safe } from '../../../../../src/ml/data/index.ts';
 import { loadData } from '../../../../../src/ml/data/sources/load.ts';
 import type { FetchLike, SourceContext } from '../../../../../src/ml/data/sources/source.ts';
 import { dataSourceOf } from '../../../../../src/ml/data/sources/sources.ts';
@@ -33,7 +34,7 @@ async function contentOf(...given: Parameters<typeof loadData>): Promise<Buffer>
 
 function bytesOf(file: DataFile): Buffer {
   if (file instanceof Uint8Array) return Buffer.from(file);
-  if ('descriptor' in file) return diskSource('spooled', file.descriptor, file.size).read(0, file.size);
+  if ('descriptor' in file) return diskSource(safe`spooled`, file.descriptor, file.size).read(0, file.size);
   throw new Error('expected one file');
 }
 

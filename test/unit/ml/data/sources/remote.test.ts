@@ -1,6 +1,6 @@
 import { readdir } from 'node:fs/promises';
 import { expect, it } from 'vitest';
-import { loadData, type RemoteFile } from '../../../../../src/ml/data/index.ts';
+import { loadData, type RemoteFile, safe } from '../../../../../src/ml/data/index.ts';
 import { neededFiles } from '../../../../../src/ml/data/sources/needed-files.ts';
 import { folderWith, modelAt } from '../../downloads/granted.ts';
 import { tableOf } from '../read-data.ts';
@@ -36,7 +36,7 @@ it.each([
   ['keys that stay in the folder', ['a.csv'], ['../b.csv', 'c/../../b.csv', '/b.csv', './a.csv', 'c//b.csv']],
 ])('downloads only %s', (_, needed, others) => {
   const all = [...needed, ...others].toReversed().map((path) => file(path));
-  expect(neededFiles(all, 'a').files.map(({ path }) => path)).toEqual(needed);
+  expect(neededFiles(all, safe`a`).files.map(({ path }) => path)).toEqual(needed);
 });
 
 it('names the files that may have rows, but are not downloaded', async () => {
@@ -55,7 +55,9 @@ it('names the files that may have rows, but are not downloaded', async () => {
 });
 
 it('waits for the end of an export', () => {
-  expect(() => neededFiles([file('part-0.csv'), file('_temporary/part-1.csv')], 'a')).toThrow('still being written');
+  expect(() => neededFiles([file('part-0.csv'), file('_temporary/part-1.csv')], safe`a`)).toThrow(
+    'still being written',
+  );
 });
 
 it.each([

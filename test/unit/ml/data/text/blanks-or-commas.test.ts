@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { safe } from '../../../../../src/ml/data/index.ts';
 import { dialectOf } from '../../../../../src/ml/data/text/dialect.ts';
 import { rivalOfBlanks } from '../../../../../src/ml/data/text/rival-separator.ts';
 
@@ -15,7 +16,7 @@ it.each([
   ['commas in a column beside names of rows', 'last,first age label', '7 Smith,John 34 1', 'blanks'],
 ])('tells commas from blanks for %s', (_, first, row, separator) => {
   const lines = [first, ...Array<string>(100).fill(row)].map((text, i) => ({ text, row: i + 1 }));
-  expect(dialectOf(lines, 'rows.txt').separator).toBe(separator);
+  expect(dialectOf(lines, safe`rows.txt`).separator).toBe(separator);
 });
 
 it.each([

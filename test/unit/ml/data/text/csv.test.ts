@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { DataError } from '../../../../../src/ml/data/errors.ts';
 import { memorySource } from '../../../../../src/ml/data/files/byte-source.ts';
 import { DEFAULT_DATA_LIMITS } from '../../../../../src/ml/data/files/limits.ts';
+import { safe } from '../../../../../src/ml/data/index.ts';
 import { type CsvOptions, openCsv, readCells } from '../../../../../src/ml/data/text/csv.ts';
 import { featuresOf } from '../../learning/fleet.ts';
 
@@ -12,7 +13,7 @@ const shape: CsvOptions = { label: 'last', classes: 3 };
 async function parse(content: Uint8Array, changes: object = {}, limits = DEFAULT_DATA_LIMITS) {
   const wanted = { ...shape, ...changes };
   const context = { limits, scratch: tmpdir() };
-  return readCells(await openCsv(memorySource('train.csv', content), wanted.dialect, context), wanted, context);
+  return readCells(await openCsv(memorySource(safe`train.csv`, content), wanted.dialect, context), wanted, context);
 }
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { safe } from '../../../../../src/ml/data/index.ts';
 import { readTable } from '../../../../../src/ml/data/tables.ts';
 import type { Separator } from '../../../../../src/ml/data/text/cells.ts';
 import { dialectOf } from '../../../../../src/ml/data/text/dialect.ts';
@@ -19,7 +20,7 @@ describe('separator and decimal mark', () => {
     ['groups of three digits', '1.234.567;1\n2.345.678;0', ';', 'comma'],
     ['aligned columns', '  1.5   2  0\n 10.5  -2  1', 'blanks', 'point'],
   ])('are detected for %s', (_, text, separator, decimal) => {
-    expect(dialectOf(linesOf(text), 'f')).toEqual({ separator, decimal });
+    expect(dialectOf(linesOf(text), safe`f`)).toEqual({ separator, decimal });
   });
 });
 

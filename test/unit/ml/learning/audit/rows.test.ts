@@ -2,7 +2,13 @@ import { createHash } from 'node:crypto';
 import { closeSync, mkdirSync, mkdtempSync, openSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { type Dataset, type PartitionSlot, partitionRows, sha256OfData } from '../../../../../src/ml/data/index.ts';
+import {
+  type Dataset,
+  type PartitionSlot,
+  partitionRows,
+  safe,
+  sha256OfData,
+} from '../../../../../src/ml/data/index.ts';
 import { AuditedRows } from '../../../../../src/ml/learning/audit/audited-rows.ts';
 import { permutationOf } from '../../../../../src/ml/learning/audit/permutation.ts';
 import { scratch } from '../../data/read-data.ts';
@@ -121,14 +127,19 @@ describe('the digest of data', () => {
   it('is the SHA-256 of a file, in memory or on disk', async () => {
     const bytes = new Uint8Array(1024 * 1024 + 5).fill(7);
     const descriptor = openSync(join(folderWith({ rows: bytes }), 'rows'), 'r');
-    const digests = [await sha256OfData(bytes, 'rows'), await sha256OfData({ descriptor, size: bytes.length }, 'rows')];
+    const digests = [
+      await sha256OfData(bytes, safe`rows`),
+      await sha256OfData({ descriptor, size: bytes.length }, safe`rows`),
+    ];
     closeSync(descriptor);
     expect(digests).toEqual([sha256(bytes).toString('hex'), sha256(bytes).toString('hex')]);
   });
 
   it('has the names and contents of a folder, without hidden files', async () => {
     const folders = [{ 'cats/a': 'x' }, { 'cats/a': 'x', '..data': 'y' }, { 'cats/a': 'y' }, { 'cats/b': 'x' }];
-    const digests = await Promise.all(folders.map((files) => sha256OfData({ folder: folderWith(files) }, 'images')));
+    const digests = await Promise.all(
+      folders.map((files) => sha256OfData({ folder: folderWith(files) }, safe`images`)),
+    );
     expect(digests.map((digest) => digests.indexOf(digest))).toEqual([0, 0, 2, 3]);
   });
 });

@@ -7,6 +7,7 @@ import {
   fitCodes,
   keysOf,
   readTable,
+  safe,
   type TableSpec,
   tableSchema,
   unlabelledRecords,
@@ -70,7 +71,7 @@ describe('the extended encoding', () => {
     const notes: string[] = [];
     const file = fileOf([...MIXED, { ...MIXED[1], pool: 'olympic' }]);
     const options = { columns, schema, onNote: (note: string) => notes.push(note) };
-    const records = await Array.fromAsync(unlabelledRecords(file, 'new.csv', options));
+    const records = await Array.fromAsync(unlabelledRecords(file, safe`new.csv`, options));
     const features = featuresOf(
       records.map(({ instance }) => instance!),
       { model: 'm', vocabulary: undefined, columns, schema },

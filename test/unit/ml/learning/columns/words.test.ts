@@ -9,6 +9,7 @@ import {
   featuresOf,
   fitCodes,
   readTable,
+  safe,
   type TableSpec,
   tableSchema,
   unlabelledRecords,
@@ -102,7 +103,9 @@ it('counts the texts to predict in which no word is known', async () => {
   const { columns, schema } = fitted(await read(ROWS));
   const notes: string[] = [];
   const file = fileOf(['great', 'unheard of'].map((comment) => ({ comment, amount: 1 })));
-  await Array.fromAsync(unlabelledRecords(file, 'new.csv', { columns, schema, onNote: (note) => notes.push(note) }));
+  await Array.fromAsync(
+    unlabelledRecords(file, safe`new.csv`, { columns, schema, onNote: (note) => notes.push(note) }),
+  );
   expect(notes.join()).toContain('Column comment has no word that the model knows in 1 of 2 rows');
 });
 

@@ -1,7 +1,7 @@
 import { tmpdir } from 'node:os';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { DEFAULT_DATA_LIMITS, readConversations } from '../../../../../src/ml/data/index.ts';
+import { DEFAULT_DATA_LIMITS, readConversations, safe } from '../../../../../src/ml/data/index.ts';
 import { tokenize } from '../../../../../src/ml/learning/thread/lora/sequences.ts';
 import { openCheckpoint, openDecoder, type TokenSequence } from '../../../../../src/ml/pretrained/index.ts';
 import { modelFolder } from './engines.ts';
@@ -9,7 +9,7 @@ import { modelFolder } from './engines.ts';
 const context = { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() };
 async function read(file: string | Buffer, text?: string[]) {
   const rows = [];
-  for await (const row of readConversations(Buffer.from(file), 'rows', { format: 'auto', text }, context))
+  for await (const row of readConversations(Buffer.from(file), safe`rows`, { format: 'auto', text }, context))
     rows.push(row);
   return rows;
 }

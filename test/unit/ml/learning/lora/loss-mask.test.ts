@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { describe, expect, it } from 'vitest';
-import { DEFAULT_DATA_LIMITS, readConversations } from '../../../../../src/ml/data/index.ts';
+import { DEFAULT_DATA_LIMITS, readConversations, safe } from '../../../../../src/ml/data/index.ts';
 import { tokensOf } from '../../../../../src/ml/inference/tokens.ts';
 import { tokenize } from '../../../../../src/ml/learning/thread/lora/sequences.ts';
 import type { DecoderModel, TokenSequence } from '../../../../../src/ml/pretrained/index.ts';
@@ -16,7 +16,7 @@ const turns = (...contents: string[]) =>
 
 async function sequencesOf(row: object, model = llama): Promise<readonly TokenSequence[]> {
   const context = { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() };
-  const { value } = await readConversations(jsonLines([row]), 'rows', { format: 'auto' }, context).next();
+  const { value } = await readConversations(jsonLines([row]), safe`rows`, { format: 'auto' }, context).next();
   return tokenize({ ...model, contextLength: 512 }, value).sequences;
 }
 

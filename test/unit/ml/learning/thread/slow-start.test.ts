@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import type { WorkerHandle } from '../../../../../src/lib/threads/index.ts';
-import type { DataProgress } from '../../../../../src/ml/data/index.ts';
+import { type DataProgress, safe } from '../../../../../src/ml/data/index.ts';
 import { createLearner } from '../../../../../src/ml/learning/thread/learner.ts';
 import { TrainingThreads } from '../../../../../src/ml/learning/thread/sharing.ts';
 import { DIGITS, digitsSpec } from '../fleet.ts';
@@ -15,7 +15,7 @@ let learnerId: number;
 const minute = 60_000;
 const say = (message: object): void => void thread.emit('message', message);
 const READY = { id: 0, result: {} };
-const progress = (bytes: number): DataProgress => ({ file: 'large.csv', step: 'reading', bytes, of: 3.9e9 });
+const progress = (bytes: number): DataProgress => ({ file: safe`large.csv`, step: 'reading', bytes, of: 3.9e9 });
 
 async function start(onProgress?: (progress: DataProgress) => void) {
   const model = { uid: 'uid-1', name: 'digits', spec: digitsSpec(), probeSeed: 7 };

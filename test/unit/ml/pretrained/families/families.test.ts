@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { DEFAULT_DATA_LIMITS, readConversations } from '../../../../../src/ml/data/index.ts';
+import { DEFAULT_DATA_LIMITS, readConversations, safe } from '../../../../../src/ml/data/index.ts';
 import { tokensOf } from '../../../../../src/ml/inference/tokens.ts';
 import { learnedTurns } from '../../../../../src/ml/learning/thread/lora/learned-turns.ts';
 import { DECODER_FAMILIES, openDecoderText } from '../../../../../src/ml/pretrained/decoder/open-decoder.ts';
@@ -50,7 +50,7 @@ function served(model: DecoderText, request: object): string {
 /** What training makes of a file with this row. */
 async function learned(model: DecoderText, row: Chat) {
   const context = { limits: DEFAULT_DATA_LIMITS, scratch };
-  const rows = readConversations(Buffer.from(JSON.stringify(row)), 'rows.jsonl', { format: 'auto' }, context);
+  const rows = readConversations(Buffer.from(JSON.stringify(row)), safe`rows.jsonl`, { format: 'auto' }, context);
   const { sequences, notes } = learnedTurns(model, (await rows.next()).value, model.contextLength, 3);
   const turns = sequences.flatMap(({ tokens, spans }) =>
     spans.map(([start, end]) => ({ prompt: tokens.slice(0, start), answer: tokens.slice(start, end) })),

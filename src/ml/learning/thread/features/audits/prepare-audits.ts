@@ -1,5 +1,5 @@
 import { type Unaudited, unauditedBySpec } from '../../../../../api/index.ts';
-import { fileNameOf, sha256OfData } from '../../../../data/index.ts';
+import { fileNameOf, notData, sha256OfData } from '../../../../data/index.ts';
 import { AuditedRows } from '../../../audit/audited-rows.ts';
 import { Audits } from '../../../audit/audits.ts';
 import { Repeater } from '../../../audit/repeater.ts';
@@ -24,7 +24,7 @@ export async function prepareAudits(context: FeatureContext, claimant: Claimant)
   if (unaudited !== undefined) return unaudited;
   const dataSha256 = await sha256OfData(
     given.data,
-    given.dataName ?? fileNameOf(model.spec.data.source),
+    notData(given.dataName ?? fileNameOf(model.spec.data.source)),
     given.onProgress,
   );
   const { compiled, options, tables, oversight } = prepared;

@@ -2,7 +2,7 @@ import { mkdir, rm, utimes, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { realDisk } from '../../../../../../src/lib/disk/index.ts';
-import { DataError } from '../../../../../../src/ml/data/index.ts';
+import { DataError, safe } from '../../../../../../src/ml/data/index.ts';
 import { POLL_MS } from '../../../../../../src/validator/learn/data/data-watch.ts';
 import { loadFiles } from '../../../../../../src/validator/learn/data/load-files.ts';
 import { OwnData } from '../../../../../../src/validator/learn/data/own/own-data.ts';
@@ -69,7 +69,7 @@ it('waits while a file is being written, also if that goes on while it is tried'
 
 it('tries a broken file once, and takes the next good one', async () => {
   const { own, write, poll, check } = await watching();
-  check.mockRejectedValueOnce(new DataError('DataMalformed', 'Row 7 is cut off.'));
+  check.mockRejectedValueOnce(new DataError('DataMalformed', safe`Row 7 is cut off.`));
   await write('broken');
   expect([await poll(4), own.findings.refusal]).toEqual([false, 'Row 7 is cut off.']);
   await write('new');
