@@ -90,7 +90,7 @@ export class Http {
     if (this.#proxy === undefined) return fetch(this.#url, init);
     const undici = await import('undici');
     this.#agent ??= new undici.ProxyAgent({ uri: this.#proxy.href, allowH2: false, proxyTls: { allowH2: false } });
-    return (await undici.fetch(this.#url, { ...init, dispatcher: this.#agent })) as Response;
+    return (await undici.fetch(this.#url, { ...init, dispatcher: this.#agent })) as unknown as Response;
   }
 }
 
