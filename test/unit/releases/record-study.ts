@@ -1,11 +1,11 @@
 /**
  * Writes recorded/VERSION/study for the release that this checkout is. It runs a study of two sites, and keeps the files that they
- * mail, the report, the traffic of a seat, and a pulled model with a mapping.
+ * mail, the report, the traffic and the rounds of a seat, and a pulled model with a mapping.
  * Run it once for each release, in the project's folder: node test/unit/releases/record-study.ts
  */
 import { execFileSync } from 'node:child_process';
 import { cp, glob, mkdir, readFile, writeFile } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { releaseVersion } from '../../../src/client/folders.ts';
 import { numpyPython } from '../../code/python.ts';
 import { Home } from '../../scenario/cluster.ts';
@@ -21,8 +21,10 @@ try {
   for (const home of [north, south]) home.workingFolder = folder;
   await runStudy(north, south);
   await south.done('pull', 'risk');
-  for await (const file of glob(join(north.folder, 'cache/*/pods/claims/*/validator/traffic.json')))
-    await cp(file, join(folder, 'traffic.json'));
+  for await (const file of glob(
+    join(north.folder, 'cache/*/pods/claims/*/validator/{traffic.json,models/*/rounds.json}'),
+  ))
+    await cp(file, join(folder, basename(file)));
 } finally {
   for (const home of [north, south]) await home.remove();
 }

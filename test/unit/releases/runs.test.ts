@@ -8,8 +8,9 @@ import { formatFiles } from '../../../src/client/pull/formats.ts';
 import { readNotes } from '../../../src/client/results/check-files.ts';
 import { decodeManifest } from '../../../src/network/chunks/index.ts';
 import { converse, MODELS, readRecords, runsOf } from './observe-runs.ts';
+import { recordedFolders } from './recorded.ts';
 
-describe.each(['0.5.0'])('as in release %s', (release) => {
+describe.each(recordedFolders('runs'))('as in release $release', ({ release }) => {
   const recorded = async (name: string) => JSON.parse(await readFile(join(runsOf(release), name), 'utf8'));
 
   test.each(MODELS)('the history and the run record of the Model %s have all fields', async (model) => {

@@ -11,6 +11,7 @@ import { realDisk } from '../../../src/lib/disk/index.ts';
 import { agreementDigest } from '../../../src/network/joint/index.ts';
 import { TrafficMeter } from '../../../src/network/overlay/index.ts';
 import { buildTrafficLedger } from '../../../src/validator/joint/traffic-ledger.ts';
+import { RoundHistories } from '../../../src/validator/learn/loops/common-rounds/history/round-histories.ts';
 import { Problems } from '../../../src/validator/problems.ts';
 import { silent } from '../validator/fixtures.ts';
 import { recordedFolders } from './recorded.ts';
@@ -30,6 +31,12 @@ describe.each(recordedFolders('study'))('a study of release $release', ({ folder
   test('has an agreement with the digest that its report names', () => {
     const [first] = decodeAgreementFile(textOf('risk-agreement.json')).agreements;
     expect(agreementDigest(first!.agreement)).toBe(jsonOf('risk-report.json').proven.agreement.digest);
+  });
+
+  test('keeps who has counted in each round, and the losses', async () => {
+    const file = () => join(folder, 'rounds.json');
+    const histories = new RoundHistories({ file, disk: realDisk, onUnreadable: () => undefined });
+    expect(await histories.of('uid')).toMatchObject(jsonOf('rounds.json').history);
   });
 
   test('keeps the traffic that a seat has counted', async () => {
