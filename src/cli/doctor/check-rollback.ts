@@ -19,8 +19,8 @@ import { usageError } from '../../client/errors.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import { type Finding, findingsOf } from './finding.ts';
 
-/** The tables below begin after the first of these. */
-const TARGETS = RELEASES.slice(RELEASES.indexOf('0.4.0'), -1);
+/** The tables below begin after the first of these, and end with the release after the last. */
+const TARGETS: readonly Release[] = ['0.4.0', '0.5.0'];
 
 const REMOVE = 'Remove it.';
 const UNMAP =

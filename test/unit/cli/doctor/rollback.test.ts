@@ -52,7 +52,7 @@ describe('going back', () => {
     expect(lines(to, given)).toEqual([expect.stringMatching(expected)]);
   });
 
-  it('is not checked for a release that the tables do not reach', () => {
-    expect(() => rollbackTarget('0.3.0')).toThrow('cannot check 0.3.0');
+  it.each(['0.3.0', '0.6.0'])('is not checked for %s, which the tables do not reach', (release) => {
+    expect(() => rollbackTarget(release)).toThrow(`cannot check ${release}`);
   });
 });
