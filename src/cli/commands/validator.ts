@@ -2,6 +2,7 @@ import type { z } from 'zod';
 import { Mapping, OwnReading } from '../../api/index.ts';
 import { usageError } from '../../client/errors.ts';
 import { releaseVersion } from '../../client/folders.ts';
+import { hideData } from '../../ml/data/index.ts';
 import type { ValidatorOptions } from '../../validator/index.ts';
 import type { Io } from '../io.ts';
 import { podLogger } from './pod-logger.ts';
@@ -24,7 +25,7 @@ export async function validator(flags: ValidatorFlags, io: Io): Promise<void> {
   const options = { ...rest, ownReading: mapping === undefined ? reading : { ...reading, mapping } };
   const log = podLogger('validator', debug, io).child({ node: flags.name, network: flags.network });
   // Its messages go to statuses, events, logs and peers.
-  using _ = (await import('../../ml/data/index.ts')).hideData();
+  using _ = hideData();
   const { startValidator } = await import('../../validator/index.ts');
   const running = await startValidator({ ...options, release: releaseVersion(), env: io.env, log, signal: io.signal });
   await running.stopped;
