@@ -653,6 +653,15 @@ spec:
                         type: string
                         minLength: 1
                         maxLength: 253
+                    keep:
+                      description: Columns of a table that are features, although they look like the numbers of patients or give the label away.
+                      minItems: 1
+                      maxItems: 1000
+                      type: array
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
                     categories:
                       description: Columns of a table whose numbers are categories, not quantities. Columns of text always are.
                       minItems: 1
@@ -792,12 +801,12 @@ spec:
                           maximum: 1000000
                           format: int32
                         group:
-                          description: Column of a table that names a patient, a machine or the like. Whole groups are held out, so the metrics are those for new ones. The column is a feature too, unless it is in data.ignore.
+                          description: Column of a table that names a patient, a machine or the like. Whole groups are held out, so the metrics are those for new ones. The column is no feature, unless it is in data.keep or findGroups is false.
                           type: string
                           minLength: 1
                           maxLength: 253
                         findGroups:
-                          description: "Whether a column that names repeated patients, machines or the like is looked for, and then used as group is. With false, the metrics hold only for those that the model was trained on. Default: true."
+                          description: "Whether a column that names repeated patients, machines or the like is looked for, and then used as group is. Without one, dates along which the labels drift are used as time is. With false, the metrics hold only for the patients and days that the model was trained on. Default: true."
                           type: boolean
                         time:
                           description: Column of a table with dates or numbers. The newest rows are test rows, and those just before them validation rows.
@@ -2181,6 +2190,9 @@ spec:
                 - rule: "!has(self.code) || !(has(self.data) && has(self.data.ignore))"
                   message: "data.ignore cannot be used with code, which has its own model and rows: remove it."
                   fieldPath: .data.ignore
+                - rule: "!has(self.code) || !(has(self.data) && has(self.data.keep))"
+                  message: "data.keep cannot be used with code, which has its own model and rows: remove it."
+                  fieldPath: .data.keep
                 - rule: "!has(self.code) || !(has(self.data) && has(self.data.categories))"
                   message: "data.categories cannot be used with code, which has its own model and rows: remove it."
                   fieldPath: .data.categories
@@ -3858,6 +3870,12 @@ spec:
                       minimum: 0
                       description: Number of validation rows.
                       format: int64
+                    group:
+                      description: The column whose groups are held out whole, be it named by the spec or found.
+                      type: string
+                    time:
+                      description: The column by which the newest rows are held out, be it named by the spec or found.
+                      type: string
                   required:
                     - testRows
                     - validationRows

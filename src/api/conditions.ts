@@ -317,6 +317,8 @@ export const REASONS = {
   SplitChanged: 'SplitChanged',
   /** Training rows repeat held-out rows, or are pieces of the same text. */
   RepeatedRows: 'RepeatedRows',
+  /** Rows of the same patients, machines or the like are among both the training rows and the held-out rows. */
+  RepeatedGroups: 'RepeatedGroups',
   /** The columns have changed, so rows that were trained on cannot be recognized. */
   ColumnsChanged: 'ColumnsChanged',
   /** The given test or validation files have other rows now, which may have been trained on. */

@@ -151,7 +151,16 @@ export const codeRules: readonly Rule[] = [
     [
       ...['task', 'data.schema', 'data.ownFiles', 'data.users', 'learning.baseline', 'learning.classWeights'],
       ...['architecture.preset', 'architecture.layers', 'architecture.keras', 'architecture.pretrained'],
-      ...['data.shape', 'data.labels', 'data.label', 'data.text', 'data.ignore', 'data.categories', 'data.missing'],
+      ...[
+        'data.shape',
+        'data.labels',
+        'data.label',
+        'data.text',
+        'data.ignore',
+        'data.keep',
+        'data.categories',
+        'data.missing',
+      ],
       ...['data.missingValues', 'data.dialect', 'data.classes', 'data.scale', 'data.split.validationRows'],
       'data.minRows',
     ],

@@ -187,6 +187,11 @@ export const data = withRules(
     ignore: columnNames
       .optional()
       .describe('Columns of a table to leave out: names, "first", "last", or numbers in quotes, from "1" on.'),
+    keep: columnNames
+      .optional()
+      .describe(
+        'Columns of a table that are features, although they look like the numbers of patients or give the label away.',
+      ),
     categories: columnNames
       .optional()
       .describe('Columns of a table whose numbers are categories, not quantities. Columns of text always are.'),
@@ -270,14 +275,15 @@ export const data = withRules(
           .optional()
           .describe(
             'Column of a table that names a patient, a machine or the like. Whole groups are held out, so the metrics are those for new ones. ' +
-              'The column is a feature too, unless it is in data.ignore.',
+              'The column is no feature, unless it is in data.keep or findGroups is false.',
           ),
         findGroups: z
           .boolean()
           .optional()
           .describe(
-            'Whether a column that names repeated patients, machines or the like is looked for, and then used as group is. With false, ' +
-              'the metrics hold only for those that the model was trained on. Default: true.',
+            'Whether a column that names repeated patients, machines or the like is looked for, and then used as group is. Without one, ' +
+              'dates along which the labels drift are used as time is. With false, the metrics hold only for the patients and days that ' +
+              'the model was trained on. Default: true.',
           ),
         time: columnName
           .optional()

@@ -123,6 +123,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'data.labels': agreed('0.1.0', { fields: ['file', 'sha256'] }),
   'data.text': agreed('0.3.0'),
   'data.ignore': agreed('0.2.0'),
+  'data.keep': agreed('0.7.0'),
   'data.categories': agreed('0.2.0'),
   'data.missing': agreed('0.2.0'),
   'data.columnEncoding': agreed('0.5.0'),

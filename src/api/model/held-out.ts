@@ -7,12 +7,27 @@ const digest = z.string().regex(/^[0-9a-f]{16}$/);
 /** The newest way to split rows that this release knows: 1 is by position, 2 by content. */
 export const SPLIT_FORMAT = 2;
 
+const column = z.string().max(128);
+
+/** The columns that validators have found in a table, with `data.split.findGroups`. */
+const FoundColumns = z.object({
+  /** That of the patients, machines or the like. */
+  group: column.exactOptional(),
+  /** Without groups: the times along which the labels drift. */
+  time: column.exactOptional(),
+  /** Those that only name the groups, and are no features. */
+  ignored: z.array(column).max(4).readonly().exactOptional(),
+});
+export type FoundColumns = Readonly<z.infer<typeof FoundColumns>>;
+
 /** Which rows a model was never trained on: those whose rank is below `limit`. The other fields define the ranks. See docs/adr/0038. */
 export const SplitRecord = z.object({
   seed: count,
   limit: count,
   /** Present unless rows are ranked by their content. See docs/adr/0114. */
   by: z.string().max(16).exactOptional(),
+  /** Later exports keep these. */
+  found: FoundColumns.exactOptional(),
   /** Digest of the columns that identify a row, group or time. With given sets, it also covers their held-out rows. */
   columns: digest,
   /** How often the limit was given up, because hardly any rows were below it. */
@@ -71,6 +86,11 @@ export const HeldOutReport = z.object({
   isShort: z.literal(true).exactOptional(),
   /** The seed in use, if it is not that of the spec. */
   keptSeed: count.exactOptional(),
+  /** The column by which rows are held out. */
+  group: column.exactOptional(),
+  time: column.exactOptional(),
+  /** The column of groups whose rows resemble each other, and are held out one by one all the same. */
+  repeated: column.exactOptional(),
 });
 export type HeldOutReport = Readonly<z.infer<typeof HeldOutReport>>;
 

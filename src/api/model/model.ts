@@ -325,6 +325,14 @@ const modelStatus = z.object({
     .object({
       testRows: count.describe('Number of test rows.'),
       validationRows: count.describe('Number of validation rows.'),
+      group: z
+        .string()
+        .optional()
+        .describe('The column whose groups are held out whole, be it named by the spec or found.'),
+      time: z
+        .string()
+        .optional()
+        .describe('The column by which the newest rows are held out, be it named by the spec or found.'),
     })
     .optional()
     .describe('How many rows are held out: the fewest of all validators. See condition HeldOut.'),

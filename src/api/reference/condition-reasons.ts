@@ -230,7 +230,7 @@ const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
   Promoted: { reasons: [REASONS.InProgress, REASONS.HeldBack, REASONS.PromotionRequired] },
   Improving: { reasons: [REASONS.NoVersion, REASONS.Plateau] },
   Cooperating: { reasons: [REASONS.WeightsRefused, REASONS.VersionsRejected] },
-  HeldOut: { reasons: [REASONS.NeverTrainedOn, REASONS.SplitKept, ...LEAKS] },
+  HeldOut: { reasons: [REASONS.NeverTrainedOn, REASONS.SplitKept, REASONS.RepeatedGroups, ...LEAKS] },
   BackendReady: { reasons: [REASONS.Pending, REASONS.GpuNotUsed] },
   BackedUp: { reasons: [REASONS.Pending, REASONS.BackupFailed, REASONS.BackupExists] },
   WorkersReady: {

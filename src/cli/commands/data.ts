@@ -35,6 +35,7 @@ import {
 } from '../data/conversations.ts';
 import { type DataSummary, specFor, storedName, summarize } from '../data/describe.ts';
 import { summarizeTexts, type TextSummary, type TextsWithBase, withBase } from '../data/describe-texts.ts';
+import { type Found, foundIn } from '../data/found-columns.ts';
 import { type MappingFlags, mappingOf } from '../data/mapping.ts';
 import { dialectOf, notExtended, type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
 import { onlyForTables, type SplitFlags, withSplit, withSplitFlags } from '../data/split-flags.ts';
@@ -75,10 +76,13 @@ export async function data(given: DataFlags, io: Io): Promise<void> {
   if (flags.schema === true && flags.words !== undefined)
     throw usageError('A schema cannot have the words of a text.', 'Use --ignore or --text in place of --words.');
   const ownReading = ownReadingOf(flags);
-  const { spec, table } = await readForNewModel(flags, io);
-  const shared = await reviewed(table, flags, spec, io);
+  const { spec, table, found } = await readForNewModel(flags, io);
+  const all = await reviewed(table, flags, spec, io);
+  const shared = { ...all, notes: found.notes(all.notes ?? []).map((note) => fromData(withSplitFlags(note))) };
   try {
-    if (flags.schema === true) return printSchema(shared, spec, flags, io);
+    // Each site finds the column of its own patients, whatever it is called there.
+    if (flags.schema === true)
+      return printSchema(shared, found.isWayFound ? { ...spec, splitWay: undefined } : spec, flags, io);
     const reading = withName(await summaryOf(shared, spec), basename(flags.file));
     const size = await sizeOf(resolve(io.folder, flags.file));
     const model = {
@@ -190,6 +194,7 @@ function printSchema(table: Table, spec: TableSpec, { output }: DataFlags, io: I
       partition: 'own',
       text,
       label,
+      keep: spec.keep,
       labels,
       missing,
       missingValues,
@@ -274,17 +279,29 @@ async function readFile(wanted: Parameters<typeof withFile>[0], io: Io, hub?: st
 }
 
 /** As in `murmur train`, a table that preset tabular can take gets the extended encoding, and an overlooked header is declared. */
-async function readForNewModel(flags: DataFlags, io: Io): Promise<{ readonly spec: TableSpec; readonly table: Table }> {
-  const given = withSplit(specOf(flags), flags);
-  if (await withFile({ ...flags, spec: given }, io, needsHeaderField)) {
-    const { spec, table } = await readForNewModel(
+async function readForNewModel(
+  flags: DataFlags,
+  io: Io,
+): Promise<{ readonly spec: TableSpec; readonly table: Table; readonly found: Found }> {
+  const stated = withSplit(specOf(flags), flags);
+  if (await withFile({ ...flags, spec: stated }, io, needsHeaderField)) {
+    const { table, ...rest } = await readForNewModel(
       { ...flags, dialect: [...(flags.dialect ?? []), 'header=present'] },
       io,
     );
-    return { spec, table: { ...table, notes: [...(table.notes ?? []), safe`${HEADER_NOTE}`] } };
+    return { ...rest, table: { ...table, notes: [...(table.notes ?? []), safe`${HEADER_NOTE}`] } };
   }
+  const found = await withFile({ ...flags, spec: stated }, io, foundIn);
+  return { ...(await readEncoded(found.spec, flags, io)), found };
+}
+
+async function readEncoded(
+  given: TableSpec,
+  flags: DataFlags,
+  io: Io,
+): Promise<{ readonly spec: TableSpec; readonly table: Table }> {
   const { columnEncoding, ...basic } = given;
-  const read = async (spec: TableSpec): ReturnType<typeof readForNewModel> => {
+  const read = async (spec: TableSpec): ReturnType<typeof readEncoded> => {
     const table = await readFile({ ...flags, spec }, io);
     if (spec.classLabels !== undefined || !table.notes?.includes(UNUSED_CLASS_NAMES)) return { spec, table };
     table.close();
@@ -311,7 +328,7 @@ async function reviewed(table: Table, flags: DataFlags, spec: TableSpec, io: Io)
         notes: [...splitNotes(rowsOf(table), { rows: table.rows }), ...(table.notes ?? [])],
       }),
     );
-    return { ...table, notes: notes.map((note) => fromData(withSplitFlags(note))) };
+    return { ...table, notes: notes.map((note) => fromData(note)) };
   } catch (error) {
     table.close();
     throw error;

@@ -30,6 +30,7 @@ export interface ReadingFlags {
   readonly text?: readonly string[];
   readonly labels?: string;
   readonly ignore?: readonly string[];
+  readonly keep?: readonly string[];
   readonly categories?: readonly string[];
   readonly words?: readonly string[];
   readonly missing?: 'refuse' | 'drop' | 'fill';
@@ -70,6 +71,7 @@ export function specOf(flags: ReadingFlags): TableSpec {
     label,
     format,
     ignore,
+    keep: flags.keep,
     categories,
     missing,
     missingValues,

@@ -20,9 +20,8 @@ export function withSplit(spec: TableSpec, { group, time }: SplitFlags): TableSp
  * have to list those of patients.
  */
 export function ignoredWithGroup(
-  { label, text, ignore }: Pick<TableSpec, 'label' | 'text' | 'ignore'>,
+  { label, text, ignore, keep = [] }: Pick<TableSpec, 'label' | 'text' | 'ignore' | 'keep'>,
   group: string | undefined,
-  keep: readonly string[] = [],
 ): TableSpec['ignore'] {
   // Beside texts, no column is a feature.
   if (group === undefined || text !== undefined) return ignore;

@@ -6,6 +6,7 @@ import {
   isJudgedLocally,
   type OwnReading,
   type Privacy,
+  splitWayOf,
   TrainingSpec,
 } from '../../api/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
@@ -14,6 +15,7 @@ import { defined } from '../../lib/base/index.ts';
 import {
   asOwn,
   DataError,
+  type Dataset,
   MIN_PROFILED_ROWS,
   mappingFlags,
   misfitsOf,
@@ -23,18 +25,20 @@ import {
   profileOf,
   readTable,
   reservedSchema,
+  searchRulesOf,
   spelledOut,
   splitNotes,
   suggestSchema,
   surveyDialect,
   tableSpecOf,
+  withFound,
 } from '../../ml/data/index.ts';
 import { budgetOf } from '../../ml/learning/index.ts';
 import { type AgreedModel, printable } from '../../network/joint/index.ts';
 import { type MappingFlags, mappingOf } from '../data/mapping.ts';
 import { type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
 import type { Io } from '../io.ts';
-import { splitFieldsOf } from '../train/held-out.ts';
+import { heldOutText, splitFieldsOf } from '../train/held-out.ts';
 import { type InspectFlags, inspectFile, taskText } from '../train/inspect.ts';
 import { earlyStoppingOf } from '../train/new-model.ts';
 
@@ -92,13 +96,15 @@ export async function suggestSpec(flags: SuggestFlags, io: Io) {
     io.note(`${flags.file}: ${taskText(found)}`);
     for (const note of [...found.notes, ...warnings]) io.note(`! ${printable(note)}`);
     const { label, missing, missingValues, columnEncoding, classLabels } = data;
-    const split = splitWay && splitFieldsOf(splitWay);
+    // Each site finds the column of its own patients, whatever it is called there.
+    const split = splitWay && !found.isWayFound ? splitFieldsOf(splitWay) : undefined;
     return {
       ...defined({ task, architecture }),
       data: defined({
         partition: 'own',
         minRows: flags.minRows,
         label,
+        keep: flags.keep,
         missing,
         missingValues,
         columnEncoding,
@@ -182,7 +188,7 @@ export async function checkOwnFile(
     );
   }
   if (schema?.columns === undefined) return readAs(model, own, async () => ({ misfits: [] }), io);
-  const table = await readAs(model, own, hasOwnProbe(data) ? readToSplit : readTable, io);
+  const table = await readAs(model, own, hasOwnProbe(data) ? readToSplit(spec) : readTable, io);
   try {
     const absent = (schema.classes ?? []).filter((_, label) => !table.labels.includes(label));
     const lack = printable(`${own.file} has no row of these classes: ${absent.join(', ')}.`);
@@ -193,6 +199,9 @@ export async function checkOwnFile(
       );
     }
     io.note(`${own.file} has ${plural(table.rows, 'row')} for model ${model.name}.`);
+    const found = splitWayOf(table.found);
+    if (found !== undefined && splitWayOf(data.split) === undefined)
+      io.note(`Your site holds out ${heldOutText(found)}.`);
     if (table.rows < MIN_PROFILED_ROWS && spec.learning.privacy === undefined)
       io.note(
         hasSecureSum(spec)
@@ -214,16 +223,19 @@ export async function checkOwnFile(
 }
 
 /** Reads a table from which our validator will hold out rows. @throws DataError if it has too few groups or times for that */
-async function readToSplit(...opened: Parameters<typeof readTable>): ReturnType<typeof readTable> {
-  const table = await readTable(...opened);
-  try {
-    splitNotes(table, { rows: table.rows });
-    return table;
-  } catch (error) {
-    table.close();
-    throw error;
-  }
-}
+const readToSplit =
+  (model: TrainingSpec): Parameters<typeof withFile<Dataset>>[2] =>
+  async (file, name, given, context) => {
+    const { spec, found } = await withFound(file, name, given, context, searchRulesOf(model, undefined));
+    const table = await readTable(file, name, spec, context);
+    try {
+      splitNotes(table, { rows: table.rows });
+      return { ...table, ...found };
+    } catch (error) {
+      table.close();
+      throw error;
+    }
+  };
 
 function readAs<T>(model: AgreedModel, own: OwnFile, read: Parameters<typeof withFile<T>>[2], io: Io): Promise<T> {
   const { data, task, learning } = TrainingSpec.parse(model.spec);

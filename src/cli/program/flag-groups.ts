@@ -8,7 +8,7 @@ const GROUPS: Readonly<Record<string, string>> = {
   'Reading the file:':
     'label labels classes format sheet text column ignore keep categories words missing missing-values column-encoding dialect decimal',
   'Other names, spellings and units:': 'header rename map factor unknown absent mapping no-mapping',
-  'Held-out rows:': 'test-rows group time test-file no-given-sets',
+  'Held-out rows:': 'test-rows group time test-file no-given-sets no-find-groups',
   'Training:': 'task base class-weights workers no-gate no-common-rounds min-rows chat-template max-length',
   'A second table:': 'own own-label own-dialect',
   'Signed answers:': 'verify save-receipts authority',

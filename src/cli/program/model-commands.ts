@@ -116,6 +116,7 @@ export function addData(program: Command, io: Io): void {
         'what is learned (default: generation for chats and plain text, else classification)',
       ).choices(['classification', 'regression', 'generation']),
     )
+    .option('--keep <columns>', 'columns to use although they look like the numbers of patients', readNames)
     .option('--base <model>', 'language model whose tokens are shown: a name on the hub, or a folder')
     .option('--chat-template <file>', 'Jinja template for chats (default: that of the base)')
     .option(

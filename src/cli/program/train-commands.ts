@@ -38,6 +38,10 @@ export function addTrain(program: Command, io: Io): void {
   withGroupAndTime(train, ['testFile'])
     .addOption(new Option('--test-file <file>', 'hold out the rows of this table').conflicts('givenSets'))
     .option('--no-given-sets', 'hold out rows of the training files, although the folder has test files')
+    .option(
+      '--no-find-groups',
+      'hold out random rows although patients repeat, for figures that hold only for known ones',
+    )
     .option('--class-weights <weights>', 'how much rows count by their class: balanced, or such as fraud=10,unclear=2')
     .option('--workers', 'admit the computers of murmur worker invite, which see the training rows')
     .option('--no-gate', 'give a new Model no gate, so that a new version answers even if it is much worse')

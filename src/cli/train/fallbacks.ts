@@ -31,7 +31,10 @@ const upgradeFor = ({ validator }: UnknownField): string =>
 /** Random rows would give other metrics, so they never take the place of another split. */
 const refuseSplit: Rule = (field, { found: { splitWay }, flags }) => {
   const flag = splitWay?.kind === 'given' ? '--test-file' : `--${splitWay?.kind}`;
-  const otherwise = wayOfFlags(flags) === undefined ? 'add --no-given-sets' : `leave out ${flag}`;
+  const otherwise =
+    wayOfFlags(flags) === undefined
+      ? `add ${splitWay?.kind === 'given' ? '--no-given-sets' : '--no-find-groups'}`
+      : `leave out ${flag}`;
   return failed(
     `${field.validator ?? whoHas(field, `no ${field.path}`)}, so the Model cannot hold out ${heldOutText(splitWay)}.`,
     `${upgradeFor(field)} To hold out random rows instead, ${otherwise}.`,

@@ -16,6 +16,8 @@ export interface HeldOutFlags {
   readonly testFile?: string;
   /** False with --no-given-sets. */
   readonly givenSets?: boolean;
+  /** False with --no-find-groups. */
+  readonly findGroups?: boolean;
 }
 
 /** The way that the flags ask for, if any. */
@@ -36,7 +38,8 @@ export function heldOutText(way: SplitWay | undefined): string {
 /** Whether a Model that splits in this way can go on with these flags. */
 export function fitsFlags(way: SplitWay | undefined, flags: HeldOutFlags): boolean {
   const wanted = wayOfFlags(flags);
-  if (wanted === undefined) return flags.givenSets !== false || way?.kind !== 'given';
+  if (wanted === undefined)
+    return way === undefined || (way.kind === 'given' ? flags.givenSets : flags.findGroups) !== false;
   return wanted.kind === way?.kind && wanted.column?.toLowerCase() === way.column?.toLowerCase();
 }
 

@@ -1,7 +1,8 @@
 /** Inspects a file together with the way in which its rows are held out. */
-import type { SplitWay } from '../../api/index.ts';
+import type { SplitWay, TrainingSpec } from '../../api/index.ts';
 import { usageError } from '../../client/errors.ts';
 import { printable } from '../../client/pod/exchange.ts';
+import { defined } from '../../lib/base/index.ts';
 import {
   DataError,
   type DataFile,
@@ -11,21 +12,63 @@ import {
   inspectData,
   notData,
   type ReadContext,
+  searchRulesOf,
+  withFound,
 } from '../../ml/data/index.ts';
+import { foundIn } from '../data/found-columns.ts';
 import { ignoredWithGroup } from '../data/split-flags.ts';
 import { type HeldOutFlags, wayOfFlags } from './held-out.ts';
 
 type Options = Parameters<typeof inspectData>[2];
-type Found = Inspection & { readonly splitWay?: SplitWay | undefined };
+type Found = Inspection & { readonly splitWay?: SplitWay | undefined; readonly isWayFound?: boolean };
+
+const NO_TEST_FILES = 'The test files cannot be used, so rows of the others are held out';
 
 interface OpenFile {
   readonly data: DataFile;
   readonly name: string;
   readonly flags: HeldOutFlags;
+  /** The spec of the Model that gets the file, if that exists. */
+  readonly earlier?: TrainingSpec | undefined;
 }
 
-/** An existing Model keeps its way. A new one gets that of the flags, or else the sets that the data come with. @throws DataError, CommandError */
+/**
+ * An existing Model keeps its way. A new one gets that of the flags, or else the sets that the data come with, or else the groups or
+ * times that are found. @throws DataError, CommandError
+ */
 export async function inspectSplit(file: OpenFile, options: Options, context: ReadContext): Promise<Found> {
+  const { data, name, flags, earlier } = file;
+  if (earlier?.data.split.findGroups === true) {
+    const { spec } = await withFound(data, name, options.spec, context, searchRulesOf(earlier, undefined));
+    return inspectStated(file, { ...options, spec }, context);
+  }
+  const first = await inspectStated(file, options, context);
+  if (earlier !== undefined || flags.findGroups === false || (first.kind !== 'table' && first.kind !== 'texts'))
+    return first;
+  // Whether a column is left out, a category or a text is guessed anew once the patients are known.
+  const { label, dialect, classLabels } = first.data;
+  const ignore = ignoredWithGroup(options.spec, flags.group);
+  const stated = { ...options.spec, ...defined({ label, dialect, classLabels, ignore }), splitWay: first.splitWay };
+  const { spec, isWayFound, notes } = await foundIn(data, name, stated, context);
+  if (!isWayFound && spec.ignore === ignore) return { ...first, notes: notes(first.notes) };
+  const { splitWay, keep } = spec;
+  const again = await inspectData(
+    data,
+    name,
+    { ...options, spec: { ...options.spec, ignore: spec.ignore, keep, splitWay } },
+    context,
+  );
+  const fields = again.kind === 'table' ? defined({ ignore: spec.ignore, keep }) : {};
+  return {
+    ...again,
+    splitWay,
+    isWayFound,
+    data: { ...fields, ...again.data },
+    notes: notes([...first.notes.filter((note) => note.startsWith(NO_TEST_FILES)), ...again.notes]),
+  };
+}
+
+async function inspectStated(file: OpenFile, options: Options, context: ReadContext): Promise<Found> {
   const { data, name, flags } = file;
   const hasSets = async (): Promise<boolean> =>
     hasGivenSets(
@@ -54,7 +97,7 @@ export async function inspectSplit(file: OpenFile, options: Options, context: Re
     // The test file of a competition has no labels. If the training files are at fault, this throws too.
     const found = await inspectData(data, name, options, context);
     if (found.kind === 'conversations') return found;
-    const note = `Random rows are held out, since the test files cannot be used: ${error.message}`;
+    const note = `${NO_TEST_FILES}: ${error.message}`;
     return { ...found, notes: [note, ...found.notes] };
   }
   return inspectData(data, name, options, context);
@@ -66,8 +109,8 @@ async function inspectWith(
   options: Options,
   context: ReadContext,
 ): Promise<Found> {
-  const { spec, keep } = options;
-  const ignore = ignoredWithGroup(spec, flags.group, keep);
+  const { spec } = options;
+  const ignore = ignoredWithGroup(spec, flags.group);
   const found = await inspectData(data, name, { ...options, spec: { ...spec, ignore, splitWay } }, context);
   if (found.kind === 'table') return { ...found, splitWay, data: { ...(ignore && { ignore }), ...found.data } };
   if (found.kind === 'texts' || (found.kind === 'images' && splitWay.kind === 'given')) return { ...found, splitWay };

@@ -25,7 +25,6 @@ const MIN_ROWS = 10;
 const SHOWN_NAMES = 6;
 
 export interface InspectFlags extends ReadingFlags, HeldOutFlags {
-  readonly keep?: readonly string[];
   /** No flag sets it. It is for validators that know no `data.classLabels`. */
   readonly classLabels?: 'numbers';
 }
@@ -34,6 +33,8 @@ export interface InspectFlags extends ReadingFlags, HeldOutFlags {
 export type FileInspection = Omit<Inspection, 'data'> & {
   readonly data: Partial<TableSpec>;
   readonly splitWay?: SplitWay | undefined;
+  /** Whether no flag has named that way. */
+  readonly isWayFound?: boolean;
 };
 
 interface InspectFileOptions {
@@ -62,7 +63,6 @@ export async function inspectFile(
   };
   const options = {
     spec,
-    keep: flags.keep,
     isPretrained: flags.base !== undefined,
     isSettled: earlier !== undefined,
     isForInvitation,
@@ -72,7 +72,7 @@ export async function inspectFile(
     onProgress?.(progress);
   };
   const found = await withFile({ ...flags, spec }, io, (data, name, _, context) =>
-    inspectSplit({ data, name, flags }, options, { ...context, onProgress: watch }).catch((error: unknown) => {
+    inspectSplit({ data, name, flags, earlier }, options, { ...context, onProgress: watch }).catch((error: unknown) => {
       if (!(error instanceof DataError)) throw error;
       const lines = error instanceof Refusal ? [error.summary, ...error.problems] : [error.message];
       const advised = earlier === undefined ? lines : lines.map(forExistingModel);
@@ -124,7 +124,7 @@ export const inFlags = (message: string): string =>
     .replaceAll('data.columnEncoding', '--column-encoding')
     .replaceAll('data.missingValues', '--missing-values')
     .replaceAll('such as [].', "such as ''.")
-    .replaceAll(/\bdata\.(label|text|words|ignore|categories|missing|classes|format)\b/g, '--$1')
+    .replaceAll(/\bdata\.(label|text|words|ignore|keep|categories|missing|classes|format)\b/g, '--$1')
     .replaceAll(/\b([Ss]et|with) task\b/g, '$1 --task');
 
 /** `classification of churn (no, yes) from 7 columns`. */

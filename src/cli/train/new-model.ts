@@ -38,6 +38,8 @@ export interface NewModelOptions extends LoraFlags, ClassWeightFlags {
   readonly workers?: boolean;
   /** Default: true. */
   readonly gate?: boolean;
+  /** Default: true. */
+  readonly findGroups?: boolean;
   /** How many will train it, if that is known. */
   readonly validators?: number;
 }
@@ -104,7 +106,11 @@ export function newModel(found: FileInspection, upload: PackedUpload['source'], 
   const testRows = options.testRows ?? (hasOwnCount ? undefined : Math.min(MAX_TEST_ROWS, Math.floor(rows / 5)));
   if (testRows !== undefined && 2 * testRows > rows)
     throw usageError(`--test-rows is more than half of the ${rows} rows.`, 'Lower it, or leave it out.');
-  const split = { ...(testRows && { testRows }), ...splitFieldsOf(found.splitWay) };
+  const split = {
+    ...(testRows && { testRows }),
+    ...splitFieldsOf(found.splitWay),
+    ...(options.findGroups === false && { findGroups: false }),
+  };
   const model = {
     apiVersion: API_VERSION,
     kind: 'Model',

@@ -8,7 +8,7 @@ import { printable } from '../pod/exchange.ts';
 const MIN_PERIODS = 6;
 
 export interface DependenceOptions {
-  readonly model: Pick<Model, 'spec'>;
+  readonly model: Pick<Model, 'spec' | 'status'>;
   /** The column whose equal cells make rows a group. Default: `data.split.group` or the periods of `data.split.time`, if the file has it. */
   readonly group?: string | undefined;
 }
@@ -18,10 +18,10 @@ export function splitColumnOf({
   model,
   group,
 }: DependenceOptions): { readonly kind: 'group' | 'time'; readonly name: string } | undefined {
-  const split = model.spec.data?.split;
-  const name = group ?? split?.group;
+  const split = { ...model.status?.heldOut, ...model.spec.data?.split };
+  const name = group ?? split.group;
   if (name !== undefined) return { kind: 'group', name };
-  return split?.time === undefined ? undefined : { kind: 'time', name: split.time };
+  return split.time === undefined ? undefined : { kind: 'time', name: split.time };
 }
 
 /** Collects the cells of that column, for each scored row. */

@@ -153,7 +153,7 @@ function recordsFor(
   const reading = {
     ...written,
     ...(options.decimal && { dialect: { ...written.dialect, decimal: options.decimal } }),
-    ignore,
+    ignore: [...(ignore ?? []), ...(inputs?.schema?.ignored ?? [])],
     missing,
     missingValues,
     classLabels,

@@ -1,4 +1,4 @@
-import type { Mapping, SplitWay, TaskName } from '../../api/index.ts';
+import type { FoundColumns, Mapping, SplitWay, TaskName } from '../../api/index.ts';
 import { defined, free } from '../../lib/base/index.ts';
 import { elementsOf } from '../../lib/codec/index.ts';
 import { DataError } from './errors.ts';
@@ -41,6 +41,12 @@ export interface Dataset {
   readonly keys?: Float64Array | undefined;
   /** Present with `data.split.group`, `time` or `given`. */
   readonly splitBy?: SplitBy | undefined;
+  /** If the rows have groups but are not split by them: for each row, a hash of its group. */
+  readonly groups?: Float64Array | undefined;
+  /** The columns that were found, and that later exports keep. */
+  readonly found?: FoundColumns | undefined;
+  /** The column of groups whose rows resemble each other, if a random split separates them. */
+  readonly repeated?: string | undefined;
   /** If rows of the file were split into pieces, which follow each other: for each piece, a number for its row. */
   readonly pieceOf?: Int32Array | undefined;
   /**
@@ -53,6 +59,9 @@ export interface Dataset {
   /** Deletes the scratch file. */
   close(): void;
 }
+
+/** What a table that is made from the rows of another takes over from it. */
+export const groupingOf = ({ splitBy, groups, found, repeated }: Dataset) => ({ splitBy, groups, found, repeated });
 
 /** What decides whether a row is held out. */
 export interface SplitBy {

@@ -9,7 +9,7 @@ export { numberingNote } from './class-names.ts';
 export { fitCodes, withoutEffects } from './codes/fit-codes.ts';
 export { type Conversation, conversationFormOf, readConversations } from './conversations/conversations.ts';
 export type { Dataset, Labels, ReadContext } from './dataset.ts';
-export { TableBuilder } from './dataset.ts';
+export { groupingOf, TableBuilder } from './dataset.ts';
 export { declaredFeatures } from './declared-features.ts';
 export { BadInputError, DataError, type DataReason, ModelError } from './errors.ts';
 export { type RawExampleSets, readExamples, readRawExamples } from './examples/raw-examples.ts';
@@ -25,6 +25,8 @@ export { shownPath } from './files/shown-path.ts';
 export { type ArchivedFile, isContent } from './files/zip.ts';
 export { sha256OfData } from './full-digest.ts';
 export { GIVEN_SETS } from './given-split.ts';
+export { findColumns } from './groups/find-columns.ts';
+export { applied, searchRulesOf, withFound } from './groups/with-found.ts';
 export { filesIn } from './images/image-files.ts';
 export { decodePhoto } from './images/photo.ts';
 export { cubic, type Resampling, resampled } from './images/resample.ts';
@@ -34,6 +36,7 @@ export { HEADER_NOTE } from './inspect/doubtful-headers.ts';
 export { formatToRead, inspectData } from './inspect/inspect-data.ts';
 export type { Inspection } from './inspect/inspection.ts';
 export { needsHeaderField, reviewTable } from './inspect/review-table.ts';
+export { ORDER_NOTE } from './inspect/row-order.ts';
 export { splitNotes } from './inspect/split-notes.ts';
 export {
   type Cell,

@@ -75,7 +75,7 @@ export function withoutUnused(
   schema: TableSchema | undefined,
 ): (instance: unknown) => unknown {
   const names = schema?.columns.flatMap(({ name }) => name ?? []) ?? [];
-  const { ignore = [] } = spec ?? {};
+  const ignore = [...(spec?.ignore ?? []), ...(schema?.ignored ?? [])];
   // In these two cases the spec does not have their names.
   const isAnyOther = spec?.schema?.columns !== undefined || ignore.some(isPlace);
   if (names.length === 0 || (ignore.length === 0 && !isAnyOther)) return (instance) => instance;

@@ -89,7 +89,7 @@ async function readByFormat<T extends { readonly notes?: readonly string[] | und
   const { records, labels } = 'records' in file ? file : { records: file, labels: undefined };
   const labelFile = labels === undefined || 'folder' in labels ? undefined : labelsSource(labels, spec);
   const isUnused = readers.isIgnored ?? ignoring(spec.ignore);
-  const isSplitColumn = ignoring([spec.splitWay?.column ?? []].flat());
+  const isSplitColumn = ignoring([spec.splitWay?.column ?? [], spec.groupColumn ?? []].flat());
   const isIgnored = (column: string): boolean => isUnused(column) && !isSplitColumn(column);
   const options = inModelNames(
     { format: spec.format, dialect: spec.dialect, isIgnored, namesClasses: namesClassesBy(spec) },

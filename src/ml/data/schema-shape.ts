@@ -68,6 +68,7 @@ const column = z.discriminatedUnion('kind', [
 /** Checks a {@link TableSchema} that was received from a validator. Fields that are unknown here are left out. */
 export const tableSchema: z.ZodType<TableSchema> = z.object({
   columns: z.array(column).max(MAX_COLUMNS),
+  ignored: z.array(text).max(MAX_COLUMNS).exactOptional(),
   label: text.exactOptional(),
   labelAt: z.int().min(0).max(MAX_COLUMNS).exactOptional(),
   labelUnit: text.exactOptional(),

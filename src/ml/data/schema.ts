@@ -5,6 +5,8 @@
 export interface TableSchema {
   /** The feature columns in the order of the file; empty for arrays and images, whose columns have neither names nor kinds. */
   readonly columns: readonly SourceColumn[];
+  /** Columns that are no features although `data.ignore` lacks them, such as that of the patients. Rows may have them. */
+  readonly ignored?: readonly string[];
   /** Name of the label column, if it has one. */
   readonly label?: string;
   /** Index of the label column among the columns that are used; absent if it is the last. For tables without a header. */

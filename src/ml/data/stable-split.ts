@@ -1,7 +1,7 @@
 /** Chooses held-out rows among those that were never trained on; see docs/adr/0038. Pure. */
 import { createHash } from 'node:crypto';
-import type { SplitRecord } from '../../api/index.ts';
-import { deepEqual } from '../../lib/base/index.ts';
+import type { HeldOutReport, SplitRecord } from '../../api/index.ts';
+import { deepEqual, defined } from '../../lib/base/index.ts';
 import { keysWithoutCodes, mostCodesIn } from './codes/coded-inputs.ts';
 import { divideByRank, type RowSets, type SplitSizes, testRowsAmong } from './content-split.ts';
 import type { Dataset } from './dataset.ts';
@@ -21,6 +21,8 @@ const USUAL_REPEATS = 16;
 const FEW_ROWS = 64;
 /** With this many different inputs for each code, nearly all rows get an effect from the other inputs of their code. */
 const INPUTS_PER_CODE = 4;
+
+const MAX_REPORTED_NAME = 128;
 
 const NOTHING_LEFT = {
   group:
@@ -65,6 +67,8 @@ export interface SplitSummary {
   readonly hasRepeats: boolean;
   /** Digest of the set of rows. */
   readonly rows: string;
+  /** What a validator reports of the columns. */
+  readonly columns?: Pick<HeldOutReport, 'group' | 'time' | 'repeated'>;
 }
 
 interface Choice extends RowSets, Pick<SplitSummary, 'record' | 'neededLimit'> {
@@ -99,10 +103,17 @@ export function stableSplit(table: Dataset, options: StableSplitOptions): RowSet
     distinct: groups ?? distinct,
   };
   const initial = initialSplit(context, 0);
-  const { record, neededLimit, isAsWritten = false, ...sets } = continued(context) ?? initial;
+  const { record: chosen, neededLimit, isAsWritten = false, ...sets } = continued(context) ?? initial;
+  const { found: _, ...record } = chosen;
+  const column = options.column?.slice(0, MAX_REPORTED_NAME);
+  const columns = defined({
+    ...(splitBy && splitBy.kind !== 'given' && { [splitBy.kind]: column }),
+    repeated: table.repeated,
+  });
   const [testRows, validationRows] = [sets.test.length, sets.validation.length];
   const summary = {
-    ...{ record, neededLimit, testRows, validationRows },
+    ...{ record: { ...record, ...defined({ found: table.found }) }, neededLimit, testRows, validationRows },
+    ...(Object.keys(columns).length > 0 && { columns }),
     isByPosition: isAsWritten && (options.isConstant === true || isInheritedSplit(record)),
     isInitial: deepEqual(record, initial.record),
     isShort:

@@ -27,6 +27,7 @@ export interface TableSpec
         | 'labels'
         | 'text'
         | 'ignore'
+        | 'keep'
         | 'categories'
         | 'words'
         | 'missing'
@@ -50,6 +51,12 @@ export interface TableSpec
   readonly isDeclared?: boolean | undefined;
   /** How rows are held out; absent: by their content. */
   readonly splitWay?: SplitWay | undefined;
+  /** Whether `splitWay` was found, and not named by the user. Then a row that lacks its group or time is kept. */
+  readonly isWayFound?: boolean | undefined;
+  /** The column of the patients, if rows are not held out by it. */
+  readonly groupColumn?: string | undefined;
+  /** Those of `ignore` that the Model's spec lacks. */
+  readonly alsoIgnored?: readonly string[] | undefined;
   /** Present for a validator's own file. */
   readonly own?: OwnReading | undefined;
   /** How the cells of this file become those that all other fields describe. It is never a field of the Model's `data`. */

@@ -8,7 +8,9 @@ import { DataError } from './errors.ts';
 import { featuresIn, isExtended } from './features.ts';
 import type { DataFile } from './files/data-file.ts';
 import { DEFAULT_DATA_LIMITS } from './files/limits.ts';
+import { type FoundReading, searchRulesOf, withFound } from './groups/with-found.ts';
 import { readImages } from './images/images.ts';
+import { refuseLeaks } from './inspect/leaks.ts';
 import { withEnoughRows } from './own/min-rows.ts';
 import { readOwnCells } from './own/read-own-cells.ts';
 import { readFile } from './read-file.ts';
@@ -17,6 +19,7 @@ import type { TableSchema } from './schema.ts';
 import { BUILTIN_DATASETS } from './sources/builtin.ts';
 import { fileNameOf } from './sources/sources.ts';
 import type { InputScaling } from './split.ts';
+import type { SplitBasis } from './stable-split.ts';
 import { asDeclared, asOwn, type DataSpec, ownSpec, type TableSpec, tableSpecOf } from './table-spec.ts';
 import { readCells } from './text/csv.ts';
 import { allBut } from './text/text-columns.ts';
@@ -53,6 +56,8 @@ export interface DataInit {
   readonly ownReading?: OwnReading | undefined;
   /** Columns and classes of the model's table, if the data are a different table. */
   readonly schema?: TableSchema | undefined;
+  /** The split that the weights were trained with so far. */
+  readonly split?: SplitBasis | undefined;
 }
 
 /** How messages call the validator's own data. */
@@ -75,9 +80,12 @@ export async function prepareData(init: DataInit, context: ReadContext): Promise
   const { data, task, learning } = init.model.spec;
   const facts = data.source?.builtin === undefined ? undefined : BUILTIN_DATASETS[data.source.builtin];
   const spec = tableSpecOf({ ...data, missing: data.missing ?? facts?.missing }, task, init.schema);
-  const first = hasOwnProbe(data) ? asOwn(spec, init.ownReading) : spec;
-  const shared = await readTable(init.data, init.dataName ?? fileNameOf(data.source), first, context);
+  const name = init.dataName ?? fileNameOf(data.source);
+  const first = await firstReading(init, spec, context);
+  const shared = { ...(await readTable(init.data, name, first.spec, context)), ...first.found };
   try {
+    if (init.split === 'none' && data.split.findGroups === true && data.schema === undefined)
+      refuseLeaks(shared, notData(name), data);
     if (data.columnEncoding === 'extended' && shared.schema?.columns.some(isExtended) !== true) {
       throw new DataError(
         'DataMalformed',
@@ -102,10 +110,11 @@ export async function prepareData(init: DataInit, context: ReadContext): Promise
     if (init.ownData === undefined) throw noOwnData();
     const { classes, timeUnits } = shared;
     const isPrivate = learning?.privacy !== undefined;
+    const wanted = ownSpec({ ...spec, classes, timeUnits, isPrivate }, shared.schema, init.ownReading);
     const own = await readTable(
       init.ownData,
       OWN_DATA,
-      ownSpec({ ...spec, classes, timeUnits, isPrivate }, shared.schema, init.ownReading),
+      await ownReadingBeside(init.ownData, wanted, init, shared, context),
       context,
     );
     if (own.columns !== shared.columns) {
@@ -120,6 +129,34 @@ export async function prepareData(init: DataInit, context: ReadContext): Promise
     shared.close();
     throw error;
   }
+}
+
+/** How the table is read from which rows are held out. */
+export async function firstReading(init: DataInit, spec: TableSpec, context: ReadContext): Promise<FoundReading> {
+  const { data } = init.model.spec;
+  const given = hasOwnProbe(data) ? asOwn(spec, init.ownReading) : spec;
+  if (data.source?.builtin !== undefined) return { spec: given, found: {} };
+  const rules = searchRulesOf(init.model.spec, init.split);
+  return withFound(init.data, init.dataName ?? fileNameOf(data.source), given, context, rules);
+}
+
+/** How an owner's file is read beside the shared table. Its patients can be in a column of another name. */
+export async function ownReadingBeside(
+  file: DataFile,
+  spec: TableSpec,
+  { model }: Pick<DataInit, 'model'>,
+  shared: Pick<Dataset, 'found'>,
+  context: ReadContext,
+): Promise<TableSpec> {
+  const { data, learning } = model.spec;
+  const isApplied = data.split.findGroups === true;
+  const rules = {
+    isApplied,
+    ways: ['group'],
+    earlier: shared.found,
+    isSecret: learning?.privacy !== undefined,
+  } as const;
+  return (await withFound(file, OWN_DATA, spec, context, rules)).spec;
 }
 
 const DEFAULT_CONTEXT: ReadContext = { limits: DEFAULT_DATA_LIMITS, scratch: tmpdir() };

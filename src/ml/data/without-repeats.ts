@@ -22,6 +22,7 @@ export function withoutRepeats(table: Dataset, shared: Dataset, heldOut: Rows): 
     keys: undefined,
     identities: undefined,
     splitBy: undefined,
+    groups: undefined,
     pieceOf: table.pieceOf && kept.map((row) => table.pieceOf?.[row] as number),
     read: (rows) => table.read(rows.map((row) => kept[row] as number)),
   };

@@ -1,4 +1,5 @@
 import { gravestLeak, type HeldOutReport, type Leak, type ModelStatus, REASONS } from '../../api/index.ts';
+import { defined } from '../../lib/base/index.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import type { RecentReport, Reported } from './world.ts';
 
@@ -32,13 +33,23 @@ const fewest = (all: readonly HeldOutReport[]): NonNullable<ModelStatus['heldOut
   validationRows: Math.min(...all.map(({ validationRows }) => validationRows)),
 });
 
+/** Own files can have different columns. The choice must not depend on the order of the reports. */
+const firstOf = (all: readonly HeldOutReport[], field: 'group' | 'time' | 'repeated'): string | undefined =>
+  all.flatMap((one) => one[field] ?? []).sort()[0];
+
+const repeatedText = (column: string): string =>
+  `Its metrics are too good for new patients or the like: rows with the same ${column} resemble each other, and are among both training ` +
+  'and held-out rows. Create the Model again with data.split.findGroups: true. With learning.privacy, keep one row of each instead. ' +
+  `If ${column} is a category whose values new rows have too, add it to data.keep.`;
+
 /** The numbers of held-out rows. They stay while no validator reports any. */
 export function heldOutStatus(
   reports: readonly RecentReport[],
   before: ModelStatus | undefined,
 ): Pick<ModelStatus, 'heldOut'> {
   const all = heldOutIn(reports);
-  const heldOut = all.length === 0 ? before?.heldOut : fewest(all);
+  const columns = defined({ group: firstOf(all, 'group'), time: firstOf(all, 'time') });
+  const heldOut = all.length === 0 ? before?.heldOut : { ...fewest(all), ...columns };
   return heldOut === undefined ? {} : { heldOut };
 }
 
@@ -58,8 +69,12 @@ export function heldOutCondition(
   const leak = isUnrecorded ? REASONS.EarlierRelease : gravestLeak(all.map((one) => one.leak));
   if (leak === undefined && all.length === 0) return undefined;
   const kept = keptSplit(all);
+  const isCertain = leak === 'SplitChanged' || leak === 'RepeatedRows';
+  const repeated = firstOf(all, 'repeated');
+  if (repeated !== undefined && !isCertain)
+    return falseCondition('HeldOut', REASONS.RepeatedGroups, repeatedText(repeated));
   if (leak !== undefined) {
-    const condition = leak === 'SplitChanged' || leak === 'RepeatedRows' ? falseCondition : unknownCondition;
+    const condition = isCertain ? falseCondition : unknownCondition;
     return condition('HeldOut', REASONS[leak], [`Its metrics may be too good: ${CAUSES[leak]}`, ...kept].join(' '));
   }
   return kept.length === 0

@@ -437,6 +437,7 @@ const LISTED: Readonly<Record<string, Sample>> = {
   'Model.learning.optimizer.explicit': { valid: [['learningRate']], nonsense: [['seed']] },
   'Model.versions.explicit': { valid: [['everyAge']], nonsense: [['seed']] },
   'Model.data.words': { valid: [['comment']], nonsense: [[], ['']], alongside: { 'data.columnEncoding': 'extended' } },
+  'Model.data.keep': { valid: [['code'], ['2']], nonsense: [[], ['']] },
   'Model.data.categories': { valid: [['code'], ['2']], nonsense: [[], ['']] },
   'Model.data.dialect.sheet': { valid: ['Sheet1'], nonsense: ['', 'x'.repeat(254)] },
   'Model.data.dialect.encoding': { valid: ['windows-1251'], nonsense: ['', 'x'.repeat(33)] },

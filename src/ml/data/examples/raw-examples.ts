@@ -6,8 +6,8 @@ import { withEnoughRows } from '../own/min-rows.ts';
 import { readFile } from '../read-file.ts';
 import { notData, type SafeText, safe } from '../safe-text.ts';
 import { fileNameOf } from '../sources/sources.ts';
-import { asDeclared, asOwn, ownSpec, type TableSpec, tableSpecOf } from '../table-spec.ts';
-import { type DataInit, noOwnData, OWN_DATA } from '../tables.ts';
+import { asDeclared, ownSpec, type TableSpec, tableSpecOf } from '../table-spec.ts';
+import { type DataInit, firstReading, noOwnData, OWN_DATA, ownReadingBeside } from '../tables.ts';
 import { allBut } from '../text/text-columns.ts';
 import { readImageExamples } from './image-examples.ts';
 import { readTextExamples } from './text-examples.ts';
@@ -26,15 +26,14 @@ export interface RawExampleSets {
 export async function readRawExamples(init: DataInit, context: ReadContext): Promise<RawExampleSets> {
   const { data, task } = init.model.spec;
   const spec = tableSpecOf(data, task, init.schema);
-  const first = hasOwnProbe(data) ? asOwn(spec, init.ownReading) : spec;
-  const shared = asDeclared(
-    await readExamples(init.data, init.dataName ?? fileNameOf(data.source), first, context),
-    spec,
-  );
+  const first = await firstReading(init, spec, context);
+  const read = await readExamples(init.data, init.dataName ?? fileNameOf(data.source), first.spec, context);
+  const shared = asDeclared({ ...read, digests: { ...read.digests, ...first.found } }, spec);
   if (data.partition !== 'own' || hasOwnProbe(data)) return { shared };
   try {
     if (init.ownData === undefined) throw noOwnData();
-    const own = ownSpec({ ...spec, classes: shared.classes }, shared.schema, init.ownReading);
+    const wanted = ownSpec({ ...spec, classes: shared.classes }, shared.schema, init.ownReading);
+    const own = await ownReadingBeside(init.ownData, wanted, init, shared.digests, context);
     return { shared, own: await readExamples(init.ownData, OWN_DATA, own, context) };
   } catch (error) {
     shared.close();

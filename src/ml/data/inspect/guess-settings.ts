@@ -30,7 +30,8 @@ export function guessSettings(
   records: readonly TableRecord[],
   options: InspectOptions & { readonly share: number },
 ): Guess {
-  const { spec, keep = [], isPretrained, share } = options;
+  const { spec, isPretrained, share } = options;
+  const { keep = [] } = spec;
   const columnAt = columnsIn(table, layout, records, spec.missingValues);
   const label = columnAt(layout.labelAt);
   const isRegression =
@@ -47,7 +48,7 @@ export function guessSettings(
     );
   }
   const doubts = (spec.task ?? spec.classes) === undefined ? taskNotes(label, isRegression) : [];
-  const kept = keep.map((name) => columnFor(name, '--keep', { ...layout, file: table.name }));
+  const kept = keep.map((name) => columnFor(name, 'data.keep', { ...layout, file: table.name }));
   const stated = (spec.words ?? []).map((name) => columnFor(name, 'data.words', { ...layout, file: table.name }));
   const features = layout.features.filter((at) => !kept.includes(at) && !stated.includes(at)).map(columnAt);
   const firstRowsAt = columnsIn(table, layout, layout.sample);

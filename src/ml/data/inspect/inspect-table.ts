@@ -10,12 +10,12 @@ import { type CsvOptions, noRows, openedTable, readCells } from '../text/csv.ts'
 import { isPlace } from '../text/text-columns.ts';
 import { countClassRows, LabelCounts } from './class-rows.ts';
 import { columnsIn, guessLabel } from './column-roles.ts';
-import { dependenceNotes } from './dependent-rows.ts';
 import { HEADER_NOTE, hasOverlookedHeader } from './doubtful-headers.ts';
 import { type Guess, guessSettings } from './guess-settings.ts';
 import type { Inspection, InspectOptions } from './inspection.ts';
 import { checkListLabel, listLabelNotes } from './list-labels.ts';
 import { notesBesideReview, RowReview } from './review-table.ts';
+import { orderNotes } from './row-order.ts';
 import { sampleTable } from './sample-table.ts';
 import { splitNotes } from './split-notes.ts';
 import { besideTextNotes } from './unused-columns.ts';
@@ -116,7 +116,7 @@ async function inspectRows(
       ...listLabelNotes(layout),
       ...guess.notes,
       ...ofSplit,
-      ...(isRandom ? dependenceNotes(layout, columnsIn(table, layout, records, given.missingValues), guess.task) : []),
+      ...(isRandom ? orderNotes(layout, columnsIn(table, layout, records, given.missingValues), guess.task) : []),
       ...besideTextNotes(table, wanted, context, stepsToColumns(options)),
       ...(isSampled ? [`A sample of ${records.length} rows was checked. Validators check all.`] : []),
       ...notesBesideReview(read),

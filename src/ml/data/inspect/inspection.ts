@@ -10,6 +10,7 @@ export interface Inspection {
     | 'label'
     | 'text'
     | 'ignore'
+    | 'keep'
     | 'categories'
     | 'words'
     | 'missing'
@@ -41,8 +42,6 @@ export interface Inspection {
 /** What is known before a file is read. The fields of the spec are never overruled. */
 export interface InspectOptions {
   readonly spec: TableSpec;
-  /** Columns that are used although they look like identifiers or leaks. */
-  readonly keep?: readonly string[] | undefined;
   /** Whether the model is a pretrained one, which reads texts and not tables. */
   readonly isPretrained?: boolean;
   /** Whether the spec is that of a Model, so that nothing is left to guess. */

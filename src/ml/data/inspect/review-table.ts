@@ -10,8 +10,8 @@ import type { Layout } from '../text/layout.ts';
 import { allBut } from '../text/text-columns.ts';
 import { TotalRows } from '../text/total-rows.ts';
 import { columnsIn } from './column-roles.ts';
-import { dependenceNotes } from './dependent-rows.ts';
 import { FurtherHeaders, firstRowNotes, hasOverlookedHeader } from './doubtful-headers.ts';
+import { orderNotes } from './row-order.ts';
 import { sampleTable } from './sample-table.ts';
 import { besideTextNotes } from './unused-columns.ts';
 
@@ -74,7 +74,7 @@ export async function reviewTable(
       const columnAt = columnsIn(table, layout, records, spec.missingValues);
       const isRandom = spec.splitWay === undefined && layout.labelAt >= 0;
       reviewed = review.before([
-        ...(isRandom ? dependenceNotes(layout, columnAt, spec.task ?? 'classification') : []),
+        ...(isRandom ? orderNotes(layout, columnAt, spec.task ?? 'classification') : []),
         ...besideTextNotes(table, wanted, context, ['remove data.text']),
         ...notesBesideReview(read),
       ]);

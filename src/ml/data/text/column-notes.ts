@@ -1,6 +1,6 @@
 /** Warns of columns that are probably not meant as features: identifiers, unparsed dates, and copies of the label. Pure. */
 import type { Dataset } from '../dataset.ts';
-import { widthOf } from '../features.ts';
+import { startsOf, widthOf } from '../features.ts';
 import { listedInFull } from '../names.ts';
 import { concat, fromData, type SafeText, safe } from '../safe-text.ts';
 import type { SourceColumn } from '../schema.ts';
@@ -139,15 +139,23 @@ const MIN_CORRELATION = 0.999;
 const MAX_LEAKS = 2;
 
 /**
- * Notes on columns that restate the label (target leakage), judged by rows that are spread evenly over the table.
+ * Notes on columns that restate the label (target leakage).
  * @param nameOf the name of a column by its index in `columns`
  */
-export function leakNotes(
-  table: Dataset,
-  columns: readonly SourceColumn[],
-  nameOf: (column: number) => SafeText,
-): readonly SafeText[] {
-  const count = Math.min(table.rows, MAX_ROWS, Math.floor(MAX_FEATURES / table.columns));
+export const leakNotes = (table: Dataset, nameOf: (column: number) => SafeText): readonly SafeText[] =>
+  suspectedLeaks(table)
+    .slice(0, MAX_LEAKS)
+    .map(
+      (i) =>
+        safe`Column ${nameOf(i)} gives away the label in all ${checkedRows(table)} rows that were checked. If it is not known at prediction time, add it to data.ignore.`,
+    );
+
+const checkedRows = ({ rows, columns }: Dataset): number =>
+  Math.min(rows, MAX_ROWS, Math.floor(MAX_FEATURES / columns));
+
+/** The indexes of the columns that restate the label, judged by rows that are spread evenly over the table. */
+export function suspectedLeaks(table: Dataset): readonly number[] {
+  const count = checkedRows(table);
   if (count < MIN_ROWS) return [];
   const rows = Int32Array.from({ length: count }, (_, i) => Math.floor((i * table.rows) / count));
   const labels = Array.from(rows, (row) => table.labels[row] ?? 0);
@@ -155,26 +163,22 @@ export function leakNotes(
   if (count - usual < MIN_ROWS / 2) return [];
   const features = table.read(rows);
   const restates = table.classes === 0 ? isCorrelated : determines;
-  const notes: SafeText[] = [];
-  let next = 0;
-  for (const [i, column] of columns.entries()) {
-    const [start, width] = [next, widthOf(column)];
-    next += width;
-    const valueAt = (row: number): number => {
-      const at = row * table.columns + start;
-      // The first feature of a text counts its words, and the last one says whether it is empty.
-      if (column.kind === 'text') return features[at + width - 1] ?? 0;
-      return column.categories === undefined ? (features[at] ?? 0) : features.subarray(at, at + width).indexOf(1);
-    };
+  const columns = table.schema?.columns ?? [];
+  const starts = startsOf(columns);
+  return [...columns.entries()].flatMap(([i, column]) => {
     // The feature of a code is its index, which is no quantity.
-    if (column.codes !== undefined && table.classes === 0) continue;
-    if (column.kind === 'text' && column.empty !== 'feature') continue;
-    if (notes.length === MAX_LEAKS || !restates(valueAt, labels)) continue;
-    notes.push(
-      safe`Column ${nameOf(i)} gives away the label in all ${count} rows that were checked. If it is not known at prediction time, add it to data.ignore.`,
-    );
-  }
-  return notes;
+    if (column.codes !== undefined && table.classes === 0) return [];
+    if (column.kind === 'text' && column.empty !== 'feature') return [];
+    return restates((row) => valueIn(features, row * table.columns + (starts[i] as number), column), labels) ? i : [];
+  });
+}
+
+/** A number for the cell whose features start at `at`. */
+export function valueIn(features: Float32Array, at: number, column: SourceColumn): number {
+  const width = widthOf(column);
+  // The first feature of a text counts its words, and the last one says whether it is empty.
+  if (column.kind === 'text') return features[at + width - 1] ?? 0;
+  return column.categories === undefined ? (features[at] ?? 0) : features.subarray(at, at + width).indexOf(1);
 }
 
 /** Whether rows with the same value always have the same class. */

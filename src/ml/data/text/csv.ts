@@ -45,8 +45,14 @@ export interface CsvOptions extends LabelOptions {
   readonly text?: readonly string[] | undefined;
   /** Columns to leave out. */
   readonly ignore?: readonly string[] | undefined;
+  /** Columns that are features, whatever they look like. */
+  readonly keep?: readonly string[] | undefined;
   /** How rows are held out; absent: by their content. */
   readonly splitWay?: SplitWay | undefined;
+  /** See TableSpec for these three. */
+  readonly isWayFound?: boolean | undefined;
+  readonly groupColumn?: string | undefined;
+  readonly alsoIgnored?: readonly string[] | undefined;
   /** Numeric columns that are categorical. */
   readonly categories?: readonly string[] | undefined;
   /** Columns with free text, whose words are features. */
@@ -331,8 +337,9 @@ async function rowsOf(opened: Opened, columns: readonly SourceColumn[]): Promise
 
 function finished({ source, layout, wanted }: Opened, columns: readonly SourceColumn[], writer: RowWriter): Dataset {
   const label = layout.names?.[layout.labelAt] || wanted.schema?.label;
+  const ignored = wanted.schema === undefined ? wanted.alsoIgnored : wanted.schema.ignored;
   const labelAt = wanted.schema === undefined ? labelPlace(layout) : wanted.schema.labelAt;
-  const table = writer.finish({ columns, ...defined({ label, labelAt }) }, [
+  const table = writer.finish({ columns, ...defined({ ignored, label, labelAt }) }, [
     ...source.notes,
     ...timeUnitNotes(source),
     ...layout.notes,
@@ -343,7 +350,7 @@ function finished({ source, layout, wanted }: Opened, columns: readonly SourceCo
   const numeric = columns.flatMap(({ kind }, i) => (kind === 'number' ? [layout.features[i] as number] : []));
   // First, because a report has room for a few notes only.
   const warnings = [
-    ...leakNotes(table, columns, nameOf),
+    ...leakNotes(table, nameOf),
     ...leadingZeroNotes(layout, numeric, whole),
     ...numberedDateNotes(layout, numeric, whole),
   ];

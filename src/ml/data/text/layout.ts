@@ -32,6 +32,7 @@ export interface ColumnOptions {
   readonly text?: readonly string[] | undefined;
   /** Columns to leave out. */
   readonly ignore?: readonly string[] | undefined;
+  readonly keep?: readonly string[] | undefined;
   readonly splitWay?: SplitWay | undefined;
   readonly header?: 'present' | 'absent' | undefined;
   /** Whether the format has names for its columns, as Parquet does. */
@@ -107,12 +108,13 @@ export function layoutOf(
   if (options.own !== undefined) checkOwnColumns(columns, options);
   const splitAt = column === undefined ? undefined : columnFor(column, `data.split.${kind}`, columns);
   const ignored = new Set(
-    (options.ignore ?? []).flatMap((name) => {
+    [...(options.ignore ?? []), ...(schema?.ignored ?? [])].flatMap((name) => {
       // A validator's own table need not have the columns that are left out.
       if (schema !== undefined && names !== undefined && indexOfColumn(names, name) < 0) return [];
       return [columnFor(name, 'data.ignore', columns)];
     }),
   );
+  if (schema === undefined) for (const name of options.keep ?? []) columnFor(name, 'data.keep', columns);
   if (index >= 0) ignored.add(index);
   const texts = options.text?.map((name) => columnFor(name, 'data.text', columns));
   const candidates = Array.from({ length: width }, (_, at) => at).filter(

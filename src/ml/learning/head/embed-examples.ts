@@ -1,6 +1,7 @@
 import { fromLittleEndian, littleEndian } from '../../../lib/codec/index.ts';
 import {
   type Dataset,
+  groupingOf,
   identitiesOf,
   keysOf,
   OWN_DATA,
@@ -98,7 +99,7 @@ async function tableOf(examples: RawExamples, parts: readonly Part[], context: E
       ...builder.finish({ schema, notes }),
       identities: identitiesOf(examples.digests),
       keys: keysOf(examples.digests),
-      splitBy: examples.digests.splitBy,
+      ...groupingOf(examples.digests),
     };
   } catch (error) {
     builder.discard();

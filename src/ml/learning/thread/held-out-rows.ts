@@ -63,7 +63,12 @@ export function heldOutRows(
       : sizesOf(table.rows, spec, isNeeded);
   const sizes = { seed: data.split.seed, ...counts };
   const split = stableSplit(table, {
-    ...{ ...sizes, basis, text: data.text, column: way?.column },
+    ...{
+      ...sizes,
+      basis,
+      text: data.text,
+      column: way === undefined ? (table.found?.group ?? table.found?.time) : way.column,
+    },
     isConstant: data.source?.builtin !== undefined,
     hasPieces: spec.task === 'generation',
   });

@@ -72,7 +72,7 @@ describe('a new Model for images', () => {
   it('says why test images without labels are not used', async () => {
     const { split, err } = await dryRun([...classesIn('train'), 'test'], 'pets');
     expect(split).toEqual({ testRows: 2 });
-    expect(err).toMatch(/Random rows are held out.*test images of pets have no labels/);
+    expect(err).toMatch(/The test files cannot be used.*test images of pets have no labels/);
   });
 
   it('advises how to avoid a class of unlabelled images', async () => {

@@ -47,13 +47,13 @@ describe('the flags for held-out rows', () => {
   it('are not needed for a folder that has its sets', async () => {
     const files = { 'set/train.csv': PRICES, 'set/test.csv': PRICES };
     expect((await dryRun(files, 'set')).data.split).toEqual({ given: true });
-    expect((await dryRun(files, 'set', '--no-given-sets')).data.split).toEqual({ testRows: 48 });
+    expect((await dryRun(files, 'set', '--no-given-sets')).data.split).not.toHaveProperty('given');
   });
 
   it('say why a test file without labels is not used', async () => {
     const { data, err } = await dryRun({ 'set/train.csv': PRICES, 'set/test.csv': { day, volume: noise } }, 'set');
-    expect(data.split).toEqual({ testRows: 48 });
-    expect(err).toContain('Random rows are held out, since the test files cannot be used');
+    expect(data.split).not.toHaveProperty('given');
+    expect(err).toContain('The test files cannot be used, so rows of the others are held out');
   });
 
   it.each([
@@ -85,7 +85,7 @@ it('an existing Model goes on with --words if it has these columns among its wor
 describe('given sets', () => {
   const LABELLED: Columns = { heat: noise, volume: noise, y: (row) => row % 2 };
   const FEW_INPUTS: Columns = { shade: (row) => 'xyz'[row % 3], size: (row) => 'sm'[row % 2], y: noise };
-  const FALLBACK = 'Random rows are held out, since the test files cannot be used: ';
+  const FALLBACK = 'The test files cannot be used, so rows of the others are held out: ';
 
   async function onSets(training: string, test: string, ...words: string[]) {
     const home = await homeWith({ 'set/train.csv': training, 'set/test.csv': test });
@@ -193,10 +193,14 @@ describe('the Model of an invitation', () => {
   it.each<[string, string, Columns]>([
     ['group', 'machine', MACHINES],
     ['time', 'day', PRICES],
-  ])('advises --%s, and then has that split', async (field, column, columns) => {
+  ])('leaves the %s to each site, unless a flag names it', async (field, column, columns) => {
     const io = await homeWith({ 'set/rows.csv': csv(columns, 240) });
-    await suggestSpec(flags, io);
-    expect(io.written.err()).toContain(`set --${field} to ${column}.`);
+    const { data, ...others } = await suggestSpec(flags, io);
+    expect(data.split).toBeUndefined();
+    expect(JSON.stringify(data)).not.toContain('machine');
+    const found = { ...others, data: { ...data, split: { findGroups: true } } };
+    await checkOwnFile({ name: 'rows', uid: 'uid', spec: found }, ownFileOf(flags), io);
+    expect(io.written.err()).toMatch(new RegExp(`Your site holds out .* ${column}\\.`));
     const spec = await suggestSpec({ ...flags, [field]: column }, io);
     expect(spec.data.split).toEqual({ [field]: column });
     expect(JSON.stringify(spec)).not.toContain('M12');
@@ -204,40 +208,58 @@ describe('the Model of an invitation', () => {
   });
 });
 
-describe('the notes on rows that belong together', () => {
-  const ADVICE = /set (--group|--time) to (\w+)/;
-
-  it.each<[string, Columns]>([
-    ['--group machine', MACHINES],
-    ['--group subject_no', { subject_no: owner, heat: noise, ...ofOwner }],
-    ['--group turbine', { turbine: (row) => `T${owner(row)}`, ...traits, ...ofOwner }],
-    ['--time day', PRICES],
-    ['--time day', { day: (row) => day((row * 7) % 240), y: (row) => (((row * 7) % 240) % 60 < 30 ? 'up' : 'down') }],
-  ])('advise %s, which ends the note', async (advice, columns) => {
-    const [, flag = '', column = ''] = ADVICE.exec((await onRows(columns)).err) ?? [];
-    expect(`${flag} ${column}`).toBe(advice);
-    const { code, err } = await onRows(columns, flag, column);
-    expect([code, ADVICE.test(err)]).toEqual([0, false]);
+describe('rows that belong together', () => {
+  it.each<[object, Columns]>([
+    [{ ignore: ['machine'], split: { group: 'machine' } }, MACHINES],
+    [
+      { ignore: ['subject_no'], split: { group: 'subject_no' } },
+      { subject_no: owner, heat: noise, ...ofOwner },
+    ],
+    [
+      { ignore: ['turbine'], split: { group: 'turbine' } },
+      { turbine: (row) => `T${owner(row)}`, ...traits, ...ofOwner },
+    ],
+    [{ split: { time: 'day' } }, PRICES],
+    [
+      { split: { time: 'day' } },
+      { day: (row) => day((row * 7) % 240), y: (row) => (((row * 7) % 240) % 60 < 30 ? 'up' : 'down') },
+    ],
+  ])('give the Model %j without a flag', async (fields, columns) => {
+    expect((await onRows(columns)).data).toMatchObject(fields);
   });
 
-  it('notice an order without dates', async () => {
+  it('are found in a column that is ignored', async () => {
+    expect((await onRows(MACHINES, '--ignore', 'machine')).data).toMatchObject({ split: { group: 'machine' } });
+  });
+
+  it('are held out one by one with --no-find-groups, or with the --keep that the note advises', async () => {
+    expect((await onRows(MACHINES, '--no-find-groups')).data.split.findGroups).toBe(false);
+    expect((await onRows(MACHINES)).err).toContain('add them to --keep');
+    const { data } = await onRows(MACHINES, '--keep', 'machine');
+    expect([data.keep, data.ignore, data.split?.group]).toEqual([['machine'], undefined, undefined]);
+  });
+
+  it('get a note if only their order shows it', async () => {
     expect((await onRows({ volume: noise, y: wave })).err).toContain('Neighbouring rows have similar labels');
   });
 
   it.each<[string, Columns]>([
-    ['a category that decides the label', { shade: (row) => `s${owner(row)}x`, heat: noise, ...ofOwner }],
+    [
+      'a category that decides the label',
+      { shade: (row) => `s${row % 20}x`, heat: noise, y: (row) => traitOf(row % 20, 0) + Number(noise()) },
+    ],
     ['countries with their properties', { country: (row) => `C${owner(row)}`, ...traits, ...ofOwner }],
-    ['an age', { patient_age: owner, ...traits, ...ofOwner }],
-    ['customers whose rows have nothing in common', { customer: (row) => `c${owner(row)}`, heat: noise, y: noise }],
+    ['an age', { patient_age: owner, power: (row) => owner(row) ** 2, y: (row) => owner(row) + Number(noise()) }],
+    ['machines whose rows have nothing in common', { machine: (row) => `c${owner(row)}`, heat: noise, y: noise }],
     ['dates that say nothing', { day, heat: noise, y: noise }],
     [
       'a file that is sorted by class',
       { day: (row) => day(row % 30), heat: noise, y: (row) => (row < 120 ? 'a' : 'b') },
     ],
     ['a file that is sorted by a feature', { size: (row) => 30.5 + row, y: (row) => row / 4 + 30 * random() }],
-  ])('are silent on %s', async (_, columns) => {
-    const { code, err } = await onRows(columns);
-    expect([code, ADVICE.exec(err)?.[0]]).toEqual([0, undefined]);
+  ])('are not seen in %s', async (_, columns) => {
+    const { data, err } = await onRows(columns);
+    expect([data.split?.group, data.split?.time, /--group|close in/.test(err)]).toEqual([undefined, undefined, false]);
   });
 
   it.each([

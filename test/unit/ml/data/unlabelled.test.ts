@@ -19,7 +19,11 @@ type File = DataBytes | string;
 const bytesOf = (file: File): DataBytes => (typeof file === 'string' ? Buffer.from(file) : file);
 
 /** Reads a file for a model that was trained on another, and converts it as a validator does. */
-async function read(trained: File, file: File, spec: Partial<TableSpec> & Pick<UnlabelledOptions, 'sheet'> = {}) {
+async function read(
+  trained: File,
+  file: File,
+  spec: Partial<Omit<TableSpec, 'keep'>> & Pick<UnlabelledOptions, 'sheet'> = {},
+) {
   const table = await readTable(bytesOf(trained), 'train', { format: 'auto', ...spec });
   const { columns, shape, schema } = table;
   const notes: string[] = [];

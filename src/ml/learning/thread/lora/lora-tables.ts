@@ -6,6 +6,7 @@ import {
   type DataFile,
   type Dataset,
   fileNameOf,
+  groupingOf,
   keyOfText,
   keysOf,
   noOwnData,
@@ -133,7 +134,7 @@ export async function encoderTables(
       throw error;
     }
     const { digests } = examples;
-    const table = { ...builder.finish({ schema, notes }), keys: keysOf(digests), splitBy: digests.splitBy };
+    const table = { ...builder.finish({ schema, notes }), keys: keysOf(digests), ...groupingOf(digests) };
     return { table, tokens, longest };
   };
   try {

@@ -121,7 +121,10 @@ export class SplitKeeper {
     const hasOtherRows = (data.partition === 'own' && !hasOwnProbe(data)) || data.users !== undefined;
     const compared = hasOtherRows ? summary.rows : (own?.compared ?? certified?.compared);
     const history = { split: summary.record, ...(leak && { leak }), ...(compared && { compared }) };
-    this.#history = own && isWithin(own.split, summary.record) ? { ...history, split: own.split } : history;
+    this.#history =
+      own && isWithin(own.split, summary.record)
+        ? { ...history, split: { ...summary.record, limit: own.split.limit } }
+        : history;
     start.training = { summary, since: this.#certified?.age ?? 0 };
     await this.save(start.resumed ?? 0).catch((error: unknown) =>
       this.#options.log.warn(
@@ -225,7 +228,7 @@ function reportOf(summary: SplitSummary, history: HeldOutHistory, seed: number):
   const { record, testRows, validationRows, isShort } = summary;
   const leak = isWithin(record, history.split) ? history.leak : 'SplitChanged';
   return {
-    ...{ testRows, validationRows },
+    ...{ testRows, validationRows, ...summary.columns },
     ...(leak && { leak }),
     ...(isShort && { isShort }),
     ...(record.seed !== seed && { keptSeed: record.seed }),
