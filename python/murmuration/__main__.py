@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from .connection import is_in_pod
-from .errors import CodeError, describe, log_error
+from .errors import CodeError, describe_in_full, log_error
 from .log_relay import needs_relay, run_with_relay
 from .loop import Loop
 from .noise import protect_opacus
@@ -98,7 +98,7 @@ def _run_script(path: Path, arguments: Sequence[str], has_validator: bool) -> No
         if end.code not in (None, 0):
             if session is None or session.is_closed:
                 raise
-            raise CodeError(_describe_exit(end)) from None
+            raise _exit_error(end) from None
     if Loop.joined is not None:
         Loop.joined.finish()
     elif session is not None and not session.is_closed and session.task.do != "finish":
@@ -131,10 +131,10 @@ def _check(options: argparse.Namespace) -> int:
         else:
             _compile(path)
     except SystemExit as end:
-        report["error"] = describe(CodeError(_describe_exit(end)))
+        report["error"] = describe_in_full(_exit_error(end))
     except Exception as error:
         log_error(error)
-        report["error"] = describe(error)
+        report["error"] = describe_in_full(error)
     # The app may have printed an unfinished line.
     print(f"\n{json.dumps(report)}", flush=True)
     return 1 if "error" in report else 0
@@ -153,10 +153,10 @@ def _compile(path: Path) -> None:
     compile(path.read_bytes(), str(path), "exec", dont_inherit=True)
 
 
-def _describe_exit(end: SystemExit) -> str:
+def _exit_error(end: SystemExit) -> CodeError:
     if end.code is None or isinstance(end.code, int):
-        return f"The code exited with the status {end.code or 0}. Its log may say why."
-    return f"The code exited: {end.code}"
+        return CodeError(f"The code exited with the status {end.code or 0}. Its log may say why.")
+    return CodeError("The code exited", quote=end.code)
 
 
 def _flower() -> Any:

@@ -12,7 +12,14 @@ _warnings: dict[str, str | None] = {}
 
 
 class CodeError(Exception):
-    """A mistake whose message is complete: it says what is wrong and how to fix it."""
+    """A mistake whose message is complete: it says what is wrong and how to fix it.
+
+    The message goes to the Model's status. What the code itself has said can quote a row, and belongs in `quote`.
+    """
+
+    def __init__(self, message: str, *, quote: object = None) -> None:
+        super().__init__(message)
+        self.quote = quote
 
 
 def log(message: str) -> None:
@@ -39,17 +46,22 @@ def take_warnings(most: int) -> list[str]:
 
 
 def log_error(error: BaseException) -> None:
-    """Writes the traceback to the log, followed by the line that the validator gets."""
+    """Writes the traceback to the log, followed by the error in one line."""
     if not isinstance(error, CodeError) or error.__cause__ is not None:
         traceback.print_exception(error)
-    log(describe(error))
+    log(describe_in_full(error))
 
 
-def describe(error: BaseException, is_private: bool = False) -> str:
-    """Describes an error in one line, such as `KeyError at train.py:12: 'label'`. That can quote a private row."""
-    if is_private and not isinstance(error, CodeError | ModuleNotFoundError | SyntaxError):
-        return _one_line(f"{type(error).__name__}{_place(error)}. With learning.privacy, only the log has its text.")
-    return _one_line(_explain(error))
+def describe(error: BaseException) -> str:
+    """Describes an error for the validator, such as `KeyError at train.py:12`. Its text can quote a private row."""
+    start, quote = _explain(error)
+    return _one_line(f"{start}. Only the log of the code has its text." if quote else start)
+
+
+def describe_in_full(error: BaseException) -> str:
+    """Describes an error for the owner of the rows alone, such as `KeyError at train.py:12: 'label'`."""
+    start, quote = _explain(error)
+    return _one_line(f"{start}: {quote}" if quote else start)
 
 
 def _one_line(text: str) -> str:
@@ -61,22 +73,24 @@ def _one_line(text: str) -> str:
     return units[: 2 * (MAX_ERROR_LENGTH - 3)].decode("utf-16-le", "ignore") + "..."
 
 
-def _explain(error: BaseException) -> str:
+def _explain(error: BaseException) -> tuple[str, str]:
+    """Returns what anybody may read, and the text that the code has given to the error."""
     if isinstance(error, CodeError):
-        return str(error)
+        return str(error), "" if error.quote is None else str(error.quote)
     if isinstance(error, ModuleNotFoundError) and "." in (error.name or ""):
-        return f"The Python module {error.name} is missing{_place(error)}. Check the release of its package."
+        return f"The Python module {error.name} is missing{_place(error)}. Check the release of its package.", ""
     if isinstance(error, ModuleNotFoundError) and error.name:
         return (
             f"The Python module {error.name} is not installed{_place(error)}. Install its package in the Python "
             "or the image that runs the code, or add the module to the folder that you train. "
             "If it is in a folder above the script, name that with --root. The PYTHONPATH of an image does not count."
-        )
-    if isinstance(error, SyntaxError) and error.filename:
+        ), ""
+    # Parsers of data raise it too, such as ast.literal_eval.
+    if isinstance(error, SyntaxError) and (error.filename or "").endswith(".py"):
         line = f":{error.lineno}" if error.lineno else ""
-        return f"{type(error).__name__} at {Path(error.filename).name}{line}: {error.msg}. Correct it and train again."
-    message = str(error)
-    return f"{type(error).__name__}{_place(error)}{': ' if message else ''}{message}"
+        file = Path(str(error.filename)).name
+        return f"{type(error).__name__} at {file}{line}: {error.msg}. Correct it and train again.", ""
+    return f"{type(error).__name__}{_place(error)}", str(error)
 
 
 def _place(error: BaseException) -> str:

@@ -133,6 +133,7 @@ class Loop:
         try:
             self._optimizing.restore(resume.state["optimizing"])
         except Exception as error:
+            log_error(error)
             warn(f"A replaced pod has begun with a new optimizer, since its state did not fit: {describe(error)}")
         self._skip(self.round - 1 - resume.state["round"])
         self._began = time.monotonic()

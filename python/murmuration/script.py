@@ -84,7 +84,7 @@ def end_after_training(error: BaseException | None = None) -> bool:
     if session is None or session.is_closed or session.task.do != "finish":
         return False
     if error is not None:
-        line = describe(error, is_private=session.start.privacy is not None)
+        line = describe(error)
         warn(f"The code has failed after its last round, so it may not have saved all its files: {line}")
     session.answer_finish()
     if not session.is_closed and os.environ.get("WORLD_SIZE", "1") == "1":

@@ -172,6 +172,7 @@ class Session:
             if (kept := state()) is not None:
                 self._storage.put_state(self.task.round, encode_state(kept))
         except Exception as error:
+            log_error(error)
             reason = describe(error)
             warn(f"The state of the code is not kept, so a replaced pod would begin without it: {reason}", kind="state")
 
@@ -187,7 +188,7 @@ class Session:
         try:
             if self._outputs is not None:
                 self._outputs.send()
-            line = describe(error, is_private=self.start.privacy is not None)
+            line = describe(error)
             self._connection.send_last(_without_none({"id": self._id, "error": line}))
         except RefusedError as refusal:
             log(f"The error could not be reported. {refusal}")

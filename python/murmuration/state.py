@@ -12,12 +12,14 @@ from typing import Any
 
 import numpy as np
 
+from .errors import CodeError
+
 _LENGTH_BYTES = 8
 _ALIGNMENT = 16
 
 
 def encode_state(state: Any) -> list[memoryview]:
-    """Returns pieces that may share their memory with the arrays. Raises TypeError for a value of another kind."""
+    """Returns pieces that may share their memory with the arrays. Raises CodeError for a value of another kind."""
     pieces: list[memoryview] = []
     size = 0
 
@@ -47,7 +49,7 @@ def encode_state(state: Any) -> list[memoryview]:
             return ["counter" if isinstance(value, Counter) else "dict", items]
         if isinstance(value, list | tuple):
             return ["list" if isinstance(value, list) else "tuple", [describe(one) for one in value]]
-        raise TypeError(f"it has a value of the type {type(value).__name__}")
+        raise CodeError(f"it has a value of the type {type(value).__name__}")
 
     header = json.dumps(describe(state)).encode()
     header += b" " * (-(len(header) + _LENGTH_BYTES) % _ALIGNMENT)

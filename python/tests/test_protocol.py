@@ -25,6 +25,7 @@ def evaluate(weights):
 murmuration.serve({{"w": np.zeros(2)}}, train, evaluate, rounds=3)
 """
 ONES = {"w": np.ones(2, np.float32)}
+IN_LOG = "Only the log of the code has its text."
 
 
 def script(folder: Path, train: str = "weights", evaluate: str = "weights['w'].sum()") -> Path:
@@ -80,7 +81,7 @@ def test_a_script_starts_again_with_a_new_partition(validator: ScriptedValidator
 def test_the_run_goes_on_after_an_evaluation_has_failed(validator: ScriptedValidator) -> None:
     validator.run(script(validator.folder, evaluate="1 / int(weights['w'][0])"))
     zeros = validator.start().weights
-    assert validator.evaluate(zeros).fields == {"error": "ZeroDivisionError at train.py:12: division by zero"}
+    assert validator.evaluate(zeros).fields == {"error": f"ZeroDivisionError at train.py:12. {IN_LOG}"}
     assert validator.evaluate(ONES).fields == {"loss": 1}
     assert "Traceback" in validator.log
 
@@ -88,10 +89,10 @@ def test_the_run_goes_on_after_an_evaluation_has_failed(validator: ScriptedValid
 @pytest.mark.parametrize(
     ("train", "error"),
     [
-        ("weights['v']", "KeyError at train.py:9: 'v'"),
+        ("weights['v']", f"KeyError at train.py:9. {IN_LOG}"),
         ("None", "Weights must be a dict from names to arrays, but the code gave NoneType."),
         ("{'w': np.zeros(3)}", "the tensor w has the shape [3] instead of [2]"),
-        ("__import__('sys').exit('no rows')", "The code exited: no rows"),
+        ("__import__('sys').exit('no rows')", f"The code exited. {IN_LOG}"),
     ],
 )
 def test_an_error_of_a_round_ends_the_process(validator: ScriptedValidator, train: str, error: str) -> None:
@@ -99,6 +100,17 @@ def test_an_error_of_a_round_ends_the_process(validator: ScriptedValidator, trai
     validator.start()
     assert error in validator.train(ONES).fields["error"]
     assert validator.exit_code() == 1
+
+
+@pytest.mark.parametrize("failing", ["float(CELL)", "{}[CELL]", "__import__('sys').exit(CELL)", "eval(CELL + '»')"])
+def test_only_the_log_has_the_value_that_an_error_quotes(validator: ScriptedValidator, failing: str) -> None:
+    failing = failing.replace("CELL", "'Jane' + 'Doe'")
+    validator.run(script(validator.folder, train=failing, evaluate="float('Jane' + 'Doe')"))
+    validator.start()
+    errors = [validator.evaluate(ONES).fields["error"], validator.train(ONES).fields["error"]]
+    assert [error.endswith(IN_LOG) and "Jane" not in error for error in errors] == [True, True]
+    assert validator.exit_code() == 1
+    assert "could not convert string to float: 'JaneDoe'" in validator.log
 
 
 def test_too_many_weights_are_not_sent(validator: ScriptedValidator) -> None:
@@ -133,7 +145,7 @@ def test_a_script_that_cannot_train_says_why(validator: ScriptedValidator, text:
 
 def test_a_script_that_is_started_directly_reports_its_error(validator: ScriptedValidator) -> None:
     validator.python(str(write(validator.folder, "import murmuration\nmurmuration.settings().config['rate']")))
-    assert validator.start().fields == {"error": "KeyError at train.py:2: 'rate'"}
+    assert validator.start().fields == {"error": f"KeyError at train.py:2. {IN_LOG}"}
     assert validator.exit_code() == 1
 
 

@@ -7,6 +7,7 @@ import numpy as np
 import pytest
 from scripted_validator import ScriptedValidator, begin, distance, with_and_without_restart
 
+from murmuration.errors import CodeError
 from murmuration.state import decode_state, encode_state
 
 MOMENTUM = """
@@ -114,7 +115,7 @@ def test_a_script_below_the_root_finds_the_packages_there(validator: ScriptedVal
 def test_a_state_comes_back_with_its_types() -> None:
     state = {1: (np.float16(2), [b"\x00", None, "ä"]), "a": np.arange(6).reshape(2, 3).T, "b": np.zeros((0, 2))}
     assert repr(decode_state(bytearray().join(encode_state(state)))) == repr(state)
-    with pytest.raises(TypeError, match="type object"):
+    with pytest.raises(CodeError, match="type object"):
         encode_state({"a": object()})
 
 

@@ -13,7 +13,7 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from murmuration.errors import CodeError, describe, log, log_error
+from murmuration.errors import CodeError, describe_in_full, log, log_error
 from murmuration.metrics import loss_name
 from murmuration.protocol import Start, serve_trainer
 
@@ -57,7 +57,7 @@ def check(
             report["ignored"] = list(trainer.ignored)
     except Exception as error:
         log_error(error)
-        report["error"] = describe(error)
+        report["error"] = describe_in_full(error)
     return report
 
 

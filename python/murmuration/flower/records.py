@@ -96,10 +96,10 @@ def lacks_evaluation(reply: Message) -> bool:
 def content_of(reply: Message) -> RecordDict:
     """The content of a reply of the ClientApp. Raises the error that the reply reports."""
     if reply.has_error():
-        raise CodeError(f"The ClientApp answered with an error: {reply.error.reason}")
+        raise CodeError("The ClientApp answered with an error", quote=reply.error.reason)
     for key, status in reply.content.config_records.items():
         if key.endswith("res.status") and status["code"] != 0:
-            raise CodeError(f"The ClientApp answered with an error: {status['message']}")
+            raise CodeError("The ClientApp answered with an error", quote=status["message"])
     return reply.content
 
 

@@ -19,7 +19,7 @@ from flwr.server import Server
 from flwr.server.workflow import DefaultWorkflow
 from flwr.serverapp.strategy import Result, Strategy
 
-from murmuration.errors import CodeError, describe, log, warn
+from murmuration.errors import CodeError, describe, describe_in_full, log, warn
 from murmuration.protocol import Start
 
 from .aggregation import Aggregate, ServerOptimizer, of_legacy_api, of_message_api, optimizer_behind
@@ -77,7 +77,8 @@ def rehearse(server_app: Any, context: Context, grid: RecordingGrid, start: Star
         except Exception as error:
             if isinstance(error, CodeError) or not hooks.has_returned:
                 raise
-            log(f"The lines after the strategy need its results, which a rehearsal does not have: {describe(error)}")
+            why = describe_in_full(error)
+            log(f"The lines after the strategy need its results, which a rehearsal does not have: {why}")
 
     if grid.refusal is not None:
         raise grid.refusal
@@ -241,8 +242,9 @@ class _Hooks:
                     patches.replace(strategy, function, lambda *_: api.no_metrics())
                 server = optimizer_behind(strategy, aggregate, first, len(self._grid.train))
         except Exception as error:
+            why = describe(error)[:120]
             raise CodeError(
-                f"{name} fails on made-up replies, so it is unknown whether it averages ({describe(error)[:120]}). "
+                f"{name} fails on made-up replies, so it is unknown whether it averages ({why}). "
                 "If it does, add --ignore-strategy (code.ignoreStrategy in a Model)."
             ) from error
         if server is None or (server and self._returned is not None):

@@ -98,7 +98,7 @@ def test_undeclared_evaluations_and_the_texts_of_errors_stay_in_the_pod(validato
     assert any("pass public_evaluation=True" in warning for warning in started.fields["warnings"])
     assert validator.evaluate(started.weights).fields == {}
     error = validator.train(started.weights, steps=5).fields["error"]
-    assert error == "ValueError at train.py:17. With learning.privacy, only the log has its text."
+    assert error == "ValueError at train.py:17. Only the log of the code has its text."
     assert "a private cell" in validator.log
 
 

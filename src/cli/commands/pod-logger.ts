@@ -1,5 +1,6 @@
 import { type DestinationStream, type Logger, pino } from 'pino';
 import { usageError } from '../../client/errors.ts';
+import { releaseVersion } from '../../client/folders.ts';
 import type { Io } from '../io.ts';
 
 const levels = ['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent'];
@@ -35,7 +36,7 @@ export function podLogger(
   }
   const options = {
     level,
-    base: { command },
+    base: { command, release: releaseVersion() },
     hooks: { streamWrite: withEachKeyOnce },
     timestamp: pino.stdTimeFunctions.isoTime,
     formatters: { level: (label: string) => ({ level: label }) },

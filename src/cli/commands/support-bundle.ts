@@ -31,7 +31,7 @@ export async function supportBundle(flags: SupportBundleFlags, io: Io): Promise<
   for (const one of missing) io.err.write(`Not included: ${one}\n`);
   io.err.write(
     `Wrote ${file} (${bytes(archive.byteLength)}). Secrets and ConfigMaps were not read; passwords, tokens and keys in other ` +
-      'places were removed. Names of objects, images and nodes are in it: read it before you share it.\n',
+      'places were removed, and so was all that can quote data. Names of objects, columns, images and nodes are in it: read it before you share it.\n',
   );
 }
 

@@ -7,7 +7,7 @@ import { isRecord } from '../../lib/base/index.ts';
 /** Fields that have their own place in the line, or are the same in every line. */
 const placed: ReadonlySet<string> = new Set([
   ...['time', 'level', 'msg', 'err'],
-  ...['command', 'node', 'network', 'pid', 'hostname'],
+  ...['command', 'release', 'node', 'network', 'pid', 'hostname'],
 ]);
 
 /** `2026-12-20 17:45:06  warn   could not send a report: timeout  peer=flock-1`. Lines in another format stay as they are. */

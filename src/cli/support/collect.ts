@@ -17,12 +17,14 @@ import {
   Service,
 } from '../../lib/kube/index.ts';
 import { examine } from '../doctor/examine.ts';
+import type { Facts } from '../doctor/facts.ts';
 import { limitRanges, networkPolicies, readFacts, resourceQuotas, storageClasses } from '../doctor/read-facts.ts';
 import type { Io } from '../io.ts';
 import { readLines } from '../logs/read-lines.ts';
 import { redactObject, redactText } from './redact.ts';
+import { logWithoutCells, withoutCells } from './without-cells.ts';
 
-/** A file of the bundle, already without secrets. */
+/** A file of the bundle, already without secrets and cells. */
 export interface BundleFile {
   readonly name: string;
   readonly text: string;
@@ -72,7 +74,7 @@ export async function collect(connection: Connection, lines: number, io: Io): Pr
   const { node } = process.versions;
   const versions = { murmur: release, node, platform: process.platform, kubernetes: version, serverAheadMs, namespace };
   await add('versions.json', async () => json(versions));
-  await add('findings.json', async () => json(examine(facts)));
+  await add('findings.json', async () => json(examine(withoutCellsIn(facts))));
   const restarted = new Set<string>();
   for (const kind of kinds) {
     await add(`objects/${kind.plural}.json`, async () => {
@@ -107,7 +109,7 @@ export async function collect(connection: Connection, lines: number, io: Io): Pr
     if (isStopped(node)) return void missing.push(`${name} has no pod: ${findCondition(node, 'PodReady')?.message}`);
     const pod = status?.podName ?? name;
     await Promise.all([logOf(namespace, pod, 'validator'), logOf(namespace, pod, 'signer')]);
-    if (spec.vllm !== undefined) await logOf(namespace, pod, 'vllm');
+    if (spec.vllm !== undefined) missing.push(`the log of vLLM in ${pod}, which can quote prompts`);
     await add(`validators/${name}.status.json`, async () => json(JSON.parse(await ask(pod, '/status'))));
     await add(`validators/${name}.metrics.txt`, async () => redactText(await ask(pod, '/metrics')));
   }
@@ -117,7 +119,8 @@ export async function collect(connection: Connection, lines: number, io: Io): Pr
       const texts: string[] = [];
       const request = { namespace: where, pod, container, previous, tail: lines };
       for await (const { text } of readLines(connection.transport, request, signal)) texts.push(text);
-      return redactText(texts.map((text) => `${text}\n`).join(''));
+      const shown = container === 'validator' ? logWithoutCells(texts) : texts;
+      return redactText(shown.map((text) => `${text}\n`).join(''));
     });
     if (!previous && restarted.has(`${pod}.${container}`)) await logOf(where, pod, container, true);
   }
@@ -130,7 +133,10 @@ export async function collect(connection: Connection, lines: number, io: Io): Pr
   }
 }
 
-const json = (value: unknown): string => `${JSON.stringify(redactObject(value), null, 2)}\n`;
+const json = (value: unknown): string => `${JSON.stringify(redactObject(withoutCells(value)), null, 2)}\n`;
+
+/** Findings quote the messages of conditions. */
+const withoutCellsIn = (facts: Facts): Facts => ({ ...facts, listed: withoutCells(facts.listed) as Facts['listed'] });
 
 /** Containers that have restarted, as `pod.container`. The log from before says why. */
 const restartedIn = (pods: readonly Pod[]): readonly string[] =>

@@ -1,7 +1,7 @@
 /** Redacts secrets from text and objects, for files that are shared. Pure. */
 import { createHash } from 'node:crypto';
 
-const removed = '(removed)';
+export const REMOVED = '(removed)';
 
 /** Names of settings whose values are secret. `secretName` and the like only say where a secret is. */
 const secretNames =
@@ -14,30 +14,30 @@ type Rule = readonly [pattern: RegExp, by: string | ((found: string, ...groups: 
  * it. Failing instead would scan that text again from each later position, which takes quadratic time.
  */
 const rules: readonly Rule[] = [
-  [/-----BEGIN [^-]{0,64}PRIVATE KEY[^-]{0,64}-----[\s\S]*?(?:-----END [^-]{0,160}-----|$)/g, removed],
+  [/-----BEGIN [^-]{0,64}PRIVATE KEY[^-]{0,64}-----[\s\S]*?(?:-----END [^-]{0,160}-----|$)/g, REMOVED],
   // User and password in a URL. The second form matches a password with a slash, but not a port.
-  [/(\w:\/\/)[^\s/@"'\\]*@/g, `$1${removed}@`],
-  [/(\w:\/\/)[^\s/:@"']+:(?!\d+\/)[^\s@"']*(@)?/g, (found, scheme, at) => (at ? `${scheme}${removed}@` : found)],
+  [/(\w:\/\/)[^\s/@"'\\]*@/g, `$1${REMOVED}@`],
+  [/(\w:\/\/)[^\s/:@"']+:(?!\d+\/)[^\s@"']*(@)?/g, (found, scheme, at) => (at ? `${scheme}${REMOVED}@` : found)],
   // The query of a presigned URL contains credentials.
-  [/(\w:\/\/[^\s"'?\\]+)(\?[^\s"'\\]+)?/g, (found, address, query) => (query ? `${address}?${removed}` : found)],
-  [/\b(Bearer|Basic)\s+[\w.~+/=-]{6,}/gi, `$1 ${removed}`],
-  [/\beyJ[\w-]{8,}(\.[\w-]+(?:\.[\w-]*)?)?/g, (found, claims) => (claims ? removed : found)],
+  [/(\w:\/\/[^\s"'?\\]+)(\?[^\s"'\\]+)?/g, (found, address, query) => (query ? `${address}?${REMOVED}` : found)],
+  [/\b(Bearer|Basic)\s+[\w.~+/=-]{6,}/gi, `$1 ${REMOVED}`],
+  [/\beyJ[\w-]{8,}(\.[\w-]+(?:\.[\w-]*)?)?/g, (found, claims) => (claims ? REMOVED : found)],
   // name="value", also within a string that has escaped quotes, then name=value and --name value.
   [
     new RegExp(
       `(\\b(?:\\w*_)?(?:${secretNames})(?:\\\\*["'])?\\s*[:=]\\s*(\\\\{0,31}["']))(?:\\\\[^]?|[^\\\\])*?(?=\\2|$)`,
       'gi',
     ),
-    `$1${removed}`,
+    `$1${REMOVED}`,
   ],
   [
     new RegExp(`(\\b(?:\\w*_)?(?:${secretNames})\\s*[:=]\\s*)(?!\\(removed|\\\\*["'])[^\\s"',;&}\\\\]+`, 'gi'),
-    `$1${removed}`,
+    `$1${REMOVED}`,
   ],
-  [new RegExp(`(--(?:\\w+-)*(?:\\w*[_.])?(?:${secretNames})\\s+)(?!\\(removed)[^\\s"']+`, 'gi'), `$1${removed}`],
+  [new RegExp(`(--(?:\\w+-)*(?:\\w*[_.])?(?:${secretNames})\\s+)(?!\\(removed)[^\\s"']+`, 'gi'), `$1${REMOVED}`],
   // Keys as libp2p writes them, and 32 bytes in base64.
-  [/\bCA[A-Z]S[A-Za-z0-9+/]{40,}={0,2}/g, removed],
-  [/(?<![A-Za-z0-9+/=])[A-Za-z0-9+/]{43}=(?!=)/g, removed],
+  [/\bCA[A-Z]S[A-Za-z0-9+/]{40,}={0,2}/g, REMOVED],
+  [/(?<![A-Za-z0-9+/=])[A-Za-z0-9+/]{43}=(?!=)/g, REMOVED],
   // 32 or 64 bytes in hex can be a key. Their hash still shows where the same value occurs. Digests of images stay.
   [/(?<![0-9a-f:])(?:0x)?(?:[0-9a-f]{64}|[0-9a-f]{128})(?![0-9a-f])/gi, (hex) => `(hex ${nameOf(hex)})`],
 ];
@@ -72,10 +72,10 @@ export function redactObject(value: unknown): unknown {
   const isPlain = isVariable && plainVariables.has(variable);
   return Object.fromEntries(
     fields.map(([name, field]) => {
-      if (isVariable && name === 'value') return [name, isPlain ? field : removed];
+      if (isVariable && name === 'value') return [name, isPlain ? field : REMOVED];
       // Providers of RPC endpoints put their API keys into the path.
-      if (name === 'rpc' && typeof field === 'string') return [name, URL.parse(field)?.origin ?? removed];
-      return [name, typeof field === 'string' && secretField.test(name) ? removed : redactObject(field)];
+      if (name === 'rpc' && typeof field === 'string') return [name, URL.parse(field)?.origin ?? REMOVED];
+      return [name, typeof field === 'string' && secretField.test(name) ? REMOVED : redactObject(field)];
     }),
   );
 }
@@ -85,6 +85,6 @@ const redactList = (list: readonly unknown[]): readonly unknown[] =>
   list.map((item, index) => {
     const before = list[index - 1];
     const isSecret = typeof item === 'string' && typeof before === 'string' && secretFlag.test(before);
-    return isSecret ? removed : redactObject(item);
+    return isSecret ? REMOVED : redactObject(item);
   });
 const secretFlag = new RegExp(`^--?(?:\\w+-)*(?:\\w*[_.])?(?:${secretNames})$`, 'i');

@@ -176,8 +176,9 @@ async function check(
   await withLocalData(file, spec, io, async (data) => {
     if (!hasOwnProbe(spec.data))
       return checkRowCount(data, dataName, asOwn(tableSpecOf(spec.data, spec.task), ownReading), contextOf());
-    const notes = await checkData({ model, data, dataName, ownReading }, io.signal);
-    for (const unused of notes.filter((one) => one.startsWith(UNUSED_MAPPING))) io.note(`! ${printable(unused)}`);
+    const { notes, misfits } = await checkData({ model, data, dataName, ownReading }, io.signal);
+    const unused = notes.filter((one) => one.startsWith(UNUSED_MAPPING));
+    for (const warning of [...unused, ...misfits]) io.note(`! ${printable(warning)}`);
   });
 }
 

@@ -1,4 +1,4 @@
-import type { SafeText } from './safe-text.ts';
+import { type SafeText, withoutData } from './safe-text.ts';
 
 /** Why a dataset cannot be used. Part of the API: shown as the reason of a condition. */
 export type DataReason =
@@ -19,7 +19,7 @@ export class DataError extends Error {
   declare readonly message: SafeText;
 
   constructor(reason: DataReason, message: SafeText, options?: ErrorOptions) {
-    super(message, options);
+    super(message, options && { cause: withoutData(options.cause) });
     this.reason = reason;
   }
 }

@@ -15,7 +15,7 @@ import { withDialectCause } from './own/stated-dialect.ts';
 import { givenPartsIn, noGivenSets } from './parts/given-parts.ts';
 import { joinParts } from './parts/join-parts.ts';
 import { type TableParts, tablePartsIn } from './parts/table-parts.ts';
-import { notData, type SafeText, safe } from './safe-text.ts';
+import { notData, type SafeText, safe, withoutData } from './safe-text.ts';
 import type { TableSpec } from './table-spec.ts';
 import type { CellTable } from './text/cell-table.ts';
 import type { CsvOptions } from './text/csv.ts';
@@ -50,7 +50,7 @@ export async function readFile<T extends { readonly notes?: readonly string[] | 
   try {
     return await readByFormat(file, name, spec, context, readers);
   } catch (error) {
-    if (!(error instanceof ImageColumnError) || 'records' in file) throw error;
+    if (!(error instanceof ImageColumnError) || 'records' in file) throw withoutData(error);
     const source = 'folder' in file ? { ...file, name } : watchedSource(sourceOf(file, name), context.onProgress);
     const parts = spec.splitWay?.kind === 'given' ? await givenPartsOf(file, name, spec, context) : undefined;
     const options = { parts, isIgnored: ignoring(spec.ignore), namesClasses: namesClassesBy(spec) };

@@ -18,6 +18,8 @@ export const HIDDEN = '[hidden]';
 
 const IS_HIDING = 'murmuration/hides-data';
 
+const isHiding = (): boolean => getEnvironmentData(IS_HIDING) === true;
+
 /** Hides the content of files in this thread, and in those that it starts from now on. */
 export function hideData(): Disposable {
   const before = getEnvironmentData(IS_HIDING);
@@ -30,7 +32,7 @@ export function hideData(): Disposable {
  * @param instead is shown where it is hidden
  */
 export const fromData = (text: string | number | undefined, instead: SafeText = notData(HIDDEN)): SafeText =>
-  getEnvironmentData(IS_HIDING) === true ? instead : notData(String(text));
+  isHiding() ? instead : notData(String(text));
 
 /** Vouches for a text that no data file has given: a value of the spec, a name that the user gave, or words of the program. */
 export const notData = (text: string): SafeText => text as SafeText;
@@ -61,3 +63,19 @@ export const concat = <const Parts extends readonly unknown[]>(...parts: AllChec
 
 export const joined = (texts: readonly SafeText[], separator: ', ' | '; ' | ' ' | ' and ' = ', '): SafeText =>
   notData(texts.join(separator));
+
+/**
+ * For an error that a reader has not foreseen, which is one without a `reason`. JSON.parse quotes its input, and the system names the file. Where data are hidden, this
+ * takes out the message and the cause. The class, the code and the stack stay.
+ */
+export function withoutData(error: unknown): unknown {
+  if (!isHiding() || !(error instanceof Error) || 'reason' in error || error instanceof DOMException) return error;
+  const { code } = error as { readonly code?: unknown };
+  const { name, message, stack = '' } = error;
+  if (message === 'Array buffer allocation failed') return error;
+  const frames = stack.slice(stack.indexOf(message) + message.length);
+  const place = /[^/\s(]+:\d+(?=:\d+\)?$)/m.exec(frames)?.[0] ?? 'an unknown place';
+  const hidden = `${typeof code === 'string' ? code : name} at ${place}: ${HIDDEN}`;
+  const kept: Error = Reflect.construct(Error, [hidden], error.constructor);
+  return Object.assign(kept, { name, stack: `${name}: ${hidden}${frames}` }, typeof code === 'string' && { code });
+}

@@ -14,6 +14,7 @@ import { PretrainedError } from '../../ml/pretrained/index.ts';
 import type { ModelReport, ProblemReport } from '../../network/overlay/index.ts';
 import { NoRoomError } from '../volume/budget.ts';
 import type { OwnData } from './data/own/own-data.ts';
+import { SHARED_DATA_COMMAND, withCommand } from './data/shown-problem.ts';
 import { Crashes } from './learner/crashes.ts';
 import { ResumeError } from './run/first-weights.ts';
 
@@ -120,14 +121,17 @@ export class TaskProgress {
     if (error instanceof DataError && this.#ownData !== undefined) {
       this.#setProblem(this.#ownData.conceal(error));
     } else if (error instanceof DataError || error instanceof PretrainedError) {
-      this.#setProblem({ reason: error.reason, message: error.message });
+      this.#setProblem({ reason: error.reason, message: withCommand(error.message, SHARED_DATA_COMMAND) });
     } else if (error instanceof ResumeError) {
       this.#setProblem(error);
       this.#cannotResume = true;
     } else if (isVolumeFull(error) || error instanceof NoRoomError) {
       this.#setProblem({ reason: REASONS.VolumeFull, message: error.message });
     } else if (error instanceof ModelError) {
-      this.#setProblem({ reason: REASONS.ArchitectureInvalid, message: error.message });
+      this.#setProblem({
+        reason: REASONS.ArchitectureInvalid,
+        message: withCommand(error.message, SHARED_DATA_COMMAND),
+      });
     } else if (error instanceof TrainingDivergedError || error instanceof CodeFailedError) {
       this.#setProblem({ reason: error.reason, message: error.message });
       this.#divergedAt = this.#progress.age;

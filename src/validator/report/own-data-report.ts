@@ -3,6 +3,7 @@ import { ownFileOf, REASONS } from '../../api/index.ts';
 import type { Member, TrainingModel } from '../../network/membership/index.ts';
 import { type ModelReport, type ProblemReport, type Report, reportLimits } from '../../network/overlay/index.ts';
 import { CONCEALED_ERROR, type OwnFindings } from '../learn/data/own/own-data.ts';
+import { ownDataCommand, withCommand } from '../learn/data/shown-problem.ts';
 
 const SEE_LOG = 'The details are in the log of the validator: see murmur logs.';
 
@@ -25,7 +26,8 @@ export function withOwnData(report: Report, { tasks, members, label }: OwnDataRe
   const all = tasks.flatMap(({ model, ownData }) => (ownData === undefined ? [] : [{ model, ...ownData.findings }]));
   const isPrivate = all.some(({ model }) => model.spec.learning.privacy !== undefined);
   const hasDetails = !isPrivate && members.every(({ role }) => role !== 'user');
-  const told = (details: string): string => (hasDetails ? details : SEE_LOG);
+  const told = (start: string, details: string, model: TrainingModel): string =>
+    hasDetails ? withCommand(`${start} ${details}`, ownDataCommand(model)) : `${start} ${SEE_LOG}`;
   const refused = all.find(({ refusal }) => refusal !== undefined);
   // Even whether the rows fit is computed from them without noise.
   const unfit = isPrivate ? undefined : all.find(({ misfits }) => misfits.length > 0);
@@ -35,8 +37,11 @@ export function withOwnData(report: Report, { tasks, members, label }: OwnDataRe
     refused &&
       problemOf(
         REASONS.OwnDataOutdated,
-        `The own data were changed, but cannot be used, so model ${refused.model.name} keeps the earlier rows until the validator ` +
-          `restarts. ${told(refused.refusal ?? '')}`,
+        told(
+          `The own data were changed, but cannot be used, so model ${refused.model.name} keeps the earlier rows until the validator restarts.`,
+          refused.refusal ?? '',
+          refused.model,
+        ),
       ),
     label !== undefined && labels.size > 1
       ? problemOf(
@@ -48,16 +53,16 @@ export function withOwnData(report: Report, { tasks, members, label }: OwnDataRe
     unfit &&
       problemOf(
         REASONS.OwnDataMismatch,
-        `The own data do not fit model ${unfit.model.name}. ${told(listOf(unfit.misfits))}`,
+        told(`The own data do not fit model ${unfit.model.name}.`, listOf(unfit.misfits), unfit.model),
       ),
   ].filter((warning) => warning !== undefined);
   const completed = (entry: ModelReport): ModelReport => {
-    const { error, age } = all.find(({ model }) => model.uid === entry.uid) ?? {};
+    const { model, error, age } = all.find(({ model }) => model.uid === entry.uid) ?? {};
     const { problem } = entry;
-    const isTold = hasDetails && error !== undefined && problem?.message === CONCEALED_ERROR;
+    const isTold = hasDetails && model !== undefined && error !== undefined && problem?.message === CONCEALED_ERROR;
     return {
       ...entry,
-      ...(isTold && { problem: problemOf(problem.reason, error) }),
+      ...(isTold && { problem: problemOf(problem.reason, withCommand(error, ownDataCommand(model))) }),
       ...(age !== undefined && { ownDataAge: age }),
     };
   };

@@ -28,6 +28,10 @@ function complete(
   { model, prompt, max_tokens }: { model: string; prompt: number[]; max_tokens: number },
   response: ServerResponse,
 ) {
+  if (fault() === 'crash') {
+    console.error(`ValueError: cannot compute the prompt ${prompt}`);
+    process.exit(1);
+  }
   const send = (event: object) => response.write(`data: ${JSON.stringify(event)}\n\n`);
   const tokens = (model === base ? prompt : prompt.toReversed()).slice(0, max_tokens);
   send({ choices: [{ token_ids: tokens.slice(0, 1) }] });

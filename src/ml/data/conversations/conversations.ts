@@ -11,7 +11,7 @@ import { listed } from '../names.ts';
 import { tooFewRows } from '../own/min-rows.ts';
 import { type PartsOptions, tablePartsIn } from '../parts/table-parts.ts';
 import { sourceOf } from '../read-file.ts';
-import { fromData, type SafeText, safe } from '../safe-text.ts';
+import { fromData, type SafeText, safe, withoutData } from '../safe-text.ts';
 import { shownName } from '../typed/typed-table.ts';
 import { fieldsOf } from './fields.ts';
 import { answerOf, type Content, contentOf, FORMS, type Form, formOf } from './forms.ts';
@@ -66,10 +66,14 @@ export async function* readConversations(
     return training;
   };
   let rows = 0;
-  for await (const { row, file, record, notes } of allRecords(data, name, spec, context, { ...PARTS, choose })) {
-    const content = contentOf(record, safe`Row ${row} of ${file}`, spec.text);
-    if (content.isBad !== true) rows++;
-    yield { row, file, ...content, notes: [...notes, ...ofSplits, ...(content.notes ?? [])] };
+  try {
+    for await (const { row, file, record, notes } of allRecords(data, name, spec, context, { ...PARTS, choose })) {
+      const content = contentOf(record, safe`Row ${row} of ${file}`, spec.text);
+      if (content.isBad !== true) rows++;
+      yield { row, file, ...content, notes: [...notes, ...ofSplits, ...(content.notes ?? [])] };
+    }
+  } catch (error) {
+    throw withoutData(error);
   }
   const error = tooFewRows(rows, name, spec);
   if (error !== undefined) throw error;

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { errorMessage } from '../../../lib/base/index.ts';
 import { DataError } from '../errors.ts';
 import { storeBytes, tooLarge } from '../files/store-bytes.ts';
-import { notData, safe } from '../safe-text.ts';
+import { notData, safe, withoutData } from '../safe-text.ts';
 import { copyFolder } from './copy-folder.ts';
 import { type ChosenFiles, neededFiles } from './needed-files.ts';
 import type { DataSource, Folders, Opened, OpenOptions, RemoteFile } from './source.ts';
@@ -27,7 +27,7 @@ export function remoteSource(url: string): DataSource {
         const fix = 'Check the network connection to it.';
         throw new DataError(
           'DataUnreachable',
-          safe`${notData(url)} cannot be read (${notData(errorMessage(error))}). ${fix}`,
+          safe`${notData(url)} cannot be read (${notData(errorMessage(withoutData(error)))}). ${fix}`,
         );
       }),
     ...(!isCommit && { fingerprint: (context) => fingerprint(url, context) }),

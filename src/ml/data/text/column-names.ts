@@ -8,7 +8,7 @@ import { escapeInvisible } from './control-characters.ts';
 export interface Header {
   /** Absent if there is no header. */
   readonly names: readonly string[] | undefined;
-  /** Whether the format or the spec confirms the names. Otherwise they can be the cells of a record that was taken for a header. */
+  /** Whether the spec confirms the names. Otherwise they can be the cells of a record that was taken for a header, or keys of JSON. */
   readonly isHeaderSure?: boolean;
 }
 

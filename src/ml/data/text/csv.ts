@@ -188,7 +188,6 @@ export function openedTable(table: CellTable, wanted: CsvOptions, context: ReadC
   const found = layoutOf(records, dialect, file, {
     ...wanted,
     header,
-    hasNames: source.hasNames,
     classes,
     hasLabelsBeside: wanted.beside !== undefined,
   });

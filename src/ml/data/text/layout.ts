@@ -35,8 +35,6 @@ export interface ColumnOptions {
   readonly keep?: readonly string[] | undefined;
   readonly splitWay?: SplitWay | undefined;
   readonly header?: 'present' | 'absent' | undefined;
-  /** Whether the format has names for its columns, as Parquet does. */
-  readonly hasNames?: boolean | undefined;
   /** The columns of the model's table, if this is a different table. */
   readonly schema?: TableSchema | undefined;
   /** Whether `schema` is that of `data.schema`. Then other columns are left out. */
@@ -93,7 +91,7 @@ export function layoutOf(
   const width = usedWidth(full, below);
   const given = full?.slice(0, width);
   const names = given && distinctNames(given);
-  const isHeaderSure = options.hasNames === true || (names !== undefined && hasStatedNames(names, options));
+  const isHeaderSure = names !== undefined && hasStatedNames(names, options);
   const notes = [...found.notes];
   const renamed = names?.filter((name, i) => name !== given?.[i]) ?? [];
   if (renamed.length > 0)

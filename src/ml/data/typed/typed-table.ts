@@ -5,7 +5,7 @@ import { DataError, NoRowsError } from '../errors.ts';
 import { type ByteSource, storedSize, unpackedTooLarge } from '../files/byte-source.ts';
 import { unpackedLimit } from '../files/limits.ts';
 import { folded } from '../names.ts';
-import { concat, notData, type SafeText, safe } from '../safe-text.ts';
+import { concat, fromData, type SafeText, safe } from '../safe-text.ts';
 import type { TimeUnits } from '../schema.ts';
 import { SEVERAL_LABELS_ADVICE } from '../several-labels.ts';
 import type { CellTable } from '../text/cell-table.ts';
@@ -133,7 +133,7 @@ export const itemNames = (name: string, length: number): string[] =>
 export const nestedColumn = (name: string, file: SafeText): DataError =>
   new DataError(
     'DataMalformed',
-    safe`Column "${notData(shownName(name))}" of ${file} has nested values, which cannot be features. Split it into columns, or add its name to data.ignore.`,
+    safe`Column "${fromData(shownName(name))}" of ${file} has nested values, which cannot be features. Split it into columns, or add its name to data.ignore.`,
   );
 
 /** Longer lists are not the labels of a row. */
@@ -149,7 +149,7 @@ export const unevenList = (row: number, file: SafeText, name: string, found: num
   new DataError(
     'DataShapeMismatch',
     concat(
-      safe`Row ${row} of ${file} has ${found} values in column "${notData(shownName(name))}", but the rows above have ${usual}. `,
+      safe`Row ${row} of ${file} has ${found} values in column "${fromData(shownName(name))}", but the rows above have ${usual}. `,
       listAdvice(Math.min(found, usual), safe`give all its lists the same length, or add its name to data.ignore`),
     ),
   );

@@ -49,6 +49,8 @@ export class Sidecar {
   #running: Running | undefined;
   #problem: string | undefined;
   #queue: QueueState | undefined;
+  /** The id of the launch that has answered, and so may have had prompts. */
+  #prompted: string | undefined;
   /** Of the last answer, or else of the launch. */
   #heardAt: number;
   #copy = { failures: 0, dueAt: Number.NEGATIVE_INFINITY };
@@ -144,6 +146,7 @@ export class Sidecar {
     if (base === undefined) return this.#onSilence(launch, cause, 'it serves another model');
     const contextLength = base.max_model_len ?? Number.POSITIVE_INFINITY;
     if (this.#running === undefined) this.#options.log.info({ contextLength }, 'vLLM is ready');
+    this.#prompted = launch.id;
     this.#running ??= { launch, exits, contextLength, adapters: new Adapters(client, this.#folder) };
     this.#heardAt = this.#options.clock.monotonic();
     this.#report(undefined);
@@ -165,7 +168,8 @@ export class Sidecar {
       this.#running = undefined;
       this.#heardAt = now;
     } else if (exitCause !== undefined) {
-      this.#report(`vLLM has ended (${exitCause}), and is started again. ${fixFor(exitCause)} ${this.seeLog}`);
+      const cause = this.#prompted === launch.id ? withoutQuote(exitCause) : exitCause;
+      this.#report(`vLLM has ended (${cause}), and is started again. ${fixFor(exitCause)} ${this.seeLog}`);
     } else if (silentMs > START_MS) {
       this.#report(`vLLM has not started within ${START_MS / 60_000} minutes (${why}). ${this.seeLog}`);
     }
@@ -176,6 +180,10 @@ export class Sidecar {
     this.#problem = problem;
   }
 }
+
+/** The text of its last error can quote a prompt. That of PyTorch about memory does not. */
+const withoutQuote = (exitCause: string): string =>
+  /^exit code -?\d+, OutOfMemoryError:/.test(exitCause) ? exitCause : exitCause.replace(/(?<=error)[:,] .*/is, '');
 
 const fixFor = (exitCause: string): string =>
   /driver|PTX|Error 80[34]/i.test(exitCause)

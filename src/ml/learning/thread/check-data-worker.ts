@@ -12,15 +12,16 @@ import {
   readRawExamples,
 } from '../../data/index.ts';
 import { checkTokens } from '../model/check-tokens.ts';
-import type { CheckDataOptions } from './check-data.ts';
+import type { CheckDataOptions, CheckedData } from './check-data.ts';
 import { heldOutRows } from './held-out-rows.ts';
 import { decoderTokenization } from './inherited-tokens.ts';
+import { ownMisfitsOf } from './own-misfits.ts';
 import { pulledOf, restoring } from './restore.ts';
 
 /** The learner still has its tables in memory, so these go to the scratch folder early. */
 const MEMORY_BYTES = 8 * 1024 * 1024;
 
-async function read(files: CheckDataOptions, context: ReadContext): Promise<readonly string[]> {
+async function read(files: CheckDataOptions, context: ReadContext): Promise<CheckedData> {
   const given = { ...files, partition: { index: 0, of: 1 } };
   const pulled = pulledOf(given);
   const options = pulled === undefined ? given : restoring(given, pulled);
@@ -29,14 +30,15 @@ async function read(files: CheckDataOptions, context: ReadContext): Promise<read
     const { data, ownData = data, ownReading } = options;
     const reading = { ...asOwn(spec.data, ownReading), tokenization: decoderTokenization(options) };
     for await (const _ of readConversations(ownData, OWN_DATA, reading, context));
-    return [];
+    return { notes: [], misfits: [] };
   }
   const sets = await (spec.architecture.pretrained === undefined ? prepareData : readRawExamples)(options, context);
   try {
     if ('scale' in sets) checkTokens(sets, spec);
     // A file that was cut off can lack a class, or have too few rows.
     if (hasOwnProbe(spec.data)) heldOutRows('scale' in sets ? sets.shared : sets.shared.digests, options);
-    return (sets.own ?? sets.shared).notes ?? [];
+    const { notes = [] } = sets.own ?? sets.shared;
+    return { notes, misfits: 'scale' in sets ? ownMisfitsOf(options, sets, false) : [] };
   } finally {
     sets.shared.close();
     sets.own?.close();

@@ -79,7 +79,11 @@ function engineOf(
     maxMessageBytes: core.participant.maxMessageBytes,
     input: publicInputOf(model),
     inputWithNotes: model.rows.input,
-    misfits: ownMisfitsOf(prepared),
+    misfits: ownMisfitsOf(
+      prepared.options,
+      prepared.tables,
+      prepared.compiled.task.output.scaling?.nonNegative === true,
+    ),
     split: prepared.split.summary,
     audit: undefined,
     maxStateBytes: 0,

@@ -4,7 +4,11 @@ import { vocabularyOf } from '../model/topology.ts';
 import type { Prepared } from './prepared.ts';
 
 /** See Learner.misfits. */
-export function ownMisfitsOf({ options, tables, compiled }: Prepared): readonly string[] {
+export function ownMisfitsOf(
+  options: Pick<Prepared['options'], 'model'>,
+  tables: Prepared['tables'],
+  isNonNegative: boolean,
+): readonly string[] {
   const { data, architecture, task } = options.model.spec;
   const [own, reference] = hasOwnProbe(data) ? [tables.shared] : [tables.own, tables.shared];
   if (own === undefined) return [];
@@ -15,6 +19,6 @@ export function ownMisfitsOf({ options, tables, compiled }: Prepared): readonly 
     scale: tables.scale,
     hasQuantities: architecture.pretrained === undefined && vocabularyOf(architecture) === undefined,
     isRegression: task === 'regression',
-    isNonNegative: compiled.task.output.scaling?.nonNegative === true,
+    isNonNegative,
   });
 }

@@ -27,7 +27,7 @@ export class Crashes {
     this.#startedAt = this.#monotonic();
   }
 
-  /** @param isPrivate whether the error must stay in the log, since it may quote rows */
+  /** @param isPrivate whether the error must stay in the log, since it may describe own rows */
   crashed(error: unknown, isPrivate: boolean): void {
     const ranMs = this.#ranMs();
     this.#startedAt = undefined;

@@ -23,6 +23,7 @@ const pods = 'GET /api/v1/namespaces/default/pods';
 function planted() {
   const node = readyNode('flock-0');
   const digits = model();
+  const conditions = [{ type: 'Ready', status: 'False', reason: 'DataMalformed', message: `Row 7 of x has ${secret}` }];
   const env = [{ name: 'MINE', value: secret }];
   const source = { url: `https://jane:${secret}@data.example/x.csv?sig=${secret}` };
   return {
@@ -30,7 +31,9 @@ function planted() {
     [`${ours}/validatornodes`]: {
       items: [{ ...node, spec: { ...node.spec, podTemplate: { spec: { containers: [{ name: 'validator', env }] } } } }],
     },
-    [`${ours}/models`]: { items: [{ ...digits, spec: { ...digits.spec, data: { ...digits.spec.data, source } } }] },
+    [`${ours}/models`]: {
+      items: [{ ...digits, spec: { ...digits.spec, data: { ...digits.spec.data, source } }, status: { conditions } }],
+    },
     [`${ours}/validatorfleets`]: { items: [] },
     [`${ours}/modelshards`]: { items: [] },
     [pods]: {
@@ -42,7 +45,7 @@ function planted() {
         },
       ],
     },
-    [`${pods}/flock-0/log`]: `2026-11-21T12:00:01Z {"msg":"got it","url":"https://jane:${secret}@x/"}\n`,
+    [`${pods}/flock-0/log`]: `2026-11-21T12:00:01Z {"release":"0.7.0","msg":"got it","url":"https://jane:${secret}@x/"}\n`,
     [`${pods}/flock-0:8080/proxy/status`]: { problems: [{ message: `password=${secret}` }] },
     [`${pods}/flock-0:8080/proxy/metrics`]: 'murmuration_peers 3\n',
     'GET /apis/events.k8s.io/v1/namespaces/default/events': { items: [{ note: `Bearer ${secret}` }] },
@@ -79,7 +82,7 @@ describe('murmur support-bundle', () => {
     );
     for (const name of names) expect(io.written.out()).toContain(name);
     const log = execFileSync('tar', ['-xzOf', file, listed.find((name) => name.endsWith('validator.log')) ?? '']);
-    expect(log.toString()).toBe('{"msg":"got it","url":"https://(removed)@x/"}\n');
+    expect(log.toString()).toBe('{"release":"0.7.0","msg":"got it","url":"https://(removed)@x/"}\n');
 
     expect(await run(words, io)).toBe(2);
     expect(io.written.err()).toContain('report.tgz exists already');

@@ -158,6 +158,14 @@ it('reports the root cause of a failed start', async () => {
   await until(() => expect(problem()).toContain('(exit code 1, OutOfMemoryError: CUDA out of memory.)'));
 });
 
+it('does not report the text of an error that follows a prompt', async () => {
+  const { answers, engine, use, fault, until, problem } = await validator();
+  await answers();
+  fault('crash');
+  await ask(engine.predictor(use)).catch(() => undefined);
+  await until(() => expect(problem()).toContain('vLLM has ended (exit code 1, ValueError),'));
+});
+
 it('names the driver that the image needs', async () => {
   const { fault, until, problem } = await validator();
   fault('driver');

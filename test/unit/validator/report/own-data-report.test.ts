@@ -24,6 +24,12 @@ it('the owner gets all details', () => {
   ).toEqual(['secret cell', 'secret mean', 'secret row']);
 });
 
+it('a message that hides cells names the command that shows them, however long it is', () => {
+  const ownData = { findings: { error: `Row 7 has [hidden]. ${'Fix it. '.repeat(99)}`, misfits: [] } };
+  const [model] = reported({ tasks: [{ ...taskOf(), ownData }] }).models;
+  expect(model?.problem?.message).toMatch(/^Row 7 .* run murmur data SHARED --own FILE on your copy\.$/);
+});
+
 it('other owners get the same report as without findings', () => {
   const joint = { owner: 'west', number: 1 } as JointCharter;
   const options = { joint, models: [{ ...digits(), uid }], votingAge: () => 5, evidence: {} };

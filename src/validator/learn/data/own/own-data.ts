@@ -8,9 +8,9 @@ import type { LoadedData } from '../../learner/start-learner.ts';
 import { nextPollMs, POLL_MS } from '../data-watch.ts';
 import { contentOf, type OwnFiles, type OwnHistory } from './own-files.ts';
 
-/** Stands for an error that can quote rows, wherever others than their owner can read it. */
+/** Stands for an error that describes own rows, wherever others than their owner can read it. */
 export const CONCEALED_ERROR =
-  'The data cannot be used. The cause can quote private rows, so it is in the log of the validator: see murmur logs.';
+  'The data cannot be used. The cause describes private rows, so it is in the log of the validator: see murmur logs.';
 
 const FALLBACK =
   'data.ownFiles no longer names the file that was sent, so that of the ValidatorNode is used. Send it again with murmur own-data, ' +

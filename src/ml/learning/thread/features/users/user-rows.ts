@@ -1,5 +1,13 @@
-import type { Dataset, Labels } from '../../../../data/index.ts';
-import { applyScaling, BadInputError, isToken, memoryTable, type Scaling } from '../../../../data/index.ts';
+import {
+  applyScaling,
+  BadInputError,
+  type Dataset,
+  fromData,
+  isToken,
+  type Labels,
+  memoryTable,
+  type Scaling,
+} from '../../../../data/index.ts';
 import type { LentRows, TargetScaling } from '../../../types.ts';
 
 /** Scaled features and quantities of users may be at most this multiple of the largest one in the model's data. */
@@ -57,8 +65,8 @@ export class UserRowsChecker {
       if (label >= least && label <= most) return;
       throw new BadInputError(
         targetScaling === undefined
-          ? `Row ${row + 1} has label ${label}; labels of model ${model} are 0 to ${most}.`
-          : `Row ${row + 1} has label ${label}, far outside the range of the data of model ${model}.`,
+          ? `Row ${row + 1} has label ${fromData(label)}; labels of model ${model} are 0 to ${most}.`
+          : `Row ${row + 1} has label ${fromData(label)}, far outside the range of the data of model ${model}.`,
       );
     });
   }
@@ -78,7 +86,7 @@ export class UserRowsChecker {
         vocabulary === undefined
           ? `far outside the range of the data of model ${model}`
           : `which is not a token id of model ${model}: these are whole numbers from 0 to ${vocabulary - 1}`;
-      throw new BadInputError(`Row ${row} has ${given} in feature ${column}, ${why}.`);
+      throw new BadInputError(`Row ${row} has ${fromData(given)} in feature ${column}, ${why}.`);
     }
   }
 }
