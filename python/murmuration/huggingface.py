@@ -97,7 +97,7 @@ class Join(transformers.TrainerCallback):  # type: ignore[misc]
         follow_steps(optimizing)
         loop = Loop(model, optimizing, self._rounds, rows)
         if self._local_epochs is not None:
-            loop.count_epochs(self._local_epochs)
+            loop.count_epochs(self._local_epochs, trainer.args.num_train_epochs)
         loop.resume()
         return loop
 

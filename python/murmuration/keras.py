@@ -45,7 +45,7 @@ class Join(keras.callbacks.Callback):  # type: ignore[misc]
         loop = self._loop = Loop(model, self._optimizing, self._rounds, self._rows)
         batches, epochs = self.params.get("steps"), self.params["epochs"]
         if self._local_epochs is not None:
-            loop.count_epochs(self._local_epochs)
+            loop.count_epochs(self._local_epochs, epochs)
         elif batches:
             loop.max_steps = batches * epochs
         loop.resume()

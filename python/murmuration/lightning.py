@@ -56,7 +56,7 @@ class Join(*_CALLBACKS):  # type: ignore[misc]
         batches = trainer.num_training_batches
         self._epoch_steps = math.ceil(batches / trainer.accumulate_grad_batches) if math.isfinite(batches) else None
         if self._local_epochs is not None:
-            loop.count_epochs(self._local_epochs)
+            loop.count_epochs(self._local_epochs, trainer.max_epochs)
         elif 0 < trainer.estimated_stepping_batches < math.inf:
             loop.max_steps = trainer.estimated_stepping_batches
         loop.resume()

@@ -1,5 +1,6 @@
 """Divides a training loop that the user's code drives into rounds, and answers the validator between them."""
 
+import math
 import multiprocessing
 import os
 import time
@@ -20,6 +21,9 @@ from .session import Session, Start, Task, read_state
 from .tensors import Weights
 
 Answer = Callable[[Session], None]
+
+COUNTS_ROUNDS = "MURMURATION_COUNTS_ROUNDS"
+"""Set for a script that is started only to learn its tensors and rounds. It then joins when its loop begins."""
 
 _REPLACED = (
     "The script has replaced its weights after its last step, for example with its own best ones. They were not sent, "
@@ -81,12 +85,14 @@ class Loop:
         self._resume: Resume | None = None
         self._may_repeat_epochs = False
         self._began = time.monotonic()
+        self._joins_later = self._has_validator and rounds is None and COUNTS_ROUNDS in os.environ
         if not self._has_validator:
             log(ALONE)
             return
         Loop.joined = self
         protect_opacus()
-        self._join()
+        if not self._joins_later:
+            self._join()
 
     @property
     def steps(self) -> int:
@@ -107,8 +113,8 @@ class Loop:
         """That of the present round, counted from 0."""
         return (self.round - 1) * (self.local_epochs or 1)
 
-    def count_epochs(self, local_epochs: int) -> None:
-        """Makes each round so many epochs."""
+    def count_epochs(self, local_epochs: int, epochs: float | None = None) -> None:
+        """Makes each round so many epochs. `epochs` is the length of the loop, if that is known."""
         if int(local_epochs) != local_epochs or local_epochs < 1:
             raise CodeError(f"A round cannot have {local_epochs!r} epochs. Give a whole number of at least 1.")
         has_stepped = self._position > 0 or (self._resume is not None and self._resume.is_replaying)
@@ -117,9 +123,11 @@ class Loop:
         if self.local_epochs is None and self.start.local_steps != Start.local_steps:
             warn("--local-steps (learning.localSteps) has no effect, since the rounds of this script are epochs.")
         self.local_epochs = local_epochs
+        self._join_late(epochs and epochs / local_epochs)
 
     def resume(self) -> None:
         """Goes on with the state of the last process, if there was one. The caller moves the loop to its place."""
+        self._join_late(self.max_steps and self.max_steps / self.start.local_steps)
         resume, self._resume = self._resume, None
         if resume is None:
             return
@@ -158,6 +166,7 @@ class Loop:
 
     def before_step(self, may_replay: bool) -> None:
         """For a loop that only its script can move. After a restart, it repeats its steps up to its place."""
+        self._join_late(None)
         if self.is_over:
             log("The run is over, so the script ends here. With run.epochs, it would go on after its loop.")
             raise SystemExit(0)
@@ -209,6 +218,7 @@ class Loop:
 
         `has_trained` says that there is something to send even without steps.
         """
+        self._join_late(None)
         if self._is_training_alone:
             self._is_training_alone = False
             self._show_evaluation()
@@ -231,6 +241,12 @@ class Loop:
         if self._has_validator and not self.is_over and self.max_steps is not None and self.steps >= self.max_steps:
             log(f"All {self.max_steps} steps of the loop are trained.")
             self.finish()
+
+    def _join_late(self, rounds: float | None) -> None:
+        if self._joins_later:
+            self._joins_later = False
+            self._rounds = math.ceil(rounds) if rounds is not None and rounds > 0 else None
+            self._join()
 
     def _join(self) -> None:
         model = self._model

@@ -1,7 +1,7 @@
 """Joins a PyTorch loop to the training. PyTorch is imported only when one of these functions is called."""
 
 import os
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence, Sized
 from typing import Any
 
 from ..errors import CodeError
@@ -64,8 +64,9 @@ class Run:
         if self._private_epoch is not None:
             yield from self._private_epochs(epochs, local_epochs, self._private_epoch)
             return
-        loop.count_epochs(local_epochs)
-        for epoch in range(epochs) if isinstance(epochs, int) else epochs:
+        numbers = range(epochs) if isinstance(epochs, int) else epochs
+        loop.count_epochs(local_epochs, len(numbers) if isinstance(numbers, Sized) else None)
+        for epoch in numbers:
             number, self._epochs = self._epochs, self._epochs + 1
             if loop.is_over:
                 return

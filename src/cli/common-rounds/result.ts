@@ -114,7 +114,7 @@ function moreRoundsAdvice({ metadata, spec, status }: Model): string {
   return `Propose them to all owners: murmur network experiment --from ${metadata.name} ${flags}`;
 }
 
-/** Says so if the best version does worse on this owner's rows than no model. */
+/** Says so if the best version does worse on this owner's rows than no model, by more than chance explains. */
 export function misfitWarnings(model: Model): readonly string[] {
   const best = candidateOf(model);
   const metrics = parseMetrics(best?.metrics ?? model.status?.bestVersion?.metrics);
@@ -127,13 +127,17 @@ export function misfitWarnings(model: Model): readonly string[] {
     // R² compares with the mean of the test rows themselves, which few rows make hard to beat.
     ...(best?.lead === undefined ? [{ metric: 'r2', value: metrics.r2, baseline: 0 } as const] : []),
   ].map(({ metric, value, baseline }) => ({ metric, value: Number(value ?? baseline), baseline: Number(baseline) }));
+  // About two standard errors: of a share or an AUC, and relative to a loss.
+  const chance = 1 / Math.sqrt(model.status?.heldOut?.testRows ?? Number.POSITIVE_INFINITY);
   const worse = comparisons.find(({ metric, value, baseline }) =>
-    isHigherBetter(metric) ? value < baseline : value > baseline,
+    isHigherBetter(metric)
+      ? value < baseline - (metric === 'r2' ? 3 : 1.2) * chance
+      : value > baseline * (1 + 2 * chance),
   );
   if (worse === undefined) return [];
   const { metric, value, baseline } = worse;
   return [
     `The common model is bad on your rows: ${metricText(metric, { [metric]: value })}, against ${metricValue(metric, baseline)} without training. ` +
-      'Check that your labels and units mean the same as those of the others.',
+      'Your cases may differ from those of the others, as in how frequent each label is. Or your labels or units mean something else.',
   ];
 }

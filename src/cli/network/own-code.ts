@@ -40,7 +40,8 @@ export async function modelOfCode(
   io: Io,
 ): Promise<ManifestObject> {
   const flags = withScoreAsBest(given);
-  const { tensors, rounds = roundsOfBudget(flags) } = await startHere(source, flags, io);
+  const countsRounds = (flags.rounds ?? roundsOfBudget(flags)) === undefined;
+  const { tensors, rounds = roundsOfBudget(flags) } = await startHere(source, flags, io, countsRounds);
   if (rounds === undefined)
     throw usageError(`${source.file} does not say how many rounds it trains.`, 'Name a number with --rounds.');
   const { best, privacy } = flags;
@@ -81,8 +82,11 @@ export async function checkOwnCode(model: AgreedModel, source: CodeSource, flags
   );
 }
 
-/** Runs the code on this machine until it has its first weights. */
-async function startHere(found: CodeSource, flags: OwnCodeFlags, io: Io) {
+/**
+ * Runs the code on this machine until it has its first weights.
+ * @param countsRounds whether a script that names no rounds goes on to its loop, whose length gives them
+ */
+async function startHere(found: CodeSource, flags: OwnCodeFlags, io: Io, countsRounds = false) {
   const source = await withRoot(found, { given: flags.root, workingFolder: io.folder });
   const python = await findPython(flags.python, io);
   const { startOnce } = await import('../../validator/index.ts');
@@ -105,7 +109,13 @@ async function startHere(found: CodeSource, flags: OwnCodeFlags, io: Io) {
     const connection = { [CODE_VARIABLES.url]: url, [CODE_VARIABLES.tokenFile]: tokenFile };
     const end = await tryTool([python, '-m', 'murmuration', 'run', source.entry], {
       folder: source.folder,
-      env: { ...io.env, ...connection, PYTHONPATH: pythonPackageFolder(), PYTHONDONTWRITEBYTECODE: '1' },
+      env: {
+        ...io.env,
+        ...connection,
+        ...(countsRounds && { MURMURATION_COUNTS_ROUNDS: '1' }),
+        PYTHONPATH: pythonPackageFolder(),
+        PYTHONDONTWRITEBYTECODE: '1',
+      },
       signal: AbortSignal.any([signal, io.signal]),
       say: (line) => output.splice(0, output.push(line) - SHOWN_LINES),
     });

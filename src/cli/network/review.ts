@@ -184,7 +184,7 @@ function codeRows({ code, learning }: ModelSpec): object {
   const tensors = Object.entries(shapes).map(([name, shape]) => `${cut(name, 80)} [${shape.join(', ')}]`);
   const more = tensors.length > SHOWN_TENSORS ? `, and ${count(tensors.length - SHOWN_TENSORS)} more` : '';
   return {
-    training: `${plural(code?.rounds ?? 0, 'round')}; in a script's loop, each has ${plural(learning.localSteps, 'step')}`,
+    training: `${plural(code?.rounds ?? 0, 'round')}; each is as long as an owner's code makes it: its epochs, a round of Flower, or else ${plural(learning.localSteps, 'step')}`,
     reads: 'what your code reads',
     runs: `nothing until you give it your own copy of the code${code?.imageDigest === undefined ? '' : `, in the image ${code.imageDigest}`}`,
     tensors: `${tensors.slice(0, SHOWN_TENSORS).join(', ')}${more}`,

@@ -1,7 +1,8 @@
 /** A PyTorch script with `murmuration.private` on two validators. Each test continues from the one before. */
 import { execFile } from 'node:child_process';
-import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { appendFile, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { Pod } from '../../../src/lib/kube/index.ts';
@@ -118,6 +119,19 @@ test('changed code gets no pods, and the result stays', async () => {
   expect((await home.done(...command)).out).toContain('the privacy budget was spent already');
   expect([await taken(), await pulled(), await trainingPods()]).toEqual(before);
   await home.done('pull', 'rings', '--out', path('pulled'));
+});
+
+test('the epochs of a script give the rounds of its invitation', async () => {
+  const script = join(await mkdtemp(join(tmpdir(), 'epochs-')), 'train.py');
+  const lines = [
+    'import murmuration, torch',
+    'model = torch.nn.Linear(2, 1)',
+    'run = murmuration.join(model, torch.optim.SGD(model.parameters()), evaluate=lambda: {"loss": 1.0})',
+    'for epoch in run.epochs(5, local_epochs=2): pass',
+  ];
+  await writeFile(script, lines.join('\n'));
+  onTestFinished(() => rm(dirname(script), { recursive: true }));
+  expect((await home.done('network', 'model', '--python', python, script)).out).toContain('rounds: 3\n');
 });
 
 test('a script without the function is refused before an invitation is made of it', async () => {

@@ -143,4 +143,14 @@ describe('the end of common rounds', () => {
   ])('judges whether %j is bad on the own rows', (figures, warnings) => {
     expect(misfitWarnings(modelWith({}, figures))).toHaveLength(warnings);
   });
+
+  it.each([
+    [{ lead: { metric: 'loss', value: '0.577', baseline: '0.562' }, metrics: { auc: '0.45' } }, 0],
+    [{ lead: { metric: 'loss', value: '1.2', baseline: '0.562' } }, 1],
+    [{ metrics: { auc: '0.2' } }, 1],
+  ])('allows for chance if %j is measured on 28 rows', (figures, warnings) => {
+    const model = modelWith({}, figures);
+    const status = { ...model.status, heldOut: { testRows: 28, validationRows: 20 } };
+    expect(misfitWarnings({ ...model, status } as Model)).toHaveLength(warnings);
+  });
 });
