@@ -871,6 +871,210 @@ spec:
                       - seats
                       - connected
                       - models
+                formerOwners:
+                  description: Owners that have left, with their last results for the models that remain. Reports need them.
+                  maxItems: 16
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        maxLength: 63
+                        description: Name of the owner.
+                      models:
+                        maxItems: 64
+                        type: array
+                        items:
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                              maxLength: 63
+                              description: Name of the model.
+                            metrics:
+                              description: Metrics of its weights in training on its own test rows, as it reports them.
+                              type: object
+                              properties:
+                                accuracy:
+                                  type: string
+                                  maxLength: 32
+                                loss:
+                                  type: string
+                                  maxLength: 32
+                                balancedAccuracy:
+                                  type: string
+                                  maxLength: 32
+                                f1:
+                                  type: string
+                                  maxLength: 32
+                                auc:
+                                  type: string
+                                  maxLength: 32
+                                rmse:
+                                  type: string
+                                  maxLength: 32
+                                mae:
+                                  type: string
+                                  maxLength: 32
+                                r2:
+                                  type: string
+                                  maxLength: 32
+                                perplexity:
+                                  type: string
+                                  maxLength: 32
+                            alone:
+                              description: Metrics that it reaches alone, if it measures them.
+                              type: object
+                              properties:
+                                accuracy:
+                                  type: string
+                                  maxLength: 32
+                                loss:
+                                  type: string
+                                  maxLength: 32
+                                balancedAccuracy:
+                                  type: string
+                                  maxLength: 32
+                                f1:
+                                  type: string
+                                  maxLength: 32
+                                auc:
+                                  type: string
+                                  maxLength: 32
+                                rmse:
+                                  type: string
+                                  maxLength: 32
+                                mae:
+                                  type: string
+                                  maxLength: 32
+                                r2:
+                                  type: string
+                                  maxLength: 32
+                                perplexity:
+                                  type: string
+                                  maxLength: 32
+                            bestVersion:
+                              description: The certified version that it finds best, as it reports it. Absent until that is measured.
+                              type: object
+                              properties:
+                                cid:
+                                  type: string
+                                  maxLength: 256
+                                  description: Content hash of the version.
+                                age:
+                                  type: integer
+                                  minimum: 0
+                                  description: Number of the version.
+                                  format: int64
+                                metrics:
+                                  type: object
+                                  properties:
+                                    accuracy:
+                                      type: string
+                                      maxLength: 32
+                                    loss:
+                                      type: string
+                                      maxLength: 32
+                                    balancedAccuracy:
+                                      type: string
+                                      maxLength: 32
+                                    f1:
+                                      type: string
+                                      maxLength: 32
+                                    auc:
+                                      type: string
+                                      maxLength: 32
+                                    rmse:
+                                      type: string
+                                      maxLength: 32
+                                    mae:
+                                      type: string
+                                      maxLength: 32
+                                    r2:
+                                      type: string
+                                      maxLength: 32
+                                    perplexity:
+                                      type: string
+                                      maxLength: 32
+                                  description: Metrics on the test rows of one of its validators.
+                                rows:
+                                  description: Number of these rows. It and the intervals come with the final result of common rounds.
+                                  type: integer
+                                  minimum: 0
+                                  format: int64
+                                low:
+                                  description: Lower ends of the 95 % confidence intervals of the main metrics.
+                                  type: object
+                                  properties:
+                                    accuracy:
+                                      type: string
+                                      maxLength: 32
+                                    loss:
+                                      type: string
+                                      maxLength: 32
+                                    balancedAccuracy:
+                                      type: string
+                                      maxLength: 32
+                                    f1:
+                                      type: string
+                                      maxLength: 32
+                                    auc:
+                                      type: string
+                                      maxLength: 32
+                                    rmse:
+                                      type: string
+                                      maxLength: 32
+                                    mae:
+                                      type: string
+                                      maxLength: 32
+                                    r2:
+                                      type: string
+                                      maxLength: 32
+                                    perplexity:
+                                      type: string
+                                      maxLength: 32
+                                high:
+                                  description: Their upper ends.
+                                  type: object
+                                  properties:
+                                    accuracy:
+                                      type: string
+                                      maxLength: 32
+                                    loss:
+                                      type: string
+                                      maxLength: 32
+                                    balancedAccuracy:
+                                      type: string
+                                      maxLength: 32
+                                    f1:
+                                      type: string
+                                      maxLength: 32
+                                    auc:
+                                      type: string
+                                      maxLength: 32
+                                    rmse:
+                                      type: string
+                                      maxLength: 32
+                                    mae:
+                                      type: string
+                                      maxLength: 32
+                                    r2:
+                                      type: string
+                                      maxLength: 32
+                                    perplexity:
+                                      type: string
+                                      maxLength: 32
+                              required:
+                                - cid
+                                - age
+                                - metrics
+                          required:
+                            - name
+                        description: Its results for the models of the agreement.
+                    required:
+                      - name
+                      - models
                 connected:
                   description: Owners that we are connected to and all owners, such as "2/3".
                   type: string

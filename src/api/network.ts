@@ -237,6 +237,11 @@ const networkStatus = z.object({
   pending: z.array(pending).max(MAX_PENDING).optional().describe('Agreements that lack signatures.'),
   pendingCount: count.optional().describe('Number of agreements that lack signatures.'),
   owners: z.array(owner).max(MAX_OWNERS).optional().describe('The owners of the agreement in force, including us.'),
+  formerOwners: z
+    .array(owner.pick({ name: true, models: true }))
+    .max(MAX_OWNERS)
+    .optional()
+    .describe('Owners that have left, with their last results for the models that remain. Reports need them.'),
   connected: z.string().max(16).optional().describe('Owners that we are connected to and all owners, such as "2/3".'),
   endpoints: z
     .array(z.string().max(640))

@@ -1,6 +1,7 @@
 import { type Metrics, type NetworkStatus, REASONS } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
 import { type Agreement, isSummed, type Owner, printable, quorumOf, seatsOf } from '../../network/joint/index.ts';
+import { MAX_OWNERS } from '../../network/membership/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import { isMajority, quorumWeight, weightOf } from '../../network/trust/index.ts';
 import { aloneMetrics, formatMetrics, worstMetrics } from '../model/measurements.ts';
@@ -36,6 +37,23 @@ export const ownersOf = (world: JointWorld, agreement: Agreement): readonly Owne
   agreement.owners.map((owner) =>
     (owner.authority === world.authority ? ourState : foreignState)(world, agreement, owner),
   );
+
+/** The results of owners stay when they leave. Otherwise, the withdrawal of a site with poor ones would improve a report. */
+export function formerOwnersOf(
+  before: NetworkStatus | undefined,
+  agreement: Agreement | undefined,
+): NonNullable<NetworkStatus['formerOwners']> {
+  const isAgreed = (model: OwnerStatus['models'][number]): boolean =>
+    agreement?.models.some(({ name }) => name === model.name) ?? true;
+  return [...(before?.formerOwners ?? []), ...(before?.owners ?? [])]
+    .filter(({ name }) => !agreement?.owners.some(({ owner }) => owner === name))
+    .map(({ name, models }) => ({
+      name,
+      models: models.filter((one) => isAgreed(one) && (one.bestVersion ?? one.metrics)),
+    }))
+    .filter(({ models }) => models.length > 0)
+    .slice(-MAX_OWNERS);
+}
 
 function ourState(world: JointWorld, { models }: Agreement, { owner, weight, seats }: Owner): OwnerState {
   const seated = freshOf(seatedOf(world), world.now);

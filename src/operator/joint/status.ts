@@ -11,7 +11,7 @@ import {
 } from '../reconcile/conditions.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
-import { type OwnerState, ownerConditions } from './owners.ts';
+import { formerOwnersOf, type OwnerState, ownerConditions } from './owners.ts';
 import { modelsCondition } from './plan.ts';
 import { agreementOf, cardOf, connectedAgreementOf, seatsCondition } from './seats.ts';
 import { type Approval, cardIn, NOT_OURS, whyJoiningWaits } from './signing.ts';
@@ -66,6 +66,7 @@ export function jointStatus(
   const conditions = [...needed, settledCondition(world, approvals), keep(connected), ...(chain?.conditions ?? [])];
   const working = `Agreement ${agreement?.number} is in force, and versions can be certified.`;
   const card = cardOf(world);
+  const formerOwners = formerOwnersOf(network.status, agreement);
   return {
     ...withReady(world, conditions, failed, working),
     ...(card && { card: { ...card, seats: card.seats.map((seat) => ({ ...seat, addresses: [...seat.addresses] })) } }),
@@ -75,6 +76,7 @@ export function jointStatus(
     ...(agreement === undefined || id === undefined
       ? {}
       : { agreement: { id, number: agreement.number, digest: agreementDigest(agreement) } }),
+    ...(formerOwners.length > 0 && { formerOwners }),
     ...(owners.length > 0 && {
       owners: owners.map(({ status }) => status),
       connected: `${owners.filter(({ status }) => status.connected > 0 || status.indirect).length}/${owners.length}`,

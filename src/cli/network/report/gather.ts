@@ -15,6 +15,7 @@ import { API_VERSION, checkReport, MAX_TEXT, type MeasuredModel, type Report, ty
 import { gatherOutgoing } from './gather-outgoing.ts';
 import { heardResult, ownResult, testCurveOf } from './gather-results.ts';
 import { gatherVersions } from './gather-versions.ts';
+import { formerOwnersOf } from './participants.ts';
 import { InvalidReportError, type ProvenModel, proveVersions } from './prove.ts';
 
 const POLL_MS = 1000;
@@ -53,12 +54,8 @@ export async function gatherReport(connection: Connection, options: GatherOption
     if (model === undefined) gathering.onGap(`This site's cluster does not have model ${agreed.name}.`);
     else gathered.push(await gatherModel(agreed, model, gathering));
   }
-  const others = (chain.at(-1)?.agreement.owners ?? []).filter((one) => one.owner !== owner);
-  const stated = models.flatMap(({ agreed: { name }, model }) =>
-    others.flatMap((other) => {
-      const result = model && !hasSecureSum(model.spec) ? heardOf(network, other.owner, name) : undefined;
-      return result === undefined ? [] : { model: name, owner: other.owner, ...result };
-    }),
+  const stated = models.flatMap(({ agreed, model }) =>
+    model === undefined || hasSecureSum(model.spec) ? [] : statedOf(agreed, standing),
   );
   const outgoing = await gatherOutgoing(connection, { network, chain }, io.signal);
   return checkReport({
@@ -66,6 +63,15 @@ export async function gatherReport(connection: Connection, options: GatherOption
     writtenAt: new Date(io.now()).toISOString(),
     measured: { models: gathered.map(({ measured }) => measured), ...outgoing, gaps: [...gaps, ...outgoing.gaps] },
     signed: { agreements: chain, versions: gathered.flatMap(({ signed }) => signed ?? []) },
+  });
+}
+
+/** What the other owners have told, also those that have left since. */
+function statedOf(agreed: AgreedModel, { network, chain }: Standing): Report['stated'] {
+  const present = (chain.at(-1)?.agreement.owners ?? []).map(({ owner }) => owner);
+  return [...present, ...formerOwnersOf(agreed, chain)].flatMap((owner) => {
+    const result = owner === network.object.spec.owner ? undefined : heardOf(network, owner, agreed.name);
+    return result === undefined ? [] : { model: agreed.name, owner, ...result };
   });
 }
 
@@ -118,7 +124,10 @@ function lateOwnersOf({ network, models }: Standing): string[] {
 }
 
 function heardOf({ object }: JointNetwork, owner: string, model: string): ReturnType<typeof heardResult> {
-  const heard = object.status?.owners?.find(({ name }) => name === owner)?.models.find(({ name }) => name === model);
+  const { owners = [], formerOwners = [] } = object.status ?? {};
+  const heard = [...owners, ...formerOwners]
+    .find(({ name }) => name === owner)
+    ?.models.find(({ name }) => name === model);
   return heard && heardResult(heard);
 }
 

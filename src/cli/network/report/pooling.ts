@@ -16,6 +16,7 @@ import type { SiteResult } from './format.ts';
 export interface Site {
   readonly owner: string;
   readonly result: SiteResult | undefined;
+  readonly hasLeft?: boolean;
 }
 
 export interface Pooled {
@@ -43,15 +44,41 @@ const possible = (metric: SummedMetric, value: number | undefined): number | und
 /** The same in every JavaScript engine. */
 const tidy = (value: number): number => Number(value.toPrecision(6));
 
-/** A share of rows, with Wilson's interval unless rows are held out by group or by time, and so depend on each other. */
-export function shareEstimate(value: number, rows: number, spec: ModelSpec): Estimate {
-  if (splitWayOf(spec.data?.split)?.column !== undefined || value < 0 || value > 1) return { value };
-  const { low, high } = wilsonInterval(value, rows);
+/** Whether sites can hold out groups or periods that the agreement does not name. */
+export const findsGroups = (spec: ModelSpec | undefined): boolean => spec?.data?.split.findGroups === true;
+
+/**
+ * How many times more the accuracy of a site varies than that of independent rows would (Kish's design effect). Its interval shows that,
+ * since it counts groups. Undefined if that is unknown.
+ */
+export function designEffectOf(result: SiteResult | undefined, spec: ModelSpec): number | undefined {
+  if (!findsGroups(spec)) return splitWayOf(spec.data?.split)?.column === undefined ? 1 : undefined;
+  const [value, told] = [possible('accuracy', result?.metrics.accuracy), result?.intervals?.accuracy];
+  if (value === undefined || told === undefined || result?.rows === undefined) return undefined;
+  const width = ({ low, high }: { readonly low: number; readonly high: number }): number => high - low;
+  // Wilson's interval narrows as the rows grow, so halving finds the number of rows that gives the same width.
+  let [fewer, more] = [0, result.rows];
+  for (let step = 0; step < 30; step++) {
+    const middle = (fewer + more) / 2;
+    if (width(wilsonInterval(value, middle)) > width(told)) fewer = middle;
+    else more = middle;
+  }
+  return result.rows / more;
+}
+
+/** A share of rows, with Wilson's interval for as many independent rows as they are worth, if that is known. */
+export function shareEstimate(value: number, rows: number, designEffect: number | undefined): Estimate {
+  if (designEffect === undefined || value < 0 || value > 1) return { value };
+  const { low, high } = wilsonInterval(value, rows / designEffect);
   return { value, low: tidy(low), high: tidy(high) };
 }
 
-const pooledEstimate = (metric: SummedMetric, value: number, rows: number, spec: ModelSpec): Estimate =>
-  metric === 'accuracy' ? shareEstimate(tidy(value), rows, spec) : { value: tidy(value) };
+const pooledEstimate = (
+  metric: SummedMetric,
+  value: number,
+  rows: number,
+  designEffect: number | undefined,
+): Estimate => (metric === 'accuracy' ? shareEstimate(tidy(value), rows, designEffect) : { value: tidy(value) });
 
 /** The figures that the last secure sum of a run has given. The seats have pooled them by the same rules. */
 export function pooledOfSum(tested: TestedTogether | undefined, owners: readonly string[], spec: ModelSpec): Pooled[] {
@@ -60,7 +87,7 @@ export function pooledOfSum(tested: TestedTogether | undefined, owners: readonly
   return POOLED.flatMap((metric) => {
     const [together, alone] = [tested.metrics, tested.alone].map((figures) => {
       const value = possible(metric, parseMetrics(figures)[metric]);
-      return value === undefined ? undefined : pooledEstimate(metric, value, rows, spec);
+      return value === undefined ? undefined : pooledEstimate(metric, value, rows, designEffectOf(undefined, spec));
     });
     return together === undefined
       ? []
@@ -78,13 +105,14 @@ export function pooledOf(sites: readonly Site[], cid: string | undefined, spec: 
       const together = valueIn(result?.metrics);
       if (result?.version?.cid !== cid || result.rows === undefined || together === undefined) return [];
       const alone = result.alone?.isFinished ? valueIn(result.alone.metrics) : undefined;
-      return { owner, rows: result.rows, together, alone };
+      return { owner, rows: result.rows, together, alone, effect: designEffectOf(result, spec) };
     });
     if (parts.length < 2) return [];
     const rows = parts.reduce((all, part) => all + part.rows, 0);
+    const effect = parts.reduce((all, part) => all + (part.effect ?? Number.NaN) * part.rows, 0) / rows;
     const estimateOf = (which: 'together' | 'alone'): Estimate => {
       const mean = parts.reduce((all, part) => all + sum(part[which] ?? 0, part.rows), 0) / rows;
-      return pooledEstimate(metric, ofMean(mean), rows, spec);
+      return pooledEstimate(metric, ofMean(mean), rows, Number.isNaN(effect) ? undefined : effect);
     };
     return {
       ...{ metric, method, owners: parts.map(({ owner }) => owner), rows, together: estimateOf('together') },

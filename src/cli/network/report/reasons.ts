@@ -1,7 +1,7 @@
 /** Why a figure of a site, or of all together, is absent or needs care. Pure. */
 import { hasCommonRounds, hasOwnProbe, type MetricName, splitWayOf, weighsByRows } from '../../../api/index.ts';
 import type { SiteResult } from './format.ts';
-import { canBePooled } from './pooling.ts';
+import { canBePooled, findsGroups } from './pooling.ts';
 import type { StudiedModel } from './study.ts';
 
 type Model = Pick<StudiedModel, 'spec' | 'result' | 'measured' | 'sites' | 'pooled' | 'isSummed'>;
@@ -9,8 +9,12 @@ type Model = Pick<StudiedModel, 'spec' | 'result' | 'measured' | 'sites' | 'pool
 const NOTHING = 'This owner has told no results. It was away, or has not measured any yet.';
 
 /** Undefined if the figures are those of the version that the report shows. */
-export function versionReason({ result: shown }: Model, result: SiteResult | undefined): string | undefined {
-  if (result === undefined) return NOTHING;
+export function versionReason(
+  { result: shown }: Model,
+  result: SiteResult | undefined,
+  hasLeft = false,
+): string | undefined {
+  if (result === undefined) return hasLeft ? 'This owner has left, and this site has no results of it.' : NOTHING;
   if (result.version === undefined)
     return 'These figures are of weights in training, and not of a certified version. The site has an older release (0.5.0 or earlier), or had not measured a version yet.';
   return result.version.cid === shown?.cid ? undefined : 'These figures are of another version than the one above.';
@@ -69,7 +73,7 @@ export function pooledReason({ spec, pooled, sites, isSummed }: Model, metric: M
   if (found === undefined)
     return 'Pooling needs the figures of this version and the numbers of test rows from at least two sites.';
   const left = sites.flatMap(({ owner }) => (found.owners.includes(owner) ? [] : owner));
-  const isDependent = splitWayOf(spec?.data?.split)?.column !== undefined;
+  const isDependent = !findsGroups(spec) && splitWayOf(spec?.data?.split)?.column !== undefined;
   const noInterval = isDependent
     ? 'There is no interval, since rows of one group or period are not independent.'
     : 'The sites share too little for an interval.';
@@ -82,7 +86,7 @@ export function pooledReason({ spec, pooled, sites, isSummed }: Model, metric: M
       : []),
     found.together.low === undefined
       ? noInterval
-      : "The interval is Wilson's. It is about these sites, and not about a new one.",
+      : `The interval is Wilson's${findsGroups(spec) ? ', widened as far as those of the sites show that rows depend on each other' : ''}. It is about these sites, and not about a new one.`,
     found.alone === undefined
       ? 'Training alone is pooled only if all these sites have finished it.'
       : "For training alone, each site's own model counts on its own rows.",

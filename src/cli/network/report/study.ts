@@ -4,6 +4,7 @@ import { deepEqual } from '../../../lib/base/index.ts';
 import { type AgreedModel, fromAgreed, isSummed } from '../../../network/joint/index.ts';
 import { stretchesFor } from '../../../validator/index.ts';
 import { checkReport, type MeasuredModel, type Report } from './format.ts';
+import { formerOwnersOf, mayHaveCounted } from './participants.ts';
 import { type Pooled, pooledOf, pooledOfSum, type Site } from './pooling.ts';
 import { checkNames, InvalidReportError, type Proof, type ProvenModel, prove } from './prove.ts';
 
@@ -14,7 +15,7 @@ export interface StudiedModel extends ProvenModel {
   readonly measured: MeasuredModel | undefined;
   /** Whether it has `learning.secureSum`. Then no other site has a result, and `pooled` is proven. */
   readonly isSummed: boolean;
-  /** All owners, in the order of the agreement. */
+  /** All owners in the order of the agreement, and then those that have taken part and left. */
   readonly sites: readonly Site[];
   readonly pooled: readonly Pooled[];
 }
@@ -33,7 +34,8 @@ export async function studyOf(given: Report): Promise<Study> {
   const { proven, chain, agreement } = proof;
   const owners = agreement.owners.map(({ owner }) => owner);
   const names = agreement.models.map(({ name }) => name);
-  const others = owners.filter((owner) => owner !== given.owner);
+  const othersOf = (model: AgreedModel): string[] =>
+    [...owners, ...formerOwnersOf(model, chain)].filter((owner) => owner !== given.owner);
   checkNames(
     [given.owner],
     chain.flatMap((one) => one.agreement.owners.map(({ owner }) => owner)),
@@ -46,16 +48,22 @@ export async function studyOf(given: Report): Promise<Study> {
     given.stated.map(({ model, owner }) => `${model} of ${owner}`),
     agreement.models
       .filter((model) => !isSummed(model))
-      .flatMap(({ name: model }) => others.map((owner) => `${model} of ${owner}`)),
+      .flatMap((model) => othersOf(model).map((owner) => `${model.name} of ${owner}`)),
   );
   const models = agreement.models.map((agreed, at): StudiedModel => {
-    const model = proven.models[at] ?? agreed;
+    const model: ProvenModel = proven.models[at] ?? agreed;
     const measured = given.measured.models.find((one) => one.model === agreed.name);
     if (measured !== undefined) checkAgainstSigned(measured, model);
     const stated = given.stated.filter((one) => one.model === agreed.name);
-    const sites = owners.map((owner) => ({
+    const resultOf = (owner: string) =>
+      owner === given.owner ? measured?.result : stated.find((one) => one.owner === owner);
+    const former = formerOwnersOf(agreed, chain).filter(
+      (owner) => resultOf(owner) !== undefined || mayHaveCounted(owner, model),
+    );
+    const sites = [...owners, ...former].map((owner) => ({
       owner,
-      result: owner === given.owner ? measured?.result : stated.find((one) => one.owner === owner),
+      result: resultOf(owner),
+      hasLeft: former.includes(owner),
     }));
     const spec = specOf(agreed);
     if (measured?.privacy !== undefined && spec !== undefined && spec.learning.privacy === undefined)

@@ -21,7 +21,7 @@ import {
 import { jointPart, jointValidators } from '../../../../src/operator/joint/charter.ts';
 import { buildModel } from '../../../../src/operator/joint/children/model.ts';
 import { Mail } from '../../../../src/operator/joint/mail.ts';
-import { ownersOf } from '../../../../src/operator/joint/owners.ts';
+import { formerOwnersOf, ownersOf } from '../../../../src/operator/joint/owners.ts';
 import { modelsCondition, planJoint } from '../../../../src/operator/joint/plan.ts';
 import { cardOf, seatsCondition } from '../../../../src/operator/joint/seats.ts';
 import { approvalsOf, isOurs } from '../../../../src/operator/joint/signing.ts';
@@ -406,6 +406,20 @@ describe('the status of a Network', () => {
     expect(ofC(400_000)).toEqual({ problem: expect.stringContaining('have to be connected to b') });
     expect(ofC(490_000, first.agreement)).toEqual({ problem: 'no connection' });
     expect(ofC(490_000, undefined, { blocked: ['c'] })).toEqual({ problem: 'no connection' });
+  });
+
+  it('keeps the results of an owner that has left, until its model is removed or it is back', () => {
+    const models = first.agreement.models.map(({ name }) => ({ name, metrics: { accuracy: '0.5' } }));
+    const owners = ['a', 'b', 'c'].map((name) => ({ name, weight: 1, seats: 1, connected: 1, models }));
+    const without = { ...first.agreement, owners: first.agreement.owners.slice(0, 2) };
+    const formerOwners = formerOwnersOf({ owners }, without);
+    expect(formerOwners).toEqual([{ name: 'c', models }]);
+    const later = { owners: owners.slice(0, 2), formerOwners };
+    expect(formerOwnersOf(later, without)).toEqual(formerOwners);
+    expect([formerOwnersOf(later, { ...without, models: [] }), formerOwnersOf(later, first.agreement)]).toEqual([
+      [],
+      [],
+    ]);
   });
 
   it('shows competing successors', async () => {

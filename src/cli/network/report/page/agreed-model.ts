@@ -14,12 +14,15 @@ import {
 import { count, measure, plural } from '../../../../client/numbers.ts';
 import { isRecord } from '../../../../lib/base/index.ts';
 import { heldOutText } from '../../../train/held-out.ts';
-import type { StudiedModel } from '../study.ts';
+import { type Terms, termsOfRun } from '../participants.ts';
+import { findsGroups } from '../pooling.ts';
+import { type StudiedModel, type Study, specOf } from '../study.ts';
 import { type Content, facts, heading, html, note, paragraph, percent, table } from './markup.ts';
 
 type SchemaColumn = NonNullable<DataSchema['columns']>[number];
 
-export function agreedPart({ spec }: StudiedModel, owners: number): Content {
+export function agreedPart(model: StudiedModel, { chain }: Study): Content {
+  const { spec } = model;
   const title = heading('What was agreed', 'proven');
   if (spec === undefined)
     return [title, paragraph('Only a later release can read its settings. The appendix has them.')];
@@ -32,7 +35,7 @@ export function agreedPart({ spec }: StudiedModel, owners: number): Content {
       ['It reads', readsText(spec)],
       ['It predicts', code === undefined && labelText(spec)],
       ['Held-out rows', code === undefined && heldOutRowsText(spec)],
-      ['Training', trainingText(spec, owners)],
+      ['Training', trainingText(spec, termsOfRun(model, chain))],
       ['Privacy', privacyText(spec)],
       ['Secure sum', hasSecureSum(spec) && SUM_TEXT],
       ['Other owners see', seenText(spec)],
@@ -82,18 +85,42 @@ function labelText({ data }: ModelSpec): string | undefined {
   return `${label ?? 'The label'}, with the classes: ${classes.join(', ')}.`;
 }
 
-const heldOutRowsText = ({ data }: ModelSpec): string =>
-  hasOwnProbe(data)
-    ? `Each site sets aside ${heldOutText(splitWayOf(data?.split))}: validation rows to choose the best version, and test rows for the results.`
-    : `Validation and test rows come from a data set that all owners can read: ${data?.source.builtin ?? data?.source.url ?? 'see the appendix'}.`;
+const FOUND_TEXT =
+  ' A site whose table has a column of patients sets aside whole patients instead, and one whose labels drift in time its newest rows.';
 
-function trainingText(spec: ModelSpec, owners: number): string {
+function heldOutRowsText(spec: ModelSpec): string {
+  const { data, learning } = spec;
+  const way = splitWayOf(data?.split);
+  const found = way === undefined && findsGroups(spec) && learning.privacy === undefined ? FOUND_TEXT : '';
+  return hasOwnProbe(data)
+    ? `Each site sets aside ${heldOutText(way)}: validation rows to choose the best version, and test rows for the results.${found}`
+    : `Validation and test rows come from a data set that all owners can read: ${data?.source.builtin ?? data?.source.url ?? 'see the appendix'}.`;
+}
+
+function trainingText(spec: ModelSpec, terms: readonly Terms[]): string {
   if (!hasCommonRounds(spec))
     return 'Without common rounds. Each site trains, and decides by itself which weights of the others it merges into its own.';
-  const maxShare = hasSecureSum(spec) ? 1 : maxShareOf(spec.learning.commonRounds, owners);
-  const limit = maxShare < 1 ? `, with at most ${percent(maxShare)} for one site` : '';
+  const limit = hasSecureSum(spec) ? '' : limitText(terms);
   const shares = weighsByRows(spec) ? `by the numbers of rows that they state${limit}` : 'with equal shares';
   return `In common rounds (federated averaging). All sites train from the same weights, and average the results ${shares}.`;
+}
+
+/** The default limit depends on the number of owners, so it can have changed during a run. */
+function limitText(terms: readonly Terms[]): string {
+  const limits = terms
+    .map(({ agreement: { number, owners }, model }) => ({
+      number,
+      share: maxShareOf(specOf(model)?.learning.commonRounds, owners.length),
+    }))
+    .filter(({ share }, at, all) => share !== all[at - 1]?.share);
+  const textOf = (share: number): string =>
+    share < 1 ? `at most ${percent(share)} for one site` : 'no limit for one site';
+  const [first, ...later] = limits;
+  if (first === undefined || (first.share >= 1 && later.length === 0)) return '';
+  return [
+    `, with ${textOf(first.share)}`,
+    ...later.map(({ number, share }) => `from agreement ${number} on ${textOf(share)}`),
+  ].join(', and ');
 }
 
 const privacyText = ({ code, learning: { privacy } }: ModelSpec): string =>

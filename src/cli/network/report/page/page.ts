@@ -62,7 +62,7 @@ ${trusted(`${DATA_START}\n${data.replace(/.{1,120}/g, '$&\n')}${DATA_END}`)}
 }
 
 const modelSection = (model: StudiedModel, study: Study): Content => [
-  agreedPart(model, study.agreement.owners.length),
+  agreedPart(model, study),
   spentPart(model),
   versionPart(model, study),
   resultsPart(model, study),
@@ -80,7 +80,25 @@ function modelSummary(model: StudiedModel): Content {
       ['. ', shortMark(model.isSummed ? 'proven' : 'stated')],
     ];
   });
-  return [standingText(model), ' ', result && shortMark(measured?.isFinished ? 'proven' : 'measured'), figures];
+  return [
+    standingText(model),
+    ' ',
+    result && shortMark(measured?.isFinished ? 'proven' : 'measured'),
+    figures,
+    leftText(model),
+  ];
+}
+
+function leftText({ sites, pooled: [first] }: StudiedModel): Content {
+  return sites
+    .filter(({ hasLeft }) => hasLeft)
+    .map(({ owner }) => {
+      const effect =
+        first === undefined
+          ? ''
+          : ` Its test rows are ${first.owners.includes(owner) ? 'in' : 'missing from'} that figure.`;
+      return html`<br>${owner} has taken part, and has left the study since.${effect}`;
+    });
 }
 
 function outgoingSummary({ report }: Study): Content {

@@ -4,7 +4,7 @@ import { count, measure } from '../../../../client/numbers.ts';
 import type { Estimate } from '../../../../ml/learning/index.ts';
 import { px, valueAxis, valueScale } from '../../../../ui/index.ts';
 import type { SiteResult } from '../format.ts';
-import { type Site, shareEstimate } from '../pooling.ts';
+import { designEffectOf, findsGroups, type Site, shareEstimate } from '../pooling.ts';
 import { aloneReason, pooledReason, rowsReason, togetherReason, versionReason } from '../reasons.ts';
 import type { StudiedModel, Study } from '../study.ts';
 import {
@@ -76,7 +76,9 @@ function aloneEstimate(
 ): Estimate | undefined {
   const told = estimateIn(result?.alone, metric);
   const lacksInterval = told !== undefined && told.low === undefined && metric === 'accuracy';
-  return lacksInterval && spec && result?.rows ? shareEstimate(told.value, result.rows, spec) : told;
+  return lacksInterval && spec && result?.rows
+    ? shareEstimate(told.value, result.rows, designEffectOf(result, spec))
+    : told;
 }
 
 /** A secure sum hides the figures of the other sites, which get no empty rows. */
@@ -84,8 +86,8 @@ const shownSites = ({ sites, isSummed }: StudiedModel, own: string): readonly Si
   sites.filter(({ owner }) => !isSummed || owner === own);
 
 function rowsOf(model: StudiedModel, own: string, metric: MetricName, notes: Footnotes): readonly [Row[], Row] {
-  const sites = shownSites(model, own).map(({ owner, result }) => ({
-    name: [owner, notes.cite(versionReason(model, result))],
+  const sites = shownSites(model, own).map(({ owner, result, hasLeft }) => ({
+    name: [owner, hasLeft && ' (has left)', notes.cite(versionReason(model, result, hasLeft))],
     source: result && shortMark(owner === own ? 'measured' : 'stated'),
     rows: result?.rows === undefined ? ['–', result && notes.cite(rowsReason(model))] : count(result.rows),
     together: estimateIn(result, metric),
@@ -220,7 +222,7 @@ export function resultsPart(model: StudiedModel, { report, agreement, chain }: S
       note(
         "A site's intervals come from a bootstrap over its test rows, groups or periods, widened for small samples. ",
         !isSummed &&
-          "Other owners share none for training alone, so their accuracy has Wilson's interval, if rows are independent. ",
+          `Other owners share none for training alone, so their accuracy has Wilson's interval, ${findsGroups(spec) ? 'widened as that of training together is' : 'if rows are independent'}. `,
         'Both models are measured on the same rows, so the overlap of their intervals is no test of their difference.',
         !isSummed && ' The figures of other owners arrive with three significant digits, and nobody can check them.',
         agreement.owners.some(({ seats }) => seats.length > 1) &&

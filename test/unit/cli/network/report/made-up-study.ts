@@ -32,6 +32,8 @@ export interface Options {
   readonly summed?: object;
   /** The age at which an owner last got new rows. */
   readonly rowsAge?: number;
+  /** Whether the last owner leaves after the run. */
+  readonly hasLeaver?: boolean;
   /** Changes the results of the owner at this place. */
   readonly result?: (result: SiteResult, at: number) => SiteResult | undefined;
 }
@@ -167,7 +169,13 @@ export async function madeUpReport(options: Options = {}): Promise<Report> {
       result && !options.summed ? { ...result, model: model.name, owner: owners[at + 1] } : [],
     ),
     signed: {
-      agreements: [await signed(earlier, ...parties), await signed(agreement, ...parties)],
+      agreements: [
+        await signed(earlier, ...parties),
+        await signed(agreement, ...parties),
+        ...(options.hasLeaver
+          ? [await signed(next(agreement, { owners: agreement.owners.slice(0, -1) }), ...parties)]
+          : []),
+      ],
       versions: [{ model: model.name, last: last.signed, result: best.signed }],
     },
   });

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { SiteResult } from '../../../../../src/cli/network/report/format.ts';
 import { pageOf } from '../../../../../src/cli/network/report/page/page.ts';
 import { type Study, studyOf } from '../../../../../src/cli/network/report/study.ts';
+import { wilsonInterval } from '../../../../../src/ml/learning/index.ts';
 import { HOSTILE, madeUpReport, madeUpStudy, type Options } from './made-up-study.ts';
 
 /** What a reader sees, with a bar between the cells of a table. */
@@ -176,5 +177,49 @@ describe('the page of a report', () => {
     const study = await madeUpStudy({ owners: ['north', 'constructor'], text: HOSTILE });
     expect(pageOf(study)).not.toMatch(/<script|<img|[^\n -~]/);
     expect(textOf(study).split('<script>window.broken=1</script>"\'&\\u{1b}[2J\\u{202e}').length).toBeGreaterThan(10);
+  });
+});
+
+describe('a report after a site has left', () => {
+  const four = { owners: ['north', 'south', 'west', 'yonder'] };
+
+  it('has the figures and the limit on shares that it had before', async () => {
+    const [before, after] = [await madeUpStudy(four), await madeUpStudy({ ...four, hasLeaver: true })];
+    expect(after.report.pooled).toEqual(before.report.pooled);
+    const text = textOf(after);
+    expect(text).toContain('yonder (has left)|stated|100|');
+    expect(text).toMatch(
+      /280 test rows of all sites.*yonder has taken part, and has left the study since. Its test rows are in/,
+    );
+    expect(text).toMatch(/with at most 50\S*\s% for one site\./);
+  });
+
+  it('does not call the others all sites, if its figures are lost', async () => {
+    const text = await shown({ ...four, hasLeaver: true, result: (one, at) => (at === 3 ? undefined : one) });
+    expect(text).toMatch(/180 test rows of 3 of 4 sites.*Its test rows are missing from that figure/);
+  });
+});
+
+describe('sites that find their own groups', () => {
+  const data = { split: { findGroups: true } };
+  /** The intervals of sites at which this many rows count as one. */
+  const withGroupsOf = (size: number): Options => ({
+    data,
+    result: (one) => ({ ...one, intervals: { accuracy: wilsonInterval(one.metrics.accuracy!, one.rows! / size) } }),
+  });
+
+  it.each([1, 4])('get an interval of all sites that counts groups of %i rows', async (size) => {
+    const { models } = await madeUpStudy({ owners, ...withGroupsOf(size) });
+    const { low, high } = wilsonInterval(0.83, 100 / size);
+    expect(models[0]?.pooled[0]?.together).toEqual({
+      value: 0.83,
+      low: expect.closeTo(low, 4),
+      high: expect.closeTo(high, 4),
+    });
+  });
+
+  it('get none if a site has told none', async () => {
+    const { models } = await madeUpStudy({ owners, data, ...ofSouth({ intervals: {} }) });
+    expect(models[0]?.pooled[0]?.together).toEqual({ value: 0.83 });
   });
 });
