@@ -120,6 +120,11 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
+          required:
+            - spec
+          x-kubernetes-validations:
+            - rule: self.metadata.name.size() <= 52 && self.metadata.name.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
+              message: 'metadata.name of a Model must be at most 52 characters: lower-case letters, digits and "-", beginning with a letter.'
           properties:
             apiVersion:
               type: string
@@ -129,1994 +134,6 @@ spec:
               type: object
             spec:
               type: object
-              properties:
-                network:
-                  default: default
-                  description: Network whose validators train the model.
-                  type: string
-                  maxLength: 63
-                  x-kubernetes-validations:
-                    - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
-                      message: network must be lower-case letters, digits and "-", beginning with a letter, such as "default".
-                suspend:
-                  description: While this is true, the Model is not trained and has no training pods. It goes on answering.
-                  type: boolean
-                task:
-                  description: "classification: the labels are classes. regression: they are quantities. embedding: a vector for each text or image. generation: a language model. Default: classification."
-                  type: string
-                  enum:
-                    - classification
-                    - regression
-                    - embedding
-                    - generation
-                architecture:
-                  description: "Architecture of the model. Default: a small multi-layer perceptron."
-                  default: {}
-                  type: object
-                  properties:
-                    preset:
-                      description: "mlp: one hidden layer of 32 units with relu, or 128 for regression. logistic: no hidden layer. cnn: two convolutional layers, for images. text: the mean of token embeddings. pegasos: a linear support vector machine. tabular: the best for tables, with numbers in bins, and its own defaults for learning.optimizer and learning.batchSize. Default: mlp."
-                      type: string
-                      enum:
-                        - mlp
-                        - logistic
-                        - cnn
-                        - text
-                        - pegasos
-                        - tabular
-                    layers:
-                      description: Layers from first to last, as in the JSON of a Keras model.
-                      minItems: 1
-                      maxItems: 128
-                      type: array
-                      items:
-                        type: object
-                        properties:
-                          class_name:
-                            type: string
-                            enum:
-                              - InputLayer
-                              - Dense
-                              - Activation
-                              - ReLU
-                              - LeakyReLU
-                              - Softmax
-                              - Dropout
-                              - SpatialDropout1D
-                              - SpatialDropout2D
-                              - Flatten
-                              - Reshape
-                              - Rescaling
-                              - Embedding
-                              - Conv1D
-                              - Conv2D
-                              - DepthwiseConv2D
-                              - SeparableConv2D
-                              - MaxPooling1D
-                              - MaxPooling2D
-                              - AveragePooling1D
-                              - AveragePooling2D
-                              - GlobalAveragePooling1D
-                              - GlobalAveragePooling2D
-                              - GlobalMaxPooling1D
-                              - GlobalMaxPooling2D
-                              - ZeroPadding2D
-                              - BatchNormalization
-                              - LayerNormalization
-                              - Add
-                              - Concatenate
-                              - LSTM
-                              - GRU
-                            description: Name of the layer in Keras.
-                          config:
-                            description: "Configuration of the layer as in Keras: {units: 32, activation: relu}."
-                            type: object
-                            properties: {}
-                            x-kubernetes-preserve-unknown-fields: true
-                          name:
-                            description: Name by which the layers of a functional model refer to this one.
-                            type: string
-                            maxLength: 256
-                          inbound_nodes:
-                            description: "Inputs of the layer in a functional model, as Keras 3 writes them. Default: the layer before it."
-                            maxItems: 16
-                            type: array
-                            items:
-                              type: object
-                              properties: {}
-                              x-kubernetes-preserve-unknown-fields: true
-                          module:
-                            description: Python module of the layer, as Keras 3 writes it.
-                            type: string
-                            maxLength: 256
-                          registered_name:
-                            description: Written by Keras 3. It is not used.
-                            nullable: true
-                            type: string
-                            maxLength: 256
-                          build_config:
-                            description: Written by Keras 3. It is not used.
-                            type: object
-                            properties: {}
-                            x-kubernetes-preserve-unknown-fields: true
-                        required:
-                          - class_name
-                    keras:
-                      description: "A sequential or functional model of Keras: the text that model.to_json() returns."
-                      type: string
-                      minLength: 1
-                      maxLength: 262144
-                    from:
-                      description: "A model to start from, with its weights: a version that murmur pull or a backup has saved, also a head or a LoRA adapter, or a TensorFlow.js layers model."
-                      type: object
-                      properties:
-                        url:
-                          description: URL of the manifest.cbor or model.json, such as that of a backup in s3://. The files with the weights must be in the same folder.
-                          type: string
-                          maxLength: 2048
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^(https?:\/\/[^\s]+|s3:\/\/[a-z0-9][-._a-z0-9]+[a-z0-9](\/.*)?|hf:\/\/datasets\/[A-Za-z0-9][-._A-Za-z0-9]*\/[A-Za-z0-9][-._A-Za-z0-9]*(@[^/]+)?(\/.*)?)$')
-                              message: architecture.from.url must begin with http:// or https:// and hold no spaces, or be s3://BUCKET/PATH or hf://datasets/OWNER/NAME/PATH.
-                        claim:
-                          description: A model in a PersistentVolumeClaim that all validators can mount.
-                          type: object
-                          properties:
-                            claimName:
-                              type: string
-                              maxLength: 253
-                              x-kubernetes-validations:
-                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
-                                  message: 'architecture.from.claim.claimName must be the name of an object: lower-case letters, digits, "-" and ".".'
-                              description: The PersistentVolumeClaim.
-                            path:
-                              type: string
-                              maxLength: 1024
-                              x-kubernetes-validations:
-                                - rule: self.matches(r'^[A-Za-z0-9_-][A-Za-z0-9._-]*(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*$')
-                                  message: architecture.from.claim.path must be the path of a file within the volume, such as "model/model.json".
-                              description: Path of the manifest.cbor or model.json in the volume. The files with the weights must be in the same folder.
-                          required:
-                            - claimName
-                            - path
-                        sha256:
-                          type: string
-                          maxLength: 64
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^[0-9a-f]{64}$')
-                              message: architecture.from.sha256 must be 64 lower-case hex digits, as sha256sum prints them.
-                          description: "SHA-256 of manifest.cbor. Or that of model.json followed by the files with the weights, in the order of its weightsManifest: cat model.json *.bin | sha256sum."
-                      required:
-                        - sha256
-                      x-kubernetes-validations:
-                        - rule: "(has(self.url) ? 1 : 0) + (has(self.claim) ? 1 : 0) == 1"
-                          message: architecture.from must set exactly one of url and claim.
-                    pretrained:
-                      description: A pretrained transformer from a hub or a volume.
-                      type: object
-                      properties:
-                        hub:
-                          description: A repository on the hub, such as sentence-transformers/all-MiniLM-L6-v2.
-                          type: string
-                          maxLength: 200
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^[A-Za-z0-9][-._A-Za-z0-9]*(\/[A-Za-z0-9][-._A-Za-z0-9]*)?$')
-                              message: architecture.pretrained.hub must be the name of a repository, such as sentence-transformers/all-MiniLM-L6-v2.
-                        claim:
-                          description: A folder that save_pretrained has written, in a PersistentVolumeClaim that all validators can mount.
-                          type: object
-                          properties:
-                            claimName:
-                              type: string
-                              maxLength: 253
-                              x-kubernetes-validations:
-                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
-                                  message: 'architecture.pretrained.claim.claimName must be the name of an object: lower-case letters, digits, "-" and ".".'
-                              description: The PersistentVolumeClaim.
-                            path:
-                              description: "Path of the folder with config.json in the volume. Default: the root of the volume."
-                              type: string
-                              maxLength: 1024
-                              x-kubernetes-validations:
-                                - rule: self.matches(r'^[A-Za-z0-9_-][A-Za-z0-9._-]*(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*$')
-                                  message: architecture.pretrained.claim.path must be the path of a file within the volume, such as "models/minilm".
-                          required:
-                            - claimName
-                        revision:
-                          description: "Branch, tag or commit of the repository. It is resolved once. Default: main."
-                          type: string
-                          minLength: 1
-                          maxLength: 128
-                        endpoint:
-                          description: "URL of the hub, or of a mirror. It can be changed. Default: https://huggingface.co."
-                          type: string
-                          maxLength: 2048
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^https?:\/\/[^\s/@?#\\][^\s@?#\\]*$')
-                              message: "architecture.pretrained.endpoint must begin with http:// or https:// and hold no spaces, query or password: put a token into tokenSecretRef."
-                        tokenSecretRef:
-                          description: An access token of the hub, for gated and private repositories. It can be changed.
-                          type: object
-                          properties:
-                            name:
-                              type: string
-                              maxLength: 253
-                              x-kubernetes-validations:
-                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
-                                  message: 'architecture.pretrained.tokenSecretRef.name must be the name of an object: lower-case letters, digits, "-" and ".".'
-                              description: The Secret.
-                            key:
-                              default: token
-                              description: Key of the token in the Secret.
-                              type: string
-                              maxLength: 253
-                              x-kubernetes-validations:
-                                - rule: self.matches(r'^[-_A-Za-z0-9][-._A-Za-z0-9]*$')
-                                  message: architecture.pretrained.tokenSecretRef.key must be a key of the Secret that does not begin with a dot.
-                                - rule: "!self.endsWith('.key')"
-                                  message: "architecture.pretrained.tokenSecretRef.key must not end in .key, as private keys do: store the token under another key."
-                          required:
-                            - name
-                        quantize:
-                          description: Serves the linear layers with 8-bit or mostly 4-bit weights. Needs onnxruntime.
-                          type: string
-                          enum:
-                            - int8
-                            - int4
-                        chatTemplate:
-                          description: "For task: generation. A chat template in Jinja, for training and serving. Default: that of the model."
-                          type: string
-                          minLength: 1
-                          maxLength: 32768
-                        lora:
-                          description: Trains LoRA adapters. Without it, only a head is trained on frozen embeddings.
-                          type: object
-                          properties:
-                            rank:
-                              type: integer
-                              minimum: 1
-                              maximum: 128
-                              description: Rank of the adapters, r in peft.
-                              format: int32
-                            alpha:
-                              description: "Adapters are scaled by alpha / rank. Default: twice the rank."
-                              type: integer
-                              minimum: 1
-                              maximum: 1024
-                              format: int32
-                            targetModules:
-                              description: "Linear layers that get adapters, by the end of their names, as in peft, or [all-linear]. Default: as in peft."
-                              minItems: 1
-                              maxItems: 16
-                              type: array
-                              items:
-                                type: string
-                                minLength: 1
-                                maxLength: 64
-                            maxLength:
-                              description: "For task: generation. Tokens of a row in training. Longer chats are truncated, and longer texts are split. Default: 512 for chats, and 128 for texts."
-                              type: integer
-                              minimum: 8
-                              maximum: 32768
-                              format: int32
-                            quantizedBase:
-                              description: "true: trains on the weights of quantize, as QLoRA does, which needs much less memory and disk. Default: false, which trains in float32."
-                              type: boolean
-                          required:
-                            - rank
-                        adapter:
-                          description: An existing LoRA adapter in the format of peft. It is served, and with lora, training starts from it.
-                          type: object
-                          properties:
-                            hub:
-                              description: A repository on the hub. It is read with the endpoint and the token of the base.
-                              type: string
-                              maxLength: 200
-                              x-kubernetes-validations:
-                                - rule: self.matches(r'^[A-Za-z0-9][-._A-Za-z0-9]*(\/[A-Za-z0-9][-._A-Za-z0-9]*)?$')
-                                  message: architecture.pretrained.adapter.hub must be the name of a repository, such as team/support-lora.
-                            revision:
-                              description: "Branch, tag or commit of the repository. It is resolved once. Default: main."
-                              type: string
-                              minLength: 1
-                              maxLength: 128
-                            claim:
-                              description: A folder that peft or murmur pull has written, in a PersistentVolumeClaim that all validators can mount.
-                              type: object
-                              properties:
-                                claimName:
-                                  type: string
-                                  maxLength: 253
-                                  x-kubernetes-validations:
-                                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
-                                      message: 'architecture.pretrained.adapter.claim.claimName must be the name of an object: lower-case letters, digits, "-" and ".".'
-                                  description: The PersistentVolumeClaim.
-                                path:
-                                  description: "Path of the folder with adapter_config.json in the volume. Default: the root of the volume."
-                                  type: string
-                                  maxLength: 1024
-                                  x-kubernetes-validations:
-                                    - rule: self.matches(r'^[A-Za-z0-9_-][A-Za-z0-9._-]*(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*$')
-                                      message: architecture.pretrained.adapter.claim.path must be the path of a file within the volume, such as "adapters/support".
-                              required:
-                                - claimName
-                            upload:
-                              description: A folder that murmur train --adapter sends to the validators.
-                              type: object
-                              properties:
-                                cid:
-                                  type: string
-                                  maxLength: 59
-                                  x-kubernetes-validations:
-                                    - rule: self.matches(r'^bafyrei[a-h][a-z2-7]{50}[aeimquy4]$')
-                                      message: architecture.pretrained.adapter.upload.cid must be the CID that murmur train --dry-run prints.
-                                  description: CID of its two files.
-                              required:
-                                - cid
-                            ignoreBaseName:
-                              description: "true: accepts an adapter that names another base, such as a renamed copy. Shapes must still fit. Default: false."
-                              type: boolean
-                          x-kubernetes-validations:
-                            - rule: "(has(self.hub) ? 1 : 0) + (has(self.claim) ? 1 : 0) + (has(self.upload) ? 1 : 0) == 1"
-                              message: architecture.pretrained.adapter must set exactly one of hub, claim and upload.
-                            - rule: has(self.hub) || !has(self.revision)
-                              message: "architecture.pretrained.adapter takes revision only with hub: remove it."
-                      x-kubernetes-validations:
-                        - rule: "(has(self.hub) ? 1 : 0) + (has(self.claim) ? 1 : 0) == 1"
-                          message: architecture.pretrained must set exactly one of hub and claim.
-                        - rule: has(self.hub) || !(has(self.revision) || has(self.endpoint) || has(self.tokenSecretRef))
-                          message: "architecture.pretrained takes revision, endpoint and tokenSecretRef only with hub: remove them."
-                    vocabulary:
-                      description: "For preset: text. Number of tokens. Features are token ids from 0 to vocabulary - 1."
-                      type: integer
-                      minimum: 2
-                      maximum: 10000000
-                      format: int32
-                    lambda:
-                      description: 'For preset: pegasos. Strength of the regularisation. Default: "0.0001".'
-                      type: string
-                      maxLength: 25
-                      x-kubernetes-validations:
-                        - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
-                          message: architecture.lambda must be a decimal number in quotes such as "0.0001".
-                        - rule: "!self.matches(r'^0([.]0*)?$')"
-                          message: architecture.lambda must be more than zero such as "0.0001".
-                  x-kubernetes-validations:
-                    - rule: "(has(self.preset) ? 1 : 0) + (has(self.layers) ? 1 : 0) + (has(self.from) ? 1 : 0) <= 1"
-                      message: "architecture takes only one of preset, layers and from: remove the others."
-                    - rule: "!has(self.keras) || !(has(self.preset) || has(self.layers) || has(self.from))"
-                      message: "architecture.keras cannot be used with preset, layers or from: remove one of them."
-                      fieldPath: .keras
-                    - rule: "!has(self.pretrained) || !(has(self.preset) || has(self.layers) || has(self.keras))"
-                      message: "architecture.pretrained cannot be used with preset, layers or keras: remove one of them."
-                      fieldPath: .pretrained
-                    - rule: has(self.vocabulary) == (has(self.preset) && self.preset == 'text')
-                      message: "architecture.vocabulary is required with preset: text and must not be set otherwise: set it to the number of tokens."
-                      fieldPath: .vocabulary
-                    - rule: "!has(self.lambda) || (has(self.preset) && self.preset == 'pegasos')"
-                      message: "architecture.lambda can only be used with preset: pegasos: remove it."
-                      fieldPath: .lambda
-                data:
-                  description: Data that the model is trained and tested on. Without them, a pretrained model is served as it is. code needs none.
-                  type: object
-                  properties:
-                    source:
-                      description: Where the data are. Without it, each validator has only its own data.
-                      default: {}
-                      type: object
-                      properties:
-                        builtin:
-                          description: A data set that is part of the release.
-                          type: string
-                          enum:
-                            - digits
-                            - spambase
-                        url:
-                          description: URL of a file on a web server, which requires data.sha256, or of a file or folder in a bucket or on a hub. The grants of the fleet have the credentials.
-                          type: string
-                          maxLength: 2048
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^(https?:\/\/[^\s]+|s3:\/\/[a-z0-9][-._a-z0-9]+[a-z0-9](\/.*)?|hf:\/\/datasets\/[A-Za-z0-9][-._A-Za-z0-9]*\/[A-Za-z0-9][-._A-Za-z0-9]*(@[^/]+)?(\/.*)?)$')
-                              message: data.source.url must begin with http:// or https:// and hold no spaces, or be s3://BUCKET/PATH or hf://datasets/OWNER/NAME/PATH.
-                        configMap:
-                          description: A file in a ConfigMap.
-                          type: object
-                          properties:
-                            name:
-                              type: string
-                              maxLength: 253
-                              x-kubernetes-validations:
-                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
-                                  message: 'data.source.configMap.name must be the name of an object: lower-case letters, digits, "-" and ".".'
-                            key:
-                              default: data.csv
-                              description: Key of the file in the ConfigMap.
-                              type: string
-                              maxLength: 253
-                              x-kubernetes-validations:
-                                - rule: self.matches(r'^[-._A-Za-z0-9]+$')
-                                  message: data.source.configMap.key must be a key of the ConfigMap.
-                          required:
-                            - name
-                        claim:
-                          description: A file or folder in a PersistentVolumeClaim that all validators can mount.
-                          type: object
-                          properties:
-                            claimName:
-                              type: string
-                              maxLength: 253
-                              x-kubernetes-validations:
-                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
-                                  message: 'data.source.claim.claimName must be the name of an object: lower-case letters, digits, "-" and ".".'
-                              description: The PersistentVolumeClaim.
-                            path:
-                              type: string
-                              maxLength: 1024
-                              x-kubernetes-validations:
-                                - rule: self.matches(r'^[A-Za-z0-9_-][A-Za-z0-9._-]*(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*$')
-                                  message: data.source.claim.path must be the path of a file within the volume, such as "train.csv".
-                              description: Path of the file in the volume, or of a folder with PNG, JPEG or WebP images or with the parts of a table.
-                          required:
-                            - claimName
-                            - path
-                        upload:
-                          description: A file or folder that murmur train sends to the validators. They keep it while a Model names it.
-                          type: object
-                          properties:
-                            cid:
-                              type: string
-                              maxLength: 59
-                              x-kubernetes-validations:
-                                - rule: self.matches(r'^bafyrei[a-h][a-z2-7]{50}[aeimquy4]$')
-                                  message: data.source.upload.cid must be the CID that murmur train --dry-run prints.
-                              description: CID of the data. Validators accept only bytes that match it.
-                            file:
-                              type: string
-                              minLength: 1
-                              maxLength: 255
-                              description: Name of the file or folder that was sent.
-                          required:
-                            - cid
-                            - file
-                      x-kubernetes-validations:
-                        - rule: "(has(self.builtin) ? 1 : 0) + (has(self.url) ? 1 : 0) + (has(self.configMap) ? 1 : 0) + (has(self.claim) ? 1 : 0) + (has(self.upload) ? 1 : 0) <= 1"
-                          message: data.source must set exactly one of builtin, url, configMap, claim and upload.
-                    sha256:
-                      description: SHA-256 of the file as stored. A file with another digest is refused.
-                      type: string
-                      maxLength: 64
-                      x-kubernetes-validations:
-                        - rule: self.matches(r'^[0-9a-f]{64}$')
-                          message: data.sha256 must be 64 lower-case hex digits, as sha256sum prints them.
-                    format:
-                      default: auto
-                      description: "csv, parquet, jsonl (JSON Lines, or an array of records), xlsx: a table with a label column. npz: NumPy arrays x and y. idx: the format of MNIST, requires data.labels. images: a zip, tar or folder that has a folder of PNG, JPEG or WebP images for each class, or a table of labels. auto: detected from the content."
-                      type: string
-                      enum:
-                        - auto
-                        - csv
-                        - npz
-                        - idx
-                        - images
-                        - parquet
-                        - jsonl
-                        - xlsx
-                    shape:
-                      description: "Shape of a record: [28, 28, 1] is height, width, channels. Images are resized to it. Default: the shape in the file, or 64 x 64 for images that are large or of different sizes."
-                      minItems: 1
-                      maxItems: 4
-                      type: array
-                      items:
-                        type: integer
-                        minimum: 1
-                        maximum: 65536
-                        format: int32
-                    labels:
-                      description: "A separate file with the labels, for format idx, or for a table without a label column. For images: a table with their file names and labels."
-                      type: object
-                      properties:
-                        file:
-                          type: string
-                          maxLength: 1024
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^[A-Za-z0-9_-][A-Za-z0-9._-]*(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*$')
-                              message: data.labels.file must be the path of a file within the volume, such as "train-labels-idx1-ubyte.gz".
-                          description: Name of the file with the labels. It must be in the same folder, ConfigMap or URL path as the records.
-                        sha256:
-                          description: SHA-256 of the file with the labels.
-                          type: string
-                          maxLength: 64
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^[0-9a-f]{64}$')
-                              message: data.labels.sha256 must be 64 lower-case hex digits, as sha256sum prints them.
-                      required:
-                        - file
-                    label:
-                      description: 'Label column of a table: its name, "first", "last", or its number in quotes, from "1" on. Default: a column named label, class, target or y if its values fit, else the last one. For npz: name of the array of labels.'
-                      type: string
-                      minLength: 1
-                      maxLength: 253
-                    text:
-                      description: Columns of a table with raw text, for architecture.pretrained. They are joined in this order, and other columns are not used.
-                      minItems: 1
-                      maxItems: 16
-                      type: array
-                      items:
-                        type: string
-                        minLength: 1
-                        maxLength: 253
-                    ignore:
-                      description: 'Columns of a table to leave out: names, "first", "last", or numbers in quotes, from "1" on.'
-                      minItems: 1
-                      maxItems: 1000
-                      type: array
-                      items:
-                        type: string
-                        minLength: 1
-                        maxLength: 253
-                    keep:
-                      description: Columns of a table that are features, although they look like the numbers of patients or give the label away.
-                      minItems: 1
-                      maxItems: 1000
-                      type: array
-                      items:
-                        type: string
-                        minLength: 1
-                        maxLength: 253
-                    categories:
-                      description: Columns of a table whose numbers are categories, not quantities. Columns of text always are.
-                      minItems: 1
-                      maxItems: 1000
-                      type: array
-                      items:
-                        type: string
-                        minLength: 1
-                        maxLength: 253
-                    words:
-                      description: "Columns of a table with free text, whose words are used beside the other columns, without a pretrained model. Requires columnEncoding: extended. Versions list the words that are frequent in the training rows of data.source."
-                      minItems: 1
-                      maxItems: 16
-                      type: array
-                      items:
-                        type: string
-                        minLength: 1
-                        maxLength: 253
-                    missing:
-                      description: "How rows of a table with empty cells are handled. refuse: no validator trains until the table is fixed. drop: the rows are left out. fill: the cells get the mean of the column, or its most frequent category; with columnEncoding extended, being empty is a value, and rows without a label are left out. Default: refuse."
-                      type: string
-                      enum:
-                        - refuse
-                        - drop
-                        - fill
-                    columnEncoding:
-                      description: "How the columns of a table become features. basic: one for each number, date and category. extended: a date also gives hour, weekday and month, a column can have thousands of codes, being empty is a value with missing: fill, and labels that are never negative get no negative predictions. murmur train writes extended. Default: basic, or that of architecture.from."
-                      type: string
-                      enum:
-                        - basic
-                        - extended
-                    classLabels:
-                      description: "How a ClassLabel is read, which the library datasets stores in Parquet as numbers with a list of names. murmur train writes names. Default: numbers."
-                      type: string
-                      enum:
-                        - numbers
-                        - names
-                    tokenization:
-                      description: "For task: generation. The rules by which rows become tokens. 3 learns tool calls and thoughts, leaves out rows that are marked as bad, and corrects errors of 2, which is kept for the Models of release 0.4.0. Default: status.pretrained.tokenization, that of architecture.from, or else 2."
-                      type: integer
-                      minimum: 2
-                      maximum: 3
-                      format: int32
-                    missingValues:
-                      description: 'Texts that mean a missing cell, such as "-999". Empty cells always do, and so do NA, None and the like among numbers and dates. With [], NA is a category. Default: ?, NA, N/A, NaN, null, - and errors of spreadsheets.'
-                      maxItems: 32
-                      type: array
-                      items:
-                        type: string
-                        maxLength: 64
-                    dialect:
-                      description: The format of a table, if it cannot be detected from its first lines.
-                      type: object
-                      properties:
-                        separator:
-                          description: The delimiter between cells.
-                          type: string
-                          enum:
-                            - comma
-                            - semicolon
-                            - tab
-                            - pipe
-                            - blanks
-                        decimal:
-                          description: "The decimal mark: 3.5 or 3,5."
-                          type: string
-                          enum:
-                            - point
-                            - comma
-                        header:
-                          description: Whether the first row has the column names.
-                          type: string
-                          enum:
-                            - present
-                            - absent
-                        dates:
-                          description: Whether 3/4/2024 is 3 April (dayFirst) or 4 March (monthFirst).
-                          type: string
-                          enum:
-                            - dayFirst
-                            - monthFirst
-                        encoding:
-                          description: "Character encoding, such as windows-1251. Default: Unicode if the file is valid Unicode, else windows-1252."
-                          type: string
-                          minLength: 1
-                          maxLength: 32
-                        sheet:
-                          description: "The sheet of an Excel workbook. Default: the one with train in its name, else the first that has a table."
-                          type: string
-                          minLength: 1
-                          maxLength: 253
-                    classes:
-                      description: "Number of classes. Labels are names, or numbers from 0 to classes - 1. Default: counted in the data."
-                      type: integer
-                      minimum: 2
-                      maximum: 65536
-                      format: int32
-                    scale:
-                      description: "Features are divided by this number. Default: 255 for bytes; other columns are standardised to mean 0 and standard deviation 1."
-                      type: string
-                      maxLength: 25
-                      x-kubernetes-validations:
-                        - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
-                          message: data.scale must be a decimal number in quotes such as "16".
-                        - rule: "!self.matches(r'^0([.]0*)?$')"
-                          message: data.scale must be more than zero, because features are divided by it.
-                    split:
-                      description: Which rows are held out for testing and validation.
-                      default: {}
-                      type: object
-                      properties:
-                        seed:
-                          default: 42
-                          description: Seed for choosing the held-out rows at random.
-                          type: integer
-                          minimum: 0
-                          maximum: 2147483647
-                          format: int32
-                        testRows:
-                          description: "Number of rows to measure the accuracy with. No validator trains on them. Default: 360, or fewer with architecture.pretrained or without data.source."
-                          type: integer
-                          minimum: 1
-                          maximum: 1000000
-                          format: int32
-                        explicit:
-                          description: Fields whose value is a choice, although it equals a default. Only needed for those in status.defaulted.
-                          maxItems: 1
-                          type: array
-                          items:
-                            type: string
-                            enum:
-                              - testRows
-                        validationRows:
-                          description: "Number of rows by which the best version is chosen. They are not test rows, and no validator trains on them. Default: a tenth of the other rows, at most 2000; none with serving.version latest."
-                          type: integer
-                          minimum: 1
-                          maximum: 1000000
-                          format: int32
-                        group:
-                          description: Column of a table that names a patient, a machine or the like. Whole groups are held out, so the metrics are those for new ones. The column is no feature, unless it is in data.keep or findGroups is false.
-                          type: string
-                          minLength: 1
-                          maxLength: 253
-                        findGroups:
-                          description: "Whether a column that names repeated patients, machines or the like is looked for, and then used as group is. Without one, dates along which the labels drift are used as time is. With false, the metrics hold only for the patients and days that the model was trained on. Default: true."
-                          type: boolean
-                        time:
-                          description: Column of a table with dates or numbers. The newest rows are test rows, and those just before them validation rows.
-                          type: string
-                          minLength: 1
-                          maxLength: 253
-                        given:
-                          description: "Whether to use the sets that a folder or an archive comes with: files or folders named train and test, and val if there is one. All rows of test are then test rows, unless testRows is set. Of images, those of val are, if test has none with labels."
-                          type: boolean
-                    partition:
-                      default: iid
-                      description: "Which rows a validator trains on. iid: equal random parts. byLabel: parts with few labels each. With both, every validator reads the whole file. own: the validator's local data; then data.source, if set, is used for validation and testing only."
-                      type: string
-                      enum:
-                        - iid
-                        - byLabel
-                        - own
-                    ownFiles:
-                      description: Own data for this Model, as murmur own-data has sent them to single validators. Others use spec.data of their ValidatorNode.
-                      maxItems: 256
-                      type: array
-                      items:
-                        type: object
-                        properties:
-                          node:
-                            type: string
-                            minLength: 1
-                            maxLength: 63
-                            description: The ValidatorNode that has the file.
-                          cid:
-                            type: string
-                            maxLength: 59
-                            x-kubernetes-validations:
-                              - rule: self.matches(r'^bafyrei[a-h][a-z2-7]{50}[aeimquy4]$')
-                                message: data.ownFiles.cid must be the CID that murmur own-data writes.
-                            description: CID of the file with a secret salt, so that it says nothing about the content.
-                          label:
-                            description: "Label column of this file. Default: data.label."
-                            type: string
-                            minLength: 1
-                            maxLength: 253
-                          dialect:
-                            description: How this file is written, where that differs from data.dialect.
-                            type: object
-                            properties:
-                              separator:
-                                description: The delimiter between cells.
-                                type: string
-                                enum:
-                                  - comma
-                                  - semicolon
-                                  - tab
-                                  - pipe
-                                  - blanks
-                              decimal:
-                                description: "The decimal mark: 3.5 or 3,5."
-                                type: string
-                                enum:
-                                  - point
-                                  - comma
-                              header:
-                                description: Whether the first row has the column names.
-                                type: string
-                                enum:
-                                  - present
-                                  - absent
-                              dates:
-                                description: Whether 3/4/2024 is 3 April (dayFirst) or 4 March (monthFirst).
-                                type: string
-                                enum:
-                                  - dayFirst
-                                  - monthFirst
-                              encoding:
-                                description: "Character encoding, such as windows-1251. Default: Unicode if the file is valid Unicode, else windows-1252."
-                                type: string
-                                minLength: 1
-                                maxLength: 32
-                              sheet:
-                                description: "The sheet of an Excel workbook. Default: the one with train in its name, else the first that has a table."
-                                type: string
-                                minLength: 1
-                                maxLength: 253
-                          mapping:
-                            description: Names, spellings and units of this file that differ from those of the Model.
-                            type: object
-                            properties:
-                              header:
-                                description: Names of the columns, for a file without a header.
-                                minItems: 1
-                                maxItems: 4096
-                                type: array
-                                items:
-                                  type: string
-                                  minLength: 1
-                                  maxLength: 253
-                              columns:
-                                description: The columns that differ from those of the Model.
-                                minItems: 1
-                                maxItems: 1000
-                                type: array
-                                items:
-                                  type: object
-                                  properties:
-                                    name:
-                                      type: string
-                                      minLength: 1
-                                      maxLength: 253
-                                      description: Name of the column in the Model. The label is a column like the others.
-                                    from:
-                                      description: "Name of the column in this file. Default: the same."
-                                      type: string
-                                      minLength: 1
-                                      maxLength: 253
-                                    unknown:
-                                      description: Values that mean a missing cell in this column. "0" also stands for 0.0.
-                                      minItems: 1
-                                      maxItems: 1000
-                                      type: array
-                                      items:
-                                        type: string
-                                        maxLength: 253
-                                    values:
-                                      description: Other spellings of categories or classes.
-                                      minItems: 1
-                                      maxItems: 1000
-                                      type: array
-                                      items:
-                                        type: object
-                                        properties:
-                                          from:
-                                            minItems: 1
-                                            maxItems: 1000
-                                            type: array
-                                            items:
-                                              type: string
-                                              maxLength: 253
-                                            description: Values in this file.
-                                          to:
-                                            type: string
-                                            minLength: 1
-                                            maxLength: 253
-                                            description: The category or class of the Model that they stand for.
-                                        required:
-                                          - from
-                                          - to
-                                    factor:
-                                      description: 'Numbers are multiplied by it to get the unit of the Model: "0.45359" for pounds in place of kilograms.'
-                                      type: string
-                                      maxLength: 32
-                                      pattern: ^(0\.0*[1-9][0-9]*|[1-9][0-9]*(\.[0-9]+)?)$
-                                    absent:
-                                      description: "true: the file lacks this column, and all its cells count as missing. Requires data.missing: fill."
-                                      type: boolean
-                                  required:
-                                    - name
-                        required:
-                          - node
-                          - cid
-                      x-kubernetes-list-type: map
-                      x-kubernetes-list-map-keys:
-                        - node
-                    minRows:
-                      description: "For partition: own. A validator whose own data have fewer usable rows does not train on them. Default: no minimum."
-                      type: integer
-                      minimum: 1
-                      maximum: 1000000000
-                      format: int32
-                    schema:
-                      description: "Columns, classes and scaling. Default: inferred from data.source. murmur data --schema suggests one."
-                      type: object
-                      properties:
-                        columns:
-                          description: The feature columns of a table. Files may have them in any order, and other columns are not used.
-                          minItems: 1
-                          maxItems: 1000
-                          type: array
-                          items:
-                            type: object
-                            properties:
-                              name:
-                                type: string
-                                minLength: 1
-                                maxLength: 253
-                                description: Name of the column in the header of each file.
-                              kind:
-                                description: "What the cells are. A date counts as seconds since 1970. Default: category with categories, else number."
-                                type: string
-                                enum:
-                                  - number
-                                  - boolean
-                                  - date
-                                  - category
-                              categories:
-                                description: All values of the column. Each becomes a feature that is 0 or 1.
-                                minItems: 1
-                                maxItems: 1000
-                                type: array
-                                items:
-                                  type: string
-                                  minLength: 1
-                                  maxLength: 253
-                              unit:
-                                description: "A currency or percent sign that the numbers have. For durations in Parquet files: s, ms, us or ns."
-                                type: string
-                                minLength: 1
-                                maxLength: 8
-                              fill:
-                                description: "For data.missing: fill in the basic encoding. The value that an empty cell gets. Default: none may be empty."
-                                type: string
-                                minLength: 1
-                                maxLength: 253
-                              offset:
-                                description: 'Subtracted from each number: about the mean. Default: "0".'
-                                type: string
-                                maxLength: 40
-                                x-kubernetes-validations:
-                                  - rule: self.matches(r'^-?(0|[1-9][0-9]{0,17})(\.[0-9]{1,18})?$')
-                                    message: data.schema.columns.offset must be a decimal number in quotes such as "-2.5".
-                              factor:
-                                description: 'The difference is multiplied by it: about 1 / standard deviation. Default: "1".'
-                                type: string
-                                maxLength: 40
-                                x-kubernetes-validations:
-                                  - rule: self.matches(r'^-?(0|[1-9][0-9]{0,17})(\.[0-9]{1,18})?$')
-                                    message: data.schema.columns.factor must be a decimal number in quotes such as "0.05".
-                              bins:
-                                description: "For preset: tabular. Edges of the bins, as decimal texts in the unit of the column. Numbers far beyond them are clipped. Default: fixed multiples of 1 / factor around offset."
-                                minItems: 2
-                                maxItems: 256
-                                type: array
-                                items:
-                                  type: string
-                                  maxLength: 40
-                                  pattern: ^-?(0|[1-9][0-9]{0,17})(\.[0-9]{1,18})?$
-                            required:
-                              - name
-                            x-kubernetes-validations:
-                              - rule: "!has(self.kind) || (self.kind == 'category') == has(self.categories)"
-                                message: "data.schema.columns.categories is required with kind: category and must not be set otherwise: remove kind."
-                              - rule: "!has(self.categories) || !(has(self.offset) || has(self.factor) || has(self.unit))"
-                                message: "data.schema.columns.categories cannot be used with offset, factor or unit: remove them."
-                              - rule: "!has(self.categories) || !has(self.bins)"
-                                message: "data.schema.columns.categories cannot be used with bins: remove the bins."
-                        classes:
-                          description: "For task: classification. Names of all classes."
-                          minItems: 2
-                          maxItems: 10000
-                          type: array
-                          items:
-                            type: string
-                            minLength: 1
-                            maxLength: 253
-                        target:
-                          description: "For task: regression. How labels are scaled."
-                          type: object
-                          properties:
-                            offset:
-                              type: string
-                              maxLength: 40
-                              x-kubernetes-validations:
-                                - rule: self.matches(r'^-?(0|[1-9][0-9]{0,17})(\.[0-9]{1,18})?$')
-                                  message: data.schema.target.offset must be a decimal number in quotes such as "-2.5".
-                              description: "Subtracted from each label: about their mean."
-                            factor:
-                              type: string
-                              maxLength: 40
-                              x-kubernetes-validations:
-                                - rule: self.matches(r'^-?(0|[1-9][0-9]{0,17})(\.[0-9]{1,18})?$')
-                                  message: data.schema.target.factor must be a decimal number in quotes such as "0.05".
-                              description: "The difference is multiplied by it: about 1 / standard deviation."
-                            nonNegative:
-                              description: "For data.columnEncoding: extended. Whether labels are never negative, so that predictions are not either."
-                              type: boolean
-                          required:
-                            - offset
-                            - factor
-                    probe:
-                      description: "Where the rows for validation, testing and judging models come from. source: data.source. own: each validator holds them out of its local data and never sends them; this requires partition: own and data.schema. Default: own without data.source."
-                      type: string
-                      enum:
-                        - source
-                        - own
-                    users:
-                      description: "Allows users of the network to send data and models (murmur user join). Default: not allowed."
-                      type: object
-                      properties:
-                        retainSeconds:
-                          default: 86400
-                          description: Seconds until a validator deletes a user's rows. It also deletes them when the user's membership ends.
-                          type: integer
-                          minimum: 1
-                          maximum: 31536000
-                          format: int32
-                        maxRows:
-                          default: 10000
-                          description: Maximum number of rows that a validator keeps for all users together.
-                          type: integer
-                          minimum: 1
-                          maximum: 1000000
-                          format: int32
-                        maxRowsPerUser:
-                          default: 1000
-                          description: Maximum number of rows that a validator keeps for one user.
-                          type: integer
-                          minimum: 1
-                          maximum: 1000000
-                          format: int32
-                      x-kubernetes-validations:
-                        - rule: self.maxRowsPerUser <= self.maxRows
-                          message: "data.users.maxRowsPerUser must not be more than data.users.maxRows: lower it, or raise maxRows."
-                          fieldPath: .maxRowsPerUser
-                  x-kubernetes-validations:
-                    - rule: (has(self.source) && (has(self.source.builtin) || has(self.source.url) || has(self.source.configMap) || has(self.source.claim) || has(self.source.upload))) || (has(self.partition) && self.partition == 'own')
-                      message: "data.source must set exactly one of builtin, url, configMap, claim and upload. Without shared data, set data.partition: own and data.schema."
-                      fieldPath: .source
-                    - rule: "!has(self.ownFiles) || (has(self.partition) && self.partition == 'own')"
-                      message: "data.ownFiles requires data.partition: own. Set it, or remove data.ownFiles."
-                      fieldPath: .ownFiles
-                    - rule: "!has(self.minRows) || (has(self.partition) && self.partition == 'own')"
-                      message: "data.minRows requires data.partition: own. Set it, or remove data.minRows."
-                      fieldPath: .minRows
-                    - rule: "!has(self.probe) || (self.probe == 'source') == (has(self.source) && (has(self.source.builtin) || has(self.source.url) || has(self.source.configMap) || has(self.source.claim) || has(self.source.upload)))"
-                      message: "data.probe must be source with data.source, and own without it: remove data.probe, or change data.source."
-                      fieldPath: .probe
-                    - rule: (has(self.source) && (has(self.source.builtin) || has(self.source.url) || has(self.source.configMap) || has(self.source.claim) || has(self.source.upload))) || !(has(self.sha256) || (has(self.labels) && has(self.labels.sha256)))
-                      message: "data.sha256 and data.labels.sha256 cannot be used without data.source, since each validator has other files: remove them."
-                      fieldPath: .sha256
-                    - rule: "!(has(self.source.url) && self.source.url.startsWith('http')) || has(self.sha256)"
-                      message: "data.sha256 is required with data.source.url: run sha256sum on the file and set it."
-                      fieldPath: .sha256
-                    - rule: "!(has(self.source.url) && self.source.url.startsWith('http')) || !has(self.labels) || has(self.labels.sha256)"
-                      message: "data.labels.sha256 is required with data.source.url: run sha256sum on the file with the labels and set it."
-                      fieldPath: .labels
-                    - rule: "!has(self.labels) || !has(self.format) || self.format != 'npz'"
-                      message: "data.labels cannot be used with data.format npz: remove data.labels, or change data.format."
-                      fieldPath: .labels
-                    - rule: "!has(self.format) || self.format != 'idx' || has(self.labels)"
-                      message: "data.labels is required with data.format idx: set data.labels.file to the name of the file with the labels."
-                      fieldPath: .format
-                    - rule: "!has(self.source.builtin) || !has(self.format) || self.format in ['auto', 'csv']"
-                      message: "data.format must be auto or csv with data.source.builtin: remove it."
-                      fieldPath: .format
-                code:
-                  description: Trains with your own code, in a pod beside each validator, instead of architecture.
-                  type: object
-                  properties:
-                    runtime:
-                      description: "Name of the entry in runtimes of the ValidatorNodes that runs the code. It is required, except with tensors: then no pod starts without it."
-                      type: string
-                      maxLength: 63
-                      x-kubernetes-validations:
-                        - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
-                          message: code.runtime must be lower-case letters, digits and "-", beginning with a letter, such as "default".
-                    upload:
-                      description: A folder that murmur train has sent. It is the working directory of the code. It requires allowCode.
-                      type: object
-                      properties:
-                        cid:
-                          type: string
-                          maxLength: 59
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^bafyrei[a-h][a-z2-7]{50}[aeimquy4]$')
-                              message: code.upload.cid must be the CID that murmur train --dry-run prints.
-                          description: CID of the packed folder.
-                        file:
-                          type: string
-                          minLength: 1
-                          maxLength: 255
-                          description: Name of the folder or script that was sent.
-                      required:
-                        - cid
-                        - file
-                    image:
-                      description: Replaces the image of the runtime. It requires allowCode.
-                      type: string
-                      maxLength: 512
-                      x-kubernetes-validations:
-                        - rule: self.matches(r'^[A-Za-z0-9][A-Za-z0-9._:/@-]*$')
-                          message: image must be an image reference such as "registry.example/murmuration:0.1.0", without spaces.
-                    command:
-                      description: Replaces the command of the runtime. It requires allowCode.
-                      minItems: 1
-                      maxItems: 64
-                      type: array
-                      items:
-                        type: string
-                        maxLength: 4096
-                    config:
-                      description: Settings that the code receives. They override the run config of a Flower app.
-                      type: object
-                      additionalProperties:
-                        type: string
-                        maxLength: 1024
-                      maxProperties: 64
-                    nodeConfig:
-                      description: Settings that differ between sites, such as the path of their rows. A Flower app gets them as its node config.
-                      maxItems: 65
-                      type: array
-                      items:
-                        type: object
-                        properties:
-                          node:
-                            description: "Name of a validator. Default: all."
-                            type: string
-                            minLength: 1
-                            maxLength: 253
-                          config:
-                            type: object
-                            additionalProperties:
-                              type: string
-                              maxLength: 1024
-                            maxProperties: 64
-                            description: Its settings. Those for a named validator override those for all.
-                        required:
-                          - config
-                    rounds:
-                      description: "Training ends after this many rounds. Default: as many as the code asks for."
-                      type: integer
-                      minimum: 1
-                      maximum: 1000000
-                      format: int32
-                    timeoutSeconds:
-                      description: "How long one round or evaluation may take. Default: 1800."
-                      type: integer
-                      minimum: 1
-                      maximum: 86400
-                      format: int32
-                    completeRounds:
-                      description: "true: each round waits for all working validators, as FedAvg does. Default: only in a joint network, and where learning.fanout does not reach all validators. Elsewhere, one that keeps being late skips rounds, and its last change stands in for it."
-                      type: boolean
-                    loss:
-                      description: "Which metric of the code is its loss. Default: loss, or the only one with loss in its name."
-                      type: string
-                      minLength: 1
-                      maxLength: 64
-                    best:
-                      description: "Which version is the best. Default: that with the lowest loss, or the last one if the code reports no loss."
-                      type: object
-                      properties:
-                        mode:
-                          type: string
-                          enum:
-                            - min
-                            - max
-                            - last
-                          description: "min or max: the version with the lowest or the highest value of metric. last: that of the last round."
-                        metric:
-                          description: A metric of the evaluation, by its name in the code.
-                          type: string
-                          minLength: 1
-                          maxLength: 64
-                      required:
-                        - mode
-                    ignoreStrategy:
-                      description: "true: run a Flower app although its strategy aggregates in its own way. Weights are averaged instead."
-                      type: boolean
-                    tensors:
-                      description: The tensors that the owners of a joint network agree on, as murmur network model writes them. With it, other code or settings continue the run.
-                      type: object
-                      properties:
-                        shapes:
-                          type: object
-                          additionalProperties:
-                            maxItems: 8
-                            type: array
-                            items:
-                              type: integer
-                              minimum: 0
-                              format: int64
-                          maxProperties: 4096
-                          description: The shape of each tensor that is exchanged, by its name.
-                        frozen:
-                          description: SHA-256 of the tensors that are not exchanged, if the code has such.
-                          type: string
-                          maxLength: 64
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^[0-9a-f]{64}$')
-                              message: code.tensors.frozen must be the 64 hex digits that murmur network model writes.
-                        method:
-                          description: SHA-256 of the server optimizer, the config of the adapter and the use of local tensors, if the code has any.
-                          type: string
-                          maxLength: 64
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^[0-9a-f]{64}$')
-                              message: code.tensors.method must be the 64 hex digits that murmur network model writes.
-                      required:
-                        - shapes
-                    imageDigest:
-                      description: The code must run in the image with this digest, and without upload or command.
-                      type: string
-                      maxLength: 71
-                      x-kubernetes-validations:
-                        - rule: self.matches(r'^sha256:[0-9a-f]{64}$')
-                          message: "code.imageDigest must be sha256: and 64 hex digits, as after the @ in the name of an image."
-                  x-kubernetes-validations:
-                    - rule: has(self.runtime) || has(self.tensors)
-                      message: "code.runtime is required: name one of the runtimes of the ValidatorNodes."
-                      fieldPath: .runtime
-                    - rule: "!has(self.tensors) || has(self.rounds)"
-                      message: "code.rounds is required with code.tensors, so that all owners end together: set it."
-                      fieldPath: .rounds
-                learning:
-                  description: How validators train the model together.
-                  default: {}
-                  type: object
-                  properties:
-                    strategy:
-                      default: gossip
-                      description: "gossip: validators train and exchange models with each other, without a leader. outer: gossip with momentum, for large localSteps. federated: one elected validator averages the models. grouped: each group has an aggregator, and the aggregators gossip."
-                      type: string
-                      enum:
-                        - gossip
-                        - outer
-                        - federated
-                        - grouped
-                    waitMilliseconds:
-                      default: 200
-                      description: Mean milliseconds from one exchange to the next, training included.
-                      type: integer
-                      minimum: 10
-                      maximum: 3600000
-                      format: int32
-                    pace:
-                      description: "fixed: one exchange every waitMilliseconds. adaptive: as fast as CPU, peers and votes allow, until the model has reached its target or stopped improving. From then on, waitMilliseconds applies. Default: fixed."
-                      type: string
-                      enum:
-                        - fixed
-                        - adaptive
-                    inRounds:
-                      description: "For strategy: gossip. true: all validators train from the same weights, wait briefly for each other, and go on from the mean. That needs fewer rows, above all with localSteps: 1. They gossip if they are more than 16, or while messages take longer than training. Default: false."
-                      type: boolean
-                    commonRounds:
-                      description: "{}: all members agree on the result of each round, which is that of FedAvg, on the best version and on the end. It is for sites whose rows differ. Default: each validator decides alone which weights it merges."
-                      type: object
-                      properties:
-                        maxShare:
-                          description: "In a joint network, the largest share that one owner has in a round, whatever rows it claims. Default: twice an equal share."
-                          type: string
-                          maxLength: 25
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
-                              message: learning.commonRounds.maxShare must be a decimal number in quotes such as "0.4".
-                            - rule: self.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.matches(r'^[0-9.]+$')
-                              message: learning.commonRounds.maxShare must be from "0" to "1" such as "0.4".
-                    secureSum:
-                      description: "true: in the common rounds of three owners or more, each learns only the sum of all changes, rows and figures. All owners must take part in each round, and a poisoning one cannot be found. Experimental. Default: false."
-                      type: boolean
-                    localSteps:
-                      description: "Training steps between two exchanges. Default: 10; 2 with LoRA; 50 with code, where they are the optimizer steps in a round of a training loop."
-                      type: integer
-                      minimum: 1
-                      maximum: 10000
-                      format: int32
-                    batchSize:
-                      description: "Number of rows in a training step. Default: 32; with LoRA 1 for generation, else 16."
-                      type: integer
-                      minimum: 1
-                      maximum: 65536
-                      format: int32
-                    gradientAccumulationSteps:
-                      description: "For LoRA. A training step adds up the gradients of this many batches. Default: 1."
-                      type: integer
-                      minimum: 1
-                      maximum: 1024
-                      format: int32
-                    epochs:
-                      description: "For LoRA. Training ends after this many passes of the fleet over the present rows. Default: it goes on."
-                      type: integer
-                      minimum: 1
-                      maximum: 10000
-                      format: int32
-                    explicit:
-                      description: Fields whose value is a choice, although it equals a default. Only needed for those in status.defaulted.
-                      maxItems: 4
-                      type: array
-                      items:
-                        type: string
-                        enum:
-                          - batchSize
-                          - localSteps
-                          - merge
-                          - fanout
-                    checkpointSeconds:
-                      description: "Seconds between two checkpoints: a crash of a validator loses at most this much of its training. Default: 10."
-                      type: integer
-                      minimum: 1
-                      maximum: 3600
-                      format: int32
-                    optimizer:
-                      description: 'Optimizer of the training steps. Default: learningRate "0.05" and momentum "0.9". If any field of optimizer is set, the others have defaults of their own, and status.warnings names them.'
-                      default:
-                        name: sgd
-                        learningRate: "0.05"
-                        momentum: "0.9"
-                      type: object
-                      properties:
-                        name:
-                          description: "Optimizer of the training steps. Default: sgd. LoRA always uses AdamW."
-                          type: string
-                          enum:
-                            - sgd
-                            - adam
-                        learningRate:
-                          description: 'Learning rate, as decimal text. Default: "0.3" if other fields of optimizer are set. Pretrained models have lower ones.'
-                          type: string
-                          maxLength: 25
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
-                              message: learning.optimizer.learningRate must be a decimal number in quotes such as "0.3".
-                            - rule: "!self.matches(r'^0([.]0*)?$')"
-                              message: learning.optimizer.learningRate must be more than zero such as "0.3".
-                        explicit:
-                          description: Fields whose value is a choice, although it equals a default. Only needed for those in status.defaulted.
-                          maxItems: 1
-                          type: array
-                          items:
-                            type: string
-                            enum:
-                              - learningRate
-                        momentum:
-                          description: 'Share of the last step that is added to the next one, as decimal text. Ignored with name: adam and preset: pegasos. Default: "0".'
-                          type: string
-                          maxLength: 25
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
-                              message: learning.optimizer.momentum must be a decimal number in quotes such as "0.9".
-                            - rule: self.matches(r'^0([.][0-9]*)?$') || !self.matches(r'^[0-9.]+$')
-                              message: learning.optimizer.momentum must be below "1" such as "0.9".
-                        nesterov:
-                          description: "For LoRA. true: AdamW uses Nesterov momentum, as NAdam does, which suits fleets. Default: false."
-                          type: boolean
-                        maxVelocity:
-                          description: 'With momentum: maximum norm of the velocity, as decimal text. No step is longer than learningRate times this. Default: "5".'
-                          type: string
-                          maxLength: 25
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
-                              message: learning.optimizer.maxVelocity must be a decimal number in quotes such as "5".
-                            - rule: "!self.matches(r'^0([.]0*)?$')"
-                              message: learning.optimizer.maxVelocity must be more than zero such as "5".
-                        weightDecay:
-                          description: 'Decoupled weight decay, as in AdamW and Keras: each step multiplies the weights, except biases and those of normalization layers, by 1 - learningRate * weightDecay. Default: "0".'
-                          type: string
-                          maxLength: 25
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
-                              message: learning.optimizer.weightDecay must be a decimal number in quotes such as "0.001".
-                        warmupSteps:
-                          description: "For LoRA. The learning rate rises linearly during this many steps. Default: 0."
-                          type: integer
-                          minimum: 0
-                          maximum: 1000000000
-                          format: int32
-                        schedule:
-                          description: "For LoRA. How the learning rate falls to zero, from the end of the warm-up to that of learning.epochs or learning.privacy.steps. Default: it stays."
-                          type: string
-                          enum:
-                            - linear
-                            - cosine
-                        decaySteps:
-                          description: "Learning rate decay: the rate is learningRate / (1 + age / decaySteps), where age is the number of updates. Ignored with preset: pegasos. Default: no decay."
-                          type: integer
-                          minimum: 1
-                          maximum: 1000000000
-                          format: int32
-                      x-kubernetes-validations:
-                        - rule: "!has(self.weightDecay) || !self.weightDecay.matches(r'^[0-9]+([.][0-9]+)?$') || (has(self.learningRate) && !self.learningRate.matches(r'^[0-9]+([.][0-9]+)?$')) || (has(self.learningRate) ? double(self.learningRate) : 0.3) * double(self.weightDecay) < 1.0"
-                          message: "learning.optimizer.weightDecay times learningRate must be below 1, or each step would erase the weights: lower it."
-                          fieldPath: .weightDecay
-                    classWeights:
-                      description: "For task: classification. How much the rows of each class count in the loss. Default: all count equally."
-                      type: object
-                      properties:
-                        balanced:
-                          description: Weights that are inversely proportional to the frequency of each class in the shared training rows.
-                          type: boolean
-                          enum:
-                            - true
-                        byClass:
-                          description: Weights by the name of the class, as decimal text. Other classes have weight "1". Only ratios matter.
-                          type: object
-                          additionalProperties:
-                            type: string
-                            maxLength: 25
-                            x-kubernetes-validations:
-                              - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
-                                message: learning.classWeights.byClass must be a decimal number in quotes such as "3".
-                              - rule: "!self.matches(r'^0([.]0*)?$')"
-                                message: learning.classWeights.byClass must be more than zero such as "3".
-                          maxProperties: 256
-                      x-kubernetes-validations:
-                        - rule: "(has(self.balanced) ? 1 : 0) + (has(self.byClass) ? 1 : 0) == 1"
-                          message: 'learning.classWeights must have either balanced: true or byClass, such as byClass: {fraud: "3"}.'
-                    merge:
-                      description: "For strategy: gossip. How a received model is merged with the local model. ageWeighted: weighted by the number of updates in each. mean: unweighted. limited: as ageWeighted, but if the numbers differ by more than mergeLimit, the model with more updates is used as it is. pooled: as ageWeighted, but over all models of an exchange, so that the last one does not count most. It suits a fanout above 1. Default: ageWeighted; pooled with code."
-                      type: string
-                      enum:
-                        - ageWeighted
-                        - mean
-                        - limited
-                        - pooled
-                    mergeLimit:
-                      description: "For merge: limited. Maximum difference, in updates."
-                      type: integer
-                      minimum: 1
-                      maximum: 1000000000
-                      format: int32
-                    weighByRows:
-                      description: "For data.partition: own and strategy: gossip, without privacy. true: validators and owners tell each other their number of rows, and count in proportion to it. Default: true with preset: tabular, and with code."
-                      type: boolean
-                    peers:
-                      description: "For strategy: gossip or outer. Which validator to send to. random: any. exponential: those 1, 2, 4, 8 ... places further in the list of members, in turn. permutation: chosen so that each validator receives one model per wait. Default: random."
-                      type: string
-                      enum:
-                        - random
-                        - exponential
-                        - permutation
-                    fanout:
-                      default: 1
-                      description: "For strategy: gossip or outer. Number of validators to send each model to. With code, 1 stands for 7 unless explicit lists fanout."
-                      type: integer
-                      minimum: 1
-                      maximum: 16
-                      format: int32
-                    tokens:
-                      description: "For strategy: gossip or outer. Limits messages by a token account: validators send more often after useful models."
-                      type: object
-                      properties:
-                        capacity:
-                          default: 20
-                          description: Maximum number of tokens, which is the largest burst of messages.
-                          type: integer
-                          minimum: 1
-                          maximum: 1000
-                          format: int32
-                        reserve:
-                          default: 10
-                          description: With fewer tokens than this, a validator sends only in response to a received model.
-                          type: integer
-                          minimum: 1
-                          maximum: 1000
-                          format: int32
-                      x-kubernetes-validations:
-                        - rule: "(has(self.reserve) ? self.reserve : 10) <= (has(self.capacity) ? self.capacity : 20)"
-                          message: "learning.tokens.reserve must not be above learning.tokens.capacity, or nothing would ever be sent: lower it."
-                          fieldPath: .reserve
-                    clip:
-                      default: auto
-                      description: "Protection against malicious models. ball: norm clipping. A received model that is far from the local model is moved closer before it is merged. auto: ball if data.partition is iid, since honest models differ a lot otherwise. With other partitions, both let a model count less if it is much further away than most (strategies gossip and outer, without compression.partitions). none: the distance does not matter. curvature: as auto, and a model also counts less if it differs from the others in a way that training does not explain. It is for strategy: gossip with a data.partition other than iid."
-                      type: string
-                      enum:
-                        - auto
-                        - ball
-                        - none
-                        - curvature
-                    compression:
-                      description: How models are compressed when they are sent.
-                      default: {}
-                      type: object
-                      properties:
-                        bits:
-                          default: 8
-                          description: "Bits per weight when a model is sent: 8 (scaled integers) or 32 (floats). Weights for which 8 are too few get 32. With code, 8 rounds only the difference to the round before."
-                          type: integer
-                          enum:
-                            - 8
-                            - 32
-                          format: int32
-                        partitions:
-                          description: "For strategy: gossip. Divide the weights into this many parts, and send one part at a time."
-                          type: integer
-                          minimum: 2
-                          maximum: 1024
-                          format: int32
-                        topK:
-                          description: Send only this share of each change, the largest values, with 2 bits each. The rest is added to the next change.
-                          type: string
-                          maxLength: 25
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
-                              message: learning.compression.topK must be a decimal number in quotes such as "0.03".
-                            - rule: self.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.matches(r'^[0-9.]+$')
-                              message: learning.compression.topK must be from "0" to "1" such as "0.03".
-                            - rule: "!self.matches(r'^0([.]0*)?$')"
-                              message: learning.compression.topK must be more than zero such as "0.03".
-                        rank:
-                          description: Send changes of large matrices as a low-rank approximation of this rank.
-                          type: integer
-                          minimum: 1
-                          maximum: 64
-                          format: int32
-                      x-kubernetes-validations:
-                        - rule: "(has(self.topK) ? 1 : 0) + (has(self.rank) ? 1 : 0) <= 1"
-                          message: "learning.compression takes topK or rank, not both: remove one."
-                    outer:
-                      description: "For strategy: outer. Parameters of the outer step."
-                      type: object
-                      properties:
-                        learningRate:
-                          default: "0.7"
-                          description: Learning rate of the outer step, as decimal text.
-                          type: string
-                          maxLength: 25
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
-                              message: learning.outer.learningRate must be a decimal number in quotes such as "0.7".
-                            - rule: self.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.matches(r'^[0-9.]+$')
-                              message: learning.outer.learningRate must be from "0" to "1" such as "0.7".
-                        momentum:
-                          default: "0.3"
-                          description: Momentum of the outer step, as decimal text.
-                          type: string
-                          maxLength: 25
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
-                              message: learning.outer.momentum must be a decimal number in quotes such as "0.3".
-                            - rule: self.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.matches(r'^[0-9.]+$')
-                              message: learning.outer.momentum must be from "0" to "1" such as "0.3".
-                        consensus:
-                          default: "1"
-                          description: How strongly validators are pulled towards each other, as decimal text. Must be more than momentum.
-                          type: string
-                          maxLength: 25
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
-                              message: learning.outer.consensus must be a decimal number in quotes such as "1".
-                            - rule: self.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.matches(r'^[0-9.]+$')
-                              message: learning.outer.consensus must be from "0" to "1" such as "1".
-                    aggregator:
-                      description: "For strategy: federated or grouped. Parameters of aggregators."
-                      type: object
-                      properties:
-                        groups:
-                          description: "For strategy: grouped. Number of groups, each with an aggregator. Default: the square root of the number of validators."
-                          type: integer
-                          minimum: 1
-                          maximum: 1000
-                          format: int32
-                        waitSeconds:
-                          default: 10
-                          description: Seconds that an aggregator waits for members that do not answer.
-                          type: integer
-                          minimum: 1
-                          maximum: 3600
-                          format: int32
-                        silentSeconds:
-                          default: 30
-                          description: Seconds of silence after which an aggregator is replaced.
-                          type: integer
-                          minimum: 1
-                          maximum: 3600
-                          format: int32
-                    privacy:
-                      description: "Differential privacy for the rows of data.partition: own, by DP-SGD. Training stops when the budget is spent. Default: none, and weights reveal information about the rows."
-                      type: object
-                      properties:
-                        epsilon:
-                          type: string
-                          maxLength: 25
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
-                              message: learning.privacy.epsilon must be a decimal number in quotes such as "3".
-                            - rule: "!self.matches(r'^[0-9]+([.][0-9]+)?$') || (double(self) >= double('0.1') && double(self) <= double('100'))"
-                              message: learning.privacy.epsilon must be from "0.1" to "100" such as "3".
-                          description: The privacy budget, as decimal text. Less means more privacy and more noise. Usual values are "1" to "8".
-                        delta:
-                          default: "0.00001"
-                          description: Probability that the bound of epsilon fails, as decimal text. Keep it well below 1 / number of rows.
-                          type: string
-                          maxLength: 25
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
-                              message: learning.privacy.delta must be a decimal number in quotes such as "0.00001".
-                            - rule: "!self.matches(r'^[0-9]+([.][0-9]+)?$') || (double(self) >= double('0.000000000001') && double(self) <= double('0.01'))"
-                              message: learning.privacy.delta must be from "0.000000000001" to "0.01" such as "0.00001".
-                        clip:
-                          default: "1"
-                          description: Maximum norm of the gradient of one row, as decimal text. The noise grows with it.
-                          type: string
-                          maxLength: 25
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
-                              message: learning.privacy.clip must be a decimal number in quotes such as "1".
-                            - rule: "!self.matches(r'^0([.]0*)?$')"
-                              message: learning.privacy.clip must be more than zero such as "1".
-                        steps:
-                          default: 1000
-                          description: Training steps that the budget is spread over, for all validators of this cluster together.
-                          type: integer
-                          minimum: 1
-                          maximum: 1000000
-                          format: int32
-                        samplingRate:
-                          default: "0.02"
-                          description: Probability that a row takes part in a step, as decimal text. It replaces learning.batchSize.
-                          type: string
-                          maxLength: 25
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
-                              message: learning.privacy.samplingRate must be a decimal number in quotes such as "0.02".
-                            - rule: "!self.matches(r'^[0-9]+([.][0-9]+)?$') || (double(self) >= double('0.00001') && double(self) <= double('1'))"
-                              message: learning.privacy.samplingRate must be from "0.00001" to "1" such as "0.02".
-                      required:
-                        - epsilon
-                    audit:
-                      description: "{}: validators train with exact arithmetic, and repeat a random sample of the updates that others claim. Default: no audits."
-                      type: object
-                      properties: {}
-                    workers:
-                      description: "Lets computers outside the fleet train. They see the weights and the training rows. Default: none."
-                      type: object
-                      properties:
-                        admit:
-                          type: string
-                          enum:
-                            - Invited
-                            - Enlisted
-                          description: "Who may work. Invited: those with a file of murmur worker invite. Enlisted: also anybody with a deposit, so the weights and training rows become public."
-                        max:
-                          default: 16
-                          description: Number of workers that compute at the same time. Others wait.
-                          type: integer
-                          minimum: 1
-                          maximum: 256
-                          format: int32
-                        rollback:
-                          description: "If a worker is convicted, training goes back to a version from before its admission. Default: its results stay."
-                          type: object
-                          properties:
-                            windowSeconds:
-                              default: 21600
-                              description: Training can always go back this far, if the worker was admitted that long ago.
-                              type: integer
-                              minimum: 60
-                              maximum: 2592000
-                              format: int32
-                        service:
-                          description: "Exposes the Service for workers. Default: only the cluster can reach it."
-                          type: object
-                          properties:
-                            type:
-                              type: string
-                              enum:
-                                - NodePort
-                                - LoadBalancer
-                              description: Type of the Service.
-                            nodePort:
-                              description: "Port on the nodes. Default: the cluster chooses one."
-                              type: integer
-                              minimum: 1
-                              maximum: 65535
-                              format: int32
-                            annotations:
-                              description: Annotations of the Service, such as settings of a load balancer.
-                              type: object
-                              additionalProperties:
-                                type: string
-                                maxLength: 16384
-                              maxProperties: 64
-                              x-kubernetes-validations:
-                                - rule: self.all(name, !name.startsWith('murmuration.dev/'))
-                                  message: "names must not begin with murmuration.dev/, which the operator alone sets: choose another name."
-                          required:
-                            - type
-                        address:
-                          description: "Where workers reach that Service. Default: the address of its load balancer."
-                          type: string
-                          maxLength: 260
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^([a-z0-9]([-a-z0-9.]*[a-z0-9])?|\[[0-9a-f:]+\]):([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$')
-                              message: learning.workers.address must be a host and a port in lower case, such as "fleet.example.org:30404".
-                      required:
-                        - admit
-                    target:
-                      description: Metric that the served version is to reach on the test rows. Condition Converged shows whether it has.
-                      type: object
-                      properties:
-                        metric:
-                          default: accuracy
-                          description: Measured on the test rows. accuracy, balancedAccuracy, f1, auc and r2 must be at least value; loss, rmse and mae at most value.
-                          type: string
-                          enum:
-                            - accuracy
-                            - loss
-                            - balancedAccuracy
-                            - f1
-                            - auc
-                            - rmse
-                            - mae
-                            - r2
-                            - perplexity
-                        value:
-                          type: string
-                          maxLength: 25
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
-                              message: learning.target.value must be a decimal number in quotes such as "0.95".
-                          description: Value to reach, as decimal text.
-                      required:
-                        - value
-                      x-kubernetes-validations:
-                        - rule: self.metric != 'accuracy' || self.value.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.value.matches(r'^[0-9.]+$')
-                          message: 'learning.target.value is an accuracy and must be from "0" to "1": write "0.95" for 95 %.'
-                          fieldPath: .value
-                        - rule: "!(self.metric == 'balancedAccuracy' || self.metric == 'f1' || self.metric == 'auc' || self.metric == 'r2') || self.value.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.value.matches(r'^[0-9.]+$')"
-                          message: 'learning.target.value must be from "0" to "1" for the metrics balancedAccuracy, f1, auc, r2: write "0.95" for 95 %.'
-                          fieldPath: .value
-                    resumeFrom:
-                      description: Number or CID of a stored version. Training goes on from its weights when this is set, and again after each change of data or spec.
-                      type: string
-                      maxLength: 64
-                      x-kubernetes-validations:
-                        - rule: self.matches(r'^([1-9][0-9]{0,14}|bafy[a-z2-7]{55})$')
-                          message: learning.resumeFrom must be the number of a stored version in quotes, or its CID, as murmur versions lists them.
-                    earlyStopping:
-                      description: "Stop training when it no longer lowers the loss on the validation rows. Default: training goes on."
-                      type: object
-                      properties:
-                        patience:
-                          default: 5000
-                          description: Number of updates without a better version after which training stops. With code it counts rounds, and 5000 stands for 50 unless explicit lists patience.
-                          type: integer
-                          minimum: 1
-                          maximum: 1000000000
-                          format: int32
-                        explicit:
-                          description: Fields whose value is a choice, although it equals a default. Only needed for those in status.defaulted.
-                          maxItems: 1
-                          type: array
-                          items:
-                            type: string
-                            enum:
-                              - patience
-                        minDelta:
-                          description: "A version counts as better only if it lowers the validation loss by this much, and by 0.1 %. Default: 0."
-                          type: string
-                          maxLength: 25
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
-                              message: learning.earlyStopping.minDelta must be a decimal number in quotes such as "0.0005".
-                    validatorSelector:
-                      description: "Labels of the ValidatorNodes that train the model and vote on its versions. Default: all validators."
-                      type: object
-                      additionalProperties:
-                        type: string
-                        maxLength: 63
-                        x-kubernetes-validations:
-                          - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
-                            message: a label must be at most 63 letters, digits, "-", "_" and ".", beginning and ending with a letter or digit.
-                      maxProperties: 64
-                    baseline:
-                      description: "true: each validator also trains a copy of the model on its rows only, and status.alone shows its metrics. Default: false."
-                      type: boolean
-                    stopAtTarget:
-                      description: "true: stop training when the served version meets the target. Restarts do not resume it. Validators keep serving predictions, voting and holding chunks. Default: false."
-                      type: boolean
-                  x-kubernetes-validations:
-                    - rule: (has(self.merge) && self.merge == 'limited') == has(self.mergeLimit)
-                      message: "learning.mergeLimit is required with merge: limited and must not be set otherwise: set both or neither."
-                      fieldPath: .mergeLimit
-                    - rule: "!(has(self.compression) && has(self.compression.partitions)) || !has(self.strategy) || (self.strategy == 'gossip')"
-                      message: "learning.compression.partitions can only be used with strategy: gossip: remove it, or use compression.topK."
-                      fieldPath: .compression
-                    - rule: "!(has(self.compression) && has(self.compression.topK)) || has(self.strategy) && (self.strategy == 'outer' || self.strategy == 'federated' || self.strategy == 'grouped')"
-                      message: "learning.compression.topK can only be used with strategy: outer or federated or grouped: remove it, or use compression.partitions."
-                      fieldPath: .compression
-                    - rule: "!(has(self.compression) && has(self.compression.rank)) || has(self.strategy) && (self.strategy == 'outer' || self.strategy == 'federated' || self.strategy == 'grouped')"
-                      message: "learning.compression.rank can only be used with strategy: outer or federated or grouped: remove it, or use compression.partitions."
-                      fieldPath: .compression
-                    - rule: "!(has(self.tokens)) || !has(self.strategy) || (self.strategy == 'gossip' || self.strategy == 'outer')"
-                      message: "learning.tokens can only be used with strategy: gossip or outer: remove it, or change the strategy."
-                      fieldPath: .tokens
-                    - rule: "!has(self.inRounds) || !self.inRounds || ((!has(self.strategy) || self.strategy == 'gossip') && !has(self.tokens) && !(has(self.compression) && has(self.compression.partitions)))"
-                      message: "learning.inRounds needs strategy: gossip, without tokens and compression.partitions, since a round averages all weights: remove it."
-                      fieldPath: .inRounds
-                    - rule: "!(has(self.outer)) || has(self.strategy) && (self.strategy == 'outer')"
-                      message: "learning.outer can only be used with strategy: outer: remove it, or set strategy: outer."
-                      fieldPath: .outer
-                    - rule: "!(has(self.aggregator)) || has(self.strategy) && (self.strategy == 'federated' || self.strategy == 'grouped')"
-                      message: "learning.aggregator can only be used with strategy: federated or grouped: remove it, or change the strategy."
-                      fieldPath: .aggregator
-                    - rule: "!has(self.aggregator) || !has(self.aggregator.groups) || (has(self.strategy) && self.strategy == 'grouped')"
-                      message: "learning.aggregator.groups can only be used with strategy: grouped: remove it, or set strategy: grouped."
-                      fieldPath: .aggregator
-                    - rule: "!has(self.stopAtTarget) || !self.stopAtTarget || has(self.target)"
-                      message: "learning.stopAtTarget needs a learning.target to stop at: set one, or remove stopAtTarget."
-                      fieldPath: .stopAtTarget
-                    - rule: "!has(self.stopAtTarget) || !self.stopAtTarget || !has(self.secureSum) || !self.secureSum"
-                      message: "learning.stopAtTarget cannot be used with learning.secureSum, since each owner would have to tell whether its own rows meet the target: remove it, and use learning.earlyStopping."
-                      fieldPath: .stopAtTarget
-                versions:
-                  description: When versions are proposed and certified.
-                  default: {}
-                  type: object
-                  properties:
-                    everyAge:
-                      description: "A new version is proposed after this many training updates. Default: 500; 100 with LoRA; 5 rounds with code."
-                      type: integer
-                      minimum: 1
-                      maximum: 1000000000
-                      format: int32
-                    explicit:
-                      description: Fields whose value is a choice, although it equals a default. Only needed for those in status.defaulted.
-                      maxItems: 1
-                      type: array
-                      items:
-                        type: string
-                        enum:
-                          - everyAge
-                    keep:
-                      default: 3
-                      description: Number of certified versions to keep.
-                      type: integer
-                      minimum: 1
-                      maximum: 100
-                      format: int32
-                    history:
-                      description: "Number of versions to keep that answered before a change of data or spec, besides those of keep. Default: 3."
-                      type: integer
-                      minimum: 0
-                      maximum: 10
-                      format: int32
-                    quorum:
-                      default: 2/3
-                      description: Share of the stake that must vote for a version to certify it.
-                      type: string
-                      maxLength: 7
-                      x-kubernetes-validations:
-                        - rule: self.matches(r'^[1-9][0-9]{0,2}\/[1-9][0-9]{0,2}$')
-                          message: versions.quorum must be a fraction in quotes such as "2/3".
-                        - rule: "!self.matches(r'^[1-9][0-9]{0,2}\\/[1-9][0-9]{0,2}$') || (int(self.split('/')[0]) * 2 > int(self.split('/')[1]) && int(self.split('/')[0]) <= int(self.split('/')[1]))"
-                          message: 'versions.quorum must be more than 1/2 and at most 1/1, or two versions could be certified at once: use "2/3".'
-                    minimumVoters:
-                      default: 1
-                      description: Minimum number of validators needed to certify a version.
-                      type: integer
-                      minimum: 1
-                      maximum: 1000
-                      format: int32
-                shards:
-                  description: How versions are stored on validators.
-                  default: {}
-                  type: object
-                  properties:
-                    count:
-                      default: 2
-                      description: Number of ModelShards that a version is divided into.
-                      type: integer
-                      minimum: 1
-                      maximum: 256
-                      format: int32
-                    replicas:
-                      default: 3
-                      description: Number of validators that hold a copy of each shard.
-                      type: integer
-                      minimum: 1
-                      maximum: 100
-                      format: int32
-                    chunkBytes:
-                      default: 131072
-                      description: Size of a chunk, in bytes. It is rounded down to a multiple of 4.
-                      type: integer
-                      minimum: 1024
-                      maximum: 1048576
-                      format: int32
-                pipeline:
-                  description: Divides a pretrained model into stages, which the holders of its shards run.
-                  type: object
-                  properties:
-                    stages:
-                      default: auto
-                      description: "Number of stages, each a ModelShard. It replaces shards.count. auto: as few as fit memory and volumes."
-                      anyOf:
-                        - type: integer
-                        - type: string
-                      x-kubernetes-int-or-string: true
-                      x-kubernetes-validations:
-                        - rule: "type(self) == string ? self == 'auto' : int(self) >= 1 && int(self) <= 64"
-                          message: pipeline.stages must be a number from 1 to 64, or auto.
-                    split:
-                      description: "Split learning: every validator runs the first and the last layer itself, and sends no tokens or labels."
-                      type: boolean
-                serving:
-                  description: Which version answers requests for predictions, and who may ask.
-                  type: object
-                  properties:
-                    version:
-                      description: "best: the certified version with the lowest loss on the validation rows. latest: the weights in training. A number or CID: that stored version, to roll back. Default: best; latest for Models that were created with release 0.2.0 or earlier."
-                      type: string
-                      maxLength: 64
-                      x-kubernetes-validations:
-                        - rule: self.matches(r'^(best|latest|[1-9][0-9]{0,14}|bafy[a-z2-7]{55})$')
-                          message: serving.version must be best, latest, or the number in quotes or the CID of a stored version, as murmur versions lists them.
-                    gate:
-                      description: "After a change of data or spec, the earlier version answers until the new one is good enough. {} has the defaults. Default: no gate."
-                      type: object
-                      properties:
-                        promotion:
-                          description: "Automatic (default): the new version answers as soon as it keeps minLead. Manual: it waits for murmur promote after every change."
-                          type: string
-                          enum:
-                            - Automatic
-                            - Manual
-                        minLead:
-                          description: "Share of the served version's lead over the trivial baseline that a new version must keep, as decimal text. Default: 0.5."
-                          type: string
-                          maxLength: 25
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
-                              message: serving.gate.minLead must be a decimal number in quotes such as "0.5".
-                            - rule: self.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.matches(r'^[0-9.]+$')
-                              message: serving.gate.minLead must be from "0" to "1" such as "0.5".
-                        promoted:
-                          description: Number of a held-back version that may answer anyway, as may the better ones from the same data and spec. murmur promote sets it.
-                          type: integer
-                          minimum: 1
-                          format: int64
-                    validatorSelector:
-                      description: "Labels of the ValidatorNodes that compute answers. The others forward requests to them. Default: all."
-                      type: object
-                      additionalProperties:
-                        type: string
-                        maxLength: 63
-                        x-kubernetes-validations:
-                          - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
-                            message: a label must be at most 63 letters, digits, "-", "_" and ".", beginning and ending with a letter or digit.
-                      maxProperties: 64
-                    scaleToZero:
-                      description: "Lets fleets with sleep give up the last pod that answers. {} has the defaults. Default: one fleet stays awake."
-                      type: object
-                      properties:
-                        holdSeconds:
-                          default: 300
-                          description: How long a pod that still runs holds a request while others wake. Then the request gets status 503.
-                          type: integer
-                          minimum: 1
-                          maximum: 1800
-                          format: int32
-                    receipts:
-                      description: "Which answers are computed with exact arithmetic and signed. onRequest (default): those for which the client asks. always: all."
-                      type: string
-                      enum:
-                        - onRequest
-                        - always
-                    prefixCache:
-                      description: "Whether completions reuse what was computed for earlier prompts with the same start and cache_salt. Clients can tell from an answer that another has sent that start. Default: true."
-                      type: boolean
-                    allowedOrigins:
-                      description: "Origins whose pages may call this Model from a browser, in lower case and without a path: https://app.example.org. Default: none."
-                      maxItems: 32
-                      type: array
-                      items:
-                        type: string
-                        maxLength: 300
-                        pattern: ^[a-z][-a-z0-9]*:\/\/([-.a-z0-9]+|\[[:0-9a-f]+\])(:[0-9]{1,5})?$
-                    apiKeySecretRef:
-                      description: "An API key that requests for predictions must have. Default: none is needed."
-                      type: object
-                      properties:
-                        name:
-                          type: string
-                          maxLength: 253
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
-                              message: 'serving.apiKeySecretRef.name must be the name of an object: lower-case letters, digits, "-" and ".".'
-                          description: The Secret.
-                        key:
-                          default: apiKey
-                          description: Key of the API key in the Secret. During a rotation, the one under <key>.previous is accepted too.
-                          type: string
-                          maxLength: 253
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^[-._A-Za-z0-9]+$')
-                              message: serving.apiKeySecretRef.key must be a key of the Secret.
-                      required:
-                        - name
-                    service:
-                      description: Settings of the Model's Service.
-                      type: object
-                      properties:
-                        type:
-                          description: "Type of the Service. Default: ClusterIP."
-                          type: string
-                          enum:
-                            - ClusterIP
-                            - NodePort
-                            - LoadBalancer
-                        annotations:
-                          description: Annotations of the Service, such as settings of a load balancer.
-                          type: object
-                          additionalProperties:
-                            type: string
-                            maxLength: 16384
-                          maxProperties: 64
-                          x-kubernetes-validations:
-                            - rule: self.all(name, !name.startsWith('murmuration.dev/'))
-                              message: "names must not begin with murmuration.dev/, which the operator alone sets: choose another name."
-                backup:
-                  description: "Writes each version that is to answer to a bucket, from which architecture.from can restore it: the best, the approved or the pinned one."
-                  type: object
-                  properties:
-                    url:
-                      type: string
-                      maxLength: 1024
-                      x-kubernetes-validations:
-                        - rule: self.matches(r'^(s3:\/\/[a-z0-9][-._a-z0-9]+[a-z0-9](\/.*)?)$')
-                          message: backup.url must name a bucket and a prefix, such as s3://models/churn.
-                      description: "A folder for this Model alone, such as s3://models/loans. Validators need a grant for it with write: true."
-                  required:
-                    - url
               x-kubernetes-validations:
                 - rule: "!has(self.architecture) || !has(self.architecture.preset) || self.architecture.preset != 'pegasos' || (has(self.data) && has(self.data.classes) && self.data.classes == 2)"
                   message: "architecture.preset pegasos supports two classes only: set data.classes to 2, or use preset: logistic."
@@ -2133,7 +150,7 @@ spec:
                 - rule: "!(has(self.code) && has(self.code.best)) || has(self.code.best.metric) == (self.code.best.mode != 'last')"
                   message: "code.best needs a metric with the modes min and max, and none with last: correct it."
                   fieldPath: .code.best
-                - rule: "!(has(self.code) && has(self.code.best)) || (has(self.learning) && has(self.learning.commonRounds))"
+                - rule: "!(has(self.code) && has(self.code.best)) || ((has(self.learning) && has(self.learning.commonRounds)) || ((has(self.code) || ((has(self.data) && has(self.data.partition)) && self.data.partition == 'own')) && !((has(self.learning) && has(self.learning.strategy)) || (has(self.learning) && has(self.learning.merge)) || (has(self.learning) && has(self.learning.peers)) || (has(self.learning) && has(self.learning.fanout)) || (has(self.learning) && has(self.learning.tokens)) || (has(self.learning) && has(self.learning.compression) && has(self.learning.compression.partitions)) || (has(self.learning) && has(self.learning.epochs)) || (has(self.learning) && has(self.learning.audit)) || (has(self.learning) && has(self.learning.workers)) || ((has(self.learning) && has(self.learning.clip)) && self.learning.clip == \"curvature\") || ((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true) || (has(self.pipeline)) || (has(self.data) && has(self.data.users)) || (has(self.code) && has(self.code.completeRounds)))))"
                   message: "code.best needs learning.commonRounds, without which each validator chooses by its loss: remove it, or create a Model with both."
                   fieldPath: .code.best
                 - rule: "!(has(self.code) && has(self.code.best)) || self.code.best.mode != 'last' || !(has(self.learning) && has(self.learning.earlyStopping))"
@@ -2514,7 +531,7 @@ spec:
                 - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(!has(self.code) && has(self.data) && !(has(self.data.source) && (has(self.data.source.builtin) || has(self.data.source.url) || has(self.data.source.configMap) || has(self.data.source.claim) || has(self.data.source.upload))))"
                   message: "data.probe: own cannot be used with learning.privacy, since merges, votes and metrics would reveal those rows: set data.source to public rows."
                   fieldPath: .data.source
-                - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.code) && !has(self.learning.commonRounds))"
+                - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.code) && !((has(self.learning) && has(self.learning.commonRounds)) || ((has(self.code) || ((has(self.data) && has(self.data.partition)) && self.data.partition == 'own')) && !((has(self.learning) && has(self.learning.strategy)) || (has(self.learning) && has(self.learning.merge)) || (has(self.learning) && has(self.learning.peers)) || (has(self.learning) && has(self.learning.fanout)) || (has(self.learning) && has(self.learning.tokens)) || (has(self.learning) && has(self.learning.compression) && has(self.learning.compression.partitions)) || (has(self.learning) && has(self.learning.epochs)) || (has(self.learning) && has(self.learning.audit)) || (has(self.learning) && has(self.learning.workers)) || ((has(self.learning) && has(self.learning.clip)) && self.learning.clip == \"curvature\") || ((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true) || (has(self.pipeline)) || (has(self.data) && has(self.data.users)) || (has(self.code) && has(self.code.completeRounds))))))"
                   message: "learning.privacy needs learning.commonRounds with code: set it to {}."
                   fieldPath: .learning.privacy
                 - rule: "!(has(self.learning) && has(self.learning.privacy)) || !(has(self.code) && has(self.learning.weighByRows) && self.learning.weighByRows)"
@@ -2610,7 +627,7 @@ spec:
                 - rule: "!(has(self.serving) && has(self.serving.receipts) && self.serving.receipts == 'always') || !has(self.serving.version) || self.serving.version != 'latest'"
                   message: "serving.receipts always cannot be used with serving.version latest, since only certified versions give receipts: set serving.version to best."
                   fieldPath: .serving.receipts
-                - rule: "!(has(self.serving) && has(self.serving.gate)) || !has(self.serving.version) || self.serving.version != 'latest'"
+                - rule: "!((has(self.serving) && has(self.serving.gate)) && (!has(self.serving.gate.enabled) || self.serving.gate.enabled)) || !has(self.serving.version) || self.serving.version != 'latest'"
                   message: "serving.gate cannot be used with serving.version latest, since the weights in training pass no gate: remove one of them."
                   fieldPath: .serving.gate
                 - rule: "!(has(self.serving) && has(self.serving.gate)) || (has(self.data) || has(self.code))"
@@ -2712,7 +729,7 @@ spec:
                 - rule: has(self.network) == has(oldSelf.network) && (!has(self.network) || self.network == oldSelf.network)
                   message: network cannot be changed once set. Create a new Model in the other network.
                   fieldPath: .network
-                - rule: "(has(self.architecture) && has(self.architecture.pretrained)) && (has(oldSelf.architecture) && has(oldSelf.architecture.pretrained)) ? (has(self.architecture.from) == has(oldSelf.architecture.from) && (!has(self.architecture.from) || self.architecture.from == oldSelf.architecture.from) && has(self.architecture.pretrained.hub) == has(oldSelf.architecture.pretrained.hub) && (!has(self.architecture.pretrained.hub) || self.architecture.pretrained.hub == oldSelf.architecture.pretrained.hub) && has(self.architecture.pretrained.revision) == has(oldSelf.architecture.pretrained.revision) && (!has(self.architecture.pretrained.revision) || self.architecture.pretrained.revision == oldSelf.architecture.pretrained.revision) && has(self.architecture.pretrained.quantize) == has(oldSelf.architecture.pretrained.quantize) && (!has(self.architecture.pretrained.quantize) || self.architecture.pretrained.quantize == oldSelf.architecture.pretrained.quantize) && has(self.architecture.pretrained.claim) == has(oldSelf.architecture.pretrained.claim) && (!has(self.architecture.pretrained.claim) || self.architecture.pretrained.claim == oldSelf.architecture.pretrained.claim) && has(self.architecture.pretrained.lora) == has(oldSelf.architecture.pretrained.lora) && (!has(self.architecture.pretrained.lora) || self.architecture.pretrained.lora == oldSelf.architecture.pretrained.lora) && has(self.architecture.pretrained.adapter) == has(oldSelf.architecture.pretrained.adapter) && (!has(self.architecture.pretrained.adapter) || self.architecture.pretrained.adapter == oldSelf.architecture.pretrained.adapter) && has(self.architecture.pretrained.chatTemplate) == has(oldSelf.architecture.pretrained.chatTemplate) && (!has(self.architecture.pretrained.chatTemplate) || self.architecture.pretrained.chatTemplate == oldSelf.architecture.pretrained.chatTemplate)) : (has(self.architecture) == has(oldSelf.architecture) && (!has(self.architecture) || self.architecture == oldSelf.architecture))"
+                - rule: "(has(self.architecture) && has(self.architecture.pretrained)) && (has(oldSelf.architecture) && has(oldSelf.architecture.pretrained)) ? (has(self.architecture.from) == has(oldSelf.architecture.from) && (!has(self.architecture.from) || self.architecture.from == oldSelf.architecture.from) && has(self.architecture.pretrained.hub) == has(oldSelf.architecture.pretrained.hub) && (!has(self.architecture.pretrained.hub) || self.architecture.pretrained.hub == oldSelf.architecture.pretrained.hub) && has(self.architecture.pretrained.revision) == has(oldSelf.architecture.pretrained.revision) && (!has(self.architecture.pretrained.revision) || self.architecture.pretrained.revision == oldSelf.architecture.pretrained.revision) && has(self.architecture.pretrained.quantize) == has(oldSelf.architecture.pretrained.quantize) && (!has(self.architecture.pretrained.quantize) || self.architecture.pretrained.quantize == oldSelf.architecture.pretrained.quantize) && has(self.architecture.pretrained.claim) == has(oldSelf.architecture.pretrained.claim) && (!has(self.architecture.pretrained.claim) || self.architecture.pretrained.claim == oldSelf.architecture.pretrained.claim) && has(self.architecture.pretrained.lora) == has(oldSelf.architecture.pretrained.lora) && (!has(self.architecture.pretrained.lora) || self.architecture.pretrained.lora == oldSelf.architecture.pretrained.lora) && has(self.architecture.pretrained.adapter) == has(oldSelf.architecture.pretrained.adapter) && (!has(self.architecture.pretrained.adapter) || self.architecture.pretrained.adapter == oldSelf.architecture.pretrained.adapter) && has(self.architecture.pretrained.chatTemplate) == has(oldSelf.architecture.pretrained.chatTemplate) && (!has(self.architecture.pretrained.chatTemplate) || self.architecture.pretrained.chatTemplate == oldSelf.architecture.pretrained.chatTemplate)) : ((has(self.architecture) == has(oldSelf.architecture) && (!has(self.architecture) || self.architecture == oldSelf.architecture)) || ((has(self.architecture) && has(self.architecture.preset)) && self.architecture.preset == 'mlp' && !(has(oldSelf.architecture) && has(oldSelf.architecture.preset)) && !(has(oldSelf.architecture) && has(oldSelf.architecture.layers)) && !(has(oldSelf.architecture) && has(oldSelf.architecture.keras)) && !(has(oldSelf.architecture) && has(oldSelf.architecture.from)) && !(has(oldSelf.architecture) && has(oldSelf.architecture.pretrained))))"
                   message: "architecture cannot be changed once set. Weights fit one architecture only: create a new Model for another one."
                   fieldPath: .architecture
                 - rule: "!(has(self.architecture) && has(self.architecture.pretrained)) || !(has(oldSelf.architecture) && has(oldSelf.architecture.pretrained)) || has(self.data) == has(oldSelf.data)"
@@ -2727,8 +744,8 @@ spec:
                 - rule: "!has(self.code) || !has(oldSelf.code) || (has(self.code.tensors) == has(oldSelf.code.tensors) && (!has(self.code.tensors) || self.code.tensors == oldSelf.code.tensors))"
                   message: "code.tensors cannot be changed once the Model exists: create a new Model."
                   fieldPath: .code.tensors
-                - rule: (has(self.learning) && has(self.learning.commonRounds)) == (has(oldSelf.learning) && has(oldSelf.learning.commonRounds))
-                  message: "learning.commonRounds cannot be added or removed once the Model exists: create a new Model."
+                - rule: ((has(self.learning) && has(self.learning.commonRounds)) || ((has(self.code) || ((has(self.data) && has(self.data.partition)) && self.data.partition == 'own')) && !((has(self.learning) && has(self.learning.strategy)) || (has(self.learning) && has(self.learning.merge)) || (has(self.learning) && has(self.learning.peers)) || (has(self.learning) && has(self.learning.fanout)) || (has(self.learning) && has(self.learning.tokens)) || (has(self.learning) && has(self.learning.compression) && has(self.learning.compression.partitions)) || (has(self.learning) && has(self.learning.epochs)) || (has(self.learning) && has(self.learning.audit)) || (has(self.learning) && has(self.learning.workers)) || ((has(self.learning) && has(self.learning.clip)) && self.learning.clip == "curvature") || ((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true) || (has(self.pipeline)) || (has(self.data) && has(self.data.users)) || (has(self.code) && has(self.code.completeRounds))))) == ((has(oldSelf.learning) && has(oldSelf.learning.commonRounds)) || ((has(oldSelf.code) || ((has(oldSelf.data) && has(oldSelf.data.partition)) && oldSelf.data.partition == 'own')) && !((has(oldSelf.learning) && has(oldSelf.learning.strategy)) || (has(oldSelf.learning) && has(oldSelf.learning.merge)) || (has(oldSelf.learning) && has(oldSelf.learning.peers)) || (has(oldSelf.learning) && has(oldSelf.learning.fanout)) || (has(oldSelf.learning) && has(oldSelf.learning.tokens)) || (has(oldSelf.learning) && has(oldSelf.learning.compression) && has(oldSelf.learning.compression.partitions)) || (has(oldSelf.learning) && has(oldSelf.learning.epochs)) || (has(oldSelf.learning) && has(oldSelf.learning.audit)) || (has(oldSelf.learning) && has(oldSelf.learning.workers)) || ((has(oldSelf.learning) && has(oldSelf.learning.clip)) && oldSelf.learning.clip == "curvature") || ((has(oldSelf.learning) && has(oldSelf.learning.inRounds)) && oldSelf.learning.inRounds == true) || (has(oldSelf.pipeline)) || (has(oldSelf.data) && has(oldSelf.data.users)) || (has(oldSelf.code) && has(oldSelf.code.completeRounds)))))
+                  message: "learning.commonRounds cannot be added or removed once the Model exists, and are the default with own data or code unless a field for gossip is set: keep learning.strategy and such fields as they were, or create a new Model."
                   fieldPath: .learning.commonRounds
                 - rule: ((has(self.learning) && has(self.learning.secureSum)) && self.learning.secureSum) == ((has(oldSelf.learning) && has(oldSelf.learning.secureSum)) && oldSelf.learning.secureSum)
                   message: "learning.secureSum cannot be switched on or off once the Model exists: create a new Model."
@@ -2736,6 +753,1981 @@ spec:
                 - rule: has(self.pipeline) == has(oldSelf.pipeline) && (!has(self.pipeline) || self.pipeline == oldSelf.pipeline)
                   message: "pipeline cannot be changed once set. Create a new Model: it shares the stored files of the pretrained model."
                   fieldPath: .pipeline
+              properties:
+                network:
+                  default: default
+                  description: Network whose validators train the model.
+                  type: string
+                  maxLength: 63
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
+                      message: network must be lower-case letters, digits and "-", beginning with a letter, such as "default".
+                suspend:
+                  description: While this is true, the Model is not trained and has no training pods. It goes on answering.
+                  type: boolean
+                task:
+                  description: "classification: the labels are classes. regression: they are quantities. embedding: a vector for each text or image. generation: a language model. Default: classification."
+                  type: string
+                  enum:
+                    - classification
+                    - regression
+                    - embedding
+                    - generation
+                architecture:
+                  description: "Architecture of the model. Default: preset tabular for a table, else a small multi-layer perceptron."
+                  default: {}
+                  type: object
+                  properties:
+                    preset:
+                      description: "mlp: one hidden layer of 32 units with relu, or 128 for regression. logistic: no hidden layer. cnn: two convolutional layers, for images. text: the mean of token embeddings. pegasos: a linear support vector machine. tabular: the best for tables, with numbers in bins, and its own defaults for learning.optimizer and learning.batchSize. Default: tabular if data.source or data.format shows a table without a schema, else mlp."
+                      type: string
+                      enum:
+                        - mlp
+                        - logistic
+                        - cnn
+                        - text
+                        - pegasos
+                        - tabular
+                    layers:
+                      description: Layers from first to last, as in the JSON of a Keras model.
+                      minItems: 1
+                      maxItems: 128
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          class_name:
+                            type: string
+                            enum:
+                              - InputLayer
+                              - Dense
+                              - Activation
+                              - ReLU
+                              - LeakyReLU
+                              - Softmax
+                              - Dropout
+                              - SpatialDropout1D
+                              - SpatialDropout2D
+                              - Flatten
+                              - Reshape
+                              - Rescaling
+                              - Embedding
+                              - Conv1D
+                              - Conv2D
+                              - DepthwiseConv2D
+                              - SeparableConv2D
+                              - MaxPooling1D
+                              - MaxPooling2D
+                              - AveragePooling1D
+                              - AveragePooling2D
+                              - GlobalAveragePooling1D
+                              - GlobalAveragePooling2D
+                              - GlobalMaxPooling1D
+                              - GlobalMaxPooling2D
+                              - ZeroPadding2D
+                              - BatchNormalization
+                              - LayerNormalization
+                              - Add
+                              - Concatenate
+                              - LSTM
+                              - GRU
+                            description: Name of the layer in Keras.
+                          config:
+                            description: "Configuration of the layer as in Keras: {units: 32, activation: relu}."
+                            type: object
+                            properties: {}
+                            x-kubernetes-preserve-unknown-fields: true
+                          name:
+                            description: Name by which the layers of a functional model refer to this one.
+                            type: string
+                            maxLength: 256
+                          inbound_nodes:
+                            description: "Inputs of the layer in a functional model, as Keras 3 writes them. Default: the layer before it."
+                            maxItems: 16
+                            type: array
+                            items:
+                              type: object
+                              properties: {}
+                              x-kubernetes-preserve-unknown-fields: true
+                          module:
+                            description: Python module of the layer, as Keras 3 writes it.
+                            type: string
+                            maxLength: 256
+                          registered_name:
+                            description: Written by Keras 3. It is not used.
+                            nullable: true
+                            type: string
+                            maxLength: 256
+                          build_config:
+                            description: Written by Keras 3. It is not used.
+                            type: object
+                            properties: {}
+                            x-kubernetes-preserve-unknown-fields: true
+                        required:
+                          - class_name
+                    keras:
+                      description: "A sequential or functional model of Keras: the text that model.to_json() returns."
+                      type: string
+                      minLength: 1
+                      maxLength: 262144
+                    from:
+                      description: "A model to start from, with its weights: a version that murmur pull or a backup has saved, also a head or a LoRA adapter, or a TensorFlow.js layers model."
+                      type: object
+                      properties:
+                        url:
+                          description: URL of the manifest.cbor or model.json, such as that of a backup in s3://. The files with the weights must be in the same folder.
+                          type: string
+                          maxLength: 2048
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(https?:\/\/[^\s]+|s3:\/\/[a-z0-9][-._a-z0-9]+[a-z0-9](\/.*)?|hf:\/\/datasets\/[A-Za-z0-9][-._A-Za-z0-9]*\/[A-Za-z0-9][-._A-Za-z0-9]*(@[^/]+)?(\/.*)?)$')
+                              message: architecture.from.url must begin with http:// or https:// and hold no spaces, or be s3://BUCKET/PATH or hf://datasets/OWNER/NAME/PATH.
+                        claim:
+                          description: A model in a PersistentVolumeClaim that all validators can mount.
+                          type: object
+                          properties:
+                            claimName:
+                              type: string
+                              maxLength: 253
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                  message: 'architecture.from.claim.claimName must be the name of an object: lower-case letters, digits, "-" and ".".'
+                              description: The PersistentVolumeClaim.
+                            path:
+                              type: string
+                              maxLength: 1024
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[A-Za-z0-9_-][A-Za-z0-9._-]*(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*$')
+                                  message: architecture.from.claim.path must be the path of a file within the volume, such as "model/model.json".
+                              description: Path of the manifest.cbor or model.json in the volume. The files with the weights must be in the same folder.
+                          required:
+                            - claimName
+                            - path
+                        sha256:
+                          type: string
+                          maxLength: 64
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[0-9a-f]{64}$')
+                              message: architecture.from.sha256 must be 64 lower-case hex digits, as sha256sum prints them.
+                          description: "SHA-256 of manifest.cbor. Or that of model.json followed by the files with the weights, in the order of its weightsManifest: cat model.json *.bin | sha256sum."
+                      required:
+                        - sha256
+                      x-kubernetes-validations:
+                        - rule: "(has(self.url) ? 1 : 0) + (has(self.claim) ? 1 : 0) == 1"
+                          message: architecture.from must set exactly one of url and claim.
+                    pretrained:
+                      description: A pretrained transformer from a hub or a volume.
+                      type: object
+                      properties:
+                        hub:
+                          description: A repository on the hub, such as sentence-transformers/all-MiniLM-L6-v2.
+                          type: string
+                          maxLength: 200
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[A-Za-z0-9][-._A-Za-z0-9]*(\/[A-Za-z0-9][-._A-Za-z0-9]*)?$')
+                              message: architecture.pretrained.hub must be the name of a repository, such as sentence-transformers/all-MiniLM-L6-v2.
+                        claim:
+                          description: A folder that save_pretrained has written, in a PersistentVolumeClaim that all validators can mount.
+                          type: object
+                          properties:
+                            claimName:
+                              type: string
+                              maxLength: 253
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                  message: 'architecture.pretrained.claim.claimName must be the name of an object: lower-case letters, digits, "-" and ".".'
+                              description: The PersistentVolumeClaim.
+                            path:
+                              description: "Path of the folder with config.json in the volume. Default: the root of the volume."
+                              type: string
+                              maxLength: 1024
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[A-Za-z0-9_-][A-Za-z0-9._-]*(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*$')
+                                  message: architecture.pretrained.claim.path must be the path of a file within the volume, such as "models/minilm".
+                          required:
+                            - claimName
+                        revision:
+                          description: "Branch, tag or commit of the repository. It is resolved once. Default: main."
+                          type: string
+                          minLength: 1
+                          maxLength: 128
+                        endpoint:
+                          description: "URL of the hub, or of a mirror. It can be changed. Default: https://huggingface.co."
+                          type: string
+                          maxLength: 2048
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^https?:\/\/[^\s/@?#\\][^\s@?#\\]*$')
+                              message: "architecture.pretrained.endpoint must begin with http:// or https:// and hold no spaces, query or password: put a token into tokenSecretRef."
+                        tokenSecretRef:
+                          description: An access token of the hub, for gated and private repositories. It can be changed.
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                              maxLength: 253
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                  message: 'architecture.pretrained.tokenSecretRef.name must be the name of an object: lower-case letters, digits, "-" and ".".'
+                              description: The Secret.
+                            key:
+                              default: token
+                              description: Key of the token in the Secret.
+                              type: string
+                              maxLength: 253
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[-_A-Za-z0-9][-._A-Za-z0-9]*$')
+                                  message: architecture.pretrained.tokenSecretRef.key must be a key of the Secret that does not begin with a dot.
+                                - rule: "!self.endsWith('.key')"
+                                  message: "architecture.pretrained.tokenSecretRef.key must not end in .key, as private keys do: store the token under another key."
+                          required:
+                            - name
+                        quantize:
+                          description: Serves the linear layers with 8-bit or mostly 4-bit weights. Needs onnxruntime.
+                          type: string
+                          enum:
+                            - int8
+                            - int4
+                        chatTemplate:
+                          description: "For task: generation. A chat template in Jinja, for training and serving. Default: that of the model."
+                          type: string
+                          minLength: 1
+                          maxLength: 32768
+                        lora:
+                          description: Trains LoRA adapters. Without it, only a head is trained on frozen embeddings.
+                          type: object
+                          properties:
+                            rank:
+                              type: integer
+                              minimum: 1
+                              maximum: 128
+                              description: Rank of the adapters, r in peft.
+                              format: int32
+                            alpha:
+                              description: "Adapters are scaled by alpha / rank. Default: twice the rank."
+                              type: integer
+                              minimum: 1
+                              maximum: 1024
+                              format: int32
+                            targetModules:
+                              description: "Linear layers that get adapters, by the end of their names, as in peft, or [all-linear]. Default: as in peft."
+                              minItems: 1
+                              maxItems: 16
+                              type: array
+                              items:
+                                type: string
+                                minLength: 1
+                                maxLength: 64
+                            maxLength:
+                              description: "For task: generation. Tokens of a row in training. Longer chats are truncated, and longer texts are split. Default: 512 for chats, and 128 for texts."
+                              type: integer
+                              minimum: 8
+                              maximum: 32768
+                              format: int32
+                            quantizedBase:
+                              description: "true: trains on the weights of quantize, as QLoRA does, which needs much less memory and disk. Default: false, which trains in float32."
+                              type: boolean
+                          required:
+                            - rank
+                        adapter:
+                          description: An existing LoRA adapter in the format of peft. It is served, and with lora, training starts from it.
+                          type: object
+                          properties:
+                            hub:
+                              description: A repository on the hub. It is read with the endpoint and the token of the base.
+                              type: string
+                              maxLength: 200
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[A-Za-z0-9][-._A-Za-z0-9]*(\/[A-Za-z0-9][-._A-Za-z0-9]*)?$')
+                                  message: architecture.pretrained.adapter.hub must be the name of a repository, such as team/support-lora.
+                            revision:
+                              description: "Branch, tag or commit of the repository. It is resolved once. Default: main."
+                              type: string
+                              minLength: 1
+                              maxLength: 128
+                            claim:
+                              description: A folder that peft or murmur pull has written, in a PersistentVolumeClaim that all validators can mount.
+                              type: object
+                              properties:
+                                claimName:
+                                  type: string
+                                  maxLength: 253
+                                  x-kubernetes-validations:
+                                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                      message: 'architecture.pretrained.adapter.claim.claimName must be the name of an object: lower-case letters, digits, "-" and ".".'
+                                  description: The PersistentVolumeClaim.
+                                path:
+                                  description: "Path of the folder with adapter_config.json in the volume. Default: the root of the volume."
+                                  type: string
+                                  maxLength: 1024
+                                  x-kubernetes-validations:
+                                    - rule: self.matches(r'^[A-Za-z0-9_-][A-Za-z0-9._-]*(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*$')
+                                      message: architecture.pretrained.adapter.claim.path must be the path of a file within the volume, such as "adapters/support".
+                              required:
+                                - claimName
+                            upload:
+                              description: A folder that murmur train --adapter sends to the validators.
+                              type: object
+                              properties:
+                                cid:
+                                  type: string
+                                  maxLength: 59
+                                  x-kubernetes-validations:
+                                    - rule: self.matches(r'^bafyrei[a-h][a-z2-7]{50}[aeimquy4]$')
+                                      message: architecture.pretrained.adapter.upload.cid must be the CID that murmur train --dry-run prints.
+                                  description: CID of its two files.
+                              required:
+                                - cid
+                            ignoreBaseName:
+                              description: "true: accepts an adapter that names another base, such as a renamed copy. Shapes must still fit. Default: false."
+                              type: boolean
+                          x-kubernetes-validations:
+                            - rule: "(has(self.hub) ? 1 : 0) + (has(self.claim) ? 1 : 0) + (has(self.upload) ? 1 : 0) == 1"
+                              message: architecture.pretrained.adapter must set exactly one of hub, claim and upload.
+                            - rule: has(self.hub) || !has(self.revision)
+                              message: "architecture.pretrained.adapter takes revision only with hub: remove it."
+                      x-kubernetes-validations:
+                        - rule: "(has(self.hub) ? 1 : 0) + (has(self.claim) ? 1 : 0) == 1"
+                          message: architecture.pretrained must set exactly one of hub and claim.
+                        - rule: has(self.hub) || !(has(self.revision) || has(self.endpoint) || has(self.tokenSecretRef))
+                          message: "architecture.pretrained takes revision, endpoint and tokenSecretRef only with hub: remove them."
+                    vocabulary:
+                      description: "For preset: text. Number of tokens. Features are token ids from 0 to vocabulary - 1."
+                      type: integer
+                      minimum: 2
+                      maximum: 10000000
+                      format: int32
+                    lambda:
+                      description: 'For preset: pegasos. Strength of the regularisation. Default: "0.0001".'
+                      type: string
+                      maxLength: 25
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                          message: architecture.lambda must be a decimal number in quotes such as "0.0001".
+                        - rule: "!self.matches(r'^0([.]0*)?$')"
+                          message: architecture.lambda must be more than zero such as "0.0001".
+                  x-kubernetes-validations:
+                    - rule: "(has(self.preset) ? 1 : 0) + (has(self.layers) ? 1 : 0) + (has(self.from) ? 1 : 0) <= 1"
+                      message: "architecture takes only one of preset, layers and from: remove the others."
+                    - rule: "!has(self.keras) || !(has(self.preset) || has(self.layers) || has(self.from))"
+                      message: "architecture.keras cannot be used with preset, layers or from: remove one of them."
+                      fieldPath: .keras
+                    - rule: "!has(self.pretrained) || !(has(self.preset) || has(self.layers) || has(self.keras))"
+                      message: "architecture.pretrained cannot be used with preset, layers or keras: remove one of them."
+                      fieldPath: .pretrained
+                    - rule: has(self.vocabulary) == (has(self.preset) && self.preset == 'text')
+                      message: "architecture.vocabulary is required with preset: text and must not be set otherwise: set it to the number of tokens."
+                      fieldPath: .vocabulary
+                    - rule: "!has(self.lambda) || (has(self.preset) && self.preset == 'pegasos')"
+                      message: "architecture.lambda can only be used with preset: pegasos: remove it."
+                      fieldPath: .lambda
+                code:
+                  description: Trains with your own code, in a pod beside each validator, instead of architecture.
+                  type: object
+                  properties:
+                    runtime:
+                      description: "Name of the entry in runtimes of the ValidatorNodes that runs the code. It is required, except with tensors: then no pod starts without it."
+                      type: string
+                      maxLength: 63
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
+                          message: code.runtime must be lower-case letters, digits and "-", beginning with a letter, such as "default".
+                    upload:
+                      description: A folder that murmur train has sent. It is the working directory of the code. It requires allowCode.
+                      type: object
+                      properties:
+                        cid:
+                          type: string
+                          maxLength: 59
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^bafyrei[a-h][a-z2-7]{50}[aeimquy4]$')
+                              message: code.upload.cid must be the CID that murmur train --dry-run prints.
+                          description: CID of the packed folder.
+                        file:
+                          type: string
+                          minLength: 1
+                          maxLength: 255
+                          description: Name of the folder or script that was sent.
+                      required:
+                        - cid
+                        - file
+                    image:
+                      description: Replaces the image of the runtime. It requires allowCode.
+                      type: string
+                      maxLength: 512
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[A-Za-z0-9][A-Za-z0-9._:/@-]*$')
+                          message: image must be an image reference such as "registry.example/murmuration:0.1.0", without spaces.
+                    command:
+                      description: Replaces the command of the runtime. It requires allowCode.
+                      minItems: 1
+                      maxItems: 64
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 4096
+                    config:
+                      description: Settings that the code receives. They override the run config of a Flower app.
+                      type: object
+                      additionalProperties:
+                        type: string
+                        maxLength: 1024
+                      maxProperties: 64
+                    nodeConfig:
+                      description: Settings that differ between sites, such as the path of their rows. A Flower app gets them as its node config.
+                      maxItems: 65
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          node:
+                            description: "Name of a validator. Default: all."
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                          config:
+                            type: object
+                            additionalProperties:
+                              type: string
+                              maxLength: 1024
+                            maxProperties: 64
+                            description: Its settings. Those for a named validator override those for all.
+                        required:
+                          - config
+                    rounds:
+                      description: "Training ends after this many rounds. Default: as many as the code asks for."
+                      type: integer
+                      minimum: 1
+                      maximum: 1000000
+                      format: int32
+                    timeoutSeconds:
+                      description: "How long one round or evaluation may take. Default: 1800."
+                      type: integer
+                      minimum: 1
+                      maximum: 86400
+                      format: int32
+                    completeRounds:
+                      description: "true: each round waits for all working validators, as FedAvg does. Default: only in a joint network, and where learning.fanout does not reach all validators. Elsewhere, one that keeps being late skips rounds, and its last change stands in for it."
+                      type: boolean
+                    loss:
+                      description: "Which metric of the code is its loss. Default: loss, or the only one with loss in its name."
+                      type: string
+                      minLength: 1
+                      maxLength: 64
+                    best:
+                      description: "Which version is the best. Default: that with the lowest loss, or the last one if the code reports no loss."
+                      type: object
+                      properties:
+                        mode:
+                          type: string
+                          enum:
+                            - min
+                            - max
+                            - last
+                          description: "min or max: the version with the lowest or the highest value of metric. last: that of the last round."
+                        metric:
+                          description: A metric of the evaluation, by its name in the code.
+                          type: string
+                          minLength: 1
+                          maxLength: 64
+                      required:
+                        - mode
+                    ignoreStrategy:
+                      description: "true: run a Flower app although its strategy aggregates in its own way. Weights are averaged instead."
+                      type: boolean
+                    tensors:
+                      description: The tensors that the owners of a joint network agree on, as murmur network model writes them. With it, other code or settings continue the run.
+                      type: object
+                      properties:
+                        shapes:
+                          type: object
+                          additionalProperties:
+                            maxItems: 8
+                            type: array
+                            items:
+                              type: integer
+                              minimum: 0
+                              format: int64
+                          maxProperties: 4096
+                          description: The shape of each tensor that is exchanged, by its name.
+                        frozen:
+                          description: SHA-256 of the tensors that are not exchanged, if the code has such.
+                          type: string
+                          maxLength: 64
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[0-9a-f]{64}$')
+                              message: code.tensors.frozen must be the 64 hex digits that murmur network model writes.
+                        method:
+                          description: SHA-256 of the server optimizer, the config of the adapter and the use of local tensors, if the code has any.
+                          type: string
+                          maxLength: 64
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[0-9a-f]{64}$')
+                              message: code.tensors.method must be the 64 hex digits that murmur network model writes.
+                      required:
+                        - shapes
+                    imageDigest:
+                      description: The code must run in the image with this digest, and without upload or command.
+                      type: string
+                      maxLength: 71
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^sha256:[0-9a-f]{64}$')
+                          message: "code.imageDigest must be sha256: and 64 hex digits, as after the @ in the name of an image."
+                  x-kubernetes-validations:
+                    - rule: has(self.runtime) || has(self.tensors)
+                      message: "code.runtime is required: name one of the runtimes of the ValidatorNodes."
+                      fieldPath: .runtime
+                    - rule: "!has(self.tensors) || has(self.rounds)"
+                      message: "code.rounds is required with code.tensors, so that all owners end together: set it."
+                      fieldPath: .rounds
+                shards:
+                  description: How versions are stored on validators.
+                  default: {}
+                  type: object
+                  properties:
+                    count:
+                      default: 2
+                      description: Number of ModelShards that a version is divided into.
+                      type: integer
+                      minimum: 1
+                      maximum: 256
+                      format: int32
+                    replicas:
+                      default: 3
+                      description: Number of validators that hold a copy of each shard.
+                      type: integer
+                      minimum: 1
+                      maximum: 100
+                      format: int32
+                    chunkBytes:
+                      default: 131072
+                      description: Size of a chunk, in bytes. It is rounded down to a multiple of 4.
+                      type: integer
+                      minimum: 1024
+                      maximum: 1048576
+                      format: int32
+                pipeline:
+                  description: Divides a pretrained model into stages, which the holders of its shards run.
+                  type: object
+                  properties:
+                    stages:
+                      default: auto
+                      description: "Number of stages, each a ModelShard. It replaces shards.count. auto: as few as fit memory and volumes."
+                      anyOf:
+                        - type: integer
+                        - type: string
+                      x-kubernetes-int-or-string: true
+                      x-kubernetes-validations:
+                        - rule: "type(self) == string ? self == 'auto' : int(self) >= 1 && int(self) <= 64"
+                          message: pipeline.stages must be a number from 1 to 64, or auto.
+                    split:
+                      description: "Split learning: every validator runs the first and the last layer itself, and sends no tokens or labels."
+                      type: boolean
+                serving:
+                  description: Which version answers requests for predictions, and who may ask.
+                  type: object
+                  properties:
+                    version:
+                      description: "best: the certified version with the lowest loss on the validation rows. latest: the weights in training. A number or CID: that stored version, to roll back. Default: best."
+                      type: string
+                      maxLength: 64
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^(best|latest|[1-9][0-9]{0,14}|bafy[a-z2-7]{55})$')
+                          message: serving.version must be best, latest, or the number in quotes or the CID of a stored version, as murmur versions lists them.
+                    gate:
+                      description: "After a change of data or spec, the earlier version answers until the new one is good enough. Default: {}, except with version latest, or a code.best that is not the loss."
+                      type: object
+                      properties:
+                        promotion:
+                          description: "Automatic (default): the new version answers as soon as it keeps minLead. Manual: it waits for murmur promote after every change."
+                          type: string
+                          enum:
+                            - Automatic
+                            - Manual
+                        minLead:
+                          description: "Share of the served version's lead over the trivial baseline that a new version must keep, as decimal text. Default: 0.5."
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: serving.gate.minLead must be a decimal number in quotes such as "0.5".
+                            - rule: self.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.matches(r'^[0-9.]+$')
+                              message: serving.gate.minLead must be from "0" to "1" such as "0.5".
+                        promoted:
+                          description: Number of a held-back version that may answer anyway, as may the better ones from the same data and spec. murmur promote sets it.
+                          type: integer
+                          minimum: 1
+                          format: int64
+                        enabled:
+                          description: "false: a new version answers at once, however bad it is. Default: true."
+                          type: boolean
+                    validatorSelector:
+                      description: "Labels of the ValidatorNodes that compute answers. The others forward requests to them. Default: all."
+                      type: object
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                            message: a label must be at most 63 letters, digits, "-", "_" and ".", beginning and ending with a letter or digit.
+                      maxProperties: 64
+                    scaleToZero:
+                      description: "Lets fleets with sleep give up the last pod that answers. {} has the defaults. Default: one fleet stays awake."
+                      type: object
+                      properties:
+                        holdSeconds:
+                          default: 300
+                          description: How long a pod that still runs holds a request while others wake. Then the request gets status 503.
+                          type: integer
+                          minimum: 1
+                          maximum: 1800
+                          format: int32
+                    receipts:
+                      description: "Which answers are computed with exact arithmetic and signed. onRequest (default): those for which the client asks. always: all."
+                      type: string
+                      enum:
+                        - onRequest
+                        - always
+                    prefixCache:
+                      description: "Whether completions reuse what was computed for earlier prompts with the same start and cache_salt. Clients can tell from an answer that another has sent that start. Default: true."
+                      type: boolean
+                    allowedOrigins:
+                      description: "Origins whose pages may call this Model from a browser, in lower case and without a path: https://app.example.org. Default: none."
+                      maxItems: 32
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 300
+                        pattern: ^[a-z][-a-z0-9]*:\/\/([-.a-z0-9]+|\[[:0-9a-f]+\])(:[0-9]{1,5})?$
+                    apiKeySecretRef:
+                      description: "An API key that requests for predictions must have. Default: none is needed."
+                      type: object
+                      properties:
+                        name:
+                          type: string
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                              message: 'serving.apiKeySecretRef.name must be the name of an object: lower-case letters, digits, "-" and ".".'
+                          description: The Secret.
+                        key:
+                          default: apiKey
+                          description: Key of the API key in the Secret. During a rotation, the one under <key>.previous is accepted too.
+                          type: string
+                          maxLength: 253
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[-._A-Za-z0-9]+$')
+                              message: serving.apiKeySecretRef.key must be a key of the Secret.
+                      required:
+                        - name
+                    service:
+                      description: Settings of the Model's Service.
+                      type: object
+                      properties:
+                        type:
+                          description: "Type of the Service. Default: ClusterIP."
+                          type: string
+                          enum:
+                            - ClusterIP
+                            - NodePort
+                            - LoadBalancer
+                        annotations:
+                          description: Annotations of the Service, such as settings of a load balancer.
+                          type: object
+                          additionalProperties:
+                            type: string
+                            maxLength: 16384
+                          maxProperties: 64
+                          x-kubernetes-validations:
+                            - rule: self.all(name, !name.startsWith('murmuration.dev/'))
+                              message: "names must not begin with murmuration.dev/, which the operator alone sets: choose another name."
+                backup:
+                  description: "Writes each version that is to answer to a bucket, from which architecture.from can restore it: the best, the approved or the pinned one."
+                  type: object
+                  properties:
+                    url:
+                      type: string
+                      maxLength: 1024
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^(s3:\/\/[a-z0-9][-._a-z0-9]+[a-z0-9](\/.*)?)$')
+                          message: backup.url must name a bucket and a prefix, such as s3://models/churn.
+                      description: "A folder for this Model alone, such as s3://models/loans. Validators need a grant for it with write: true."
+                  required:
+                    - url
+                data:
+                  description: Data that the model is trained and tested on. Without them, a pretrained model is served as it is. code needs none.
+                  type: object
+                  x-kubernetes-validations:
+                    - rule: (has(self.source) && (has(self.source.builtin) || has(self.source.url) || has(self.source.configMap) || has(self.source.claim) || has(self.source.upload))) || (has(self.partition) && self.partition == 'own')
+                      message: "data.source must set exactly one of builtin, url, configMap, claim and upload. Without shared data, set data.partition: own and data.schema."
+                      fieldPath: .source
+                    - rule: "!has(self.ownFiles) || (has(self.partition) && self.partition == 'own')"
+                      message: "data.ownFiles requires data.partition: own. Set it, or remove data.ownFiles."
+                      fieldPath: .ownFiles
+                    - rule: "!has(self.minRows) || (has(self.partition) && self.partition == 'own')"
+                      message: "data.minRows requires data.partition: own. Set it, or remove data.minRows."
+                      fieldPath: .minRows
+                    - rule: "!has(self.probe) || (self.probe == 'source') == (has(self.source) && (has(self.source.builtin) || has(self.source.url) || has(self.source.configMap) || has(self.source.claim) || has(self.source.upload)))"
+                      message: "data.probe must be source with data.source, and own without it: remove data.probe, or change data.source."
+                      fieldPath: .probe
+                    - rule: (has(self.source) && (has(self.source.builtin) || has(self.source.url) || has(self.source.configMap) || has(self.source.claim) || has(self.source.upload))) || !(has(self.sha256) || (has(self.labels) && has(self.labels.sha256)))
+                      message: "data.sha256 and data.labels.sha256 cannot be used without data.source, since each validator has other files: remove them."
+                      fieldPath: .sha256
+                    - rule: "!(has(self.source.url) && self.source.url.startsWith('http')) || has(self.sha256)"
+                      message: "data.sha256 is required with data.source.url: run sha256sum on the file and set it."
+                      fieldPath: .sha256
+                    - rule: "!(has(self.source.url) && self.source.url.startsWith('http')) || !has(self.labels) || has(self.labels.sha256)"
+                      message: "data.labels.sha256 is required with data.source.url: run sha256sum on the file with the labels and set it."
+                      fieldPath: .labels
+                    - rule: "!has(self.labels) || !has(self.format) || self.format != 'npz'"
+                      message: "data.labels cannot be used with data.format npz: remove data.labels, or change data.format."
+                      fieldPath: .labels
+                    - rule: "!has(self.format) || self.format != 'idx' || has(self.labels)"
+                      message: "data.labels is required with data.format idx: set data.labels.file to the name of the file with the labels."
+                      fieldPath: .format
+                    - rule: "!has(self.source.builtin) || !has(self.format) || self.format in ['auto', 'csv']"
+                      message: "data.format must be auto or csv with data.source.builtin: remove it."
+                      fieldPath: .format
+                  properties:
+                    source:
+                      description: Where the data are. Without it, each validator has only its own data.
+                      default: {}
+                      type: object
+                      properties:
+                        builtin:
+                          description: A data set that is part of the release.
+                          type: string
+                          enum:
+                            - digits
+                            - spambase
+                        url:
+                          description: URL of a file on a web server, which requires data.sha256, or of a file or folder in a bucket or on a hub. The grants of the fleet have the credentials.
+                          type: string
+                          maxLength: 2048
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(https?:\/\/[^\s]+|s3:\/\/[a-z0-9][-._a-z0-9]+[a-z0-9](\/.*)?|hf:\/\/datasets\/[A-Za-z0-9][-._A-Za-z0-9]*\/[A-Za-z0-9][-._A-Za-z0-9]*(@[^/]+)?(\/.*)?)$')
+                              message: data.source.url must begin with http:// or https:// and hold no spaces, or be s3://BUCKET/PATH or hf://datasets/OWNER/NAME/PATH.
+                        configMap:
+                          description: A file in a ConfigMap.
+                          type: object
+                          properties:
+                            name:
+                              type: string
+                              maxLength: 253
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                  message: 'data.source.configMap.name must be the name of an object: lower-case letters, digits, "-" and ".".'
+                            key:
+                              default: data.csv
+                              description: Key of the file in the ConfigMap.
+                              type: string
+                              maxLength: 253
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[-._A-Za-z0-9]+$')
+                                  message: data.source.configMap.key must be a key of the ConfigMap.
+                          required:
+                            - name
+                        claim:
+                          description: A file or folder in a PersistentVolumeClaim that all validators can mount.
+                          type: object
+                          properties:
+                            claimName:
+                              type: string
+                              maxLength: 253
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                  message: 'data.source.claim.claimName must be the name of an object: lower-case letters, digits, "-" and ".".'
+                              description: The PersistentVolumeClaim.
+                            path:
+                              type: string
+                              maxLength: 1024
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[A-Za-z0-9_-][A-Za-z0-9._-]*(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*$')
+                                  message: data.source.claim.path must be the path of a file within the volume, such as "train.csv".
+                              description: Path of the file in the volume, or of a folder with PNG, JPEG or WebP images or with the parts of a table.
+                          required:
+                            - claimName
+                            - path
+                        upload:
+                          description: A file or folder that murmur train sends to the validators. They keep it while a Model names it.
+                          type: object
+                          properties:
+                            cid:
+                              type: string
+                              maxLength: 59
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^bafyrei[a-h][a-z2-7]{50}[aeimquy4]$')
+                                  message: data.source.upload.cid must be the CID that murmur train --dry-run prints.
+                              description: CID of the data. Validators accept only bytes that match it.
+                            file:
+                              type: string
+                              minLength: 1
+                              maxLength: 255
+                              description: Name of the file or folder that was sent.
+                          required:
+                            - cid
+                            - file
+                      x-kubernetes-validations:
+                        - rule: "(has(self.builtin) ? 1 : 0) + (has(self.url) ? 1 : 0) + (has(self.configMap) ? 1 : 0) + (has(self.claim) ? 1 : 0) + (has(self.upload) ? 1 : 0) <= 1"
+                          message: data.source must set exactly one of builtin, url, configMap, claim and upload.
+                    sha256:
+                      description: SHA-256 of the file as stored. A file with another digest is refused.
+                      type: string
+                      maxLength: 64
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[0-9a-f]{64}$')
+                          message: data.sha256 must be 64 lower-case hex digits, as sha256sum prints them.
+                    format:
+                      default: auto
+                      description: "csv, parquet, jsonl (JSON Lines, or an array of records), xlsx: a table with a label column. npz: NumPy arrays x and y. idx: the format of MNIST, requires data.labels. images: a zip, tar or folder that has a folder of PNG, JPEG or WebP images for each class, or a table of labels. auto: detected from the content."
+                      type: string
+                      enum:
+                        - auto
+                        - csv
+                        - npz
+                        - idx
+                        - images
+                        - parquet
+                        - jsonl
+                        - xlsx
+                    shape:
+                      description: "Shape of a record: [28, 28, 1] is height, width, channels. Images are resized to it. Default: the shape in the file, or 64 x 64 for images that are large or of different sizes."
+                      minItems: 1
+                      maxItems: 4
+                      type: array
+                      items:
+                        type: integer
+                        minimum: 1
+                        maximum: 65536
+                        format: int32
+                    labels:
+                      description: "A separate file with the labels, for format idx, or for a table without a label column. For images: a table with their file names and labels."
+                      type: object
+                      properties:
+                        file:
+                          type: string
+                          maxLength: 1024
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[A-Za-z0-9_-][A-Za-z0-9._-]*(\/[A-Za-z0-9_-][A-Za-z0-9._-]*)*$')
+                              message: data.labels.file must be the path of a file within the volume, such as "train-labels-idx1-ubyte.gz".
+                          description: Name of the file with the labels. It must be in the same folder, ConfigMap or URL path as the records.
+                        sha256:
+                          description: SHA-256 of the file with the labels.
+                          type: string
+                          maxLength: 64
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[0-9a-f]{64}$')
+                              message: data.labels.sha256 must be 64 lower-case hex digits, as sha256sum prints them.
+                      required:
+                        - file
+                    label:
+                      description: 'Label column of a table: its name, "first", "last", or its number in quotes, from "1" on. Default: a column named label, class, target or y if its values fit, else the last one. For npz: name of the array of labels.'
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                    text:
+                      description: Columns of a table with raw text, for architecture.pretrained. They are joined in this order, and other columns are not used.
+                      minItems: 1
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                    ignore:
+                      description: 'Columns of a table to leave out: names, "first", "last", or numbers in quotes, from "1" on.'
+                      minItems: 1
+                      maxItems: 1000
+                      type: array
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                    keep:
+                      description: Columns of a table that are features, although they look like the numbers of patients or give the label away.
+                      minItems: 1
+                      maxItems: 1000
+                      type: array
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                    categories:
+                      description: Columns of a table whose numbers are categories, not quantities. Columns of text always are.
+                      minItems: 1
+                      maxItems: 1000
+                      type: array
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                    words:
+                      description: "Columns of a table with free text, whose words are used beside the other columns, without a pretrained model. Requires columnEncoding: extended. Versions list the words that are frequent in the training rows of data.source."
+                      minItems: 1
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                    missing:
+                      description: "How rows of a table with empty cells are handled. refuse: no validator trains until the table is fixed. drop: the rows are left out. fill: the cells get the mean of the column, or its most frequent category; with columnEncoding extended, being empty is a value, and rows without a label are left out. Default: fill with columnEncoding extended, drop with text, and refuse otherwise or with a schema."
+                      type: string
+                      enum:
+                        - refuse
+                        - drop
+                        - fill
+                    columnEncoding:
+                      description: "How the columns of a table become features. basic: one for each number, date and category. extended: a date also gives hour, weekday and month, a column can have thousands of codes, being empty is a value with missing: fill, and labels that are never negative get no negative predictions. Default: extended for a table that gets or has preset: tabular, unless it has a schema; that of architecture.from; else basic."
+                      type: string
+                      enum:
+                        - basic
+                        - extended
+                    classLabels:
+                      description: "How a ClassLabel is read, which the library datasets stores in Parquet as numbers with a list of names. Default: names; numbers with a schema or architecture.from."
+                      type: string
+                      enum:
+                        - numbers
+                        - names
+                    tokenization:
+                      description: "For task: generation. The rules by which rows become tokens. 3 learns tool calls and thoughts, leaves out rows that are marked as bad, and corrects errors of 2, which adapters that were trained with it keep. Default: that of architecture.from, or else 3."
+                      type: integer
+                      minimum: 2
+                      maximum: 3
+                      format: int32
+                    missingValues:
+                      description: 'Texts that mean a missing cell, such as "-999". Empty cells always do, and so do NA, None and the like among numbers and dates. With [], NA is a category. Default: ?, NA, N/A, NaN, null, - and errors of spreadsheets.'
+                      maxItems: 32
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 64
+                    dialect:
+                      description: The format of a table, if it cannot be detected from its first lines.
+                      type: object
+                      properties:
+                        separator:
+                          description: The delimiter between cells.
+                          type: string
+                          enum:
+                            - comma
+                            - semicolon
+                            - tab
+                            - pipe
+                            - blanks
+                        decimal:
+                          description: "The decimal mark: 3.5 or 3,5."
+                          type: string
+                          enum:
+                            - point
+                            - comma
+                        header:
+                          description: Whether the first row has the column names.
+                          type: string
+                          enum:
+                            - present
+                            - absent
+                        dates:
+                          description: Whether 3/4/2024 is 3 April (dayFirst) or 4 March (monthFirst).
+                          type: string
+                          enum:
+                            - dayFirst
+                            - monthFirst
+                        encoding:
+                          description: "Character encoding, such as windows-1251. Default: Unicode if the file is valid Unicode, else windows-1252."
+                          type: string
+                          minLength: 1
+                          maxLength: 32
+                        sheet:
+                          description: "The sheet of an Excel workbook. Default: the one with train in its name, else the first that has a table."
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                    classes:
+                      description: "Number of classes. Labels are names, or numbers from 0 to classes - 1. Default: counted in the data."
+                      type: integer
+                      minimum: 2
+                      maximum: 65536
+                      format: int32
+                    scale:
+                      description: "Features are divided by this number. Default: 255 for bytes; other columns are standardised to mean 0 and standard deviation 1."
+                      type: string
+                      maxLength: 25
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                          message: data.scale must be a decimal number in quotes such as "16".
+                        - rule: "!self.matches(r'^0([.]0*)?$')"
+                          message: data.scale must be more than zero, because features are divided by it.
+                    partition:
+                      default: iid
+                      description: "Which rows a validator trains on. iid: equal random parts. byLabel: parts with few labels each. With both, every validator reads the whole file. own: the validator's local data; then data.source, if set, is used for validation and testing only."
+                      type: string
+                      enum:
+                        - iid
+                        - byLabel
+                        - own
+                    ownFiles:
+                      description: Own data for this Model, as murmur own-data has sent them to single validators. Others use spec.data of their ValidatorNode.
+                      maxItems: 256
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          node:
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                            description: The ValidatorNode that has the file.
+                          cid:
+                            type: string
+                            maxLength: 59
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^bafyrei[a-h][a-z2-7]{50}[aeimquy4]$')
+                                message: data.ownFiles.cid must be the CID that murmur own-data writes.
+                            description: CID of the file with a secret salt, so that it says nothing about the content.
+                          label:
+                            description: "Label column of this file. Default: data.label."
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                          dialect:
+                            description: How this file is written, where that differs from data.dialect.
+                            type: object
+                            properties:
+                              separator:
+                                description: The delimiter between cells.
+                                type: string
+                                enum:
+                                  - comma
+                                  - semicolon
+                                  - tab
+                                  - pipe
+                                  - blanks
+                              decimal:
+                                description: "The decimal mark: 3.5 or 3,5."
+                                type: string
+                                enum:
+                                  - point
+                                  - comma
+                              header:
+                                description: Whether the first row has the column names.
+                                type: string
+                                enum:
+                                  - present
+                                  - absent
+                              dates:
+                                description: Whether 3/4/2024 is 3 April (dayFirst) or 4 March (monthFirst).
+                                type: string
+                                enum:
+                                  - dayFirst
+                                  - monthFirst
+                              encoding:
+                                description: "Character encoding, such as windows-1251. Default: Unicode if the file is valid Unicode, else windows-1252."
+                                type: string
+                                minLength: 1
+                                maxLength: 32
+                              sheet:
+                                description: "The sheet of an Excel workbook. Default: the one with train in its name, else the first that has a table."
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                          mapping:
+                            description: Names, spellings and units of this file that differ from those of the Model.
+                            type: object
+                            properties:
+                              header:
+                                description: Names of the columns, for a file without a header.
+                                minItems: 1
+                                maxItems: 4096
+                                type: array
+                                items:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                              columns:
+                                description: The columns that differ from those of the Model.
+                                minItems: 1
+                                maxItems: 1000
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    name:
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 253
+                                      description: Name of the column in the Model. The label is a column like the others.
+                                    from:
+                                      description: "Name of the column in this file. Default: the same."
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 253
+                                    unknown:
+                                      description: Values that mean a missing cell in this column. "0" also stands for 0.0.
+                                      minItems: 1
+                                      maxItems: 1000
+                                      type: array
+                                      items:
+                                        type: string
+                                        maxLength: 253
+                                    values:
+                                      description: Other spellings of categories or classes.
+                                      minItems: 1
+                                      maxItems: 1000
+                                      type: array
+                                      items:
+                                        type: object
+                                        properties:
+                                          from:
+                                            minItems: 1
+                                            maxItems: 1000
+                                            type: array
+                                            items:
+                                              type: string
+                                              maxLength: 253
+                                            description: Values in this file.
+                                          to:
+                                            type: string
+                                            minLength: 1
+                                            maxLength: 253
+                                            description: The category or class of the Model that they stand for.
+                                        required:
+                                          - from
+                                          - to
+                                    factor:
+                                      description: 'Numbers are multiplied by it to get the unit of the Model: "0.45359" for pounds in place of kilograms.'
+                                      type: string
+                                      maxLength: 32
+                                      pattern: ^(0\.0*[1-9][0-9]*|[1-9][0-9]*(\.[0-9]+)?)$
+                                    absent:
+                                      description: "true: the file lacks this column, and all its cells count as missing. Requires data.missing: fill."
+                                      type: boolean
+                                  required:
+                                    - name
+                        required:
+                          - node
+                          - cid
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - node
+                    minRows:
+                      description: "For partition: own. A validator whose own data have fewer usable rows does not train on them. Default: no minimum."
+                      type: integer
+                      minimum: 1
+                      maximum: 1000000000
+                      format: int32
+                    schema:
+                      description: "Columns, classes and scaling. Default: inferred from data.source. murmur data --schema suggests one."
+                      type: object
+                      properties:
+                        columns:
+                          description: The feature columns of a table. Files may have them in any order, and other columns are not used.
+                          minItems: 1
+                          maxItems: 1000
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                                description: Name of the column in the header of each file.
+                              kind:
+                                description: "What the cells are. A date counts as seconds since 1970. Default: category with categories, else number."
+                                type: string
+                                enum:
+                                  - number
+                                  - boolean
+                                  - date
+                                  - category
+                              categories:
+                                description: All values of the column. Each becomes a feature that is 0 or 1.
+                                minItems: 1
+                                maxItems: 1000
+                                type: array
+                                items:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                              unit:
+                                description: "A currency or percent sign that the numbers have. For durations in Parquet files: s, ms, us or ns."
+                                type: string
+                                minLength: 1
+                                maxLength: 8
+                              fill:
+                                description: "For data.missing: fill in the basic encoding. The value that an empty cell gets. Default: none may be empty."
+                                type: string
+                                minLength: 1
+                                maxLength: 253
+                              offset:
+                                description: 'Subtracted from each number: about the mean. Default: "0".'
+                                type: string
+                                maxLength: 40
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^-?(0|[1-9][0-9]{0,17})(\.[0-9]{1,18})?$')
+                                    message: data.schema.columns.offset must be a decimal number in quotes such as "-2.5".
+                              factor:
+                                description: 'The difference is multiplied by it: about 1 / standard deviation. Default: "1".'
+                                type: string
+                                maxLength: 40
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^-?(0|[1-9][0-9]{0,17})(\.[0-9]{1,18})?$')
+                                    message: data.schema.columns.factor must be a decimal number in quotes such as "0.05".
+                              bins:
+                                description: "For preset: tabular. Edges of the bins, as decimal texts in the unit of the column. Numbers far beyond them are clipped. Default: fixed multiples of 1 / factor around offset."
+                                minItems: 2
+                                maxItems: 256
+                                type: array
+                                items:
+                                  type: string
+                                  maxLength: 40
+                                  pattern: ^-?(0|[1-9][0-9]{0,17})(\.[0-9]{1,18})?$
+                            required:
+                              - name
+                            x-kubernetes-validations:
+                              - rule: "!has(self.kind) || (self.kind == 'category') == has(self.categories)"
+                                message: "data.schema.columns.categories is required with kind: category and must not be set otherwise: remove kind."
+                              - rule: "!has(self.categories) || !(has(self.offset) || has(self.factor) || has(self.unit))"
+                                message: "data.schema.columns.categories cannot be used with offset, factor or unit: remove them."
+                              - rule: "!has(self.categories) || !has(self.bins)"
+                                message: "data.schema.columns.categories cannot be used with bins: remove the bins."
+                        classes:
+                          description: "For task: classification. Names of all classes."
+                          minItems: 2
+                          maxItems: 10000
+                          type: array
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                        target:
+                          description: "For task: regression. How labels are scaled."
+                          type: object
+                          properties:
+                            offset:
+                              type: string
+                              maxLength: 40
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^-?(0|[1-9][0-9]{0,17})(\.[0-9]{1,18})?$')
+                                  message: data.schema.target.offset must be a decimal number in quotes such as "-2.5".
+                              description: "Subtracted from each label: about their mean."
+                            factor:
+                              type: string
+                              maxLength: 40
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^-?(0|[1-9][0-9]{0,17})(\.[0-9]{1,18})?$')
+                                  message: data.schema.target.factor must be a decimal number in quotes such as "0.05".
+                              description: "The difference is multiplied by it: about 1 / standard deviation."
+                            nonNegative:
+                              description: "For data.columnEncoding: extended. Whether labels are never negative, so that predictions are not either."
+                              type: boolean
+                          required:
+                            - offset
+                            - factor
+                    probe:
+                      description: "Where the rows for validation, testing and judging models come from. source: data.source. own: each validator holds them out of its local data and never sends them; this requires partition: own and data.schema. Default: own without data.source."
+                      type: string
+                      enum:
+                        - source
+                        - own
+                    users:
+                      description: "Allows users of the network to send data and models (murmur user join). Default: not allowed."
+                      type: object
+                      properties:
+                        retainSeconds:
+                          default: 86400
+                          description: Seconds until a validator deletes a user's rows. It also deletes them when the user's membership ends.
+                          type: integer
+                          minimum: 1
+                          maximum: 31536000
+                          format: int32
+                        maxRows:
+                          default: 10000
+                          description: Maximum number of rows that a validator keeps for all users together.
+                          type: integer
+                          minimum: 1
+                          maximum: 1000000
+                          format: int32
+                        maxRowsPerUser:
+                          default: 1000
+                          description: Maximum number of rows that a validator keeps for one user.
+                          type: integer
+                          minimum: 1
+                          maximum: 1000000
+                          format: int32
+                      x-kubernetes-validations:
+                        - rule: self.maxRowsPerUser <= self.maxRows
+                          message: "data.users.maxRowsPerUser must not be more than data.users.maxRows: lower it, or raise maxRows."
+                          fieldPath: .maxRowsPerUser
+                    split:
+                      description: Which rows are held out for testing and validation.
+                      default: {}
+                      type: object
+                      properties:
+                        seed:
+                          default: 42
+                          description: Seed for choosing the held-out rows at random.
+                          type: integer
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
+                        testRows:
+                          description: "Number of rows to measure the accuracy with. No validator trains on them. Default: a fifth of the rows, or half of data.source with partition: own, and at most 2000. LoRA takes as many as it can evaluate in seconds."
+                          type: integer
+                          minimum: 1
+                          maximum: 1000000
+                          format: int32
+                        validationRows:
+                          description: "Number of rows by which the best version is chosen. They are not test rows, and no validator trains on them. Default: a tenth of the other rows, but 50 to 2000 as far as they allow; none with serving.version latest."
+                          type: integer
+                          minimum: 1
+                          maximum: 1000000
+                          format: int32
+                        group:
+                          description: Column of a table that names a patient, a machine or the like. Whole groups are held out, so the metrics are those for new ones. The column is no feature, unless it is in data.keep or findGroups is false.
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                        findGroups:
+                          description: "Whether a column that names repeated patients, machines or the like is looked for, and then used as group is. Without one, dates along which the labels drift are used as time is. With false, the metrics hold only for the patients and days that the model was trained on. Default: true."
+                          type: boolean
+                        time:
+                          description: Column of a table with dates or numbers. The newest rows are test rows, and those just before them validation rows.
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                        given:
+                          description: "Whether to use the sets that a folder or an archive comes with: files or folders named train and test, and val if there is one. All rows of test are then test rows, unless testRows is set. Of images, those of val are, if test has none with labels."
+                          type: boolean
+                        explicit:
+                          type: array
+                          maxItems: 4
+                          items:
+                            type: string
+                            maxLength: 16
+                          description: No longer used. The operator removes it from stored Models.
+                learning:
+                  description: How validators train the model together.
+                  default: {}
+                  type: object
+                  x-kubernetes-validations:
+                    - rule: (has(self.merge) && self.merge == 'limited') == has(self.mergeLimit)
+                      message: "learning.mergeLimit is required with merge: limited and must not be set otherwise: set both or neither."
+                      fieldPath: .mergeLimit
+                    - rule: "!(has(self.compression) && has(self.compression.partitions)) || !has(self.strategy) || (self.strategy == 'gossip')"
+                      message: "learning.compression.partitions can only be used with strategy: gossip: remove it, or use compression.topK."
+                      fieldPath: .compression
+                    - rule: "!(has(self.compression) && has(self.compression.topK)) || has(self.strategy) && (self.strategy == 'outer' || self.strategy == 'federated' || self.strategy == 'grouped')"
+                      message: "learning.compression.topK can only be used with strategy: outer or federated or grouped: remove it, or use compression.partitions."
+                      fieldPath: .compression
+                    - rule: "!(has(self.compression) && has(self.compression.rank)) || has(self.strategy) && (self.strategy == 'outer' || self.strategy == 'federated' || self.strategy == 'grouped')"
+                      message: "learning.compression.rank can only be used with strategy: outer or federated or grouped: remove it, or use compression.partitions."
+                      fieldPath: .compression
+                    - rule: "!(has(self.tokens)) || !has(self.strategy) || (self.strategy == 'gossip' || self.strategy == 'outer')"
+                      message: "learning.tokens can only be used with strategy: gossip or outer: remove it, or change the strategy."
+                      fieldPath: .tokens
+                    - rule: "!has(self.inRounds) || !self.inRounds || ((!has(self.strategy) || self.strategy == 'gossip') && !has(self.tokens) && !(has(self.compression) && has(self.compression.partitions)))"
+                      message: "learning.inRounds needs strategy: gossip, without tokens and compression.partitions, since a round averages all weights: remove it."
+                      fieldPath: .inRounds
+                    - rule: "!(has(self.outer)) || has(self.strategy) && (self.strategy == 'outer')"
+                      message: "learning.outer can only be used with strategy: outer: remove it, or set strategy: outer."
+                      fieldPath: .outer
+                    - rule: "!(has(self.aggregator)) || has(self.strategy) && (self.strategy == 'federated' || self.strategy == 'grouped')"
+                      message: "learning.aggregator can only be used with strategy: federated or grouped: remove it, or change the strategy."
+                      fieldPath: .aggregator
+                    - rule: "!has(self.aggregator) || !has(self.aggregator.groups) || (has(self.strategy) && self.strategy == 'grouped')"
+                      message: "learning.aggregator.groups can only be used with strategy: grouped: remove it, or set strategy: grouped."
+                      fieldPath: .aggregator
+                    - rule: "!has(self.stopAtTarget) || !self.stopAtTarget || has(self.target)"
+                      message: "learning.stopAtTarget needs a learning.target to stop at: set one, or remove stopAtTarget."
+                      fieldPath: .stopAtTarget
+                    - rule: "!has(self.stopAtTarget) || !self.stopAtTarget || !has(self.secureSum) || !self.secureSum"
+                      message: "learning.stopAtTarget cannot be used with learning.secureSum, since each owner would have to tell whether its own rows meet the target: remove it, and use learning.earlyStopping."
+                      fieldPath: .stopAtTarget
+                  properties:
+                    strategy:
+                      description: "gossip: validators train and exchange models with each other, without a leader. outer: gossip with momentum, for large localSteps. federated: one elected validator averages the models. grouped: each group has an aggregator, and the aggregators gossip. Default: common rounds for own data and code, else gossip."
+                      type: string
+                      enum:
+                        - gossip
+                        - outer
+                        - federated
+                        - grouped
+                    waitMilliseconds:
+                      description: "Mean milliseconds from one exchange to the next, training included. Default: 200."
+                      type: integer
+                      minimum: 10
+                      maximum: 3600000
+                      format: int32
+                    pace:
+                      description: "fixed: one exchange every waitMilliseconds. adaptive: as fast as CPU, peers and votes allow, until the model has reached its target or stopped improving. From then on, waitMilliseconds applies. Default: adaptive; fixed with waitMilliseconds, code, privacy or audit."
+                      type: string
+                      enum:
+                        - fixed
+                        - adaptive
+                    inRounds:
+                      description: "For strategy: gossip. true: all validators train from the same weights, wait briefly for each other, and go on from the mean. That needs fewer rows, above all with localSteps: 1. They gossip if they are more than 16, or while messages take longer than training. Default: true for task: generation, where the other fields allow it."
+                      type: boolean
+                    commonRounds:
+                      description: "{}: all members agree on the result of each round, which is that of FedAvg, on the best version and on the end. It is the default with data.partition: own and with code, unless strategy or a field for gossip is set."
+                      type: object
+                      properties:
+                        maxShare:
+                          description: "In a joint network, the largest share that one owner has in a round, whatever rows it claims. Default: twice an equal share."
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.commonRounds.maxShare must be a decimal number in quotes such as "0.4".
+                            - rule: self.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.matches(r'^[0-9.]+$')
+                              message: learning.commonRounds.maxShare must be from "0" to "1" such as "0.4".
+                    secureSum:
+                      description: "true: in the common rounds of three owners or more, each learns only the sum of all changes, rows and figures. All owners must take part in each round, and a poisoning one cannot be found. Experimental. Default: false."
+                      type: boolean
+                    localSteps:
+                      description: "Training steps between two exchanges. Default: 10; 2 with LoRA, or 1 for generation with inRounds; 50 with code, where they are the optimizer steps in a round of a training loop."
+                      type: integer
+                      minimum: 1
+                      maximum: 10000
+                      format: int32
+                    batchSize:
+                      description: "Number of rows in a training step. Default: 32; 128 with preset: tabular; with LoRA 1 for generation, else 16."
+                      type: integer
+                      minimum: 1
+                      maximum: 65536
+                      format: int32
+                    gradientAccumulationSteps:
+                      description: "For LoRA. A training step adds up the gradients of this many batches. Default: 1."
+                      type: integer
+                      minimum: 1
+                      maximum: 1024
+                      format: int32
+                    epochs:
+                      description: "For LoRA. Training ends after this many passes of the fleet over the present rows. Default: it goes on."
+                      type: integer
+                      minimum: 1
+                      maximum: 10000
+                      format: int32
+                    checkpointSeconds:
+                      description: "Seconds between two checkpoints: a crash of a validator loses at most this much of its training. Default: 10."
+                      type: integer
+                      minimum: 1
+                      maximum: 3600
+                      format: int32
+                    classWeights:
+                      description: "For task: classification. How much the rows of each class count in the loss. Default: all count equally."
+                      type: object
+                      properties:
+                        balanced:
+                          description: Weights that are inversely proportional to the frequency of each class in the shared training rows.
+                          type: boolean
+                          enum:
+                            - true
+                        byClass:
+                          description: Weights by the name of the class, as decimal text. Other classes have weight "1". Only ratios matter.
+                          type: object
+                          additionalProperties:
+                            type: string
+                            maxLength: 25
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                                message: learning.classWeights.byClass must be a decimal number in quotes such as "3".
+                              - rule: "!self.matches(r'^0([.]0*)?$')"
+                                message: learning.classWeights.byClass must be more than zero such as "3".
+                          maxProperties: 256
+                      x-kubernetes-validations:
+                        - rule: "(has(self.balanced) ? 1 : 0) + (has(self.byClass) ? 1 : 0) == 1"
+                          message: 'learning.classWeights must have either balanced: true or byClass, such as byClass: {fraud: "3"}.'
+                    merge:
+                      description: "For strategy: gossip. How a received model is merged with the local model. ageWeighted: weighted by the number of updates in each. mean: unweighted. limited: as ageWeighted, but if the numbers differ by more than mergeLimit, the model with more updates is used as it is. pooled: as ageWeighted, but over all models of an exchange, so that the last one does not count most. It suits a fanout above 1. Default: ageWeighted; pooled with code or task: generation."
+                      type: string
+                      enum:
+                        - ageWeighted
+                        - mean
+                        - limited
+                        - pooled
+                    mergeLimit:
+                      description: "For merge: limited. Maximum difference, in updates."
+                      type: integer
+                      minimum: 1
+                      maximum: 1000000000
+                      format: int32
+                    weighByRows:
+                      description: "For data.partition: own and strategy: gossip, without privacy. true: validators and owners tell each other their number of rows, and count in proportion to it. Default: true in common rounds, with preset: tabular, and with code."
+                      type: boolean
+                    peers:
+                      description: "For strategy: gossip or outer. Which validator to send to. random: any. exponential: those 1, 2, 4, 8 ... places further in the list of members, in turn. permutation: chosen so that each validator receives one model per wait. Default: random."
+                      type: string
+                      enum:
+                        - random
+                        - exponential
+                        - permutation
+                    fanout:
+                      description: "For strategy: gossip or outer. Number of validators to send each model to. Default: 1; 3 for task: generation; 7 with code."
+                      type: integer
+                      minimum: 1
+                      maximum: 16
+                      format: int32
+                    tokens:
+                      description: "For strategy: gossip or outer. Limits messages by a token account: validators send more often after useful models."
+                      type: object
+                      properties:
+                        capacity:
+                          default: 20
+                          description: Maximum number of tokens, which is the largest burst of messages.
+                          type: integer
+                          minimum: 1
+                          maximum: 1000
+                          format: int32
+                        reserve:
+                          default: 10
+                          description: With fewer tokens than this, a validator sends only in response to a received model.
+                          type: integer
+                          minimum: 1
+                          maximum: 1000
+                          format: int32
+                      x-kubernetes-validations:
+                        - rule: "(has(self.reserve) ? self.reserve : 10) <= (has(self.capacity) ? self.capacity : 20)"
+                          message: "learning.tokens.reserve must not be above learning.tokens.capacity, or nothing would ever be sent: lower it."
+                          fieldPath: .reserve
+                    clip:
+                      description: "Protection against malicious models. ball: norm clipping. A received model that is far from the local model is moved closer before it is merged. auto: ball if data.partition is iid, since honest models differ a lot otherwise. With other partitions, both let a model count less if it is much further away than most (strategies gossip and outer, without compression.partitions). none: the distance does not matter. curvature: as auto, and a model also counts less if it differs from the others in a way that training does not explain. It is for strategy: gossip with a data.partition other than iid. Default: auto."
+                      type: string
+                      enum:
+                        - auto
+                        - ball
+                        - none
+                        - curvature
+                    compression:
+                      description: How models are compressed when they are sent.
+                      type: object
+                      properties:
+                        bits:
+                          description: "Bits per weight when a model is sent: 8 (scaled integers) or 32 (floats). Weights for which 8 are too few get 32. With code, 8 rounds only the difference to the round before."
+                          type: integer
+                          enum:
+                            - 8
+                            - 32
+                          format: int32
+                        partitions:
+                          description: "For strategy: gossip. Divide the weights into this many parts, and send one part at a time."
+                          type: integer
+                          minimum: 2
+                          maximum: 1024
+                          format: int32
+                        topK:
+                          description: Send only this share of each change, the largest values, with 2 bits each. The rest is added to the next change.
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.compression.topK must be a decimal number in quotes such as "0.03".
+                            - rule: self.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.matches(r'^[0-9.]+$')
+                              message: learning.compression.topK must be from "0" to "1" such as "0.03".
+                            - rule: "!self.matches(r'^0([.]0*)?$')"
+                              message: learning.compression.topK must be more than zero such as "0.03".
+                        rank:
+                          description: Send changes of large matrices as a low-rank approximation of this rank.
+                          type: integer
+                          minimum: 1
+                          maximum: 64
+                          format: int32
+                      x-kubernetes-validations:
+                        - rule: "(has(self.topK) ? 1 : 0) + (has(self.rank) ? 1 : 0) <= 1"
+                          message: "learning.compression takes topK or rank, not both: remove one."
+                    outer:
+                      description: "For strategy: outer. Parameters of the outer step."
+                      type: object
+                      properties:
+                        learningRate:
+                          default: "0.7"
+                          description: Learning rate of the outer step, as decimal text.
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.outer.learningRate must be a decimal number in quotes such as "0.7".
+                            - rule: self.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.matches(r'^[0-9.]+$')
+                              message: learning.outer.learningRate must be from "0" to "1" such as "0.7".
+                        momentum:
+                          default: "0.3"
+                          description: Momentum of the outer step, as decimal text.
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.outer.momentum must be a decimal number in quotes such as "0.3".
+                            - rule: self.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.matches(r'^[0-9.]+$')
+                              message: learning.outer.momentum must be from "0" to "1" such as "0.3".
+                        consensus:
+                          default: "1"
+                          description: How strongly validators are pulled towards each other, as decimal text. Must be more than momentum.
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.outer.consensus must be a decimal number in quotes such as "1".
+                            - rule: self.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.matches(r'^[0-9.]+$')
+                              message: learning.outer.consensus must be from "0" to "1" such as "1".
+                    aggregator:
+                      description: "For strategy: federated or grouped. Parameters of aggregators."
+                      type: object
+                      properties:
+                        groups:
+                          description: "For strategy: grouped. Number of groups, each with an aggregator. Default: the square root of the number of validators."
+                          type: integer
+                          minimum: 1
+                          maximum: 1000
+                          format: int32
+                        waitSeconds:
+                          default: 10
+                          description: Seconds that an aggregator waits for members that do not answer.
+                          type: integer
+                          minimum: 1
+                          maximum: 3600
+                          format: int32
+                        silentSeconds:
+                          default: 30
+                          description: Seconds of silence after which an aggregator is replaced.
+                          type: integer
+                          minimum: 1
+                          maximum: 3600
+                          format: int32
+                    privacy:
+                      description: "Differential privacy for the rows of data.partition: own, by DP-SGD. Training stops when the budget is spent. Default: none, and weights reveal information about the rows."
+                      type: object
+                      properties:
+                        epsilon:
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.privacy.epsilon must be a decimal number in quotes such as "3".
+                            - rule: "!self.matches(r'^[0-9]+([.][0-9]+)?$') || (double(self) >= double('0.1') && double(self) <= double('100'))"
+                              message: learning.privacy.epsilon must be from "0.1" to "100" such as "3".
+                          description: The privacy budget, as decimal text. Less means more privacy and more noise. Usual values are "1" to "8".
+                        delta:
+                          default: "0.00001"
+                          description: Probability that the bound of epsilon fails, as decimal text. Keep it well below 1 / number of rows.
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.privacy.delta must be a decimal number in quotes such as "0.00001".
+                            - rule: "!self.matches(r'^[0-9]+([.][0-9]+)?$') || (double(self) >= double('0.000000000001') && double(self) <= double('0.01'))"
+                              message: learning.privacy.delta must be from "0.000000000001" to "0.01" such as "0.00001".
+                        clip:
+                          default: "1"
+                          description: Maximum norm of the gradient of one row, as decimal text. The noise grows with it.
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.privacy.clip must be a decimal number in quotes such as "1".
+                            - rule: "!self.matches(r'^0([.]0*)?$')"
+                              message: learning.privacy.clip must be more than zero such as "1".
+                        steps:
+                          default: 1000
+                          description: Training steps that the budget is spread over, for all validators of this cluster together.
+                          type: integer
+                          minimum: 1
+                          maximum: 1000000
+                          format: int32
+                        samplingRate:
+                          default: "0.02"
+                          description: Probability that a row takes part in a step, as decimal text. It replaces learning.batchSize.
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.privacy.samplingRate must be a decimal number in quotes such as "0.02".
+                            - rule: "!self.matches(r'^[0-9]+([.][0-9]+)?$') || (double(self) >= double('0.00001') && double(self) <= double('1'))"
+                              message: learning.privacy.samplingRate must be from "0.00001" to "1" such as "0.02".
+                      required:
+                        - epsilon
+                    audit:
+                      description: "{}: validators train with exact arithmetic, and repeat a random sample of the updates that others claim. Default: no audits."
+                      type: object
+                      properties: {}
+                    workers:
+                      description: "Lets computers outside the fleet train. They see the weights and the training rows. Default: none."
+                      type: object
+                      properties:
+                        admit:
+                          type: string
+                          enum:
+                            - Invited
+                            - Enlisted
+                          description: "Who may work. Invited: those with a file of murmur worker invite. Enlisted: also anybody with a deposit, so the weights and training rows become public."
+                        max:
+                          default: 16
+                          description: Number of workers that compute at the same time. Others wait.
+                          type: integer
+                          minimum: 1
+                          maximum: 256
+                          format: int32
+                        rollback:
+                          description: "If a worker is convicted, training goes back to a version from before its admission. Default: its results stay."
+                          type: object
+                          properties:
+                            windowSeconds:
+                              default: 21600
+                              description: Training can always go back this far, if the worker was admitted that long ago.
+                              type: integer
+                              minimum: 60
+                              maximum: 2592000
+                              format: int32
+                        service:
+                          description: "Exposes the Service for workers. Default: only the cluster can reach it."
+                          type: object
+                          properties:
+                            type:
+                              type: string
+                              enum:
+                                - NodePort
+                                - LoadBalancer
+                              description: Type of the Service.
+                            nodePort:
+                              description: "Port on the nodes. Default: the cluster chooses one."
+                              type: integer
+                              minimum: 1
+                              maximum: 65535
+                              format: int32
+                            annotations:
+                              description: Annotations of the Service, such as settings of a load balancer.
+                              type: object
+                              additionalProperties:
+                                type: string
+                                maxLength: 16384
+                              maxProperties: 64
+                              x-kubernetes-validations:
+                                - rule: self.all(name, !name.startsWith('murmuration.dev/'))
+                                  message: "names must not begin with murmuration.dev/, which the operator alone sets: choose another name."
+                          required:
+                            - type
+                        address:
+                          description: "Where workers reach that Service. Default: the address of its load balancer."
+                          type: string
+                          maxLength: 260
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^([a-z0-9]([-a-z0-9.]*[a-z0-9])?|\[[0-9a-f:]+\]):([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])$')
+                              message: learning.workers.address must be a host and a port in lower case, such as "fleet.example.org:30404".
+                      required:
+                        - admit
+                    target:
+                      description: Metric that the served version is to reach on the test rows. Condition Converged shows whether it has.
+                      type: object
+                      properties:
+                        metric:
+                          default: accuracy
+                          description: Measured on the test rows. accuracy, balancedAccuracy, f1, auc and r2 must be at least value; loss, rmse and mae at most value.
+                          type: string
+                          enum:
+                            - accuracy
+                            - loss
+                            - balancedAccuracy
+                            - f1
+                            - auc
+                            - rmse
+                            - mae
+                            - r2
+                            - perplexity
+                        value:
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.target.value must be a decimal number in quotes such as "0.95".
+                          description: Value to reach, as decimal text.
+                      required:
+                        - value
+                      x-kubernetes-validations:
+                        - rule: self.metric != 'accuracy' || self.value.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.value.matches(r'^[0-9.]+$')
+                          message: 'learning.target.value is an accuracy and must be from "0" to "1": write "0.95" for 95 %.'
+                          fieldPath: .value
+                        - rule: "!(self.metric == 'balancedAccuracy' || self.metric == 'f1' || self.metric == 'auc' || self.metric == 'r2') || self.value.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.value.matches(r'^[0-9.]+$')"
+                          message: 'learning.target.value must be from "0" to "1" for the metrics balancedAccuracy, f1, auc, r2: write "0.95" for 95 %.'
+                          fieldPath: .value
+                    resumeFrom:
+                      description: Number or CID of a stored version. Training goes on from its weights when this is set, and again after each change of data or spec.
+                      type: string
+                      maxLength: 64
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^([1-9][0-9]{0,14}|bafy[a-z2-7]{55})$')
+                          message: learning.resumeFrom must be the number of a stored version in quotes, or its CID, as murmur versions lists them.
+                    validatorSelector:
+                      description: "Labels of the ValidatorNodes that train the model and vote on its versions. Default: all validators."
+                      type: object
+                      additionalProperties:
+                        type: string
+                        maxLength: 63
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                            message: a label must be at most 63 letters, digits, "-", "_" and ".", beginning and ending with a letter or digit.
+                      maxProperties: 64
+                    baseline:
+                      description: "true: each validator also trains a copy of the model on its rows only, and status.alone shows its metrics. Default: false."
+                      type: boolean
+                    stopAtTarget:
+                      description: "true: stop training when the served version meets the target. Restarts do not resume it. Validators keep serving predictions, voting and holding chunks. Default: false."
+                      type: boolean
+                    optimizer:
+                      description: Optimizer of the training steps. Each field has a default of its own.
+                      type: object
+                      x-kubernetes-validations:
+                        - rule: "!has(self.weightDecay) || !self.weightDecay.matches(r'^[0-9]+([.][0-9]+)?$') || (has(self.learningRate) && !self.learningRate.matches(r'^[0-9]+([.][0-9]+)?$')) || (has(self.learningRate) ? double(self.learningRate) : 0.3) * double(self.weightDecay) < 1.0"
+                          message: "learning.optimizer.weightDecay times learningRate must be below 1, or each step would erase the weights: lower it."
+                          fieldPath: .weightDecay
+                      properties:
+                        name:
+                          description: "Optimizer of the training steps. Default: sgd. LoRA always uses AdamW."
+                          type: string
+                          enum:
+                            - sgd
+                            - adam
+                        learningRate:
+                          description: 'Learning rate, as decimal text. Default: "0.001" for adam. For sgd it suits the momentum: "0.05" with "0.9", and up to "0.3" without. With LoRA it grows with the number of validators.'
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.optimizer.learningRate must be a decimal number in quotes such as "0.3".
+                            - rule: "!self.matches(r'^0([.]0*)?$')"
+                              message: learning.optimizer.learningRate must be more than zero such as "0.3".
+                        momentum:
+                          description: 'Share of the last step that is added to the next one, as decimal text. Ignored with name: adam and preset: pegasos. Default: "0.9"; "0.85" for task: generation without privacy.'
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.optimizer.momentum must be a decimal number in quotes such as "0.9".
+                            - rule: self.matches(r'^0([.][0-9]*)?$') || !self.matches(r'^[0-9.]+$')
+                              message: learning.optimizer.momentum must be below "1" such as "0.9".
+                        nesterov:
+                          description: "For LoRA. true: AdamW uses Nesterov momentum, as NAdam does, which suits fleets. Default: true for task: generation without privacy."
+                          type: boolean
+                        maxVelocity:
+                          description: 'With momentum: maximum norm of the velocity, as decimal text. No step is longer than learningRate times this. Default: "5".'
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.optimizer.maxVelocity must be a decimal number in quotes such as "5".
+                            - rule: "!self.matches(r'^0([.]0*)?$')"
+                              message: learning.optimizer.maxVelocity must be more than zero such as "5".
+                        weightDecay:
+                          description: 'Decoupled weight decay, as in AdamW and Keras: each step multiplies the weights, except biases and those of normalization layers, by 1 - learningRate * weightDecay. Default: "0.01" with preset: tabular, "0.005" for a head, else "0".'
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.optimizer.weightDecay must be a decimal number in quotes such as "0.001".
+                        warmupSteps:
+                          description: "For LoRA. The learning rate rises linearly during this many steps. Default: 0."
+                          type: integer
+                          minimum: 0
+                          maximum: 1000000000
+                          format: int32
+                        schedule:
+                          description: "For LoRA. How the learning rate falls to zero, from the end of the warm-up to that of learning.epochs or learning.privacy.steps. Default: it stays."
+                          type: string
+                          enum:
+                            - linear
+                            - cosine
+                        decaySteps:
+                          description: "Learning rate decay: the rate is learningRate / (1 + age / decaySteps), where age is the number of updates. Ignored with preset: pegasos. Default: no decay."
+                          type: integer
+                          minimum: 1
+                          maximum: 1000000000
+                          format: int32
+                        explicit:
+                          type: array
+                          maxItems: 4
+                          items:
+                            type: string
+                            maxLength: 16
+                          description: No longer used. The operator removes it from stored Models.
+                    explicit:
+                      type: array
+                      maxItems: 4
+                      items:
+                        type: string
+                        maxLength: 16
+                      description: No longer used. The operator removes it from stored Models.
+                    earlyStopping:
+                      description: "Stop training when it no longer lowers the loss on the validation rows. Default: {}, except with code, target, epochs, privacy or data.users."
+                      type: object
+                      properties:
+                        patience:
+                          description: "Number of updates without a better version after which training stops. Default: 3000; 1500 for preset: tabular and heads; two versions with LoRA, and never fewer; 50 rounds with code."
+                          type: integer
+                          minimum: 1
+                          maximum: 1000000000
+                          format: int32
+                        minDelta:
+                          description: 'A version counts as better only if it lowers the validation loss by this much, and by 0.1 %. Default: "0.0005"; "0.0001" for regression; "0.01" with LoRA; "0" with code.'
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.earlyStopping.minDelta must be a decimal number in quotes such as "0.0005".
+                        enabled:
+                          description: "false: training goes on. Default: true."
+                          type: boolean
+                        explicit:
+                          type: array
+                          maxItems: 4
+                          items:
+                            type: string
+                            maxLength: 16
+                          description: No longer used. The operator removes it from stored Models.
+                versions:
+                  description: When versions are proposed and certified.
+                  default: {}
+                  type: object
+                  properties:
+                    everyAge:
+                      description: "A new version is proposed after this many training updates. Default: 500; 100 with LoRA; 5 rounds with code."
+                      type: integer
+                      minimum: 1
+                      maximum: 1000000000
+                      format: int32
+                    keep:
+                      default: 3
+                      description: Number of certified versions to keep.
+                      type: integer
+                      minimum: 1
+                      maximum: 100
+                      format: int32
+                    history:
+                      description: "Number of versions to keep that answered before a change of data or spec, besides those of keep. Default: 3."
+                      type: integer
+                      minimum: 0
+                      maximum: 10
+                      format: int32
+                    quorum:
+                      default: 2/3
+                      description: Share of the stake that must vote for a version to certify it.
+                      type: string
+                      maxLength: 7
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[1-9][0-9]{0,2}\/[1-9][0-9]{0,2}$')
+                          message: versions.quorum must be a fraction in quotes such as "2/3".
+                        - rule: "!self.matches(r'^[1-9][0-9]{0,2}\\/[1-9][0-9]{0,2}$') || (int(self.split('/')[0]) * 2 > int(self.split('/')[1]) && int(self.split('/')[0]) <= int(self.split('/')[1]))"
+                          message: 'versions.quorum must be more than 1/2 and at most 1/1, or two versions could be certified at once: use "2/3".'
+                    minimumVoters:
+                      default: 1
+                      description: Minimum number of validators needed to certify a version.
+                      type: integer
+                      minimum: 1
+                      maximum: 1000
+                      format: int32
+                    explicit:
+                      type: array
+                      maxItems: 4
+                      items:
+                        type: string
+                        maxLength: 16
+                      description: No longer used. The operator removes it from stored Models.
             status:
               type: object
               properties:
@@ -2856,219 +2848,6 @@ spec:
                     - certifiedAt
                     - bytes
                     - chunks
-                pretrained:
-                  description: The files of architecture.pretrained. They are pinned once, by validators with most of the stake.
-                  type: object
-                  properties:
-                    commit:
-                      description: Commit of the repository. Absent for a claim.
-                      type: string
-                      maxLength: 64
-                    license:
-                      description: License that the model card names.
-                      type: string
-                      maxLength: 64
-                    files:
-                      description: The files that are used, sorted by path.
-                      minItems: 1
-                      maxItems: 48
-                      type: array
-                      items:
-                        type: object
-                        properties:
-                          path:
-                            type: string
-                            minLength: 1
-                            maxLength: 128
-                            description: Path in the repository.
-                          bytes:
-                            type: integer
-                            minimum: 0
-                            description: Size in bytes.
-                            format: int64
-                          digest:
-                            type: string
-                            maxLength: 72
-                            pattern: ^(sha256:[0-9a-f]{64}|gitsha1:[0-9a-f]{40})$
-                            description: SHA-256 of the file, or its object name in git if the hub does not list that.
-                        required:
-                          - path
-                          - bytes
-                          - digest
-                    adapter:
-                      description: The files of architecture.pretrained.adapter.
-                      type: object
-                      properties:
-                        commit:
-                          description: Commit of the repository. Absent for a claim.
-                          type: string
-                          maxLength: 64
-                        files:
-                          minItems: 2
-                          maxItems: 2
-                          type: array
-                          items:
-                            type: object
-                            properties:
-                              path:
-                                type: string
-                                minLength: 1
-                                maxLength: 128
-                                description: Path in the repository.
-                              bytes:
-                                type: integer
-                                minimum: 0
-                                description: Size in bytes.
-                                format: int64
-                              digest:
-                                type: string
-                                maxLength: 72
-                                pattern: ^(sha256:[0-9a-f]{64}|gitsha1:[0-9a-f]{40})$
-                                description: SHA-256 of the file, or its object name in git if the hub does not list that.
-                            required:
-                              - path
-                              - bytes
-                              - digest
-                          description: Its settings and its weights.
-                        rank:
-                          type: integer
-                          minimum: 1
-                          maximum: 128
-                          description: The highest rank of its matrices.
-                          format: int32
-                        targetModules:
-                          minItems: 1
-                          maxItems: 16
-                          type: array
-                          items:
-                            type: string
-                            minLength: 1
-                            maxLength: 64
-                          description: The linear layers that it adapts.
-                      required:
-                        - files
-                        - rank
-                        - targetModules
-                    base:
-                      description: The version with these files. Absent until most validators have it.
-                      type: object
-                      properties:
-                        cid:
-                          type: string
-                          maxLength: 128
-                          description: CID of the version.
-                        bytes:
-                          type: integer
-                          minimum: 0
-                          description: Size in bytes.
-                          format: int64
-                        chunks:
-                          type: integer
-                          minimum: 0
-                          description: Number of chunks.
-                          format: int64
-                        layerStarts:
-                          maxItems: 256
-                          type: array
-                          items:
-                            type: integer
-                            minimum: 0
-                            format: int64
-                          description: Index of the first chunk of each layer, in ascending order. Shards are cut there.
-                        sizes:
-                          description: Only for a Model with a pipeline.
-                          type: object
-                          properties:
-                            layers:
-                              type: integer
-                              minimum: 1
-                              maximum: 4096
-                              description: Number of layers.
-                              format: int32
-                            layerBytes:
-                              type: integer
-                              minimum: 1
-                              description: Size of the matrices of one layer, in float32.
-                              format: int64
-                            headBytes:
-                              type: integer
-                              minimum: 0
-                              description: The same for the head, which belongs to the last stage.
-                              format: int64
-                          required:
-                            - layers
-                            - layerBytes
-                            - headBytes
-                      required:
-                        - cid
-                        - bytes
-                        - chunks
-                        - layerStarts
-                    estimate:
-                      description: What one validator needs, or with a pipeline the largest stage. It is known before the weights are downloaded.
-                      type: object
-                      properties:
-                        memoryBytes:
-                          type: integer
-                          minimum: 0
-                          description: Memory, for resources.limits.memory.
-                          format: int64
-                        diskBytes:
-                          type: integer
-                          minimum: 0
-                          description: What is kept on the volume, without data.
-                          format: int64
-                        storageBytes:
-                          type: integer
-                          minimum: 0
-                          description: The same with reserves, for storage.size.
-                          format: int64
-                        stages:
-                          description: Stages of the pipeline, or those that one would need. Absent if no division fits on the validators.
-                          type: integer
-                          minimum: 1
-                          format: int64
-                      required:
-                        - memoryBytes
-                        - diskBytes
-                        - storageBytes
-                    chat:
-                      description: True if the files have a chat template, so that the model can chat.
-                      type: boolean
-                    tokenization:
-                      description: What an unset data.tokenization means. It is set with the files, if all validators know that field then.
-                      type: integer
-                      format: int64
-                    download:
-                      description: Progress of the download, or else of the slowest copy. Absent while no validator is getting the files.
-                      type: object
-                      properties:
-                        source:
-                          type: string
-                          enum:
-                            - hub
-                            - claim
-                            - peers
-                          description: Where the files come from.
-                        bytes:
-                          type: integer
-                          minimum: 0
-                          description: Bytes that have arrived.
-                          format: int64
-                        total:
-                          type: integer
-                          minimum: 0
-                          description: Bytes of all files.
-                          format: int64
-                        summary:
-                          type: string
-                          maxLength: 64
-                          description: Progress as text, such as "40 % of 90 MB".
-                      required:
-                        - source
-                        - bytes
-                        - total
-                        - summary
                 servedVersion:
                   description: The certified version that answers requests for predictions. Absent while the weights in training answer.
                   type: object
@@ -3443,59 +3222,6 @@ spec:
                   type: integer
                   minimum: 0
                   format: int64
-                serving:
-                  description: How the model is served.
-                  type: object
-                  properties:
-                    policy:
-                      description: "Which weights answer: best, latest or pinned."
-                      type: string
-                      maxLength: 16
-                    defaultVersion:
-                      description: "What an unset spec.serving.version means for this Model: best or latest."
-                      type: string
-                      maxLength: 16
-                    pinnedVersion:
-                      description: What a pinned number means. If that version is lost, no later one with its number takes its place.
-                      type: object
-                      properties:
-                        age:
-                          type: integer
-                          minimum: 0
-                          description: The number in spec.serving.version.
-                          format: int64
-                        cid:
-                          type: string
-                          maxLength: 128
-                          description: CID of the version.
-                      required:
-                        - age
-                        - cid
-                    validators:
-                      description: The validators and servers that are to answer.
-                      type: object
-                      properties:
-                        ready:
-                          type: integer
-                          minimum: 0
-                          description: Number of those that have loaded servedVersion and answer with it.
-                          format: int64
-                        total:
-                          type: integer
-                          minimum: 0
-                          description: Number of all, without those that are stopped or leaving.
-                          format: int64
-                      required:
-                        - ready
-                        - total
-                    service:
-                      description: Name of the Service of the model.
-                      type: string
-                      maxLength: 63
-                    url:
-                      description: URL for predictions inside the cluster.
-                      type: string
-                      maxLength: 512
                 code:
                   description: The run of spec.code.
                   type: object
@@ -4291,8 +4017,8 @@ spec:
                       description: What validators assumed where the data left it open, such as which column has the labels.
                   required:
                     - notes
-                defaulted:
-                  description: Values in the spec that were filled in, by field. In their place, the defaults for this kind of model apply.
+                defaults:
+                  description: What the Model has got for the settings that its spec leaves open, by field.
                   type: object
                   additionalProperties:
                     type: string
@@ -4371,13 +4097,275 @@ spec:
                     - ready
                     - total
                     - summary
+                defaulted:
+                  type: object
+                  additionalProperties:
+                    type: string
+                  description: No longer used. The operator removes it from stored Models.
+                serving:
+                  description: How the model is served.
+                  type: object
+                  properties:
+                    policy:
+                      description: "Which weights answer: best, latest or pinned."
+                      type: string
+                      maxLength: 16
+                    pinnedVersion:
+                      description: What a pinned number means. If that version is lost, no later one with its number takes its place.
+                      type: object
+                      properties:
+                        age:
+                          type: integer
+                          minimum: 0
+                          description: The number in spec.serving.version.
+                          format: int64
+                        cid:
+                          type: string
+                          maxLength: 128
+                          description: CID of the version.
+                      required:
+                        - age
+                        - cid
+                    validators:
+                      description: The validators and servers that are to answer.
+                      type: object
+                      properties:
+                        ready:
+                          type: integer
+                          minimum: 0
+                          description: Number of those that have loaded servedVersion and answer with it.
+                          format: int64
+                        total:
+                          type: integer
+                          minimum: 0
+                          description: Number of all, without those that are stopped or leaving.
+                          format: int64
+                      required:
+                        - ready
+                        - total
+                    service:
+                      description: Name of the Service of the model.
+                      type: string
+                      maxLength: 63
+                    url:
+                      description: URL for predictions inside the cluster.
+                      type: string
+                      maxLength: 512
+                    defaultVersion:
+                      type: string
+                      description: No longer used. The operator removes it from stored Models.
+                pretrained:
+                  description: The files of architecture.pretrained. They are pinned once, by validators with most of the stake.
+                  type: object
+                  properties:
+                    commit:
+                      description: Commit of the repository. Absent for a claim.
+                      type: string
+                      maxLength: 64
+                    license:
+                      description: License that the model card names.
+                      type: string
+                      maxLength: 64
+                    files:
+                      description: The files that are used, sorted by path.
+                      minItems: 1
+                      maxItems: 48
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          path:
+                            type: string
+                            minLength: 1
+                            maxLength: 128
+                            description: Path in the repository.
+                          bytes:
+                            type: integer
+                            minimum: 0
+                            description: Size in bytes.
+                            format: int64
+                          digest:
+                            type: string
+                            maxLength: 72
+                            pattern: ^(sha256:[0-9a-f]{64}|gitsha1:[0-9a-f]{40})$
+                            description: SHA-256 of the file, or its object name in git if the hub does not list that.
+                        required:
+                          - path
+                          - bytes
+                          - digest
+                    adapter:
+                      description: The files of architecture.pretrained.adapter.
+                      type: object
+                      properties:
+                        commit:
+                          description: Commit of the repository. Absent for a claim.
+                          type: string
+                          maxLength: 64
+                        files:
+                          minItems: 2
+                          maxItems: 2
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              path:
+                                type: string
+                                minLength: 1
+                                maxLength: 128
+                                description: Path in the repository.
+                              bytes:
+                                type: integer
+                                minimum: 0
+                                description: Size in bytes.
+                                format: int64
+                              digest:
+                                type: string
+                                maxLength: 72
+                                pattern: ^(sha256:[0-9a-f]{64}|gitsha1:[0-9a-f]{40})$
+                                description: SHA-256 of the file, or its object name in git if the hub does not list that.
+                            required:
+                              - path
+                              - bytes
+                              - digest
+                          description: Its settings and its weights.
+                        rank:
+                          type: integer
+                          minimum: 1
+                          maximum: 128
+                          description: The highest rank of its matrices.
+                          format: int32
+                        targetModules:
+                          minItems: 1
+                          maxItems: 16
+                          type: array
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 64
+                          description: The linear layers that it adapts.
+                      required:
+                        - files
+                        - rank
+                        - targetModules
+                    base:
+                      description: The version with these files. Absent until most validators have it.
+                      type: object
+                      properties:
+                        cid:
+                          type: string
+                          maxLength: 128
+                          description: CID of the version.
+                        bytes:
+                          type: integer
+                          minimum: 0
+                          description: Size in bytes.
+                          format: int64
+                        chunks:
+                          type: integer
+                          minimum: 0
+                          description: Number of chunks.
+                          format: int64
+                        layerStarts:
+                          maxItems: 256
+                          type: array
+                          items:
+                            type: integer
+                            minimum: 0
+                            format: int64
+                          description: Index of the first chunk of each layer, in ascending order. Shards are cut there.
+                        sizes:
+                          description: Only for a Model with a pipeline.
+                          type: object
+                          properties:
+                            layers:
+                              type: integer
+                              minimum: 1
+                              maximum: 4096
+                              description: Number of layers.
+                              format: int32
+                            layerBytes:
+                              type: integer
+                              minimum: 1
+                              description: Size of the matrices of one layer, in float32.
+                              format: int64
+                            headBytes:
+                              type: integer
+                              minimum: 0
+                              description: The same for the head, which belongs to the last stage.
+                              format: int64
+                          required:
+                            - layers
+                            - layerBytes
+                            - headBytes
+                      required:
+                        - cid
+                        - bytes
+                        - chunks
+                        - layerStarts
+                    estimate:
+                      description: What one validator needs, or with a pipeline the largest stage. It is known before the weights are downloaded.
+                      type: object
+                      properties:
+                        memoryBytes:
+                          type: integer
+                          minimum: 0
+                          description: Memory, for resources.limits.memory.
+                          format: int64
+                        diskBytes:
+                          type: integer
+                          minimum: 0
+                          description: What is kept on the volume, without data.
+                          format: int64
+                        storageBytes:
+                          type: integer
+                          minimum: 0
+                          description: The same with reserves, for storage.size.
+                          format: int64
+                        stages:
+                          description: Stages of the pipeline, or those that one would need. Absent if no division fits on the validators.
+                          type: integer
+                          minimum: 1
+                          format: int64
+                      required:
+                        - memoryBytes
+                        - diskBytes
+                        - storageBytes
+                    chat:
+                      description: True if the files have a chat template, so that the model can chat.
+                      type: boolean
+                    download:
+                      description: Progress of the download, or else of the slowest copy. Absent while no validator is getting the files.
+                      type: object
+                      properties:
+                        source:
+                          type: string
+                          enum:
+                            - hub
+                            - claim
+                            - peers
+                          description: Where the files come from.
+                        bytes:
+                          type: integer
+                          minimum: 0
+                          description: Bytes that have arrived.
+                          format: int64
+                        total:
+                          type: integer
+                          minimum: 0
+                          description: Bytes of all files.
+                          format: int64
+                        summary:
+                          type: string
+                          maxLength: 64
+                          description: Progress as text, such as "40 % of 90 MB".
+                      required:
+                        - source
+                        - bytes
+                        - total
+                        - summary
+                    tokenization:
+                      type: integer
+                      description: No longer used. The operator removes it from stored Models.
               default:
                 observedGeneration: -1
-                serving:
-                  defaultVersion: best
-          required:
-            - spec
-          x-kubernetes-validations:
-            - rule: self.metadata.name.size() <= 52 && self.metadata.name.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
-              message: 'metadata.name of a Model must be at most 52 characters: lower-case letters, digits and "-", beginning with a letter.'
           description: "A model that validators train together: its architecture, its data and how to train it."

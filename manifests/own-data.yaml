@@ -20,7 +20,6 @@ spec:
         - { name: smoker, categories: [never, former, daily] }
       classes: [home, admitted]
   learning:
-    pace: adaptive # full speed until the model is trained
     baseline: true
     target:
       metric: accuracy

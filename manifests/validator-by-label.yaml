@@ -16,7 +16,6 @@ spec:
     scale: "16"
     partition: byLabel
   learning:
-    pace: adaptive # full speed until the model is trained
     localSteps: 2
     target:
       metric: accuracy

@@ -17,10 +17,8 @@ spec:
     classes: 10
     scale: "16"
   learning:
-    pace: adaptive # full speed until the model is trained
     optimizer:
       learningRate: "0.1"
-      momentum: "0.9"
     target:
       metric: accuracy
       value: "0.95"

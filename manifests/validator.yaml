@@ -15,10 +15,8 @@ spec:
     classes: 10
     scale: "16" # pixels are 0 to 16
   learning:
-    pace: adaptive # full speed until the model is trained
     optimizer:
       learningRate: "0.1" # twice the default, which also suits validators with different data
-      momentum: "0.9"
     target:
       metric: accuracy
       value: "0.95"

@@ -3,7 +3,6 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify } from 'yaml';
 import { API_VERSION, withValue } from '../../src/api/index.ts';
-import { roundsBetweenOwners } from '../../src/cli/common-rounds/choice.ts';
 import type { Io } from '../../src/cli/io.ts';
 import { suggestSpec } from '../../src/cli/network/own-table.ts';
 import type { Hospital } from './hospital.ts';
@@ -44,7 +43,7 @@ async function modelOf(seed: number, { preset }: StudyOptions, io: Io): Promise<
   const linear = { ...withValue(suggested, 'data.schema.columns', columns), architecture: { preset } };
   const spec = { ...(preset === 'tabular' ? suggested : linear), network: NETWORK };
   const metadata = { name: nameOf(seed) };
-  return roundsBetweenOwners({ apiVersion: API_VERSION, kind: 'Model', metadata, spec }, {}).manifest;
+  return { apiVersion: API_VERSION, kind: 'Model', metadata, spec };
 }
 
 export async function agree(hospitals: readonly Hospital[], options: StudyOptions, io: Io): Promise<void> {

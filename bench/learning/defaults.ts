@@ -1,4 +1,4 @@
-import { DEFAULT_OPTIMIZER } from '../../src/api/model/optimizer.ts';
+import { DEFAULT_OPTIMIZER } from '../../src/api/index.ts';
 import { grid } from '../figures.ts';
 import type { Settings } from './measures.ts';
 import { NetworkTask } from './networks.ts';

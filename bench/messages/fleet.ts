@@ -2,11 +2,11 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { GENERATION_LEARNING } from '../../src/cli/train/new-model.ts';
 import type { CharterModel } from '../../src/network/membership/index.ts';
 import { Fleet, type RunningValidator } from '../learning/processes/fleet.ts';
 import { MIN_WAIT_MS, NEVER, uidOf } from '../learning/processes/runs.ts';
 import { TASKS } from '../learning/tasks.ts';
+import { GENERATION_LEARNING } from '../lora/generation.ts';
 import type { Context } from '../models/context.ts';
 import { LORA, specOf } from '../models/language-task.ts';
 import { fleetOptions, modelOf, reportedByAll } from '../models/stage.ts';

@@ -2,13 +2,15 @@
  * The same study with and without masks, from the same first weights and with the same batches.
  * A control shows what a difference in the last bit does to plain rounds: it has the next learning rate that 32 bits can hold.
  */
+
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type CommonRoundsStatus, TrainingSpec } from '../../src/api/index.ts';
 import { processIo } from '../../src/cli/io.ts';
 import { suggestSpec } from '../../src/cli/network/own-table.ts';
-import { agreedSpecOf, withLocalFields } from '../../src/network/joint/index.ts';
+import { agreedSpecOf } from '../../src/network/joint/index.ts';
 import { freePort } from '../../test/free-port.ts';
+import { withLocalFields } from '../../test/unit/network/joint/signed-spec.ts';
 import { temporaryFolder } from '../code-speed/setting.ts';
 import { grid } from '../figures.ts';
 import { Fleet } from '../learning/processes/fleet.ts';
@@ -40,8 +42,7 @@ export async function compareOnTables(
   const suggested = await suggestSpec({ file, label, missing: 'fill' }, processIo());
   const rows: string[][] = [];
   for (const seed of seeds) {
-    const run = (learning: object) =>
-      train(files, { ...suggested, learning: { ...suggested.learning, ...learning } }, seed);
+    const run = (learning: object) => train(files, { ...suggested, learning }, seed);
     const [plain, masked] = [await run(PLAIN), await run(WITH_MASKS)];
     const control = await run({ ...PLAIN, optimizer: NUDGED });
     const both = (of: (rounds: CommonRoundsStatus) => unknown): string => `${of(plain.rounds)}, ${of(masked.rounds)}`;

@@ -2,7 +2,7 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { completeSpec, ModelSpec, TrainingSpec } from '../../src/api/index.ts';
+import { completeSpec, TrainingSpec, WrittenSpec } from '../../src/api/index.ts';
 import type { Snapshot } from '../../src/ml/learning/index.ts';
 import { assemble, decodeManifest } from '../../src/network/chunks/index.ts';
 import type { CharterModel, Member } from '../../src/network/membership/index.ts';
@@ -24,10 +24,15 @@ export async function codeModel(
 ): Promise<{ readonly model: CharterModel; readonly tokenFile: string }> {
   const [token, tokenFile] = [randomUUID(), join(folder, 'token')];
   await writeFile(tokenFile, token);
-  const written = { ...fields, code: { runtime: 'local', ...code }, serving: { version: 'best', gate: {} } };
+  const written = {
+    ...fields,
+    learning: { strategy: 'gossip', ...fields.learning },
+    code: { runtime: 'local', ...code },
+    serving: { version: 'best', gate: {} },
+  };
   const model = {
     ...{ uid: `seed-${seed}`, name, generation: 1, probeSeed: seed },
-    spec: TrainingSpec.parse(completeSpec(ModelSpec.parse(written), { written })),
+    spec: TrainingSpec.parse(completeSpec(WrittenSpec.parse(written))),
     code: { tokenDigest: createHash('sha256').update(token).digest('hex') },
   };
   return { model, tokenFile };

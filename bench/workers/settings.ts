@@ -1,5 +1,5 @@
 /** The settings with which both benchmarks of speed train the task `code`. Seed 1 chose them. */
-import { GENERATION_LEARNING } from '../../src/cli/train/new-model.ts';
+import { GENERATION_LEARNING } from '../lora/generation.ts';
 
 const learningOf = (learningRate: string, batchSize: number, localSteps: number): object => ({
   ...GENERATION_LEARNING,

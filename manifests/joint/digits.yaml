@@ -9,10 +9,8 @@ spec:
   architecture:
     preset: mlp
   learning:
-    pace: adaptive # full speed until the model is trained
     optimizer:
       learningRate: "0.1"
-      momentum: "0.9"
   versions:
     everyAge: 500
   data:

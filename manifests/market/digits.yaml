@@ -14,6 +14,5 @@ spec:
   learning:
     optimizer:
       learningRate: "0.1"
-      momentum: "0.9"
   versions:
     everyAge: 500

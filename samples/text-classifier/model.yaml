@@ -13,7 +13,6 @@ spec:
     text: [text]
     label: category
   learning:
-    pace: adaptive # full speed until the model is trained
     target:
       metric: accuracy
       value: "0.85"

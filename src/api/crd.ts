@@ -1,7 +1,9 @@
 import { COLUMNS } from './columns.ts';
 import { UNOBSERVED } from './conditions.ts';
 import { KINDS, type Kind, type KindName } from './kinds.ts';
+import { EXPLICIT_PATHS } from './model/defaults/encoding.ts';
 import { GROUP, VERSION } from './names.ts';
+import { withValue } from './rules.ts';
 import { type JsonSchema, structuralSchema } from './structural.ts';
 
 /** What `kubectl explain` shows for each kind. */
@@ -22,18 +24,39 @@ const SCALE = {
   labelSelectorPath: '.status.selector',
 } as const;
 
+/** The status of an object that the operator has not seen. */
+const DEFAULT_STATUS = { observedGeneration: UNOBSERVED } as const;
+
 /**
- * The status of an object that the operator has not seen. During an upgrade, the operator of release 0.4.0 can meet a Model with it.
- * Without `defaultVersion`, it would take that Model for one of release 0.2.0, and let its weights in training answer for good.
+ * What the migration of stored Models reads. The API server drops unknown fields whenever it reads an object, so they stay in the CRD for
+ * as long as such Models can exist.
  */
-const defaultStatus = (name: KindName): object => ({
-  observedGeneration: UNOBSERVED,
-  ...(name === 'Model' && { serving: { defaultVersion: 'best' } }),
-});
+const MIGRATED_FIELDS: Readonly<Record<string, JsonSchema>> = {
+  ...Object.fromEntries(
+    EXPLICIT_PATHS.map((path) => [
+      `spec.${path}`,
+      { type: 'array', maxItems: 4, items: { type: 'string', maxLength: 16 } },
+    ]),
+  ),
+  'status.defaulted': { type: 'object', additionalProperties: { type: 'string' } },
+  'status.serving.defaultVersion': { type: 'string' },
+  'status.pretrained.tokenization': { type: 'integer' },
+};
+
+const withMigratedFields = (schema: JsonSchema): JsonSchema =>
+  Object.entries(MIGRATED_FIELDS).reduce(
+    (all, [path, field]) =>
+      withValue(all, `.${path}`.replaceAll('.', '.properties.').slice(1), {
+        ...field,
+        description: 'No longer used. The operator removes it from stored Models.',
+      }),
+    schema,
+  );
 
 /** The schema of a whole object. The API server checks metadata itself. */
 function objectSchema(name: KindName, kind: Kind): JsonSchema {
-  const schema = structuralSchema(kind.schema);
+  const plain = structuralSchema(kind.schema);
+  const schema = name === 'Model' ? withMigratedFields(plain) : plain;
   const properties = schema.properties ?? {};
   return {
     ...schema,
@@ -44,7 +67,7 @@ function objectSchema(name: KindName, kind: Kind): JsonSchema {
       kind: { type: 'string' },
       metadata: { type: 'object' },
       // Nobody waits for a reservation, which only the operator creates.
-      ...(name !== 'StakeKeyReservation' && { status: { ...properties.status, default: defaultStatus(name) } }),
+      ...(name !== 'StakeKeyReservation' && { status: { ...properties.status, default: DEFAULT_STATUS } }),
     },
     required: ['spec'],
   };

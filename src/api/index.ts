@@ -11,7 +11,14 @@ export * from './grants.ts';
 export { KINDS, type Kind, type KindName } from './kinds.ts';
 export { type ListenAddress, listenHost, parseListenAddress } from './listen-address.ts';
 export { FILE_PATH } from './metadata.ts';
-export { type Architecture, type ArchitectureSource, LAYERS, Layers, PRESETS } from './model/architecture.ts';
+export {
+  type Architecture,
+  type ArchitectureSource,
+  isTabular,
+  LAYERS,
+  Layers,
+  PRESETS,
+} from './model/architecture.ts';
 export { Unaudited, unauditedBySpec, WorkStatus, whyUnaudited } from './model/audit.ts';
 export { AwaitedVoter, awaitedVotersText, MAX_AWAITED_VOTERS } from './model/awaited-voters.ts';
 export { BackupReport, backupFolderOf, MAX_BACKUP_MESSAGE, SavedVersion } from './model/backup.ts';
@@ -19,7 +26,6 @@ export type { ClassWeights } from './model/class-weights.ts';
 export * from './model/classes.ts';
 export { DEFAULT_CODE_TIMEOUT_SECONDS, MAX_LEFT_OUT, type ModelCode } from './model/code.ts';
 export { type CodeBest, isChosenByLoss, isNameOfScore, rankedMetricOf, rankOf } from './model/code-best.ts';
-export { CODE_DEFAULTS } from './model/code-defaults.ts';
 export { CodeAdapter, CodeMethod, ServerOptimizer } from './model/code-method.ts';
 export { MAX_EARLIER_RUNS, roundOfVersion } from './model/code-rounds.ts';
 export * from './model/code-sites.ts';
@@ -45,11 +51,8 @@ export {
   summedLines,
   summedWarnings,
 } from './model/common-rounds-text.ts';
-export * from './model/complete-spec.ts';
 export {
-  chosenTestRows,
   type DataSource,
-  DEFAULT_TEST_ROWS,
   dataOf,
   hasOwnProbe,
   isTrained,
@@ -58,8 +61,14 @@ export {
   OwnReading,
   ownFileOf,
 } from './model/data.ts';
+export { completeSpec, encoded, specOf, without } from './model/defaults/complete-spec.ts';
+export type { Place } from './model/defaults/defaults.ts';
+export { DEFAULT_OPTIMIZER, EXPLICIT_PATHS } from './model/defaults/encoding.ts';
+export { CODE_DEFAULTS, everyAgeOf, settingsOf } from './model/defaults/settings.ts';
+export { shownDefaults, withSettings } from './model/defaults/shown.ts';
+export { isImplied } from './model/defaults/spelling.ts';
+export { bareSpecOf, withForm, writtenFormOf } from './model/defaults/written-form.ts';
 export * from './model/evaluation.ts';
-export { chosen } from './model/explicit.ts';
 export { conflictsOf } from './model/features.ts';
 export { fieldsWhere, RELEASES, type Release } from './model/fields.ts';
 export {
@@ -84,21 +93,20 @@ export {
   type VersionRole,
 } from './model/history.ts';
 export {
-  DEFAULT_PATIENCE,
   hasAdaptivePace,
+  LEARNING_DEFAULTS,
   type Learning,
   MAX_FANOUT,
   MAX_IN_ROUNDS,
   type Target,
   trainsInRounds,
-  WITNESS_DEFAULTS,
 } from './model/learning.ts';
-export { everyAgeOf, type LoraSettings, loraSettingsOf } from './model/lora-defaults.ts';
+export { type LoraSettings, loraSettingsOf } from './model/lora-settings.ts';
 export { type MappedColumn, Mapping } from './model/mapping.ts';
 export * from './model/metric-labels.ts';
 export * from './model/metrics.ts';
 export * from './model/model.ts';
-export { DEFAULT_OPTIMIZER, HEAD_OPTIMIZER, stepSizeOf } from './model/optimizer.ts';
+export { stepSizeOf } from './model/optimizer.ts';
 export { LayerRange, MAX_STAGES } from './model/pipeline.ts';
 export {
   type AdapterPin,
@@ -150,15 +158,14 @@ export {
   type VersionsOfModel,
   versionsOfModel,
 } from './model/status-versions.ts';
-export * from './model/tabular.ts';
 export { isClearlyShort, judgeTarget, meets, SHORT_FOR_MS, type TargetState } from './model/target.ts';
 export { countsEpochsAnew, EpochsStart, TrainedRows } from './model/trained-rows.ts';
 export { trainerSpecOf, trainsAlike } from './model/trainer-spec.ts';
 export type { ModelUsers } from './model/users.ts';
-export { hasValidationRows, isBestChosen, isJudgedLocally, isPlateau, patienceOf } from './model/validation.ts';
+export { hasValidationRows, isBestChosen, isJudgedLocally, isPlateau } from './model/validation.ts';
 export * from './model/version-names.ts';
 export { resumeAdvice, wakeCommand } from './model/wake.ts';
-export { maxShareWarnings, signedSpecWarnings, specWarnings } from './model/warnings.ts';
+export { maxShareWarnings, specWarnings } from './model/warnings.ts';
 export {
   MAX_ROLLBACKS,
   MAX_WORKERS,

@@ -53,6 +53,8 @@ export const ANNOTATIONS = {
   resumeUpgrade: 'murmuration.dev/resume-upgrade',
   /** On a Model, from its creation: the uid of the model of an agreement that it stands for. */
   agreedUid: 'murmuration.dev/agreed-uid',
+  /** On a Model whose spec was signed before it was written in this form: how the signed one spells it, so that its digests stay. */
+  signedAs: 'murmuration.dev/signed-as',
   /** On a Model: the CID that `murmur rollback` has pinned. Unlike a pin without it, `murmur train` ends this one with new data. */
   rolledBackTo: 'murmuration.dev/rolled-back-to',
   /** On a Model: `latest`, if that was its `serving.version` before the rollback. It returns to it afterwards. */

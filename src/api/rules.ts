@@ -4,8 +4,7 @@ import { violatedRules } from './cel.ts';
 
 /**
  * A validation rule in CEL. The API server checks it as part of the CRD, and zod checks the same expression when it parses.
- * zod has filled in all defaults by then, while the API server leaves out those marked `UNSTORED_DEFAULT`. A rule must give the same
- * result on both, which test/apiserver/api/verdict.test.ts checks.
+ * test/apiserver/api/verdict.test.ts checks that both come to the same result.
  */
 export interface Rule {
   /** CEL expression over `self`. It must compile for the field's OpenAPI type and stay within the API server's cost limit. */

@@ -8,9 +8,6 @@ export interface JsonSchema {
   items?: JsonSchema;
 }
 
-/** Metadata for a field whose default the API server must not fill in, so that an object shows whether the field was written. */
-export const UNSTORED_DEFAULT = { hasUnstoredDefault: true } as const;
-
 const INT32_MAX = 2_147_483_647;
 
 /**
@@ -25,8 +22,7 @@ export function structuralSchema(schema: z.ZodType): JsonSchema {
 
 function structural(source: unknown, path: string): JsonSchema {
   if (typeof source !== 'object' || source === null) throw new Error(`${path} has no schema but ${String(source)}`);
-  const { hasUnstoredDefault, ...schema }: JsonSchema = { ...source };
-  if (hasUnstoredDefault === true) delete schema.default;
+  const schema: JsonSchema = { ...source };
   if (schema['x-kubernetes-int-or-string'] === true) {
     delete schema.type;
     schema.anyOf = [{ type: 'integer' }, { type: 'string' }];

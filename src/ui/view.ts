@@ -23,6 +23,7 @@ import {
   type Problem,
   REASONS,
   roundOfVersion,
+  specOf,
   summedLines,
   trainingMetricsOf,
   type ValidatorFleet,
@@ -162,7 +163,7 @@ function modelOf(
   const { metadata, spec, status } = model;
   const { version, target: standing } = status ?? {};
   const isReady = findCondition(model, 'Ready')?.status === 'True';
-  const { target, earlyStopping } = spec.learning;
+  const { target, earlyStopping } = specOf(model).learning;
   const serving = spec.code === undefined ? status?.serving : undefined;
   const unaudited = whyUnaudited(model);
   const improving = findCondition(model, MODEL_CONDITIONS.Improving);

@@ -29,6 +29,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     // What the controllers share.
     'reconcile',
     'metrics',
+    'migrate',
     'objects',
     'queue',
     'watch',

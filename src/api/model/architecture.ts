@@ -103,7 +103,7 @@ export const architecture = withRules(
       .describe(
         'mlp: one hidden layer of 32 units with relu, or 128 for regression. logistic: no hidden layer. cnn: two convolutional layers, ' +
           'for images. text: the mean of token embeddings. pegasos: a linear support vector machine. tabular: the best for tables, ' +
-          'with numbers in bins, and its own defaults for learning.optimizer and learning.batchSize. Default: mlp.',
+          'with numbers in bins, and its own defaults for learning.optimizer and learning.batchSize. Default: tabular if data.source or data.format shows a table without a schema, else mlp.',
       ),
     layers: Layers.optional().describe('Layers from first to last, as in the JSON of a Keras model.'),
     // Text, because a null in an object means removal in a merge patch, and so would change this immutable field.
@@ -154,4 +154,7 @@ export const architecture = withRules(
   ],
 );
 export type Architecture = z.output<typeof architecture>;
+
+export const isTabular = ({ architecture }: { readonly architecture: Pick<Architecture, 'preset'> }): boolean =>
+  architecture.preset === 'tabular';
 export type ArchitectureSource = z.output<typeof from>;

@@ -1,6 +1,7 @@
 /** By what the best version of a Model with code is chosen. */
 import { z } from 'zod';
 import { has, type Rule } from '../rules.ts';
+import { withCommonRounds } from './common-rounds.ts';
 
 export const codeBest = z.object({
   mode: z
@@ -19,7 +20,7 @@ export const codeBestRules: readonly Rule[] = [
     at: '.code.best',
   },
   {
-    cel: `!${BEST} || ${has('learning.commonRounds')}`,
+    cel: `!${BEST} || ${withCommonRounds()}`,
     says: 'code.best needs learning.commonRounds, without which each validator chooses by its loss: remove it, or create a Model with both.',
     at: '.code.best',
   },

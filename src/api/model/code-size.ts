@@ -1,5 +1,5 @@
 /** How large a Model with code may be, and what each validator needs for it. See ADR 103. */
-import { CODE_DEFAULTS } from './code-defaults.ts';
+import { CODE_DEFAULTS } from './defaults/settings.ts';
 import { DEFAULT_HISTORY, DEFAULT_KEEP } from './history.ts';
 import { MAX_FANOUT } from './learning.ts';
 

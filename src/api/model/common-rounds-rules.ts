@@ -1,5 +1,6 @@
 /** What `learning.commonRounds` needs of the other fields. Its pairs with other features are in features.ts. */
 import { has, type Rule, type Transition } from '../rules.ts';
+import { withCommonRounds } from './common-rounds.ts';
 import { IS_TRAINED } from './data.ts';
 import { refuse } from './pretrained-rules.ts';
 
@@ -30,7 +31,7 @@ export const commonRoundsRules: readonly Rule[] = [
 
 /** Votes and best versions mean something else in common rounds, so the versions of one Model cannot be of both kinds. */
 export const commonRoundsTransition: Transition = {
-  cel: `${has(FIELD)} == ${has(FIELD, 'oldSelf')}`,
-  says: `${FIELD} cannot be added or removed once the Model exists: create a new Model.`,
+  cel: `${withCommonRounds()} == ${withCommonRounds('oldSelf')}`,
+  says: `${FIELD} cannot be added or removed once the Model exists, and are the default with own data or code unless a field for gossip is set: keep learning.strategy and such fields as they were, or create a new Model.`,
   at: `.${FIELD}`,
 };

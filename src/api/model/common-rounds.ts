@@ -1,6 +1,8 @@
 /** `learning.commonRounds`: all members agree on the result of each round, on the best weights, and on the end. See ADR 135. */
 import { z } from 'zod';
 import { fraction } from '../quantity.ts';
+import { fieldAt, has } from '../rules.ts';
+import { dataOf } from './data.ts';
 import { TestedTogether } from './secure-sum.ts';
 
 /** The most validators, or seats, that can train one Model in common rounds. Each of them may need the weights of all. */
@@ -18,8 +20,38 @@ export const commonRounds = z.object({
     ),
 });
 
-export const hasCommonRounds = (spec: { readonly learning: { readonly commonRounds?: object | undefined } }): boolean =>
-  spec.learning.commonRounds !== undefined;
+/** Whoever writes one of these has chosen gossip. With a value, only that value counts. */
+const FOR_GOSSIP: readonly (readonly [path: string, value?: string | true])[] = [
+  ...['strategy', 'merge', 'peers', 'fanout', 'tokens', 'compression.partitions', 'epochs', 'audit', 'workers'].map(
+    (name) => [`learning.${name}`] as const,
+  ),
+  ['learning.clip', 'curvature'],
+  ['learning.inRounds', true],
+  ['pipeline'],
+  ['data.users'],
+  ['code.completeRounds'],
+];
+
+/** Whether a written spec has common rounds without naming them: its rows differ between validators, and nothing in it needs gossip. */
+export const getsCommonRounds = (spec: Parameters<typeof dataOf<{ readonly partition: string }>>[0]): boolean =>
+  dataOf(spec)?.partition === 'own' &&
+  !FOR_GOSSIP.some(
+    ([path, value]) => fieldAt(spec, path) !== undefined && fieldAt(spec, path) === (value ?? fieldAt(spec, path)),
+  );
+
+/** CEL expression for whether a spec has common rounds, by name or by default. A complete spec has a strategy, so it has to name them. */
+export function withCommonRounds(of = 'self'): string {
+  const forGossip = FOR_GOSSIP.map(([path, value]) =>
+    value === undefined ? has(path, of) : `(${has(path, of)} && ${of}.${path} == ${JSON.stringify(value)})`,
+  );
+  const isOwn = `(has(${of}.code) || (${has('data.partition', of)} && ${of}.data.partition == 'own'))`;
+  return `(${has('learning.commonRounds', of)} || (${isOwn} && !(${forGossip.join(' || ')})))`;
+}
+
+/** The type asks for a strategy, since only a complete spec tells. */
+export const hasCommonRounds = (spec: {
+  readonly learning: { readonly strategy: string; readonly commonRounds?: object | undefined };
+}): boolean => spec.learning.commonRounds !== undefined;
 
 /** The largest share of one among so many owners. It is never below an equal share, since the shares add up to 1. */
 export const maxShareOf = (rounds: z.output<typeof commonRounds> | undefined, owners: number): number =>

@@ -135,6 +135,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'data.dialect.sheet': agreed('0.3.0'),
   'data.split': agreed('0.1.0', { fields: ['seed', 'testRows'] }),
   'data.split.explicit': agreed('0.4.0'),
+  'data.split.maxTestRows': agreed('0.7.0'),
   'data.split.validationRows': agreed('0.3.0'),
   'data.split.group': agreed('0.5.0'),
   'data.split.findGroups': agreed('0.7.0'),
@@ -234,6 +235,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'learning.resumeFrom': { since: '0.5.0', views: ['training', 'validation'], instead: 'use architecture.from' },
   'learning.earlyStopping': agreed('0.3.0', { fields: ['patience'] }),
   'learning.earlyStopping.explicit': agreed('0.5.0'),
+  'learning.earlyStopping.enabled': { since: '0.7.0' },
   'learning.earlyStopping.minDelta': agreed('0.4.0'),
   // features.ts refuses it in agreements and jobs.
   'learning.validatorSelector': agreed('0.4.0', { views: [] }),
@@ -263,6 +265,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   }),
   // A validator that ignored it would answer with a version that is held back.
   'serving.gate': local('0.5.0', { fields: ['promotion', 'minLead', 'promoted'] }),
+  'serving.gate.enabled': local('0.7.0'),
   'serving.receipts': local('0.3.0', { olderReaders: 'ignore', newValues: { '0.3.0': oneOf(['always']) } }),
   'serving.apiKeySecretRef': local('0.3.0', { ...SECRET, sentTo: [] }),
   'serving.validatorSelector': local('0.4.0'),

@@ -31,10 +31,12 @@ export const gate = z.object({
 });
 export type Gate = z.output<typeof gate>;
 
+const IS_GATED = `(${has('serving.gate')} && (!has(self.serving.gate.enabled) || self.serving.gate.enabled))`;
+
 /** Rules of a Model's spec about its gate. */
 export const gateRules: readonly Rule[] = [
   {
-    cel: `!${has('serving.gate')} || !has(self.serving.version) || self.serving.version != 'latest'`,
+    cel: `!${IS_GATED} || !has(self.serving.version) || self.serving.version != 'latest'`,
     says: 'serving.gate cannot be used with serving.version latest, since the weights in training pass no gate: remove one of them.',
     at: '.serving.gate',
   },

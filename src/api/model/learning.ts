@@ -2,14 +2,13 @@ import { z } from 'zod';
 import { selector } from '../metadata.ts';
 import { decimal, fraction } from '../quantity.ts';
 import { atMostOne, integer, type Rule, withRules } from '../rules.ts';
-import { UNSTORED_DEFAULT } from '../structural.ts';
 import { audit } from './audit.ts';
 import { classWeights } from './class-weights.ts';
 import { commonRounds } from './common-rounds.ts';
-import { explicit, GENERAL_DEFAULTS } from './explicit.ts';
+import { DEFAULT_OPTIMIZER, explicit, PLACEHOLDERS } from './defaults/encoding.ts';
 import { versionName } from './history.ts';
 import { isHigherBetter, METRIC_NAMES } from './metrics.ts';
-import { DEFAULT_OPTIMIZER, optimizer } from './optimizer.ts';
+import { optimizer, writtenOptimizer } from './optimizer.ts';
 import { privacy } from './privacy.ts';
 import { workers } from './workers.ts';
 
@@ -42,11 +41,15 @@ const target = withRules(
 
 export type Target = z.output<typeof target>;
 
-/** After this many updates without a better version, training has stopped helping. */
-export const DEFAULT_PATIENCE = GENERAL_DEFAULTS.patience;
-
-/** Defaults that only a complete spec has all of, since the API server does not fill them in and people rarely write them. */
-export const WITNESS_DEFAULTS = { checkpointSeconds: 10, merge: GENERAL_DEFAULTS.merge, peers: 'random' } as const;
+/** The defaults that are the same for all kinds of Model. The API server stores none of them, so a spec shows what was written. */
+export const LEARNING_DEFAULTS = {
+  strategy: 'gossip',
+  waitMilliseconds: 200,
+  checkpointSeconds: 10,
+  peers: 'random',
+  clip: 'auto',
+  compression: { bits: 8 },
+} as const;
 
 /** Ways to learn together. */
 export const STRATEGY_NAMES = ['gossip', 'outer', 'federated', 'grouped'] as const;
@@ -65,33 +68,31 @@ const onlyWith = (field: string, strategies: readonly StrategyName[], instead: s
   };
 };
 
-const compression = withRules(
-  z.object({
-    bits: z
-      .literal([8, 32])
-      .default(8)
-      .describe(
-        'Bits per weight when a model is sent: 8 (scaled integers) or 32 (floats). Weights for which 8 are too few get 32. With code, 8 rounds only the difference to the round before.',
-      ),
-    partitions: integer(2, 1024)
-      .optional()
-      .describe('For strategy: gossip. Divide the weights into this many parts, and send one part at a time.'),
-    topK: withRules(fraction('learning.compression.topK', '0.03'), [
-      {
-        cel: `!self.matches(r'^0([.]0*)?$')`,
-        says: 'learning.compression.topK must be more than zero such as "0.03".',
-      },
-    ])
-      .optional()
-      .describe(
-        'Send only this share of each change, the largest values, with 2 bits each. The rest is added to the next change.',
-      ),
-    rank: integer(1, 64)
-      .optional()
-      .describe('Send changes of large matrices as a low-rank approximation of this rank.'),
-  }),
-  [atMostOne(['topK', 'rank'], 'learning.compression takes topK or rank, not both: remove one.')],
-);
+const compression = z.object({
+  bits: z
+    .literal([8, 32])
+    .optional()
+    .describe(
+      'Bits per weight when a model is sent: 8 (scaled integers) or 32 (floats). Weights for which 8 are too few get 32. With code, 8 rounds only the difference to the round before.',
+    ),
+  partitions: integer(2, 1024)
+    .optional()
+    .describe('For strategy: gossip. Divide the weights into this many parts, and send one part at a time.'),
+  topK: withRules(fraction('learning.compression.topK', '0.03'), [
+    {
+      cel: `!self.matches(r'^0([.]0*)?$')`,
+      says: 'learning.compression.topK must be more than zero such as "0.03".',
+    },
+  ])
+    .optional()
+    .describe(
+      'Send only this share of each change, the largest values, with 2 bits each. The rest is added to the next change.',
+    ),
+  rank: integer(1, 64).optional().describe('Send changes of large matrices as a low-rank approximation of this rank.'),
+});
+const compressionRules = [
+  atMostOne(['topK', 'rank'], 'learning.compression takes topK or rank, not both: remove one.'),
+];
 
 const tokens = withRules(
   z.object({
@@ -141,225 +142,251 @@ export const MAX_FANOUT = 16;
 /** In a round, each validator sends to all others. Larger fleets gossip. */
 export const MAX_IN_ROUNDS = 16;
 
+const earlyStopping = z.object({
+  patience: integer(1, 1_000_000_000)
+    .optional()
+    .describe(
+      'Number of updates without a better version after which training stops. Default: 3000; 1500 for preset: tabular and heads; ' +
+        'two versions with LoRA, and never fewer; 50 rounds with code.',
+    ),
+  minDelta: decimal('learning.earlyStopping.minDelta', '0.0005')
+    .optional()
+    .describe(
+      'A version counts as better only if it lowers the validation loss by this much, and by 0.1 %. Default: "0.0005"; "0.0001" for ' +
+        'regression; "0.01" with LoRA; "0" with code.',
+    ),
+});
+
 /** How validators train together. Gossip learning is Algorithm 1 of Hegedus, Danner and Jelasity (2021). */
+const fields = z.object({
+  strategy: z
+    .enum(STRATEGY_NAMES)
+    .optional()
+    .describe(
+      'gossip: validators train and exchange models with each other, without a leader. outer: gossip with momentum, for ' +
+        'large localSteps. federated: one elected validator averages the models. grouped: each group has an aggregator, ' +
+        'and the aggregators gossip. Default: common rounds for own data and code, else gossip.',
+    ),
+  waitMilliseconds: integer(10, 3_600_000)
+    .optional()
+    .describe('Mean milliseconds from one exchange to the next, training included. Default: 200.'),
+  pace: z
+    .enum(['fixed', 'adaptive'])
+    .optional()
+    .describe(
+      'fixed: one exchange every waitMilliseconds. adaptive: as fast as CPU, peers and votes allow, until the model has ' +
+        'reached its target or stopped improving. From then on, waitMilliseconds applies. Default: adaptive; fixed with waitMilliseconds, code, privacy or audit.',
+    ),
+  inRounds: z
+    .boolean()
+    .optional()
+    .describe(
+      'For strategy: gossip. true: all validators train from the same weights, wait briefly for each other, and go on from the mean. ' +
+        `That needs fewer rows, above all with localSteps: 1. They gossip if they are more than ${MAX_IN_ROUNDS}, or while ` +
+        'messages take longer than training. Default: true for task: generation, where the other fields allow it.',
+    ),
+  commonRounds: commonRounds
+    .optional()
+    .describe(
+      '{}: all members agree on the result of each round, which is that of FedAvg, on the best version and on the end. ' +
+        'It is the default with data.partition: own and with code, unless strategy or a field for gossip is set.',
+    ),
+  secureSum: z
+    .boolean()
+    .optional()
+    .describe(
+      'true: in the common rounds of three owners or more, each learns only the sum of all changes, rows and figures. All owners must ' +
+        'take part in each round, and a poisoning one cannot be found. Experimental. Default: false.',
+    ),
+  localSteps: integer(1, 10_000)
+    .optional()
+    .describe(
+      'Training steps between two exchanges. Default: 10; 2 with LoRA, or 1 for generation with inRounds; 50 with code, where they are the optimizer steps in a round of a training loop.',
+    ),
+  batchSize: integer(1, 65_536)
+    .optional()
+    .describe(
+      'Number of rows in a training step. Default: 32; 128 with preset: tabular; with LoRA 1 for generation, else 16.',
+    ),
+  gradientAccumulationSteps: integer(1, 1024)
+    .optional()
+    .describe('For LoRA. A training step adds up the gradients of this many batches. Default: 1.'),
+  epochs: integer(1, 10_000)
+    .optional()
+    .describe(
+      'For LoRA. Training ends after this many passes of the fleet over the present rows. Default: it goes on.',
+    ),
+  checkpointSeconds: integer(1, 3600)
+    .optional()
+    .describe(
+      'Seconds between two checkpoints: a crash of a validator loses at most this much of its training. Default: 10.',
+    ),
+  optimizer: writtenOptimizer
+    .optional()
+    .describe('Optimizer of the training steps. Each field has a default of its own.'),
+  classWeights: classWeights
+    .optional()
+    .describe(
+      'For task: classification. How much the rows of each class count in the loss. Default: all count equally.',
+    ),
+  merge: z
+    .enum(['ageWeighted', 'mean', 'limited', 'pooled'])
+    .optional()
+    .describe(
+      'For strategy: gossip. How a received model is merged with the local model. ageWeighted: weighted by the number of ' +
+        'updates in each. mean: unweighted. limited: as ageWeighted, but if the numbers differ by more than mergeLimit, ' +
+        'the model with more updates is used as it is. pooled: as ageWeighted, but over all models of an exchange, so that the ' +
+        'last one does not count most. It suits a fanout above 1. Default: ageWeighted; pooled with code or task: generation.',
+    ),
+  mergeLimit: integer(1, 1_000_000_000).optional().describe('For merge: limited. Maximum difference, in updates.'),
+  weighByRows: z
+    .boolean()
+    .optional()
+    .describe(
+      'For data.partition: own and strategy: gossip, without privacy. true: validators and owners tell each other their ' +
+        'number of rows, and count in proportion to it. Default: true in common rounds, with preset: tabular, and with code.',
+    ),
+  peers: z
+    .enum(['random', 'exponential', 'permutation'])
+    .optional()
+    .describe(
+      'For strategy: gossip or outer. Which validator to send to. random: any. exponential: those 1, 2, 4, 8 ... places ' +
+        'further in the list of members, in turn. permutation: chosen so that each validator receives one model per wait. Default: random.',
+    ),
+  fanout: integer(1, MAX_FANOUT)
+    .optional()
+    .describe(
+      'For strategy: gossip or outer. Number of validators to send each model to. Default: 1; 3 for task: generation; 7 with code.',
+    ),
+  tokens: tokens
+    .optional()
+    .describe(
+      'For strategy: gossip or outer. Limits messages by a token account: validators send more often after useful models.',
+    ),
+  clip: z
+    .enum(['auto', 'ball', 'none', 'curvature'])
+    .optional()
+    .describe(
+      'Protection against malicious models. ball: norm clipping. A received model that is far from the local model is moved closer before it ' +
+        'is merged. auto: ball if data.partition is iid, since honest models differ a lot otherwise. With other partitions, both let a ' +
+        'model count less if it is much further away than most (strategies gossip and outer, without compression.partitions). ' +
+        'none: the distance does not matter. curvature: as auto, and a model also counts less if it differs from the others in a way ' +
+        'that training does not explain. It is for strategy: gossip with a data.partition other than iid. Default: auto.',
+    ),
+  compression: withRules(compression, compressionRules)
+    .optional()
+    .describe('How models are compressed when they are sent.'),
+  outer: outer.optional().describe('For strategy: outer. Parameters of the outer step.'),
+  aggregator: aggregator.optional().describe('For strategy: federated or grouped. Parameters of aggregators.'),
+  privacy: privacy
+    .optional()
+    .describe(
+      'Differential privacy for the rows of data.partition: own, by DP-SGD. Training stops when the budget is spent. ' +
+        'Default: none, and weights reveal information about the rows.',
+    ),
+  audit: audit
+    .optional()
+    .describe(
+      '{}: validators train with exact arithmetic, and repeat a random sample of the updates that others claim. Default: no audits.',
+    ),
+  workers: workers
+    .optional()
+    .describe('Lets computers outside the fleet train. They see the weights and the training rows. Default: none.'),
+  target: target
+    .optional()
+    .describe('Metric that the served version is to reach on the test rows. Condition Converged shows whether it has.'),
+  resumeFrom: versionName('learning.resumeFrom')
+    .optional()
+    .describe(
+      'Number or CID of a stored version. Training goes on from its weights when this is set, and again after each change of data or spec.',
+    ),
+  earlyStopping: earlyStopping
+    .extend({ enabled: z.boolean().optional().describe('false: training goes on. Default: true.') })
+    .optional()
+    .describe(
+      'Stop training when it no longer lowers the loss on the validation rows. Default: {}, except with code, target, epochs, privacy or data.users.',
+    ),
+  validatorSelector: selector
+    .optional()
+    .describe('Labels of the ValidatorNodes that train the model and vote on its versions. Default: all validators.'),
+  baseline: z
+    .boolean()
+    .optional()
+    .describe(
+      'true: each validator also trains a copy of the model on its rows only, and status.alone shows its metrics. Default: false.',
+    ),
+  stopAtTarget: z
+    .boolean()
+    .optional()
+    .describe(
+      'true: stop training when the served version meets the target. Restarts do not resume it. ' +
+        'Validators keep serving predictions, voting and holding chunks. Default: false.',
+    ),
+});
+
+const rules: readonly Rule[] = [
+  {
+    cel: `(has(self.merge) && self.merge == 'limited') == has(self.mergeLimit)`,
+    says: 'learning.mergeLimit is required with merge: limited and must not be set otherwise: set both or neither.',
+    at: '.mergeLimit',
+  },
+  onlyWith('compression.partitions', ['gossip'], 'remove it, or use compression.topK.'),
+  onlyWith('compression.topK', ['outer', 'federated', 'grouped'], 'remove it, or use compression.partitions.'),
+  onlyWith('compression.rank', ['outer', 'federated', 'grouped'], 'remove it, or use compression.partitions.'),
+  onlyWith('tokens', ['gossip', 'outer'], 'remove it, or change the strategy.'),
+  {
+    cel:
+      `!has(self.inRounds) || !self.inRounds || ((!has(self.strategy) || self.strategy == 'gossip') && !has(self.tokens) && ` +
+      '!(has(self.compression) && has(self.compression.partitions)))',
+    says: 'learning.inRounds needs strategy: gossip, without tokens and compression.partitions, since a round averages all weights: remove it.',
+    at: '.inRounds',
+  },
+  onlyWith('outer', ['outer'], 'remove it, or set strategy: outer.'),
+  onlyWith('aggregator', ['federated', 'grouped'], 'remove it, or change the strategy.'),
+  {
+    cel: `!has(self.aggregator) || !has(self.aggregator.groups) || (has(self.strategy) && self.strategy == 'grouped')`,
+    says: 'learning.aggregator.groups can only be used with strategy: grouped: remove it, or set strategy: grouped.',
+    at: '.aggregator',
+  },
+  {
+    cel: '!has(self.stopAtTarget) || !self.stopAtTarget || has(self.target)',
+    says: 'learning.stopAtTarget needs a learning.target to stop at: set one, or remove stopAtTarget.',
+    at: '.stopAtTarget',
+  },
+  {
+    cel: '!has(self.stopAtTarget) || !self.stopAtTarget || !has(self.secureSum) || !self.secureSum',
+    says: 'learning.stopAtTarget cannot be used with learning.secureSum, since each owner would have to tell whether its own rows meet the target: remove it, and use learning.earlyStopping.',
+    at: '.stopAtTarget',
+  },
+];
+
+export const writtenLearning = withRules(fields, rules);
+
+const { shape } = fields;
+
+/** As a complete spec has it. */
 export const learning = withRules(
-  z.object({
-    strategy: z
-      .enum(STRATEGY_NAMES)
-      .default('gossip')
-      .describe(
-        'gossip: validators train and exchange models with each other, without a leader. outer: gossip with momentum, for ' +
-          'large localSteps. federated: one elected validator averages the models. grouped: each group has an aggregator, ' +
-          'and the aggregators gossip.',
-      ),
-    waitMilliseconds: integer(10, 3_600_000)
-      .default(200)
-      .describe('Mean milliseconds from one exchange to the next, training included.'),
-    pace: z
-      .enum(['fixed', 'adaptive'])
-      .optional()
-      .describe(
-        'fixed: one exchange every waitMilliseconds. adaptive: as fast as CPU, peers and votes allow, until the model has ' +
-          'reached its target or stopped improving. From then on, waitMilliseconds applies. Default: fixed.',
-      ),
-    inRounds: z
-      .boolean()
-      .optional()
-      .describe(
-        'For strategy: gossip. true: all validators train from the same weights, wait briefly for each other, and go on from the mean. ' +
-          `That needs fewer rows, above all with localSteps: 1. They gossip if they are more than ${MAX_IN_ROUNDS}, or while ` +
-          'messages take longer than training. Default: false.',
-      ),
-    commonRounds: commonRounds
-      .optional()
-      .describe(
-        '{}: all members agree on the result of each round, which is that of FedAvg, on the best version and on the end. ' +
-          'It is for sites whose rows differ. Default: each validator decides alone which weights it merges.',
-      ),
-    secureSum: z
-      .boolean()
-      .optional()
-      .describe(
-        'true: in the common rounds of three owners or more, each learns only the sum of all changes, rows and figures. All owners must ' +
-          'take part in each round, and a poisoning one cannot be found. Experimental. Default: false.',
-      ),
-    localSteps: integer(1, 10_000)
-      .default(GENERAL_DEFAULTS.localSteps)
-      .meta(UNSTORED_DEFAULT)
-      .describe(
-        'Training steps between two exchanges. Default: 10; 2 with LoRA; 50 with code, where they are the optimizer steps in a round of a training loop.',
-      ),
-    batchSize: integer(1, 65_536)
-      .default(GENERAL_DEFAULTS.batchSize)
-      .meta(UNSTORED_DEFAULT)
-      .describe('Number of rows in a training step. Default: 32; with LoRA 1 for generation, else 16.'),
-    gradientAccumulationSteps: integer(1, 1024)
-      .optional()
-      .describe('For LoRA. A training step adds up the gradients of this many batches. Default: 1.'),
-    epochs: integer(1, 10_000)
-      .optional()
-      .describe(
-        'For LoRA. Training ends after this many passes of the fleet over the present rows. Default: it goes on.',
-      ),
+  fields.extend({
+    strategy: shape.strategy.default(LEARNING_DEFAULTS.strategy),
+    waitMilliseconds: shape.waitMilliseconds.default(LEARNING_DEFAULTS.waitMilliseconds),
+    checkpointSeconds: shape.checkpointSeconds.default(LEARNING_DEFAULTS.checkpointSeconds),
+    peers: shape.peers.default(LEARNING_DEFAULTS.peers),
+    clip: shape.clip.default(LEARNING_DEFAULTS.clip),
+    compression: withRules(
+      compression.extend({ bits: compression.shape.bits.default(LEARNING_DEFAULTS.compression.bits) }),
+      compressionRules,
+    ).prefault({}),
+    localSteps: shape.localSteps.default(PLACEHOLDERS.localSteps),
+    batchSize: shape.batchSize.default(PLACEHOLDERS.batchSize),
+    merge: shape.merge.default(PLACEHOLDERS.merge),
+    fanout: shape.fanout.default(PLACEHOLDERS.fanout),
     explicit: explicit('batchSize', 'localSteps', 'merge', 'fanout'),
-    checkpointSeconds: integer(1, 3600)
-      .default(WITNESS_DEFAULTS.checkpointSeconds)
-      .meta(UNSTORED_DEFAULT)
-      .describe(
-        'Seconds between two checkpoints: a crash of a validator loses at most this much of its training. Default: 10.',
-      ),
-    optimizer: optimizer
-      .prefault(DEFAULT_OPTIMIZER)
-      .describe(
-        `Optimizer of the training steps. Default: learningRate "${DEFAULT_OPTIMIZER.learningRate}" and momentum ` +
-          `"${DEFAULT_OPTIMIZER.momentum}". If any field of optimizer is set, the others have defaults of their own, and status.warnings names them.`,
-      ),
-    classWeights: classWeights
-      .optional()
-      .describe(
-        'For task: classification. How much the rows of each class count in the loss. Default: all count equally.',
-      ),
-    merge: z
-      .enum(['ageWeighted', 'mean', 'limited', 'pooled'])
-      .default(WITNESS_DEFAULTS.merge)
-      .meta(UNSTORED_DEFAULT)
-      .describe(
-        'For strategy: gossip. How a received model is merged with the local model. ageWeighted: weighted by the number of ' +
-          'updates in each. mean: unweighted. limited: as ageWeighted, but if the numbers differ by more than mergeLimit, ' +
-          'the model with more updates is used as it is. pooled: as ageWeighted, but over all models of an exchange, so that the ' +
-          'last one does not count most. It suits a fanout above 1. Default: ageWeighted; pooled with code.',
-      ),
-    mergeLimit: integer(1, 1_000_000_000).optional().describe('For merge: limited. Maximum difference, in updates.'),
-    weighByRows: z
-      .boolean()
-      .optional()
-      .describe(
-        'For data.partition: own and strategy: gossip, without privacy. true: validators and owners tell each other their ' +
-          'number of rows, and count in proportion to it. Default: true with preset: tabular, and with code.',
-      ),
-    peers: z
-      .enum(['random', 'exponential', 'permutation'])
-      .default(WITNESS_DEFAULTS.peers)
-      .meta(UNSTORED_DEFAULT)
-      .describe(
-        'For strategy: gossip or outer. Which validator to send to. random: any. exponential: those 1, 2, 4, 8 ... places ' +
-          'further in the list of members, in turn. permutation: chosen so that each validator receives one model per wait. Default: random.',
-      ),
-    fanout: integer(1, MAX_FANOUT)
-      .default(GENERAL_DEFAULTS.fanout)
-      .describe(
-        'For strategy: gossip or outer. Number of validators to send each model to. With code, 1 stands for 7 unless explicit lists fanout.',
-      ),
-    tokens: tokens
-      .optional()
-      .describe(
-        'For strategy: gossip or outer. Limits messages by a token account: validators send more often after useful models.',
-      ),
-    clip: z
-      .enum(['auto', 'ball', 'none', 'curvature'])
-      .default('auto')
-      .describe(
-        'Protection against malicious models. ball: norm clipping. A received model that is far from the local model is moved closer before it ' +
-          'is merged. auto: ball if data.partition is iid, since honest models differ a lot otherwise. With other partitions, both let a ' +
-          'model count less if it is much further away than most (strategies gossip and outer, without compression.partitions). ' +
-          'none: the distance does not matter. curvature: as auto, and a model also counts less if it differs from the others in a way ' +
-          'that training does not explain. It is for strategy: gossip with a data.partition other than iid.',
-      ),
-    compression: compression.prefault({}).describe('How models are compressed when they are sent.'),
-    outer: outer.optional().describe('For strategy: outer. Parameters of the outer step.'),
-    aggregator: aggregator.optional().describe('For strategy: federated or grouped. Parameters of aggregators.'),
-    privacy: privacy
-      .optional()
-      .describe(
-        'Differential privacy for the rows of data.partition: own, by DP-SGD. Training stops when the budget is spent. ' +
-          'Default: none, and weights reveal information about the rows.',
-      ),
-    audit: audit
-      .optional()
-      .describe(
-        '{}: validators train with exact arithmetic, and repeat a random sample of the updates that others claim. Default: no audits.',
-      ),
-    workers: workers
-      .optional()
-      .describe('Lets computers outside the fleet train. They see the weights and the training rows. Default: none.'),
-    target: target
-      .optional()
-      .describe(
-        'Metric that the served version is to reach on the test rows. Condition Converged shows whether it has.',
-      ),
-    resumeFrom: versionName('learning.resumeFrom')
-      .optional()
-      .describe(
-        'Number or CID of a stored version. Training goes on from its weights when this is set, and again after each change of data or spec.',
-      ),
-    earlyStopping: z
-      .object({
-        patience: integer(1, 1_000_000_000)
-          .default(DEFAULT_PATIENCE)
-          .describe(
-            'Number of updates without a better version after which training stops. With code it counts rounds, and 5000 stands for 50 unless explicit lists patience.',
-          ),
-        explicit: explicit('patience'),
-        minDelta: decimal('learning.earlyStopping.minDelta', '0.0005')
-          .optional()
-          .describe(
-            'A version counts as better only if it lowers the validation loss by this much, and by 0.1 %. Default: 0.',
-          ),
-      })
-      .optional()
-      .describe('Stop training when it no longer lowers the loss on the validation rows. Default: training goes on.'),
-    validatorSelector: selector
-      .optional()
-      .describe('Labels of the ValidatorNodes that train the model and vote on its versions. Default: all validators.'),
-    baseline: z
-      .boolean()
-      .optional()
-      .describe(
-        'true: each validator also trains a copy of the model on its rows only, and status.alone shows its metrics. Default: false.',
-      ),
-    stopAtTarget: z
-      .boolean()
-      .optional()
-      .describe(
-        'true: stop training when the served version meets the target. Restarts do not resume it. ' +
-          'Validators keep serving predictions, voting and holding chunks. Default: false.',
-      ),
+    optimizer: optimizer.prefault(DEFAULT_OPTIMIZER),
+    earlyStopping: earlyStopping
+      .extend({ patience: earlyStopping.shape.patience.default(PLACEHOLDERS.patience), explicit: explicit('patience') })
+      .optional(),
   }),
-  [
-    {
-      cel: `(has(self.merge) && self.merge == 'limited') == has(self.mergeLimit)`,
-      says: 'learning.mergeLimit is required with merge: limited and must not be set otherwise: set both or neither.',
-      at: '.mergeLimit',
-    },
-    onlyWith('compression.partitions', ['gossip'], 'remove it, or use compression.topK.'),
-    onlyWith('compression.topK', ['outer', 'federated', 'grouped'], 'remove it, or use compression.partitions.'),
-    onlyWith('compression.rank', ['outer', 'federated', 'grouped'], 'remove it, or use compression.partitions.'),
-    onlyWith('tokens', ['gossip', 'outer'], 'remove it, or change the strategy.'),
-    {
-      cel:
-        `!has(self.inRounds) || !self.inRounds || ((!has(self.strategy) || self.strategy == 'gossip') && !has(self.tokens) && ` +
-        '!(has(self.compression) && has(self.compression.partitions)))',
-      says: 'learning.inRounds needs strategy: gossip, without tokens and compression.partitions, since a round averages all weights: remove it.',
-      at: '.inRounds',
-    },
-    onlyWith('outer', ['outer'], 'remove it, or set strategy: outer.'),
-    onlyWith('aggregator', ['federated', 'grouped'], 'remove it, or change the strategy.'),
-    {
-      cel: `!has(self.aggregator) || !has(self.aggregator.groups) || (has(self.strategy) && self.strategy == 'grouped')`,
-      says: 'learning.aggregator.groups can only be used with strategy: grouped: remove it, or set strategy: grouped.',
-      at: '.aggregator',
-    },
-    {
-      cel: '!has(self.stopAtTarget) || !self.stopAtTarget || has(self.target)',
-      says: 'learning.stopAtTarget needs a learning.target to stop at: set one, or remove stopAtTarget.',
-      at: '.stopAtTarget',
-    },
-    {
-      cel: '!has(self.stopAtTarget) || !self.stopAtTarget || !has(self.secureSum) || !self.secureSum',
-      says: 'learning.stopAtTarget cannot be used with learning.secureSum, since each owner would have to tell whether its own rows meet the target: remove it, and use learning.earlyStopping.',
-      at: '.stopAtTarget',
-    },
-  ],
+  rules,
 );
 export type Learning = z.output<typeof learning>;
 

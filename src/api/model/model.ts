@@ -2,9 +2,8 @@ import { z } from 'zod';
 import { ready, statusBase, writtenStatus } from '../conditions.ts';
 import { label, object, plainName } from '../metadata.ts';
 import { ANNOTATIONS, DEFAULT_NETWORK, NAME_MAX } from '../names.ts';
-import { immutable, integer, type Transition, text, withRules } from '../rules.ts';
+import { immutable, integer, type Rule, type Transition, text, withRules } from '../rules.ts';
 import { heartbeat } from '../state/heartbeat.ts';
-import { UNSTORED_DEFAULT } from '../structural.ts';
 import { architecture } from './architecture.ts';
 import { auditRules } from './audit.ts';
 import { AwaitedVoter, MAX_AWAITED_VOTERS } from './awaited-voters.ts';
@@ -15,8 +14,8 @@ import { codeTensorsTransition } from './code-tensors.ts';
 import { ShownRounds } from './common-rounds.ts';
 import { commonRoundsRules, commonRoundsTransition } from './common-rounds-rules.ts';
 import { curvatureRules } from './curvature.ts';
-import { data, IS_TRAINED, type ModelData } from './data.ts';
-import { explicit, GENERAL_DEFAULTS } from './explicit.ts';
+import { data, IS_TRAINED, type ModelData, writtenData } from './data.ts';
+import { explicit, PLACEHOLDERS } from './defaults/encoding.ts';
 import { featureRules } from './features.ts';
 import { gateRules } from './gate.ts';
 import {
@@ -28,7 +27,7 @@ import {
   statusMetrics as metrics,
   storedVersion,
 } from './history.ts';
-import { learning } from './learning.ts';
+import { learning, writtenLearning } from './learning.ts';
 import { loraRules } from './lora-rules.ts';
 import { TASK_NAMES } from './metrics.ts';
 import { pipeline, pipelineRules } from './pipeline.ts';
@@ -39,7 +38,7 @@ import { MAX_REFUSALS, PeerRefusal } from './refusals.ts';
 import { rowWeightsRule } from './row-weights.ts';
 import { schemaRules } from './schema-rules.ts';
 import { secureSumRules, secureSumTransition } from './secure-sum.ts';
-import { receiptRules, serving } from './serving.ts';
+import { receiptRules, serving, writtenServing } from './serving.ts';
 import { splitRules } from './split-way.ts';
 import { taskRules } from './task-rules.ts';
 import { workerRules, workersStatus } from './workers.ts';
@@ -55,12 +54,10 @@ const quorum = withRules(text(QUORUM, 7, 'versions.quorum must be a fraction in 
 
 const versions = z.object({
   everyAge: integer(1, 1_000_000_000)
-    .default(GENERAL_DEFAULTS.everyAge)
-    .meta(UNSTORED_DEFAULT)
+    .optional()
     .describe(
       'A new version is proposed after this many training updates. Default: 500; 100 with LoRA; 5 rounds with code.',
     ),
-  explicit: explicit('everyAge'),
   keep: integer(1, 100).default(DEFAULT_KEEP).describe('Number of certified versions to keep.'),
   history: integer(0, MAX_HISTORY)
     .optional()
@@ -91,85 +88,103 @@ export const modelTransitions: readonly Transition[] = [
   immutable('pipeline', 'Create a new Model: it shares the stored files of the pretrained model.'),
 ];
 
-/** Spec of a learning task. */
+const fields = z.object({
+  network: label('network').default(DEFAULT_NETWORK).describe('Network whose validators train the model.'),
+  suspend: z
+    .boolean()
+    .optional()
+    .describe('While this is true, the Model is not trained and has no training pods. It goes on answering.'),
+  task: z
+    .enum(TASK_NAMES)
+    .optional()
+    .describe(
+      'classification: the labels are classes. regression: they are quantities. embedding: a vector for each text or image. ' +
+        'generation: a language model. Default: classification.',
+    ),
+  architecture: architecture
+    .prefault({})
+    .describe('Architecture of the model. Default: preset tabular for a table, else a small multi-layer perceptron.'),
+  data: writtenData
+    .optional()
+    .describe(
+      'Data that the model is trained and tested on. Without them, a pretrained model is served as it is. code needs none.',
+    ),
+  code: code.optional().describe('Trains with your own code, in a pod beside each validator, instead of architecture.'),
+  learning: writtenLearning.prefault({}).describe('How validators train the model together.'),
+  versions: versions.prefault({}).describe('When versions are proposed and certified.'),
+  shards: shards.prefault({}).describe('How versions are stored on validators.'),
+  pipeline: pipeline
+    .optional()
+    .describe('Divides a pretrained model into stages, which the holders of its shards run.'),
+  serving: writtenServing.optional().describe('Which version answers requests for predictions, and who may ask.'),
+  backup: backup
+    .optional()
+    .describe(
+      'Writes each version that is to answer to a bucket, from which architecture.from can restore it: the best, the approved or the pinned one.',
+    ),
+});
+
+const rules: readonly Rule[] = [
+  {
+    cel: `!has(self.architecture) || !has(self.architecture.preset) || self.architecture.preset != 'pegasos' || (has(self.data) && has(self.data.classes) && self.data.classes == 2)`,
+    says: 'architecture.preset pegasos supports two classes only: set data.classes to 2, or use preset: logistic.',
+    at: '.architecture',
+  },
+  {
+    cel: `!has(self.task) || self.task != 'regression' || !has(self.data) || !has(self.data.classes)`,
+    says: 'data.classes cannot be used with task: regression: remove it.',
+    at: '.data.classes',
+  },
+  {
+    cel: `!has(self.learning) || !has(self.learning.validatorSelector) || ${IS_TRAINED}`,
+    says: 'learning.validatorSelector needs data to train on: remove it, or use serving.validatorSelector.',
+    at: '.learning.validatorSelector',
+  },
+  {
+    cel: `!has(self.suspend) || !self.suspend || ${IS_TRAINED}`,
+    says: 'suspend stops training, and this Model has nothing to train: remove it, or suspend the fleet.',
+    at: '.suspend',
+  },
+  ...codeRules,
+  ...taskRules,
+  ...pretrainedRules,
+  ...loraRules,
+  ...schemaRules,
+  ...splitRules,
+  ...privacyRules,
+  rowWeightsRule,
+  ...curvatureRules,
+  ...commonRoundsRules,
+  ...secureSumRules,
+  ...auditRules,
+  ...workerRules,
+  ...receiptRules,
+  ...gateRules,
+  ...pipelineRules,
+  ...featureRules,
+];
+
+/** The spec of a Model as people write it. A field that is present means itself. `specOf` gives the complete one. */
+export const WrittenSpec = withRules(fields, rules, modelTransitions);
+export type WrittenSpec = z.output<typeof WrittenSpec>;
+
+/** A Model as the API server stores it, or a manifest that has been parsed. */
+export interface WrittenModel {
+  readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined };
+  readonly spec: WrittenSpec;
+}
+
+/** The complete spec, as charters, agreements and jobs have it. `settingsOf` reads its placeholders. See ADR 42. */
 export const ModelSpec = withRules(
-  z.object({
-    network: label('network').default(DEFAULT_NETWORK).describe('Network whose validators train the model.'),
-    suspend: z
-      .boolean()
-      .optional()
-      .describe('While this is true, the Model is not trained and has no training pods. It goes on answering.'),
-    task: z
-      .enum(TASK_NAMES)
-      .optional()
-      .describe(
-        'classification: the labels are classes. regression: they are quantities. embedding: a vector for each text or image. ' +
-          'generation: a language model. Default: classification.',
-      ),
-    architecture: architecture
-      .prefault({})
-      .describe('Architecture of the model. Default: a small multi-layer perceptron.'),
-    data: data
-      .optional()
-      .describe(
-        'Data that the model is trained and tested on. Without them, a pretrained model is served as it is. code needs none.',
-      ),
-    code: code
-      .optional()
-      .describe('Trains with your own code, in a pod beside each validator, instead of architecture.'),
-    learning: learning.prefault({}).describe('How validators train the model together.'),
-    versions: versions.prefault({}).describe('When versions are proposed and certified.'),
-    shards: shards.prefault({}).describe('How versions are stored on validators.'),
-    pipeline: pipeline
-      .optional()
-      .describe('Divides a pretrained model into stages, which the holders of its shards run.'),
-    serving: serving.optional().describe('Which version answers requests for predictions, and who may ask.'),
-    backup: backup
-      .optional()
-      .describe(
-        'Writes each version that is to answer to a bucket, from which architecture.from can restore it: the best, the approved or the pinned one.',
-      ),
+  fields.extend({
+    data: data.optional(),
+    learning: learning.prefault({}),
+    versions: versions
+      .extend({ everyAge: versions.shape.everyAge.default(PLACEHOLDERS.everyAge), explicit: explicit('everyAge') })
+      .prefault({}),
+    serving: serving.optional(),
   }),
-  [
-    {
-      cel: `!has(self.architecture) || !has(self.architecture.preset) || self.architecture.preset != 'pegasos' || (has(self.data) && has(self.data.classes) && self.data.classes == 2)`,
-      says: 'architecture.preset pegasos supports two classes only: set data.classes to 2, or use preset: logistic.',
-      at: '.architecture',
-    },
-    {
-      cel: `!has(self.task) || self.task != 'regression' || !has(self.data) || !has(self.data.classes)`,
-      says: 'data.classes cannot be used with task: regression: remove it.',
-      at: '.data.classes',
-    },
-    {
-      cel: `!has(self.learning) || !has(self.learning.validatorSelector) || ${IS_TRAINED}`,
-      says: 'learning.validatorSelector needs data to train on: remove it, or use serving.validatorSelector.',
-      at: '.learning.validatorSelector',
-    },
-    {
-      cel: `!has(self.suspend) || !self.suspend || ${IS_TRAINED}`,
-      says: 'suspend stops training, and this Model has nothing to train: remove it, or suspend the fleet.',
-      at: '.suspend',
-    },
-    ...codeRules,
-    ...taskRules,
-    ...pretrainedRules,
-    ...loraRules,
-    ...schemaRules,
-    ...splitRules,
-    ...privacyRules,
-    rowWeightsRule,
-    ...curvatureRules,
-    ...commonRoundsRules,
-    ...secureSumRules,
-    ...auditRules,
-    ...workerRules,
-    ...receiptRules,
-    ...gateRules,
-    ...pipelineRules,
-    ...featureRules,
-  ],
-  modelTransitions,
+  rules,
 );
 export type ModelSpec = z.output<typeof ModelSpec>;
 
@@ -244,11 +259,6 @@ const modelStatus = z.object({
   serving: z
     .object({
       policy: z.string().max(16).optional().describe('Which weights answer: best, latest or pinned.'),
-      defaultVersion: z
-        .string()
-        .max(16)
-        .optional()
-        .describe('What an unset spec.serving.version means for this Model: best or latest.'),
       pinnedVersion: z
         .object({
           age: count.describe('The number in spec.serving.version.'),
@@ -372,12 +382,10 @@ const modelStatus = z.object({
     })
     .optional()
     .describe('How the data were read. Absent if nothing had to be assumed.'),
-  defaulted: z
+  defaults: z
     .record(z.string(), z.string().max(32))
     .optional()
-    .describe(
-      'Values in the spec that were filled in, by field. In their place, the defaults for this kind of model apply.',
-    ),
+    .describe('What the Model has got for the settings that its spec leaves open, by field.'),
   warnings: z
     .array(z.string().max(512))
     .max(8)
@@ -425,7 +433,7 @@ const modelStatus = z.object({
 });
 
 /** A model that the validators of a network train together. */
-export const Model = object('Model', ModelSpec, modelStatus, [plainName('Model', NAME_MAX)]);
+export const Model = object('Model', WrittenSpec, modelStatus, [plainName('Model', NAME_MAX)]);
 export type Model = z.output<typeof Model>;
 export type ModelStatus = z.output<typeof modelStatus>;
 

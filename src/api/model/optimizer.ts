@@ -1,24 +1,21 @@
 import { z } from 'zod';
 import { decimal, positiveDecimal } from '../quantity.ts';
-import { integer, withRules } from '../rules.ts';
-import { UNSTORED_DEFAULT } from '../structural.ts';
-import { explicit, GENERAL_DEFAULTS } from './explicit.ts';
+import { integer, type Rule, withRules } from '../rules.ts';
+import { DEFAULT_OPTIMIZER, explicit, PLACEHOLDERS } from './defaults/encoding.ts';
 
 const DEFAULT_MAX_VELOCITY = '5';
 
 const fields = z.object({
   name: z
     .enum(['sgd', 'adam'])
-    .default('sgd')
-    .meta(UNSTORED_DEFAULT)
+    .optional()
     .describe('Optimizer of the training steps. Default: sgd. LoRA always uses AdamW.'),
   learningRate: positiveDecimal('learning.optimizer.learningRate', '0.3')
-    .default(GENERAL_DEFAULTS.learningRate)
-    .meta(UNSTORED_DEFAULT)
+    .optional()
     .describe(
-      'Learning rate, as decimal text. Default: "0.3" if other fields of optimizer are set. Pretrained models have lower ones.',
+      'Learning rate, as decimal text. Default: "0.001" for adam. For sgd it suits the momentum: "0.05" with "0.9", and up to "0.3" ' +
+        'without. With LoRA it grows with the number of validators.',
     ),
-  explicit: explicit('learningRate'),
   momentum: withRules(decimal('learning.optimizer.momentum', '0.9'), [
     {
       cel: `self.matches(r'^0([.][0-9]*)?$') || !self.matches(r'^[0-9.]+$')`,
@@ -28,12 +25,14 @@ const fields = z.object({
     .optional()
     .describe(
       'Share of the last step that is added to the next one, as decimal text. Ignored with name: adam and preset: pegasos. ' +
-        'Default: "0".',
+        'Default: "0.9"; "0.85" for task: generation without privacy.',
     ),
   nesterov: z
     .boolean()
     .optional()
-    .describe('For LoRA. true: AdamW uses Nesterov momentum, as NAdam does, which suits fleets. Default: false.'),
+    .describe(
+      'For LoRA. true: AdamW uses Nesterov momentum, as NAdam does, which suits fleets. Default: true for task: generation without privacy.',
+    ),
   maxVelocity: positiveDecimal('learning.optimizer.maxVelocity', DEFAULT_MAX_VELOCITY)
     .optional()
     .describe(
@@ -44,7 +43,7 @@ const fields = z.object({
     .optional()
     .describe(
       'Decoupled weight decay, as in AdamW and Keras: each step multiplies the weights, except biases and those of normalization ' +
-        'layers, by 1 - learningRate * weightDecay. Default: "0".',
+        'layers, by 1 - learningRate * weightDecay. Default: "0.01" with preset: tabular, "0.005" for a head, else "0".',
     ),
   warmupSteps: integer(0, 1_000_000_000)
     .optional()
@@ -65,28 +64,25 @@ const fields = z.object({
 
 const isNumber = (field: string): string => `self.${field}.matches(r'^[0-9]+([.][0-9]+)?$')`;
 
-export const optimizer = withRules(fields, [
+const rules: readonly Rule[] = [
   {
-    cel: `!has(self.weightDecay) || !${isNumber('weightDecay')} || (has(self.learningRate) && !${isNumber('learningRate')}) || (has(self.learningRate) ? double(self.learningRate) : ${GENERAL_DEFAULTS.learningRate}) * double(self.weightDecay) < 1.0`,
+    // No default rate is above the placeholder.
+    cel: `!has(self.weightDecay) || !${isNumber('weightDecay')} || (has(self.learningRate) && !${isNumber('learningRate')}) || (has(self.learningRate) ? double(self.learningRate) : ${PLACEHOLDERS.learningRate}) * double(self.weightDecay) < 1.0`,
     says: 'learning.optimizer.weightDecay times learningRate must be below 1, or each step would erase the weights: lower it.',
     at: '.weightDecay',
   },
-]);
+];
 
-/**
- * The optimizer of models that name none. It is not made of the defaults of the fields: those have to stay, since a model that sets only
- * some fields relies on them.
- */
-export const DEFAULT_OPTIMIZER = { name: 'sgd', learningRate: '0.05', momentum: '0.9' } as const;
+export const writtenOptimizer = withRules(fields, rules);
 
-/**
- * Defaults for a head on a pretrained model. Without weight decay, the weights for classes that can be separated grow for ever, and the
- * head becomes overconfident.
- */
-export const HEAD_OPTIMIZER = {
-  learningRate: { sgd: DEFAULT_OPTIMIZER.learningRate, adam: '0.001' },
-  weightDecay: '0.005',
-} as const;
+export const optimizer = withRules(
+  fields.extend({
+    name: fields.shape.name.default(DEFAULT_OPTIMIZER.name),
+    learningRate: fields.shape.learningRate.default(PLACEHOLDERS.learningRate),
+    explicit: explicit('learningRate'),
+  }),
+  rules,
+);
 
 /** How a training step moves the weights. */
 export interface StepSize {

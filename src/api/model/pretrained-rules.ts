@@ -127,11 +127,18 @@ const FIXED = fieldsWhere(
     path === 'architecture.from' || (parent === 'architecture.pretrained' && views.includes('training')),
 ).map(({ path }) => immutable(path, ''));
 
+/** Without any field, a table gets preset tabular. One that is too wide for it, or was stored with the other, can still say so. */
+const NAMES_MLP =
+  `${has('architecture.preset')} && self.architecture.preset == 'mlp' && ` +
+  ['preset', 'layers', 'keras', 'from', 'pretrained']
+    .map((name) => `!${has(`architecture.${name}`, 'oldSelf')}`)
+    .join(' && ');
+
 /** Rules about changes of the architecture, and of whether a pretrained model is trained. */
 export const architectureTransitions: readonly Transition[] = [
   {
     ...wholeArchitecture,
-    cel: `${IS_PRETRAINED} && ${WAS_PRETRAINED} ? (${FIXED.map(({ cel }) => cel).join(' && ')}) : (${wholeArchitecture.cel})`,
+    cel: `${IS_PRETRAINED} && ${WAS_PRETRAINED} ? (${FIXED.map(({ cel }) => cel).join(' && ')}) : ((${wholeArchitecture.cel}) || (${NAMES_MLP}))`,
   },
   {
     cel: `!${IS_PRETRAINED} || !${WAS_PRETRAINED} || has(self.data) == has(oldSelf.data)`,

@@ -244,12 +244,6 @@ export const pretrainedStatus = z.object({
     'What one validator needs, or with a pipeline the largest stage. It is known before the weights are downloaded.',
   ),
   chat: z.boolean().exactOptional().describe('True if the files have a chat template, so that the model can chat.'),
-  tokenization: z
-    .int()
-    .exactOptional()
-    .describe(
-      'What an unset data.tokenization means. It is set with the files, if all validators know that field then.',
-    ),
   download: z
     .object({
       source: z.enum(['hub', 'claim', 'peers']).describe('Where the files come from.'),

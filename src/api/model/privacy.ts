@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { decimal, positiveDecimal } from '../quantity.ts';
 import { integer, type Rule, type Transition, withRules } from '../rules.ts';
+import { withCommonRounds } from './common-rounds.ts';
 import { hasSource } from './data.ts';
 
 /** A decimal number from `min` to `max`. Texts that are no numbers get only the message of `decimal`. */
@@ -89,7 +90,7 @@ export const privacyRules: readonly Rule[] = [
   ),
   refuse(
     '.learning.privacy',
-    'has(self.code) && !has(self.learning.commonRounds)',
+    `has(self.code) && !${withCommonRounds()}`,
     'learning.privacy needs learning.commonRounds with code: set it to {}.',
   ),
   refuse(

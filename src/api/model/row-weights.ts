@@ -1,9 +1,8 @@
 import { has, type Rule } from '../rules.ts';
-import type { Architecture } from './architecture.ts';
+import { type Architecture, isTabular } from './architecture.ts';
 import { hasCommonRounds } from './common-rounds.ts';
 import { dataOf, type ModelData } from './data.ts';
 import type { Learning } from './learning.ts';
-import { isTabular } from './tabular.ts';
 
 interface WeighedSpec {
   readonly code?: object | undefined;

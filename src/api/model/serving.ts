@@ -14,13 +14,9 @@ export const serving = z.object({
     .optional()
     .describe(
       'best: the certified version with the lowest loss on the validation rows. latest: the weights in training. A number or CID: that ' +
-        'stored version, to roll back. Default: best; latest for Models that were created with release 0.2.0 or earlier.',
+        'stored version, to roll back. Default: best.',
     ),
-  gate: gate
-    .optional()
-    .describe(
-      'After a change of data or spec, the earlier version answers until the new one is good enough. {} has the defaults. Default: no gate.',
-    ),
+  gate: gate.optional(),
   validatorSelector: selector
     .optional()
     .describe('Labels of the ValidatorNodes that compute answers. The others forward requests to them. Default: all.'),
@@ -83,6 +79,21 @@ export const serving = z.object({
     .describe("Settings of the Model's Service."),
 });
 
+export const writtenServing = serving.extend({
+  gate: gate
+    .extend({
+      enabled: z
+        .boolean()
+        .optional()
+        .describe('false: a new version answers at once, however bad it is. Default: true.'),
+    })
+    .optional()
+    .describe(
+      'After a change of data or spec, the earlier version answers until the new one is good enough. Default: {}, except with version ' +
+        'latest, or a code.best that is not the loss.',
+    ),
+});
+
 const ALWAYS = "(has(self.serving) && has(self.serving.receipts) && self.serving.receipts == 'always')";
 
 /** Rules of a Model's spec about receipts. */
@@ -97,10 +108,7 @@ export const receiptRules: readonly Rule[] = [
 /** Which weights answer requests that name no version. In a charter, the operator has replaced the number of a stored version by its CID. */
 export type ServingPolicy = { readonly kind: 'best' | 'latest' } | { readonly kind: 'pinned'; readonly cid: string };
 
-/**
- * The policy of a spec in a charter. The operator has filled in the default there. Operators up to release 0.2.0 do not, and their
- * models are served as in those releases.
- */
+/** The policy of a complete spec. Stored charters and audited claims can lack the field, which means latest. */
 export function servingPolicyOf(spec: { readonly serving?: z.output<typeof serving> | undefined }): ServingPolicy {
   const { version = 'latest' } = spec.serving ?? {};
   return version === 'best' || version === 'latest' ? { kind: version } : { kind: 'pinned', cid: version };

@@ -1,6 +1,6 @@
 /** Reads the metrics of a Model from its status, for display. */
 import { METRIC_NAMES, type MetricName, type Metrics } from './metrics.ts';
-import type { Model, ModelSpec, ModelStatus } from './model.ts';
+import type { Model, ModelStatus, WrittenSpec } from './model.ts';
 
 /** The finite values among metrics that a status has as text. */
 export function parseMetrics(texts: ModelStatus['metrics']): Metrics {
@@ -21,7 +21,7 @@ export const trainingMetricsOf = ({ status }: Pick<Model, 'status'>): Metrics =>
   });
 
 /** The metric that is shown first: that of the target, else that of the task. The loss is the only one that all code reports. */
-export function mainMetricOf({ task, code, learning }: ModelSpec): MetricName {
+export function mainMetricOf({ task, code, learning }: WrittenSpec): MetricName {
   if (learning.target !== undefined) return learning.target.metric;
   if (code !== undefined) return METRIC_NAMES.find((name) => name === code.best?.metric) ?? 'loss';
   return task === 'regression' ? 'r2' : task === 'generation' ? 'perplexity' : 'accuracy';

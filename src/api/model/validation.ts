@@ -1,13 +1,12 @@
-import { CODE_DEFAULTS } from './code-defaults.ts';
 import { hasCommonRounds } from './common-rounds.ts';
 import { dataOf, hasOwnProbe } from './data.ts';
-import { chosen } from './explicit.ts';
-import { DEFAULT_PATIENCE, type Learning } from './learning.ts';
+import { type SettingsSpec, settingsOf } from './defaults/settings.ts';
+import type { Learning } from './learning.ts';
 import type { ServingPolicy } from './serving.ts';
 
 interface ValidatedSpec {
   readonly code?: object | undefined;
-  readonly learning: Pick<Learning, 'earlyStopping' | 'commonRounds'>;
+  readonly learning: Pick<Learning, 'earlyStopping' | 'strategy' | 'commonRounds'>;
   readonly data?: { readonly split: { readonly validationRows?: number | undefined } } | undefined;
 }
 
@@ -31,15 +30,10 @@ export const isJudgedLocally = (spec: ProbedSpec): boolean => hasOwnProbe(spec.d
 export const isBestChosen = (spec: ProbedSpec, policy: ServingPolicy): boolean =>
   isJudgedLocally(spec) && hasValidationRows(spec, policy);
 
-export function patienceOf({ code, learning: { earlyStopping } }: ValidatedSpec): number {
-  const patience = earlyStopping && chosen(earlyStopping, 'patience');
-  return patience ?? (code === undefined ? DEFAULT_PATIENCE : CODE_DEFAULTS.patience);
-}
-
 /** Whether the newest certified version, of this age, is `patience` updates past the best weights, and past new own data. */
 export const isPlateau = (
-  spec: ValidatedSpec,
+  spec: SettingsSpec,
   age: number,
   best: { readonly updates: number },
   newRowsAge = 0,
-): boolean => age - Math.max(best.updates, newRowsAge) >= patienceOf(spec);
+): boolean => age - Math.max(best.updates, newRowsAge) >= settingsOf(spec).patience;

@@ -1,6 +1,6 @@
 /** Finds the stored version that a user names by its number or its CID. Pure. */
 import { isVersionNumber, type StoredVersionStatus } from './history.ts';
-import type { ModelSpec, ModelStatus } from './model.ts';
+import type { ModelStatus, WrittenSpec } from './model.ts';
 
 type Listing = Pick<ModelStatus, 'versions' | 'serving'> | undefined;
 
@@ -18,13 +18,13 @@ export function resolveVersion(status: Listing, name: string): string {
 }
 
 /** The versions that a spec names in `serving.version` and `learning.resumeFrom`, each by its number or its CID. */
-export const namedVersions = ({ serving, learning }: ModelSpec): readonly string[] =>
+export const namedVersions = ({ serving, learning }: WrittenSpec): readonly string[] =>
   [serving?.version, learning.resumeFrom].flatMap((name) =>
     name === undefined || name === 'best' || name === 'latest' ? [] : [name],
   );
 
 /** The spec with CIDs in place of the numbers of stored versions. */
-export function withVersionCids(spec: ModelSpec, status: Listing): ModelSpec {
+export function withVersionCids<Spec extends WrittenSpec>(spec: Spec, status: Listing): Spec {
   if (!namedVersions(spec).some(isVersionNumber)) return spec;
   const { serving, learning } = spec;
   return {

@@ -1,6 +1,6 @@
 /** Makes the terms of a job from what a buyer asks for. Pure. */
 import { createHash } from 'node:crypto';
-import { loraSettingsOf, type ModelSpec } from '../../api/index.ts';
+import { type ModelSpec, settingsOf } from '../../api/index.ts';
 import { usageError } from '../../client/errors.ts';
 import type { ChainView, Hex, JobTerms } from '../../market/chain/index.ts';
 import { readTokens, tokens, WHOLE } from './amounts.ts';
@@ -68,7 +68,7 @@ const bounded = (work: bigint): number => Math.min(Number.MAX_SAFE_INTEGER, Math
 /** Half of the steps that the validators would take in a period if a step took no time. */
 function usualWork(pay: JobTerms['pay'], spec: ModelSpec, { keys, periodSeconds }: ChainView): number {
   if (pay === 'gain') return DEFAULT_GAIN;
-  const { localSteps } = spec.architecture.pretrained?.lora === undefined ? spec.learning : loraSettingsOf(spec);
+  const { localSteps } = settingsOf(spec);
   const validators = Math.max(1, keys.filter(({ deposit }) => deposit?.state === 'Active').length);
   return Math.ceil((validators * localSteps * periodSeconds * 1000) / spec.learning.waitMilliseconds / 2);
 }

@@ -1,6 +1,6 @@
 import { glob } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isTrue, type Model, type ModelStatus, roundOfVersion } from '../../api/index.ts';
+import { isTrue, type Model, type ModelStatus, roundOfVersion, specOf } from '../../api/index.ts';
 import { chooseModel } from '../../client/cluster/choose.ts';
 import { toCommandError, withConnection } from '../../client/cluster/connection.ts';
 import { listFleets } from '../../client/cluster/list.ts';
@@ -50,7 +50,7 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
   const { pulled, code } = await withConnection(flags, io, async (connection) => {
     const listed = await listFleets(connection.client, connection.namespace, io.signal);
     const chosen = chooseModel(listed, model, connection);
-    const { spec, status } = chosen;
+    const [spec, { status }] = [specOf(chosen), chosen];
     const format = chooseFormat(model, spec, flags.format);
     const isOnlyBase = format === 'transformers' && flags.merge !== true;
     if (!isOnlyBase && status?.version === undefined) checkNotLost(chosen, 'Replicated');

@@ -8,6 +8,7 @@ import {
   type ModelCode,
   type Runtime,
   type StoringSpec,
+  specOf,
   type ValidatorFleet,
 } from '../../api/index.ts';
 import { type Connection, withConnection } from '../../client/cluster/connection.ts';
@@ -20,7 +21,7 @@ import { quoted } from '../../client/repeated-flags.ts';
 import { changeSpec, createModel, type WrittenModel } from '../../client/train/write-model.ts';
 import type { PackedUpload } from '../../client/upload/pack.ts';
 import { keyOf } from '../../lib/kube/index.ts';
-import { checkRoundsFlag, notesOnDroppedRounds, type RoundsFlags, roundsInFleet } from '../common-rounds/choice.ts';
+import { checkRoundsFlag, type RoundsFlags, roundsInFleet } from '../common-rounds/choice.ts';
 import { readOwners } from '../common-rounds/owners.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
@@ -33,7 +34,6 @@ import { buildCommands, type CodeImage, imageOf, provideImage } from '../train/c
 import {
   bestText,
   type CodeFlags,
-  type CodeModelOptions,
   codeChanges,
   codeNameOf,
   codeToContinue,
@@ -65,10 +65,9 @@ import { checkTrialSize, trialOf } from '../train/code/trial.ts';
 import { chooseFleet } from '../train/fleet.ts';
 import { KEEPS_GATE } from '../train/gate.ts';
 import { checkName } from '../train/new-model.ts';
-import { droppedFields, whoHas } from '../train/older-cluster.ts';
 import { fleetOfDryRun } from '../train/printed-network.ts';
 import { readyToTrain } from '../train/resting-model.ts';
-import { sendData, undo, whileTraining } from '../train/send.ts';
+import { sendData, whileTraining } from '../train/send.ts';
 import { detail } from '../train/steps.ts';
 import { applyManifest } from '../up/manifest.ts';
 
@@ -97,7 +96,7 @@ interface Run extends PreparedCode {
 }
 
 const storingSpecOf = (earlier: Model | undefined, { commonRounds }: RoundsFlags): StoringSpec =>
-  earlier?.spec ?? { versions: {}, learning: commonRounds === false ? {} : { commonRounds: {} } };
+  (earlier && specOf(earlier)) ?? { versions: {}, learning: commonRounds === false ? {} : { commonRounds: {} } };
 
 /** The size of a script's model is not known before it runs. A new fleet is that for a pretrained model, which holds the largest one. */
 const sizesOf = ({ packed, weights, earlier, settings }: Run) => ({
@@ -136,7 +135,7 @@ async function prepareRun(found: CodeSource, given: TrainCodeFlags, io: Io): Pro
   });
   if (flags.best !== undefined && given.best === undefined)
     detail('note', printable(`More ${given.loss} is better, so --loss counts as --best ${bestText(flags.best)}`), io);
-  const commonRounds = earlier === undefined ? flags.commonRounds !== false : hasCommonRounds(earlier.spec);
+  const commonRounds = earlier === undefined ? flags.commonRounds !== false : hasCommonRounds(specOf(earlier));
   const needsPython = isLocal || flags.python !== undefined;
   const chosen = needsPython ? await choosePython(flags.python, earlierPython(before), io) : undefined;
   const rounds = { commonRounds, secureSum: earlier !== undefined && hasSecureSum(earlier.spec) };
@@ -164,7 +163,7 @@ async function printModel(run: Run, io: Io): Promise<void> {
   const choice = isLocal ? await fleetOfDryRun(settings, async () => sizesOf(run), io) : undefined;
   const network = choice?.network ?? settings.network ?? DEFAULT_NETWORK;
   const validators = settings.validators ?? choice?.validators;
-  const { commonRounds } = roundsInFleet(settings, { network, validators, nodes: [] });
+  const { commonRounds } = roundsInFleet(settings, validators);
   const model = newCodeModel({
     ...settings,
     nodeConfig: namedForDryRun(settings),
@@ -246,7 +245,7 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   const lacking = own ? fleetsWithout(listed, network, own) : [];
   const others = listed.fleets.filter((one) => !lacking.includes(one));
   const runtime = chooseRuntime({ ...listed, fleets: others }, network, wanted, { ...buildCommands(image), where });
-  const { commonRounds, notes } = roundsInFleet(settings, { network, validators, nodes: listed.nodes });
+  const { commonRounds, notes } = roundsInFleet(settings, validators);
   if (weights !== undefined)
     checkRoom(listed, {
       network,
@@ -264,7 +263,7 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   if (kept.length > 0) detail('note', printable(`The Model keeps ${kept.join(' ')}`), io);
   const losesGate = earlier !== undefined && endsGate(earlier, settings.best);
   if (losesGate) detail('note', 'The Model loses its gate, which compares losses and would overrule --best.', io);
-  else if (settings.gate === false && earlier?.spec.serving?.gate !== undefined) detail('note', KEEPS_GATE, io);
+  else if (settings.gate === false && earlier && specOf(earlier).serving?.gate) detail('note', KEEPS_GATE, io);
   const size = plural(validators, fleet ? 'new validator' : 'validator');
   detail('fleet', `${size} in network ${network}, with the runtime ${runtime}`, io);
   if (isLocal) detail('warning', 'Nothing is isolated: the code runs as you, and can read all your files.', io);
@@ -274,26 +273,8 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   if (fleet !== undefined) await applyManifest(client, [fleet], namespace);
   for (const one of lacking) if (own !== undefined) await addRuntime(connection, one, own);
   const changes = { ...codeChanges(options, before), ...(losesGate && { serving: { gate: null } }) };
-  const written = await (earlier === undefined
-    ? createCodeModel(connection, { ...options, commonRounds }, io)
-    : changeSpec(client, earlier, { ...changes, ...firstLocalFields(earlier, validators, settings.gate) }));
-  await refuseIfDropped(codeChanges(options), written, io);
-  return written;
-}
-
-/** @throws CommandError after undoing the write, if the CRDs of an earlier release have dropped a field that a flag has set */
-async function refuseIfDropped(sent: object, written: WrittenModel, io: Io): Promise<void> {
-  const dropped = droppedFields(sent, written.model.spec).find(({ path }) => /^code\.(best|nodeConfig)$/.test(path));
-  if (dropped === undefined) return;
-  await undo(written, io);
-  throw failed(`${whoHas(dropped, `no ${dropped.path}`)}.`, 'Upgrade Murmuration there, or leave out that flag.');
-}
-
-async function createCodeModel({ client }: Connection, options: CodeModelOptions, io: Io): Promise<WrittenModel> {
-  const model = newCodeModel(options);
-  const written = await createModel(client, model);
-  for (const note of notesOnDroppedRounds(model.spec, written.model.spec)) detail('note', note, io);
-  return written;
+  if (earlier === undefined) return createModel(client, newCodeModel({ ...options, commonRounds }));
+  return changeSpec(client, earlier, { ...changes, ...firstLocalFields(earlier, validators, settings.gate) });
 }
 
 function continuationText({ upload }: ModelCode, packed: PackedUpload): string {

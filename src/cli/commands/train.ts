@@ -1,6 +1,6 @@
 import { totalmem } from 'node:os';
 import { basename } from 'node:path';
-import { DEFAULT_NETWORK, type Model } from '../../api/index.ts';
+import { DEFAULT_NETWORK, type Model, specOf } from '../../api/index.ts';
 import { type Connection, withConnection } from '../../client/cluster/connection.ts';
 import { listFleets, listNetworks } from '../../client/cluster/list.ts';
 import { failed } from '../../client/errors.ts';
@@ -16,19 +16,17 @@ import { hasOutdatedResume, rollbackToEnd } from '../train/after-rollback.ts';
 import { type ClassWeightFlags, checkSameClassWeights } from '../train/class-weights.ts';
 import { type Cluster, confirmSending, findCluster, findModel, startCluster } from '../train/cluster.ts';
 import { checkAuditedEpochs, continuation, learningChanges, specToContinue } from '../train/earlier-model.ts';
-import { type Draft, fitToValidators, notesOnDropped } from '../train/fallbacks.ts';
 import { chooseFleet, type FleetOptions } from '../train/fleet.ts';
 import { KEEPS_GATE } from '../train/gate.ts';
 import { withTestFile } from '../train/held-out.ts';
 import type { InspectFlags } from '../train/inspect.ts';
 import type { LoraFlags } from '../train/lora-flags.ts';
 import { newModel } from '../train/new-model.ts';
-import { droppedFields, refusedFields } from '../train/older-cluster.ts';
 import { checkArguments, type Prepared, prepare } from '../train/prepare.ts';
 import { printResult } from '../train/print-result.ts';
 import { fleetOfDryRun } from '../train/printed-network.ts';
 import { readyToTrain } from '../train/resting-model.ts';
-import { awaitTraining, sendData, undo } from '../train/send.ts';
+import { awaitTraining, sendData } from '../train/send.ts';
 import { detail } from '../train/steps.ts';
 import { applyManifest } from '../up/manifest.ts';
 
@@ -185,28 +183,14 @@ async function writeModel(connection: Connection, run: Run, io: Io): Promise<Wri
   if (earlier !== undefined) checkSameClassWeights(earlier, settings, found);
   if (earlier !== undefined) checkAuditedEpochs(earlier, packed.source.cid, settings);
   if (earlier !== undefined) await readyToTrain(connection, earlier, io);
-  const modelOf = (draft: Draft) =>
-    newModel(draft.found, packed.source, { ...settings, ...draft.flags, namespace, network, validators });
-  // A Model that exists gets no new fields.
-  const refusedIn = (draft: Draft) => (earlier ? [] : refusedFields(modelOf(draft).spec, listed.nodes, network));
-  const draft = await fitToValidators({ found, flags: { ...settings, file: settings.path } }, refusedIn, io);
   const how = earlier && continuation(earlier, found, await servedInputs(connection, earlier, io));
   detail('model', `${settings.name} ${how ?? 'is new'}`, io);
   detail('fleet', `${plural(validators, fleet ? 'new validator' : 'validator')} in network ${network}`, io);
-  for (const note of draft.notes) detail('note', note, io);
   await confirmSending(cluster, { ...settings, namespace }, io);
   io.signal.throwIfAborted();
   if (fleet !== undefined) await applyManifest(client, [fleet], namespace);
   if (earlier !== undefined) return changeModel(connection, earlier, run, io);
-  const model = modelOf(draft);
-  const written = await createModel(client, model);
-  try {
-    for (const note of notesOnDropped(droppedFields(model.spec, written.model.spec), draft)) detail('note', note, io);
-  } catch (error) {
-    await undo(written, io);
-    throw error;
-  }
-  return written;
+  return createModel(client, newModel(found, packed.source, { ...settings, namespace, network, validators }));
 }
 
 function changeModel(
@@ -220,7 +204,7 @@ function changeModel(
   const clearsResume = earlier.spec.data?.source.upload?.cid !== packed.source.cid && hasOutdatedResume(earlier);
   if (clearsResume)
     detail('note', 'learning.resumeFrom is removed, so that training goes on from the best version.', io);
-  if (settings.gate === false && earlier.spec.serving?.gate !== undefined) detail('note', KEEPS_GATE, io);
+  if (settings.gate === false && specOf(earlier).serving?.gate !== undefined) detail('note', KEEPS_GATE, io);
   const data = { ...found.data, source: { upload: packed.source } };
   return changeData(client, earlier, data, clearsResume ? { ...learning, resumeFrom: null } : learning);
 }

@@ -1,6 +1,7 @@
 import { readFile, stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { type Logger, pino } from 'pino';
+import { specOf } from '../../api/index.ts';
 import { failed, fileReason, usageError } from '../../client/errors.ts';
 import { count, duration, measure, plural, share as shareText } from '../../client/numbers.ts';
 import { readVerifiedCharter } from '../../client/pull/read-charter.ts';
@@ -123,7 +124,7 @@ async function runRounds(
         entry = { ...entry, until: io.now() + flags.for };
         await writeEntry(client, entry, io.signal);
       }
-      await io.wait(Math.max(MIN_ROUND_MS, model.spec.learning.waitMilliseconds), io.signal);
+      await io.wait(Math.max(MIN_ROUND_MS, specOf(model).learning.waitMilliseconds), io.signal);
     }
   } catch (error) {
     // Ctrl-C after at least one round is a normal end.

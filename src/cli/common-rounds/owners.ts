@@ -1,4 +1,4 @@
-import { agreedUidOf, hasCommonRounds, type Model } from '../../api/index.ts';
+import { agreedUidOf, hasCommonRounds, type Model, specOf } from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { listNetworks } from '../../client/cluster/list.ts';
 
@@ -13,7 +13,7 @@ export async function readOwners(
   model: Model,
   signal: AbortSignal,
 ): Promise<Owners | undefined> {
-  if (!hasCommonRounds(model.spec) || agreedUidOf(model) === undefined) return undefined;
+  if (!hasCommonRounds(specOf(model)) || agreedUidOf(model) === undefined) return undefined;
   const networks = await listNetworks(client, namespace, signal);
   const { spec, status } = networks.find(({ metadata }) => metadata.name === model.spec.network) ?? {};
   return { own: spec?.owner, all: (status?.owners ?? []).map(({ name }) => name) };

@@ -7,6 +7,7 @@ import {
   type Model,
   parseMetrics,
   type ShownRounds,
+  specOf,
   summedWarnings,
 } from '../../api/index.ts';
 import { plural } from '../../client/numbers.ts';
@@ -33,7 +34,7 @@ export function commonResultLines(model: Model): readonly string[] {
     ...(rounds.summed?.rows === undefined
       ? []
       : [`All owners together have ${plural(rounds.summed.rows, 'training row')}.`]),
-    ...(rounds.final ? pooledLines(pooledOfSum(rounds.summed?.tested, [], model.spec)) : []),
+    ...(rounds.final ? pooledLines(pooledOfSum(rounds.summed?.tested, [], specOf(model))) : []),
   ];
 }
 

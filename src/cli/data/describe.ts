@@ -33,8 +33,6 @@ const FIRST_ROWS = 10;
 const BYTE_SCALE = 255;
 /** The size limit of a ConfigMap, less a margin for its metadata. */
 const MAX_CONFIGMAP_BYTES = 1_000_000;
-/** Rows that are held out if the Model does not say how many. */
-const DEFAULT_TEST_ROWS = 360;
 
 export function summarize(table: Dataset, spec: TableSpec): DataSummary {
   const { rows, schema, notes = [], labels, classes } = table;
@@ -117,11 +115,7 @@ export function specFor(
     ? { configMap: { name: objectName(name), key: name } }
     : { claim: { claimName: objectName(name), path: storedName(name) } };
   const named = label ?? table.schema?.label;
-  const split = {
-    // Nothing would be left to learn from.
-    ...(table.rows > DEFAULT_TEST_ROWS * 2 ? {} : { testRows: Math.max(1, Math.floor(table.rows / 5)) }),
-    ...splitFieldsOf(splitWay),
-  };
+  const split = splitFieldsOf(splitWay);
   return {
     source,
     ...(format === 'auto' ? {} : { format }),

@@ -31,6 +31,7 @@ import {
   REASONS,
   readyText,
   type ShownRounds,
+  specOf,
   type TaskName,
   trainingMetricsOf,
   type ValidatorFleet,
@@ -255,7 +256,7 @@ function modelLine(model: Model, { nodes, shards }: Listed, now: number): ModelL
   const converged = isCurrent ? findCondition(model, MODEL_CONDITIONS.Converged) : undefined;
   const improving = findCondition(model, MODEL_CONDITIONS.Improving)?.status ?? 'Unknown';
   const warnings = [...(model.status?.warnings ?? []), ...heldOutWarnings(model)];
-  const isStopped = isCurrent && improving === 'False' && model.spec.learning.earlyStopping !== undefined;
+  const isStopped = isCurrent && improving === 'False' && specOf(model).learning.earlyStopping !== undefined;
   const serving = model.spec.code === undefined ? status?.serving : undefined;
   const { finished: _, ...run } = status?.code ?? {};
   const completed = isCurrent && findCondition(model, MODEL_CONDITIONS.Learning)?.reason === REASONS.RoundsCompleted;

@@ -1,5 +1,5 @@
 /** How two agreed specs differ. Pure. */
-import { isTabular, ModelSpec, tabularLearningOf, withValue } from '../../api/index.ts';
+import { ModelSpec, withSettings } from '../../api/index.ts';
 import { cut, deepEqual, isRecord } from '../../lib/base/index.ts';
 import type { AgreedModel } from '../../network/joint/index.ts';
 
@@ -16,12 +16,10 @@ export function differences(old: unknown, now: unknown, path: readonly string[] 
   return [`${path.join('.')} was ${shown(old)}, and becomes ${shown(now)}`];
 }
 
-/** With the values of the preset in place of the general defaults that they overrule. */
+/** With the real settings in place of their placeholders. */
 function inEffect(spec: AgreedModel['spec']): unknown {
   const parsed = ModelSpec.safeParse(spec).data;
-  if (parsed === undefined || !isTabular(parsed)) return spec;
-  const { batchSize, optimizer } = tabularLearningOf(parsed.learning);
-  return withValue(withValue(spec, 'learning.batchSize', batchSize), 'learning.optimizer', optimizer);
+  return parsed === undefined ? spec : withSettings(spec, parsed);
 }
 
 /** How the settings in effect differ. Specs that differ only in how they are written still get a line. */

@@ -9,6 +9,7 @@ import {
   ModelSpec,
   TrainingSpec,
   tensorsDifference,
+  WrittenSpec,
   weightsIn,
 } from '../../api/index.ts';
 import { pythonPackageFolder } from '../../client/code/index.ts';
@@ -44,13 +45,15 @@ export async function modelOfCode(
   const { tensors, rounds = roundsOfBudget(flags) } = await startHere(source, flags, io, countsRounds);
   if (rounds === undefined)
     throw usageError(`${source.file} does not say how many rounds it trains.`, 'Name a number with --rounds.');
-  const { best, privacy } = flags;
-  const learning = { ...learningOf(flags), ...((best ?? privacy) && { commonRounds: {} }) };
+  const learning = learningOf(flags);
   return {
     apiVersion: API_VERSION,
     kind: 'Model',
     metadata: { name: flags.name ?? codeNameOf(source) },
-    spec: { code: defined({ rounds, best, tensors }), ...(Object.keys(learning).length > 0 && { learning }) },
+    spec: {
+      code: defined({ rounds, best: flags.best, tensors }),
+      ...(Object.keys(learning).length > 0 && { learning }),
+    },
   };
 }
 
@@ -95,12 +98,16 @@ async function startHere(found: CodeSource, flags: OwnCodeFlags, io: Io, countsR
   const code = { runtime: 'local', ...defined({ config, nodeConfig, rounds, loss, best, ignoreStrategy }) };
   const written = {
     code,
-    learning: defined({ ...learningOf(flags), commonRounds: flags.commonRounds === false ? undefined : {}, secureSum }),
+    learning: defined({
+      ...learningOf(flags),
+      ...(flags.commonRounds === false ? { strategy: 'gossip' } : { commonRounds: {} }),
+      secureSum,
+    }),
   };
-  const parsed = ModelSpec.safeParse(written);
+  const parsed = WrittenSpec.safeParse(written);
   if (!parsed.success)
     throw usageError(`The Model would be invalid: ${parsed.error.issues[0]?.message}`, 'Correct the flags.');
-  const spec = { ...TrainingSpec.parse(completeSpec(parsed.data, { written })), code };
+  const spec = { ...TrainingSpec.parse(completeSpec(parsed.data)), code };
   const folder = await mkdtemp(join(tmpdir(), 'murmuration-'));
   const output: string[] = [];
   const run: Parameters<typeof startOnce>[1] = async ({ url, token }, signal) => {

@@ -40,7 +40,6 @@ import { type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
 import type { Io } from '../io.ts';
 import { heldOutText, splitFieldsOf } from '../train/held-out.ts';
 import { type InspectFlags, inspectFile, taskText } from '../train/inspect.ts';
-import { earlyStoppingOf } from '../train/new-model.ts';
 
 /** An owner's file, and how it is written. */
 export type OwnFileFlags = Pick<ReadingFlags, 'file' | 'label' | 'dialect'> & MappingFlags;
@@ -112,7 +111,6 @@ export async function suggestSpec(flags: SuggestFlags, io: Io) {
         split,
         schema,
       }),
-      learning: { pace: 'adaptive', earlyStopping: earlyStoppingOf(found) },
     };
   } finally {
     table.close();

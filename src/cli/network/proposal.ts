@@ -1,5 +1,13 @@
 /** Makes a first agreement, or a successor, from what an administrator asks for. Pure. */
-import { fieldAt, ModelSpec, maxShareWarnings, signedSpecWarnings } from '../../api/index.ts';
+import {
+  ANNOTATIONS,
+  completeSpec,
+  fieldAt,
+  maxShareWarnings,
+  specWarnings,
+  WrittenSpec,
+  withValue,
+} from '../../api/index.ts';
 import { usageError } from '../../client/errors.ts';
 import { FULL_FACTOR, isRecord } from '../../lib/base/index.ts';
 import { MalformedError } from '../../lib/codec/index.ts';
@@ -13,10 +21,10 @@ import {
   changeProblems,
   checkAgreement,
   isSummed,
-  modelProblems,
+  manifestProblems,
   type Owner,
+  signedModelOf,
   summedProblem,
-  withoutLocalFields,
 } from '../../network/joint/index.ts';
 import type { ManifestObject } from '../up/manifest.ts';
 import { changesOf } from './review.ts';
@@ -143,20 +151,22 @@ function checkKnown(what: string, asked: readonly string[], known: readonly stri
 
 /** The model of a manifest. It keeps its uid in the draft if it can. @throws CommandError */
 export function modelOf(
-  { metadata: { name }, spec: given }: ManifestObject,
+  given: ManifestObject,
   draft: Agreement | undefined,
   newUid: () => string,
 ): { readonly model: AgreedModel; readonly notes: readonly string[] } {
-  const problems = modelProblems(
-    isRecord(given) && ModelSpec.safeParse(given).success ? withoutLocalFields(given) : given,
-  );
+  const { name } = given.metadata;
+  const earlier = draft?.models.find((one) => one.name === name);
+  const manifest = earlier === undefined ? given : continuing(given, earlier);
+  const problems = manifestProblems(manifest);
   if (problems.length > 0) {
     throw usageError(`Model ${name} cannot be in an agreement:\n  ${problems.join('\n  ')}`, 'Correct its manifest.');
   }
-  const { spec, removed } = agreedSpecOf(given);
+  const { spec, removed } = agreedSpecOf(manifest.spec, 'agreement', manifest.metadata);
   const local = removed.filter((field) => field !== 'network');
-  const warnings = signedSpecWarnings(ModelSpec.parse(given), { written: given }).map((one) => `Model ${name}: ${one}`);
-  const uid = draft?.models.find((one) => one.name === name)?.uid;
+  const written = WrittenSpec.parse(given.spec);
+  const warnings = specWarnings(written, completeSpec(written, 'agreement')).map((one) => `Model ${name}: ${one}`);
+  const uid = earlier?.uid;
   if (uid !== undefined) checkSameRounds({ uid, name, spec }, draft);
   const isKept = uid !== undefined && changeProblems({ uid, name, spec }, draft).length === 0;
   return {
@@ -171,6 +181,27 @@ export function modelOf(
   };
 }
 
+/** What decides the rows, the features and the rounds of a Model, and is not the default in an agreement that was signed with other defaults. */
+const KEPT_FIELDS = [
+  ...['testRows', 'findGroups'].map((name) => `data.split.${name}`),
+  ...['columnEncoding', 'missing', 'classLabels', 'tokenization'].map((name) => `data.${name}`),
+];
+
+/** A manifest that changes a Model of the agreement keeps its held-out rows, and its way to train, unless it says otherwise. */
+function continuing(manifest: ManifestObject, earlier: AgreedModel): ManifestObject {
+  const { spec: given } = manifest;
+  if (!isRecord(given) || manifest.metadata.annotations?.[ANNOTATIONS.signedAs] !== undefined) return manifest;
+  const { metadata, spec: before } = signedModelOf(earlier);
+  const keepsGossip = fieldAt(given, 'learning.commonRounds') === undefined;
+  const spec = [...KEPT_FIELDS, ...(keepsGossip ? ['learning.strategy'] : [])].reduce(
+    (kept, path) => withValue(kept, path, fieldAt(kept, path) ?? fieldAt(before, path)),
+    given,
+  );
+  // Another kind of data makes another Model.
+  const isSame = WrittenSpec.safeParse(spec).success;
+  return isSame ? { ...manifest, metadata: { ...manifest.metadata, ...metadata }, spec } : manifest;
+}
+
 /**
  * New manifests have common rounds by default. That alone must not make a trained model start again.
  * @throws CommandError
@@ -180,9 +211,7 @@ function checkSameRounds(model: AgreedModel, draft: Agreement | undefined): void
   const [problem, ...others] = changeProblems(model, draft);
   if (!problem?.startsWith(field) || others.length > 0) return;
   const fix =
-    fieldAt(model.spec, field) === undefined
-      ? `Add ${field}: {} to its manifest.`
-      : 'Remove it from the manifest, as murmur network model --no-common-rounds does.';
+    fieldAt(model.spec, field) === undefined ? `Add ${field}: {} to its manifest.` : 'Remove it from the manifest.';
   throw usageError(
     `Model ${model.name} exists, so ${field} cannot be added or removed.`,
     `${fix} To start again, give the Model another name.`,

@@ -3,11 +3,10 @@ import {
   type DataSchema,
   hasAdaptivePace,
   hasSecureSum,
-  isTabular,
   loraSettingsOf,
   ModelSpec,
+  settingsOf,
   splitWayOf,
-  tabularLearningOf,
   weighsByRows,
 } from '../../api/index.ts';
 import { bytes, count, plural } from '../../client/numbers.ts';
@@ -141,7 +140,7 @@ export function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost |
   const columns = data?.schema?.columns?.map((column) => column.name) ?? data?.text;
   const { privacy } = learning;
   const splitWay = splitWayOf(data?.split);
-  const settings = isTabular(spec) ? tabularLearningOf(learning) : learning;
+  const settings = settingsOf(spec);
   const { localSteps, batchSize } = pretrained?.lora === undefined ? settings : loraSettingsOf(spec);
   const fullSpeed = hasAdaptivePace(learning) ? 'at full speed until the model is trained, then ' : '';
   const batch = privacy === undefined ? plural(batchSize, 'row') : `a share of ${privacy.samplingRate} of your rows`;

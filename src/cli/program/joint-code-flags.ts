@@ -33,13 +33,7 @@ export const withOwnCode = (command: Command): Command =>
 
 /** Adds those, and the flags that go into the agreement. */
 export const withAgreedCode = (command: Command): Command =>
-  withPrivacy(
-    withBest(
-      withOwnCode(
-        command.option('--no-common-rounds', 'each owner merges and chooses alone; needed if one runs release 0.5.0'),
-      ),
-    ),
-  )
+  withPrivacy(withBest(withOwnCode(command.option('--no-common-rounds', 'each owner merges and chooses alone'))))
     .option('--rounds <count>', 'rounds that all owners train (default: as many as the code asks for)', readCount)
     .option('--local-steps <count>', 'steps of the optimizer in one round of a script', readCount);
 

@@ -1,5 +1,13 @@
 /** Decides whether a file is a new export for the Model that has its name. A Model is never replaced. Pure. */
-import { countsEpochsAnew, fieldAt, isTraining, type Model, splitWayOf, type TrainingSpec } from '../../api/index.ts';
+import {
+  countsEpochsAnew,
+  fieldAt,
+  isTraining,
+  type Model,
+  specOf,
+  splitWayOf,
+  type TrainingSpec,
+} from '../../api/index.ts';
 import { type CommandError, usageError } from '../../client/errors.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import type { Description } from '../../client/predict/describe.ts';
@@ -29,7 +37,7 @@ type Flags = InspectFlags & LoraFlags & { readonly network?: string; readonly te
 
 /** The spec of a Model that can go on with these flags. @throws CommandError */
 export function specToContinue(model: Model, flags: Flags): TrainingSpec {
-  const { spec, metadata } = model;
+  const [spec, { metadata }] = [specOf(model), model];
   if (spec.code !== undefined) throw nameTaken(model, 'trains with code, which reads its own rows.');
   if (spec.data?.partition === 'own') {
     const budget = spec.learning.privacy === undefined ? '' : ' Creating it again would reset its privacy budget.';
@@ -54,7 +62,7 @@ export function specToContinue(model: Model, flags: Flags): TrainingSpec {
     ['--text', flags.text, spec.data.text],
     ['--words', hasWords(spec, flags.words) ? undefined : flags.words, spec.data.words],
     ['--column-encoding', flags.columnEncoding, spec.data.columnEncoding ?? 'basic'],
-    ['--test-rows', flags.testRows, spec.data.split.testRows],
+    ['--test-rows', flags.testRows, model.spec.data?.split.testRows ?? model.status?.heldOut?.testRows],
     ...loraFieldsOf(flags)
       .filter(({ path }) => !path.startsWith('learning.') || spec.architecture.pretrained?.lora === undefined)
       .map(({ flag, path, value }) => [flag, value, fieldAt(spec, path)] as const),
@@ -71,7 +79,8 @@ const hasWords = ({ data }: TrainingSpec, columns: readonly string[] = []): bool
   columns.every((column) => data.words?.some((one) => one.toLowerCase() === column.toLowerCase()));
 
 /** With audits and a schedule, epochs count from a Model's first step, so a new file would not be learned without more. @throws CommandError */
-export function checkAuditedEpochs({ metadata, spec, status }: Model, upload: string, { epochs = 0 }: LoraFlags): void {
+export function checkAuditedEpochs(model: Model, upload: string, { epochs = 0 }: LoraFlags): void {
+  const [spec, { metadata, status }] = [specOf(model), model];
   const before = spec.learning.epochs;
   if (before === undefined || countsEpochsAnew(spec.learning)) return;
   if (epochs > before || !status?.updates || spec.data?.source.upload?.cid === upload) return;
@@ -99,7 +108,7 @@ export function learningChanges(
  * @throws CommandError if the file is about something else
  */
 export function continuation(model: Model, found: FileInspection, served: Description | 'lost' | undefined): string {
-  const { architecture, data, task } = model.spec;
+  const { architecture, data, task } = specOf(model);
   const takesImages = architecture.pretrained !== undefined && task !== 'generation' && data?.text === undefined;
   const takesTables = architecture.preset === 'tabular' || data?.text !== undefined;
   if (found.kind === 'images' ? takesTables : takesImages) throw nameTaken(model, 'learns from another kind of file.');

@@ -6,6 +6,7 @@ import {
   MODEL_CONDITIONS,
   type Model,
   REASONS,
+  specOf,
 } from '../../api/index.ts';
 import { hasLostVersion } from '../../client/cluster/lost-version.ts';
 import { isServedByAll, servingText } from '../versions/serving-watch.ts';
@@ -33,9 +34,9 @@ export function hasStopped(model: Model): boolean {
   if (learning?.reason === REASONS.TargetReached || learning?.reason === REASONS.PrivacyBudgetSpent) return true;
   // A secure sum also ends when one owner has nothing left to train, or for harm.
   if (hasSecureSum(model.spec) && model.status.commonRounds?.final === true) return true;
-  const { earlyStopping, privacy } = model.spec.learning;
+  const { earlyStopping, privacy } = specOf(model).learning;
   // Rounds that nothing ends are never final, so they are followed up to their plateau.
-  if (hasCommonRounds(model.spec) && (earlyStopping ?? privacy) !== undefined)
+  if (hasCommonRounds(specOf(model)) && (earlyStopping ?? privacy) !== undefined)
     return model.status.commonRounds?.final === true;
   if (model.spec.learning.epochs !== undefined)
     return learning?.reason === REASONS.EpochsCompleted || learning?.reason === REASONS.EarlyStopped;

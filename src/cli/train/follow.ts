@@ -1,7 +1,6 @@
 /** Follows a Model until it no longer improves. */
 
 import {
-  completeSpec,
   everyAgeOf,
   findCondition,
   MODEL_CONDITIONS,
@@ -10,6 +9,7 @@ import {
   mainMetricOf,
   parseMetrics,
   REASONS,
+  specOf,
   trainingMetricsOf,
   UNTRAINABLE,
 } from '../../api/index.ts';
@@ -28,9 +28,9 @@ import { storingText } from '../render/pretrained.ts';
 import type { Report } from '../up/show-steps.ts';
 import { endRollback, type Rollback } from './after-rollback.ts';
 import { type Ending, endingOf, finalVersionOf, hasStopped } from './ending.ts';
-import { refusalIn } from './fallbacks.ts';
 import { inFlags } from './inspect.ts';
 import { ModelWatch } from './model-watch.ts';
+import { refusalIn } from './outdated.ts';
 import { runStep } from './steps.ts';
 
 /** Validators try again after these, so they count only if they last. */
@@ -146,8 +146,8 @@ async function measure(
 }
 
 /** Updates count only until the second version is overdue: without certified versions, they would never end. */
-function progressOf({ spec: stored, status }: Model): string {
-  const spec = completeSpec(stored, { defaulted: status?.defaulted });
+function progressOf(model: Model): string {
+  const [spec, { status }] = [specOf(model), model];
   const lost = status?.lostVersion;
   const certified = status?.version?.age ?? (lost === undefined ? 0 : heightAfterLoss(lost.age, spec));
   return `${certified} ${Math.min(status?.updates ?? 0, certified + 2 * everyAgeOf(spec))}`;

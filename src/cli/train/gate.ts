@@ -1,15 +1,11 @@
-/** What `train` says about the gate: that a release does not know it, or that the new version does not answer. Pure. */
+/** What `train` says about the gate: that it stays, or that the new version does not answer. Pure. */
 import { type Model, REASONS } from '../../api/index.ts';
 import { type CommandError, failed } from '../../client/errors.ts';
 import { heldBackText } from '../versions/figures.ts';
 import { candidateOf, isRolledBack, numberOf, pinOf } from '../versions/stored.ts';
-import { type UnknownField, whoHas } from './older-cluster.ts';
 
-/** For a Model that gets no gate, since the cluster does not know that field. */
-export const noGateNote = (field: UnknownField): string =>
-  `${whoHas(field, 'no gate')}, so a worse version would answer. After an upgrade, set spec.serving.gate: {}.`;
-
-export const KEEPS_GATE = '--no-gate is for new Models. This one keeps its spec.serving.gate.';
+export const KEEPS_GATE =
+  '--no-gate is for new Models. To end the gate of this one, set spec.serving.gate.enabled to false.';
 
 /**
  * Ends a command whose new version does not answer, so that a script does not go on as if it did.

@@ -24,10 +24,7 @@ import { inspectSplit } from './inspect-split.ts';
 const MIN_ROWS = 10;
 const SHOWN_NAMES = 6;
 
-export interface InspectFlags extends ReadingFlags, HeldOutFlags {
-  /** No flag sets it. It is for validators that know no `data.classLabels`. */
-  readonly classLabels?: 'numbers';
-}
+export interface InspectFlags extends ReadingFlags, HeldOutFlags {}
 
 /** Its `data` also has the fields that flags have set, but not `mapping`: to read the file again, add `flags.ownMapping`. */
 export type FileInspection = Omit<Inspection, 'data'> & {
@@ -55,9 +52,7 @@ export async function inspectFile(
   const ignore = fields.ignore && [...new Set([...(earlier?.data.ignore ?? []), ...fields.ignore])];
   const given = defined({ ...fields, ignore, format: format === 'auto' ? undefined : format });
   const spec = {
-    ...(earlier
-      ? tableSpecOf(earlier.data, earlier.task ?? 'classification')
-      : { task, format, columnEncoding, classLabels: flags.classLabels }),
+    ...(earlier ? tableSpecOf(earlier.data, earlier.task ?? 'classification') : { task, format, columnEncoding }),
     ...given,
     mapping,
   };
@@ -106,7 +101,8 @@ export async function inspectFile(
   // The line of the task names the classes, and users of these commands never see their numbers.
   const numbering = numberingNote(classes);
   const notes = found.notes.filter((note) => note !== numbering).map(inFlags);
-  return { ...found, data: { ...given, ...found.data }, notes };
+  const isBasic = earlier === undefined && found.kind === 'table' && columnEncoding === 'basic';
+  return { ...found, data: { ...given, ...found.data, ...(isBasic && { columnEncoding }) }, notes };
 }
 
 /** A Model that exists keeps the columns of its labels, texts, groups and times, so it refuses a flag that names another. */

@@ -1,6 +1,6 @@
 /** The size of a pretrained model, for `train --dry-run` and for a new fleet. Only the list of its files and their headers are read. */
 
-import { conflictsOf, ModelSpec, type SizeEstimate } from '../../api/index.ts';
+import { completeSpec, conflictsOf, type ModelSpec, type SizeEstimate, WrittenSpec } from '../../api/index.ts';
 import { reasonOf } from '../../client/errors.ts';
 import { userHubSource } from '../../client/hub.ts';
 import { bytes } from '../../client/numbers.ts';
@@ -25,7 +25,7 @@ const validator = { memoryBytes: parseQuantity(memory), storageBytes: parseQuant
 /** Undefined if the hub does not say. The validators then report why. */
 export async function needsOf(written: unknown, io: Io): Promise<SizeEstimate | undefined> {
   if (isOffline(io)) return undefined;
-  const spec = ModelSpec.parse(written);
+  const spec = completeSpec(WrittenSpec.parse(written));
   const base = await readHeaders(spec, io);
   return typeof base === 'string' ? undefined : estimateOf({ ...base, spec, validator });
 }
@@ -33,7 +33,7 @@ export async function needsOf(written: unknown, io: Io): Promise<SizeEstimate | 
 /** A hub that does not answer is only noted, since the Model is valid without it. */
 export async function showNeeds(written: unknown, io: Io): Promise<void> {
   if (isOffline(io)) return;
-  const spec = ModelSpec.parse(written);
+  const spec = completeSpec(WrittenSpec.parse(written));
   const base = await readHeaders(spec, io);
   if (typeof base === 'string') return detail('size', `not known: ${printable(base)}`, io);
   const estimate = estimateOf({ ...base, spec, validator });

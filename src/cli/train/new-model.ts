@@ -14,18 +14,8 @@ import { asksForLora, inLoraFlags, type LoraFlags, loraFieldsOf, withLoraFlags }
 const PHOTO_MODEL = 'facebook/dinov2-small';
 /** Images up to this height and width, such as digits, are learned from their pixels. */
 const MAX_ICON_SIDE = 48;
-const MAX_TEST_ROWS = 2000;
-const MANY_ROWS = 5000;
-const SHORT_PATIENCE = 1500;
 export const SHARD_REPLICAS = 3;
-/** With these, a fleet trains the adapter of a language model sooner. See ADR 85. */
-export const GENERATION_LEARNING = {
-  fanout: 3,
-  merge: 'pooled',
-  optimizer: { momentum: '0.85', nesterov: true },
-} as const;
-/** Rounds need fewer rows still, but the host of workers has rounds of its own. See ADR 106. */
-const IN_ROUNDS = { inRounds: true, localSteps: 1 } as const;
+export const NO_GATE = { gate: { enabled: false } } as const;
 
 export interface NewModelOptions extends LoraFlags, ClassWeightFlags {
   readonly name: string;
@@ -77,15 +67,12 @@ export function baseOf(
   throw usageError('A pretrained model reads texts or images, but the file has numbers.', 'Leave out --base.');
 }
 
-/** A step of a language model takes about a second, and a few dozen chats are learned in one pass. */
-const loraEveryAge = (rows: number): number => Math.min(100, Math.max(20, 10 * Math.round(rows / 50)));
-
-/** Without `minDelta`, training on easy data would never end. Preset tabular has large batches, and needs few. */
-export function earlyStoppingOf({ task, rows, architecture }: FileInspection, isLora = task === 'generation'): object {
-  if (isLora) return { patience: 2 * loraEveryAge(rows), minDelta: '0.01' };
-  const patience = architecture !== undefined || rows < MANY_ROWS ? SHORT_PATIENCE : undefined;
-  return defined({ patience, minDelta: task === 'regression' ? '0.0001' : '0.0005' });
-}
+/**
+ * A step of a language model takes about a second, and a few dozen chats are learned in one pass. So a small file gets a version sooner than
+ * after the default of 100 steps.
+ */
+const loraEveryAge = (rows: number): number | undefined =>
+  rows < 475 ? Math.max(20, 10 * Math.round(rows / 50)) : undefined;
 
 /** It has only the fields that differ from the defaults. @throws CommandError if the API server would refuse it */
 export function newModel(found: FileInspection, upload: PackedUpload['source'], options: NewModelOptions) {
@@ -101,9 +88,7 @@ export function newModel(found: FileInspection, upload: PackedUpload['source'], 
         : 'Leave it out.',
     );
   const isLora = kind === 'conversations' || asksForLora(options);
-  // LoRA chooses the number of test rows by their cost, and a test file has its own.
-  const hasOwnCount = isLora || found.splitWay?.kind === 'given';
-  const testRows = options.testRows ?? (hasOwnCount ? undefined : Math.min(MAX_TEST_ROWS, Math.floor(rows / 5)));
+  const { testRows } = options;
   if (testRows !== undefined && 2 * testRows > rows)
     throw usageError(`--test-rows is more than half of the ${rows} rows.`, 'Lower it, or leave it out.');
   const split = {
@@ -111,6 +96,11 @@ export function newModel(found: FileInspection, upload: PackedUpload['source'], 
     ...splitFieldsOf(found.splitWay),
     ...(options.findGroups === false && { findGroups: false }),
   };
+  const learning = {
+    ...classWeightFields(options, found),
+    ...(options.workers && { workers: { admit: 'Invited', rollback: {} } }),
+  };
+  const everyAge = isLora ? loraEveryAge(rows) : undefined;
   const model = {
     apiVersion: API_VERSION,
     kind: 'Model',
@@ -124,16 +114,10 @@ export function newModel(found: FileInspection, upload: PackedUpload['source'], 
             ? (found.architecture ?? { preset: shape.length > 1 ? 'cnn' : 'mlp' })
             : { pretrained: defined({ hub, endpoint, lora: isLora ? { rank: 8 } : undefined }) },
         data: { source: { upload }, ...found.data, ...(Object.keys(split).length > 0 && { split }) },
-        learning: {
-          pace: 'adaptive',
-          ...classWeightFields(options, found),
-          ...(kind === 'conversations' && { ...GENERATION_LEARNING, ...(!options.workers && IN_ROUNDS) }),
-          ...(options.epochs === undefined && { earlyStopping: earlyStoppingOf(found, isLora) }),
-          ...(options.workers && { workers: { admit: 'Invited', rollback: {} } }),
-        },
-        versions: isLora ? { everyAge: loraEveryAge(rows) } : undefined,
+        learning: Object.keys(learning).length > 0 ? learning : undefined,
+        versions: everyAge && { everyAge },
         shards: validators < SHARD_REPLICAS ? { replicas: validators } : undefined,
-        serving: options.gate === false ? undefined : { gate: {} },
+        serving: options.gate === false ? NO_GATE : undefined,
       }),
       options,
     ),

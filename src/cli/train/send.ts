@@ -9,8 +9,8 @@ import { sendUpload } from '../../client/upload/send.ts';
 import { keyOf } from '../../lib/kube/index.ts';
 import type { Io } from '../io.ts';
 import type { Report } from '../up/show-steps.ts';
-import { refusalIn } from './fallbacks.ts';
 import { type FollowOptions, followTraining, type Trained, Untrainable } from './follow.ts';
+import { refusalIn } from './outdated.ts';
 import { byteProgress, runStep } from './steps.ts';
 
 /** Undoes the change of the Model unless all data arrive. @throws CommandError */

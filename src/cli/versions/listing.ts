@@ -11,6 +11,7 @@ import {
   parseMetrics,
   roundOfVersion,
   type StoredVersionStatus,
+  specOf,
   type VersionRole,
 } from '../../api/index.ts';
 import { count, duration, unknown } from '../../client/numbers.ts';
@@ -57,14 +58,16 @@ export function versionsTable(model: Model, { now, isWide = false }: TableOption
     const shown = isWide ? digest : digest.slice(0, SHORT_DIGEST);
     return printable(name === undefined ? shown : `${name} (${shown})`);
   };
-  const compared = versions.flatMap(({ lead }) => (lead !== undefined && model.spec.serving?.gate ? lead.metric : []));
+  const compared = versions.flatMap(({ lead }) =>
+    lead !== undefined && specOf(model).serving?.gate ? lead.metric : [],
+  );
   const metrics = new Set<MetricName>([
     mainMetricOf(model.spec),
     ...compared.filter((metric) => metric !== 'loss'),
     'loss',
   ]);
   // The median of the sites' own losses can favour another version than the one that they have chosen together.
-  const isCommon = hasCommonRounds(model.spec);
+  const isCommon = hasCommonRounds(specOf(model));
   if (isCommon) metrics.delete('loss');
   const common: Column<StoredVersionStatus> = {
     head: `COMMON ${printable(commonFigureName(model.spec)).toUpperCase()}`,

@@ -5,6 +5,7 @@ import {
   isTrained,
   type Model,
   type StoredVersionStatus,
+  specOf,
   stalePromotionOf,
 } from '../../api/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
@@ -147,9 +148,11 @@ function pinPatch(model: Model, cid: string, resumes: boolean): ModelPatch {
 const recordedPolicyOf = ({ metadata }: Model): string | undefined =>
   metadata.annotations?.[ANNOTATIONS.rolledBackFrom];
 
-/** A gate that was added during the rollback rules out `latest`. */
+/** A gate that was written during the rollback rules out `latest`. */
 const returnsToLatest = (model: Model): boolean =>
-  isRolledBack(model) && recordedPolicyOf(model) === 'latest' && model.spec.serving?.gate === undefined;
+  isRolledBack(model) &&
+  recordedPolicyOf(model) === 'latest' &&
+  (model.spec.serving?.gate === undefined || model.spec.serving.gate.enabled === false);
 
 type Version = Pick<StoredVersionStatus, 'cid' | 'age'>;
 
@@ -223,7 +226,7 @@ function planUnpinning(model: Model, pin: string, options: PromotionOptions): Pl
   if (best === undefined) return { says: [`${ending}. The Model has no version yet.`], patch: unpinPatch(model) };
   return {
     says: [`${ending}, and promoting version ${versionText(model, best)}.`],
-    patch: unpinPatch(model, model.spec.serving?.gate && best),
+    patch: unpinPatch(model, !returnsToLatest(model) && specOf(model).serving?.gate ? best : undefined),
     goal: { is: 'best', from: best.age },
   };
 }

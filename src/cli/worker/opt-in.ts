@@ -5,9 +5,9 @@ import {
   conflictsOf,
   HOST_PORT,
   type Model,
-  ModelSpec,
   type ModelWorkers,
   PORTS,
+  WrittenSpec,
   withValue,
   workersServiceName,
 } from '../../api/index.ts';
@@ -45,12 +45,9 @@ export function workersFor(model: Model, flags: OptInFlags, isEmbedded: boolean)
 }
 
 function optIn(model: Model, { enable }: OptInFlags): ModelWorkers {
-  const { metadata, spec, status } = model;
+  const { metadata, spec } = model;
   const wanted = withValue(spec, 'learning.workers', { admit: 'Invited', rollback: {} });
-  // Models of release 0.2.0 have another default.
-  const { data, error } = ModelSpec.safeParse(
-    withValue(wanted, 'serving.version', spec.serving?.version ?? status?.serving?.defaultVersion),
-  );
+  const { data, error } = WrittenSpec.safeParse(wanted);
   const problems = [
     ...(error?.issues.map(({ message }) => message) ?? []),
     ...(metadata.annotations?.[ANNOTATIONS.job] === undefined

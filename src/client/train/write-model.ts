@@ -1,5 +1,5 @@
 /** Writes the Model that names an upload, in a way that can be undone. */
-import type { Model } from '../../api/index.ts';
+import { fieldAt, type Model } from '../../api/index.ts';
 import { deepEqual, isRecord } from '../../lib/base/index.ts';
 import {
   AlreadyExists,
@@ -10,7 +10,7 @@ import {
   retryOnConflict,
 } from '../../lib/kube/index.ts';
 import { listedKinds } from '../cluster/list.ts';
-import { usageError } from '../errors.ts';
+import { failed, usageError } from '../errors.ts';
 
 const { models } = listedKinds;
 const fieldManager = 'murmur-train';
@@ -22,13 +22,21 @@ export interface WrittenModel {
   undo(): Promise<string>;
 }
 
-/** @throws CommandError if the name was taken meanwhile */
+/** @throws CommandError if the name was taken meanwhile, or the cluster would give the Model other defaults */
 export async function createModel(client: Client, object: KubeObject): Promise<WrittenModel> {
   const { name } = object.metadata;
   const model = await client.create(models, object as Model, { fieldManager }).catch((error: unknown) => {
     if (!(error instanceof AlreadyExists)) throw error;
     throw usageError(`Somebody else has just created a Model ${name}.`, 'Choose another --name.');
   });
+  // Only the CRDs of earlier releases fill in this field.
+  if (model.spec.learning.fanout !== fieldAt(object, 'spec.learning.fanout')) {
+    await client.delete(models, keyOf(model), { uid: model.metadata.uid });
+    throw failed(
+      'This cluster runs an earlier release of Murmuration, whose defaults are less safe.',
+      'Upgrade the CRDs, the operator and the validators.',
+    );
+  }
   return {
     model,
     isNew: true,

@@ -8,10 +8,10 @@ import {
   hasSecureSum,
   isTraining,
   type Model,
-  ModelSpec,
   type OwnFile,
   type OwnReading,
   ownFileOf,
+  specOf,
   type TrainingSpec,
 } from '../../api/index.ts';
 import { deepEqual, defined } from '../../lib/base/index.ts';
@@ -96,8 +96,8 @@ export async function giveOwnData(options: OwnDataOptions, io: ClientIo): Promis
 }
 
 /** @throws CommandError unless the Model trains on own data */
-export function specWithOwnData({ metadata: { name }, spec: stored }: Model): TrainingSpec {
-  const spec = ModelSpec.parse(stored);
+export function specWithOwnData(model: Model): TrainingSpec {
+  const [spec, { name }] = [specOf(model), model.metadata];
   if (spec.code !== undefined)
     throw usageError(
       `The Model ${name} trains with code, which reads its own rows.`,

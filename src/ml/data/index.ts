@@ -96,6 +96,7 @@ export {
   scalingOf,
   splitRows,
 } from './split.ts';
+export { sharedSizesOf, trainedSizesOf, validationRowsAmong } from './split-sizes.ts';
 export { isInheritedSplit, type SplitBasis, type SplitSummary, stableSplit } from './stable-split.ts';
 export { MIN_ROWS, reservedSchema, suggestSchema } from './suggest-schema.ts';
 export { asOwn, type DataSpec, ownSpec, type TableSpec, tableSpecOf } from './table-spec.ts';

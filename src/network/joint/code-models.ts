@@ -1,12 +1,12 @@
 /** Models with `code` in an agreement. See ADR 104. */
 import {
   CODE_DEFAULTS,
-  completeSpec,
   conflictsOf,
   fieldAt,
+  LEARNING_DEFAULTS,
   MAX_CODE_WEIGHTS,
   type ModelSpec,
-  WITNESS_DEFAULTS,
+  settingsOf,
   weightsIn,
   withValue,
 } from '../../api/index.ts';
@@ -45,11 +45,11 @@ export function codeRefusals(spec: unknown, place: 'agreement' | 'job'): readonl
 export function codeProblems(spec: ModelSpec): readonly string[] {
   if (spec.code?.tensors === undefined) return [];
   const weights = weightsIn(spec.code.tensors);
-  const { merge, fanout, peers } = completeSpec(spec).learning;
+  const { merge, fanout } = settingsOf(spec);
   const isSet = {
     merge: merge !== CODE_DEFAULTS.merge,
     fanout: fanout !== CODE_DEFAULTS.fanout,
-    peers: peers !== WITNESS_DEFAULTS.peers,
+    peers: spec.learning.peers !== LEARNING_DEFAULTS.peers,
   };
   return [
     ...(weights > 0 && weights <= MAX_CODE_WEIGHTS

@@ -1,4 +1,4 @@
-import { chosenTestRows, DEFAULT_HUB, everyAgeOf, loraSettingsOf, type ModelSpec, urlsOf } from '../../api/index.ts';
+import { DEFAULT_HUB, everyAgeOf, loraSettingsOf, type ModelSpec, settingsOf, urlsOf } from '../../api/index.ts';
 import { isOnHosts } from '../../lib/base/index.ts';
 import { leastWeights } from './model-size.ts';
 
@@ -61,7 +61,7 @@ function addressProblem(field: string, address: string, policy: SpecPolicy | und
 /** Why a valid spec cannot be that of a job, besides the reasons of `modelProblems`. */
 export function jobProblems(spec: ModelSpec, policy: SpecPolicy | undefined): readonly string[] {
   const { architecture, learning, data } = spec;
-  const { localSteps } = architecture.pretrained?.lora === undefined ? learning : loraSettingsOf(spec);
+  const { localSteps, testRows } = settingsOf(spec);
   const leastAge = Math.ceil((MIN_VERSION_MS * localSteps) / learning.waitMilliseconds);
   const weights = leastWeights(architecture);
   return [
@@ -69,7 +69,7 @@ export function jobProblems(spec: ModelSpec, policy: SpecPolicy | undefined): re
     data?.partition === 'own' &&
       'data.partition: own cannot be used in a job, since the result would reveal private rows: use shared data.',
     data?.split.given === true &&
-      chosenTestRows(data.split) === undefined &&
+      testRows === undefined &&
       'data.split.given would test on a file of any length: in a job, set data.split.testRows, such as to 2000.',
     architecture.pretrained?.endpoint !== undefined &&
       'architecture.pretrained.endpoint cannot be used in a job: remove it.',

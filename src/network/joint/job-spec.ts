@@ -28,7 +28,7 @@ export type VettedJobSpec = { readonly spec: ModelSpec; readonly name?: string }
  * @throws ZodError if the spec is not valid
  */
 export const encodeJobSpec = (modelSpec: unknown, name?: string): Uint8Array =>
-  new TextEncoder().encode(canonicalJson({ v: 1, name, spec: agreedSpecOf(modelSpec).spec }));
+  new TextEncoder().encode(canonicalJson({ v: 1, name, spec: agreedSpecOf(modelSpec, 'job').spec }));
 
 /**
  * Reads the spec of a job, which anybody can have written.

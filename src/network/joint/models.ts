@@ -1,17 +1,23 @@
+import type { ZodError } from 'zod';
 import {
-  completeSpec,
+  bareSpecOf,
   conflictsOf,
+  encoded,
   fieldAt,
   fieldsWhere,
   hasValidationRows,
   isWebUrl,
   KINDS,
   ModelSpec,
+  type Place,
   readSpec,
-  servingPolicyOf,
+  specOf,
   unknownFields,
   urlsOf,
+  type WrittenModel,
+  WrittenSpec,
   withValue,
+  writtenFormOf,
 } from '../../api/index.ts';
 import { roundTrip, UNENCODABLE } from '../../lib/codec/index.ts';
 import type { AgreedModel, Agreement } from './agreement.ts';
@@ -20,6 +26,12 @@ import { printable } from './file.ts';
 import { leastWeights, MAX_AGREED_WEIGHTS } from './model-size.ts';
 
 type Json = Readonly<Record<string, unknown>>;
+
+/** A Model as a file has it. Nothing is checked yet. */
+interface Manifest {
+  readonly metadata?: WrittenModel['metadata'];
+  readonly spec?: unknown;
+}
 
 const LOCAL_FIELDS = fieldsWhere(({ sharing }) => sharing === 'local').map(({ path }) => path);
 const UNAGREED_FIELDS = [
@@ -34,25 +46,42 @@ const PLACES = {
   job: { within: 'a job', partOf: 'a job' },
 } as const;
 
-/** Why a spec cannot be in an agreement or a job, as sentences that are safe to print; none if it can. */
-export function modelProblems(given: unknown, place: keyof typeof PLACES = 'agreement'): string[] {
+/** Why a complete spec cannot be in an agreement or a job, as sentences that are safe to print; none if it can. */
+export function modelProblems(given: unknown, place: Place = 'agreement'): string[] {
   const spec = fromAgreed(given);
   const refusals = codeRefusals(spec, place);
   if (refusals.length > 0) return [...refusals];
   const parsed = ModelSpec.safeParse(spec);
-  const problems = parsed.success
-    ? problemsOf(spec, parsed.data, place)
-    : parsed.error.issues.map(({ path, message }) => `${path.map(String).join('.') || 'spec'}: ${message}`);
-  return problems.slice(0, 16).map((problem) => printable(problem.slice(0, 400)));
+  return shown(parsed.success ? problemsOf(spec, parsed.data, place) : issuesOf(parsed.error));
 }
 
-function problemsOf(given: unknown, spec: ModelSpec, place: keyof typeof PLACES): readonly string[] {
+/** As {@link modelProblems}, for the spec of a manifest. Its local fields are no problem, since they are left out. */
+export function manifestProblems(manifest: Manifest, place: Place = 'agreement'): string[] {
+  const refusals = codeRefusals(manifest.spec, place);
+  if (refusals.length > 0) return [...refusals];
+  const { error } = WrittenSpec.safeParse(manifest.spec);
+  if (error !== undefined) return shown(issuesOf(error));
+  // Parsing drops unknown fields, which are mostly typing errors.
+  return [
+    ...shown(unknownIn(manifest.spec)),
+    ...modelProblems(agreedSpecOf(manifest.spec, place, manifest.metadata).spec, place),
+  ];
+}
+
+const issuesOf = ({ issues }: ZodError): readonly string[] =>
+  issues.map(({ path, message }) => `${path.map(String).join('.') || 'spec'}: ${message}`);
+const unknownIn = (spec: unknown): readonly string[] =>
+  unknownFields(spec).map((path) => `${path} is unknown to this release: remove it, or upgrade.`);
+const shown = (problems: readonly string[]): string[] =>
+  problems.slice(0, 16).map((problem) => printable(problem.slice(0, 400)));
+
+function problemsOf(given: unknown, spec: ModelSpec, place: Place): readonly string[] {
   const { within, partOf } = PLACES[place];
   const isSet = (path: string): boolean => fieldAt(given, path) !== undefined;
   const { hub, revision = '' } = spec.architecture.pretrained ?? {};
   const weights = leastWeights(spec.architecture);
   return [
-    ...unknownFields(given).map((path) => `${path} is unknown to this release: remove it, or upgrade.`),
+    ...unknownIn(given),
     ...FORBIDDEN_FIELDS.filter(({ path }) => isSet(path)).map(
       ({ path, instead = 'remove it' }) =>
         `${path} cannot be used in ${within}: ${place === 'job' ? instead.split(', or ')[0] : instead}.`,
@@ -93,11 +122,17 @@ export function changeProblems({ uid, name, spec }: AgreedModel, predecessor: Ag
 
 /**
  * The part of a spec that goes into an agreement. It has all defaults, so that owners with different releases train the same model.
+ * @param metadata that of the manifest
  * @returns `removed`: the fields that were set, but are left out
  * @throws ZodError if the spec is not valid
  */
-export function agreedSpecOf(given: unknown): { readonly spec: AgreedModel['spec']; readonly removed: string[] } {
-  const full: Json = JSON.parse(JSON.stringify(completeSpec(ModelSpec.parse(given), { written: given })));
+export function agreedSpecOf(
+  given: unknown,
+  place: Place = 'agreement',
+  metadata: WrittenModel['metadata'] = {},
+): { readonly spec: AgreedModel['spec']; readonly removed: string[] } {
+  const spec = WrittenSpec.parse(given);
+  const full: Json = JSON.parse(JSON.stringify(specOf({ metadata, spec }, place)));
   return {
     spec: asAgreed(withoutLocalFields(full)),
     removed: UNAGREED_FIELDS.filter((path) => fieldAt(given, path) !== undefined),
@@ -109,34 +144,28 @@ export const withoutLocalFields = (spec: Json): Json =>
   UNAGREED_FIELDS.reduce((rest, path) => withValue(rest, path, undefined), spec);
 
 /**
- * An agreed spec with the local fields of an owner's Model. A local field that does not go with the agreed ones is left out.
- * `versions.quorum` has its default: `jointSpecOf` replaces it.
+ * The Model that stands for an agreed spec, with the local fields of an owner. A local field that does not go with the agreed ones is left out.
  * A spec that we signed with a newer release stays whole, so that each validator can tell whether it understands it.
+ * @param quorum that of the agreement. Default: that of the field
  */
-export function withLocalFields(given: Json, localSpec: object | undefined): ModelSpec {
-  const agreedSpec = fromAgreed(given);
-  const isNewer = readSpec(agreedSpec).problem !== undefined;
-  const setFields = LOCAL_FIELDS.filter((path) => fieldAt(localSpec, path) !== undefined);
-  const spec = setFields.reduce((before, path) => {
-    const after = withValue(before, path, fieldAt(localSpec, path));
-    return isNewer || ModelSpec.safeParse(after).success ? after : before;
-  }, withoutLocalFields(agreedSpec));
-  if (isNewer) return { architecture: {}, learning: {}, ...spec } as ModelSpec;
-  const merged = ModelSpec.parse(spec);
-  return changesSharedRows(merged) ? ModelSpec.parse(withValue(spec, 'serving.version', 'best')) : merged;
-}
-
-/** The spec that an owner's Model must have: the agreed fields, the quorum of the agreement, and its own local fields. */
-export function jointSpecOf(
-  { spec, quorum }: { readonly spec: Json; readonly quorum: string },
-  local: object,
-): ModelSpec {
-  const merged = withLocalFields(spec, local);
-  return { ...merged, versions: { ...merged.versions, quorum } };
+export function signedModelOf(
+  { spec: given, quorum }: { readonly spec: Json; readonly quorum?: string | undefined },
+  local?: object,
+): WrittenModel {
+  const agreed = withoutLocalFields(fromAgreed(given));
+  const known = readSpec(agreed).spec;
+  const signed = known ?? encoded({ architecture: {}, learning: {}, ...agreed } as WrittenSpec);
+  const merged = LOCAL_FIELDS.filter((path) => fieldAt(local, path) !== undefined).reduce<Json>((before, path) => {
+    const after = withValue(before, path, fieldAt(local, path));
+    return known === undefined || WrittenSpec.safeParse(after).success ? after : before;
+  }, bareSpecOf(signed));
+  const served = changesSharedRows(signed, merged) ? withValue(merged, 'serving.version', 'best') : merged;
+  const written = quorum === undefined ? served : withValue(served, 'versions.quorum', quorum);
+  return writtenFormOf(signed, known === undefined ? (written as WrittenSpec) : WrittenSpec.parse(written));
 }
 
 /** An owner that serves the latest weights would train on the others' validation rows, and could check neither their updates nor their versions. */
-function changesSharedRows(spec: ModelSpec): boolean {
+function changesSharedRows(spec: ModelSpec, local: Json): boolean {
   const isShared = spec.data !== undefined && spec.data.partition !== 'own';
-  return isShared && spec.serving?.version === 'latest' && !hasValidationRows(spec, servingPolicyOf(spec));
+  return isShared && fieldAt(local, 'serving.version') === 'latest' && !hasValidationRows(spec, { kind: 'latest' });
 }

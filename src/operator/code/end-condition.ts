@@ -1,8 +1,10 @@
 /** Condition Learning of a Model whose code has finished its run. Pure. */
+
 import { type ModelStatus, REASONS } from '../../api/index.ts';
 import type { Findings } from '../model/findings.ts';
 import { EARLY_STOPPED, isEarlyStopped } from '../model/improving.ts';
 import { uncertifiedCondition } from '../model/refusals-status.ts';
+import { effectiveSpec } from '../objects/effective-spec.ts';
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
 import { isBudgetSpent } from './run.ts';
 
@@ -30,7 +32,7 @@ export function endCondition(code: CodeStatus, found: Findings): DesiredConditio
 }
 
 function whyEnded({ round = 0, rounds }: CodeStatus, { model, improving }: Findings): keyof typeof MESSAGES {
-  const { stopAtTarget, earlyStopping } = model.spec.learning;
+  const { stopAtTarget, earlyStopping } = effectiveSpec(model).learning;
   if (isBudgetSpent(model)) return REASONS.PrivacyBudgetSpent;
   if (rounds !== undefined && round >= rounds) return REASONS.RoundsCompleted;
   if (stopAtTarget === true && !isEarlyStopped(model, improving)) return REASONS.TargetReached;

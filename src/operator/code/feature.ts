@@ -16,6 +16,7 @@ import { Model, Network } from '../kinds.ts';
 import { isManaged } from '../labels.ts';
 import { learnersOf } from '../model/learners.ts';
 import type { ModelPart } from '../model/part.ts';
+import { effectiveSpec } from '../objects/effective-spec.ts';
 import { networkIdOf, networkKey } from '../objects/network-key.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
 import { perform } from '../reconcile/perform.ts';
@@ -78,7 +79,7 @@ async function reconcileCode(
   const nodes = lookup.nodesOf(stores, key.namespace, model.spec.network);
   const received = (node: string) => deps.reports.received(networkIdOf(model), node);
   const listening = deps.reports.isListening(networkIdOf(model));
-  const reported = { model, now: deps.now(), listening, ...learnersOf(model.spec, nodes, received) };
+  const reported = { model, now: deps.now(), listening, ...learnersOf(effectiveSpec(model), nodes, received) };
   const world = observeCode(stores, deps, reported, code);
   const actions = isEnding ? [] : planPods(world);
   if (actions.length > 0) await checkUnchanged(context, Model, model);

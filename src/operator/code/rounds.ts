@@ -1,9 +1,11 @@
 /** How many rounds the code of a Model has trained, in the present run and in earlier ones. Pure. */
+
 import { hasCommonRounds, MAX_EARLIER_RUNS, type ModelStatus } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { Model } from '../kinds.ts';
 import { observedTrainingOf } from '../model/observed-training.ts';
+import { effectiveSpec } from '../objects/effective-spec.ts';
 
 type RoundsStatus = Pick<NonNullable<ModelStatus['code']>, 'rounds' | 'round' | 'firstAge' | 'earlierRuns'>;
 
@@ -22,12 +24,12 @@ export function roundsStatus(model: Model, reports: readonly ModelReport[]): Rou
   const firstAge = highest(joined.map((report) => report.firstAge)) ?? kept?.firstAge;
   const isSameRun = firstAge === kept?.firstAge;
   const trained = joined.map(({ age, commonRounds }) =>
-    hasCommonRounds(model.spec) ? (commonRounds?.round ?? 0) : Math.max(0, age - (firstAge ?? 0)),
+    hasCommonRounds(effectiveSpec(model)) ? (commonRounds?.round ?? 0) : Math.max(0, age - (firstAge ?? 0)),
   );
   const round = highest([...trained, isSameRun ? kept?.round : undefined]);
   const earlierRuns = isChanged || !isSameRun ? withRecordedRun(model.status) : recorded?.earlierRuns;
   // Only the ages of common rounds are exact, so that they show a run that had more rounds than its spec now asks for.
-  const most = hasCommonRounds(model.spec) ? undefined : rounds;
+  const most = hasCommonRounds(effectiveSpec(model)) ? undefined : rounds;
   return defined({ rounds, round: round && Math.min(round, most ?? round), firstAge, earlierRuns });
 }
 

@@ -1,5 +1,5 @@
 import type { CID } from 'multiformats/cid';
-import type { ModelSpec } from '../../api/index.ts';
+import type { WrittenSpec } from '../../api/index.ts';
 import { type Clock, errorMessage, type Log } from '../../lib/base/index.ts';
 import { type Client, ConfigMap, KubeError } from '../../lib/kube/index.ts';
 import { cidOf, describeUpload } from '../../network/chunks/index.ts';
@@ -16,7 +16,7 @@ export interface Files {
   readonly keys: readonly string[];
 }
 
-export function filesOf({ data }: ModelSpec): Files | undefined {
+export function filesOf({ data }: WrittenSpec): Files | undefined {
   if (data?.source.configMap === undefined) return undefined;
   const { name, key } = data.source.configMap;
   return { name, keys: data.labels === undefined ? [key] : [key, data.labels.file] };

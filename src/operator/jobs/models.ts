@@ -1,7 +1,8 @@
-import { ANNOTATIONS, API_VERSION, type ModelSpec, readSpec } from '../../api/index.ts';
-import { type Existing, keyOf, mergePatchOf } from '../../lib/kube/index.ts';
-import { withLocalFields } from '../../network/joint/index.ts';
+import { ANNOTATIONS, API_VERSION, readSpec, type WrittenModel } from '../../api/index.ts';
+import { type Existing, keyOf } from '../../lib/kube/index.ts';
+import { signedModelOf } from '../../network/joint/index.ts';
 import { Model } from '../kinds.ts';
+import { formPatchOf } from '../objects/effective-spec.ts';
 import { type Action, deletion } from '../reconcile/action.ts';
 import { type JobModel, jobModelName } from './match.ts';
 
@@ -26,15 +27,13 @@ export const isModelOf = ({ metadata }: Model, { name, uid }: Pick<JobModel, 'na
   metadata.name === name && metadata.annotations?.[ANNOTATIONS.job] === uid;
 
 /** The spec of a job, with the local fields of its Model. */
-export function jobSpecOf({ spec }: JobModel, { name, quorum }: JobNetwork, local: ModelSpec | undefined): ModelSpec {
-  const merged = withLocalFields(spec, { ...local, network: name });
-  return quorum === undefined ? merged : { ...merged, versions: { ...merged.versions, quorum } };
-}
+export const jobFormOf = ({ spec }: JobModel, { name, quorum }: JobNetwork, local?: Model['spec']): WrittenModel =>
+  signedModelOf({ spec, quorum }, { ...local, network: name });
 
 /** It has no owner, so that the result outlasts the Network. */
 function buildJobModel(wanted: JobModel, network: JobNetwork): Model {
   const { name, uid } = wanted;
-  const spec = jobSpecOf(wanted, network, undefined);
+  const { metadata, spec } = jobFormOf(wanted, network);
   // Nobody applies this Model, so its defaults have to fit a small fleet.
   const replicas = Math.min(spec.shards.replicas, network.validators || spec.shards.replicas);
   return {
@@ -43,7 +42,11 @@ function buildJobModel(wanted: JobModel, network: JobNetwork): Model {
     metadata: {
       name,
       namespace: network.namespace,
-      annotations: { [ANNOTATIONS.job]: uid, ...(network.quorum !== undefined && { [ANNOTATIONS.agreedUid]: uid }) },
+      annotations: {
+        ...metadata.annotations,
+        [ANNOTATIONS.job]: uid,
+        ...(network.quorum !== undefined && { [ANNOTATIONS.agreedUid]: uid }),
+      },
     },
     spec: { ...spec, shards: { ...spec.shards, replicas } },
   };
@@ -66,9 +69,9 @@ export function planJobModels(
     const model = models.find((candidate) => isModelOf(candidate, one));
     if (model === undefined)
       return isTaken(one) ? [] : [{ do: 'create', kind: Model, object: buildJobModel(one, network) }];
-    const spec = mergePatchOf(model.spec, jobSpecOf(one, network, model.spec));
-    if (spec === undefined || model.metadata.deletionTimestamp !== undefined) return [];
-    return [{ do: 'patch', kind: Model, key: keyOf(model), patch: { spec } }];
+    const patch = formPatchOf(model, jobFormOf(one, network, model.spec));
+    if (patch === undefined || model.metadata.deletionTimestamp !== undefined) return [];
+    return [{ do: 'patch', kind: Model, key: keyOf(model), patch }];
   });
   const unwanted = models.filter(
     (model) =>

@@ -1,4 +1,4 @@
-import { type Accepts, modelUid, readSpec } from '../../api/index.ts';
+import { type Accepts, modelUid, readSpec, withForm } from '../../api/index.ts';
 import type { Existing } from '../../lib/kube/index.ts';
 import type { Address, ChainView } from '../../market/chain/index.ts';
 import type { Charter, CharterJob, CharterModel } from '../../network/membership/index.ts';
@@ -6,7 +6,7 @@ import type { Model } from '../kinds.ts';
 import type { Action } from '../reconcile/action.ts';
 import { charterJobs } from './charter-jobs.ts';
 import { type JobModel, jobModelName, jobUid, type Match, matchJobs, scopeOf } from './match.ts';
-import { isModelOf, type JobNetwork, jobIdOf, jobSpecOf, planJobModels } from './models.ts';
+import { isModelOf, type JobNetwork, jobFormOf, jobIdOf, planJobModels } from './models.ts';
 import { type Applicant, jobsWithRoom, withoutRoom } from './room.ts';
 import { type RecordedStarts, startsOf, startsToRecord } from './starts.ts';
 
@@ -84,7 +84,7 @@ export function planJobs(world: JobsWorld): JobsPlan {
     const model = liveOf(one);
     // A model without its job in the charter would be trained without any limit.
     const isListed = model !== undefined && work.some((job) => job.model === modelUid(model));
-    return isListed ? [{ ...model, spec: jobSpecOf(one, network, model.spec) }] : [];
+    return isListed ? [withForm(model, jobFormOf(one, network, model.spec))] : [];
   });
   const isAwaited = ({ uid }: CharterModel): boolean =>
     wanted.some((one) => one.uid === uid && !isTaken(one)) && !present.some((model) => modelUid(model) === uid);

@@ -10,7 +10,14 @@ import {
   MAX_LEASES,
 } from '../../network/membership/index.ts';
 import type { Model } from '../kinds.ts';
-import { charterBytesOf, fittingModels, MAX_MODELS_BYTES, SHARED_BYTES } from '../model/charter-room.ts';
+import {
+  type Described,
+  describedBytesOf,
+  describedOf,
+  fittingModels,
+  MAX_MODELS_BYTES,
+  SHARED_BYTES,
+} from '../model/charter-room.ts';
 import type { Match } from './match.ts';
 
 const KIB = 1024;
@@ -29,8 +36,6 @@ const BYTES = {
   job: 768,
   payAndBond: 144,
 } as const;
-
-type Described = Parameters<typeof charterBytesOf>[0];
 
 export interface Applicant {
   readonly entry: CharterJob;
@@ -59,7 +64,7 @@ export function jobsWithRoom(applicants: readonly Applicant[], options: RoomOpti
     // To push out a result, a buyer has to pay more for each byte than that result has cost.
     .sort((a, b) => a.rank - b.rank || b.worth - a.worth || a.bytes - b.bytes || a.id - b.id);
   let left = Math.min(MAX_MODELS_BYTES, SHARED_BYTES - keys * BYTES.key);
-  for (const model of fittingModels(others)) left -= modelBytes(model, keys);
+  for (const model of fittingModels(others)) left -= modelBytes(describedOf(model), keys);
   const admitted = new Set<number>();
   for (const { id, bytes } of ranked) {
     if (bytes > left || admitted.size === MAX_CHARTER_JOBS) continue;
@@ -92,7 +97,7 @@ function modelBytes(model: Described, keys: number): number {
   const awaitsPin = architecture.pretrained !== undefined && model.status?.pretrained?.base === undefined;
   return (
     // Until the base is stored, the allowance stands for the pin, so that a job does not grow when that arrives.
-    (charterBytesOf(awaitsPin ? { metadata: model.metadata, spec: model.spec } : model) ?? Number.POSITIVE_INFINITY) +
+    (describedBytesOf(awaitsPin ? { metadata: model.metadata, spec: model.spec } : model) ?? Number.POSITIVE_INFINITY) +
     (awaitsPin ? BYTES.pin : 0) +
     BYTES.model +
     shards.count * (BYTES.shard + Math.min(shards.replicas, keys) * BYTES.holder) +

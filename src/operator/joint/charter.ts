@@ -1,5 +1,5 @@
-import { agreedUidOf, hasSecureSum } from '../../api/index.ts';
-import { jointSpecOf } from '../../network/joint/index.ts';
+import { agreedUidOf, hasSecureSum, withForm } from '../../api/index.ts';
+import { signedModelOf } from '../../network/joint/index.ts';
 import type { CharterModel, Member } from '../../network/membership/index.ts';
 import { standsFor, type Terms } from '../agreements/terms.ts';
 import type { Model } from '../kinds.ts';
@@ -59,7 +59,7 @@ export function jointValidators(
 const agreedModels = (models: readonly Model[], terms: Terms): readonly Model[] =>
   terms.models.flatMap((agreed) => {
     const model = models.find((one) => standsFor(one, agreed) && one.metadata.deletionTimestamp === undefined);
-    return model === undefined ? [] : [{ ...model, spec: jointSpecOf(agreed, model.spec) }];
+    return model === undefined ? [] : [withForm(model, signedModelOf(agreed, model.spec))];
   });
 
 /** Agreed models whose Model was deleted stay as they were until it is created again, so that validators keep their versions. */

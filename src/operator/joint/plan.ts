@@ -1,8 +1,9 @@
 import { LABELS, REASONS, readSpec } from '../../api/index.ts';
-import { controllerOf, keyOf, mergePatchOf, Pod, Service } from '../../lib/kube/index.ts';
-import { fromAgreed, jointSpecOf } from '../../network/joint/index.ts';
+import { controllerOf, keyOf, Pod, Service } from '../../lib/kube/index.ts';
+import { fromAgreed, signedModelOf } from '../../network/joint/index.ts';
 import { modelsOf, standsFor, type TermsModel } from '../agreements/terms.ts';
 import { Model } from '../kinds.ts';
+import { formPatchOf } from '../objects/effective-spec.ts';
 import { type Action, adoption, deletion } from '../reconcile/action.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import { buildModel } from './children/model.ts';
@@ -74,9 +75,9 @@ function modelStates(world: JointWorld): readonly ModelState[] {
       return { agreed, is: 'changing', action: { do: 'create', kind: Model, object: buildModel(network, agreed) } };
     if (model.metadata.deletionTimestamp !== undefined) return { agreed, is: 'changing' };
     if (!standsFor(model, agreed) || model.spec.network !== network.metadata.name) return { agreed, is: 'taken' };
-    const spec = mergePatchOf(model.spec, jointSpecOf(agreed, model.spec));
-    if (spec === undefined) return { agreed, is: 'current' };
-    return { agreed, is: 'changing', action: { do: 'patch', kind: Model, key: keyOf(model), patch: { spec } } };
+    const patch = formPatchOf(model, signedModelOf(agreed, model.spec));
+    if (patch === undefined) return { agreed, is: 'current' };
+    return { agreed, is: 'changing', action: { do: 'patch', kind: Model, key: keyOf(model), patch } };
   });
 }
 

@@ -3,6 +3,7 @@ import { create as digestFrom } from 'multiformats/hashes/digest';
 import { sha256 } from 'multiformats/hashes/sha2';
 import { agreedUidOf, type BackupReport, backupFolderOf, REASONS, type SavedVersion } from '../../api/index.ts';
 import { DAG_CBOR } from '../../network/chunks/index.ts';
+import { effectiveSpec } from '../objects/effective-spec.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import type { Findings } from './findings.ts';
@@ -92,7 +93,9 @@ function restoring(
   }).flatMap(([path, value]) => (value === undefined ? [] : path));
   const pinning = `serving.version: "${cidOf(version)}" until it has a status.bestVersion, which has these weights, and then pin that`;
   // The gate of a new Model has no earlier version to compare with, so it would let the same bad data pass.
-  const mayBeHeld = serving?.gate !== undefined && (version.state === 'taken' || model.status?.heldBack !== undefined);
+  const mayBeHeld =
+    effectiveSpec(model).serving?.gate !== undefined &&
+    (version.state === 'taken' || model.status?.heldBack !== undefined);
   const aboutPin =
     policy.kind === 'pinned'
       ? `Give it ${pinning}`

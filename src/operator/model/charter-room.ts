@@ -1,8 +1,10 @@
 /** Which Models fit into a charter. A charter is signed as a whole, so each is encoded, decoded and measured alone before. Pure. */
-import { pinOf } from '../../api/index.ts';
+
+import { type ModelSpec, pinOf } from '../../api/index.ts';
 import { roundTrip } from '../../lib/codec/index.ts';
 import { type CharterModel, MAX_CHARTER_MODELS, MAX_MODEL_LABELS } from '../../network/membership/index.ts';
 import type { Model } from '../kinds.ts';
+import { effectiveSpec } from '../objects/effective-spec.ts';
 import { awaitsVerdicts } from '../objects/waits.ts';
 
 /** Space for the specs, labels and pins of all models in a charter. The whole charter has to fit into a ConfigMap. */
@@ -11,14 +13,20 @@ export const MAX_MODELS_BYTES = 512 * 1024;
 /** What is left of a charter beside the users and the snapshots of weights. */
 export const SHARED_BYTES = 704 * 1024;
 
-type Described = Pick<Model, 'metadata' | 'spec' | 'status'>;
+/** A Model with its complete spec. */
+export type Described = Pick<Model, 'metadata' | 'status'> & { readonly spec: ModelSpec };
+
+export const describedOf = (model: Model): Described => ({ ...model, spec: effectiveSpec(model) });
+
+/** The size of a spec, labels and pin in a charter; undefined if no charter with them could be signed and opened. */
+export const describedBytesOf = (model: Described): number | undefined =>
+  roundTrip([model.spec, labelsOf(model), pretrainedOf(model)])?.bytes;
 
 /** The status of each Model depends on the sizes of all. A Model is a new object after each change. */
-const measured = new WeakMap<Described, number | undefined>();
+const measured = new WeakMap<Model, number | undefined>();
 
-/** The size of a Model's spec, labels and pin in a charter; undefined if no charter with it could be signed and opened. */
-export function charterBytesOf(model: Described): number | undefined {
-  if (!measured.has(model)) measured.set(model, roundTrip([model.spec, labelsOf(model), pretrainedOf(model)])?.bytes);
+export function charterBytesOf(model: Model): number | undefined {
+  if (!measured.has(model)) measured.set(model, describedBytesOf(describedOf(model)));
   return measured.get(model);
 }
 
@@ -44,7 +52,7 @@ export function fittingModels(models: readonly Model[], rules: readonly RoomRule
     .slice(0, MAX_CHARTER_MODELS);
 }
 
-export function pretrainedOf({ status }: Described): Pick<CharterModel, 'pin' | 'base'> {
+export function pretrainedOf({ status }: Pick<Model, 'status'>): Pick<CharterModel, 'pin' | 'base'> {
   const [pin, base] = [pinOf(status?.pretrained), status?.pretrained?.base];
   return { ...(pin === undefined ? {} : { pin }), ...(base === undefined ? {} : { base }) };
 }
@@ -53,7 +61,7 @@ export function pretrainedOf({ status }: Described): Pick<CharterModel, 'pin' | 
  * Labels of a model, by which others can search for it. If there are too many, the last ones in alphabetical order are left
  * out.
  */
-export const labelsOf = ({ metadata }: Described): Readonly<Record<string, string>> =>
+export const labelsOf = ({ metadata }: Pick<Model, 'metadata'>): Readonly<Record<string, string>> =>
   Object.fromEntries(
     Object.entries(metadata.labels ?? {})
       .sort(([a], [b]) => (a < b ? -1 : 1))

@@ -10,7 +10,7 @@ import {
   type ShownRounds,
   STOPPED_FOR_HARM,
 } from '../../api/index.ts';
-import { isSuspended } from '../objects/effective-spec.ts';
+import { effectiveSpec, isSuspended } from '../objects/effective-spec.ts';
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
 import type { Findings } from './findings.ts';
 import { type FindMajority, majorityAmong, medianOf } from './majority.ts';
@@ -33,7 +33,7 @@ export function commonRoundsStatus(
   { reports, isOutdated, isCodeFinished }: RoundsOptions,
 ): ShownRounds | undefined {
   const { model } = world;
-  if (!hasCommonRounds(model.spec)) return undefined;
+  if (!hasCommonRounds(effectiveSpec(model))) return undefined;
   const isSameRun = !isOutdated && model.status?.observedTraining?.specDigest === observedTrainingOf(model).specDigest;
   const kept = isSameRun ? model.status?.commonRounds : undefined;
   if (isCodeFinished && kept?.final) return kept;

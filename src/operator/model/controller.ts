@@ -8,7 +8,9 @@ import {
   Service,
 } from '../../lib/kube/index.ts';
 import { Model, ModelShard, ValidatorNode } from '../kinds.ts';
-import { defaultVersionOf, effectiveSpec, isServed } from '../objects/effective-spec.ts';
+import { migrateModel } from '../migrate/migrate-model.ts';
+import { needsMigration } from '../migrate/stored-model.ts';
+import { effectiveSpec, isServed } from '../objects/effective-spec.ts';
 import { networkKey } from '../objects/network-key.ts';
 import { isAsleep, isStopped } from '../objects/stopped.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
@@ -27,7 +29,7 @@ import { Curves } from './learning-curve.ts';
 import type { ModelMetrics } from './metrics.ts';
 import type { ModelFeature } from './part.ts';
 import { planModel, takenNames, tooLarge } from './plan.ts';
-import { planService, rememberedDefault, takenService } from './service.ts';
+import { planService, takenService } from './service.ts';
 import { type ModelWorld, modelStatus, worstValue } from './status.ts';
 
 /** A Model is reconciled at most this often. */
@@ -118,6 +120,10 @@ async function reconcileModel(
   const { stores, key } = context;
   const model = stores.of(Model).get(key);
   if (model === undefined) return {};
+  if (needsMigration(model)) {
+    const refusal = await migrateModel(context, model);
+    return refusal === undefined ? { requeueAfterMs: 0 } : retryAfter(context, model, refusal);
+  }
   const { namespace } = key;
   const namespaceTerminating = lookup.isTerminating(stores, namespace);
   const shards = (): ReturnType<typeof lookup.shardsOf> => lookup.shardsOf(stores, namespace, key.name);
@@ -125,7 +131,7 @@ async function reconcileModel(
   const models = lookup.modelsOf(stores, namespace, model.spec.network);
   const stages = stagesOf({ model, shards: shards(), nodes, models });
   const everyNode = () => lookup.nodesWithServersOf(stores, namespace, model.spec.network);
-  const hasNoShards = isOnServersAlone(model.spec, everyNode());
+  const hasNoShards = isOnServersAlone(effectiveSpec(model), everyNode());
   const seen = { model, shards: shards(), namespaceTerminating, stages, hasNoShards };
   const actions = planModel(seen);
   if (actions.length > 0) await checkUnchanged(context, Model, model);
@@ -141,7 +147,7 @@ async function reconcileModel(
   const apiKey = await deps.apiKeys.refresh(context.client, model);
   if (apiKey?.isChanged) deps.reports.networks.wake(networkKey(namespace, model.spec.network));
   const overlay = `${namespace}/${model.spec.network}`;
-  const spec = effectiveSpec(model, serving.defaultVersion);
+  const spec = effectiveSpec(model);
   const received = {
     model,
     now: deps.now(),
@@ -166,20 +172,26 @@ async function reconcileModel(
   // Nothing would remove the series of one that was deleted meanwhile.
   if (context.stores.of(Model).get(context.key) !== undefined) deps.metrics.observeModel(world, status);
   const [refusal] = refused;
-  if (refusal !== undefined) {
-    context.events.record(model, { type: 'Warning', reason: refusal.reason, action: 'Apply', note: refusal.message });
-    return { requeueAfterMs: REFUSED_RETRY_MS };
-  }
+  if (refusal !== undefined) return retryAfter(context, model, refusal);
   const due = parts.map((part) => part.requeueAfterMs);
   return requeueAfter(afterMs, apiKey?.againInMs, serving.serviceRefusal && REFUSED_RETRY_MS, ...due);
+}
+
+function retryAfter(
+  { events }: ReconcileContext,
+  model: Existing<Model>,
+  { reason, message }: Refusal,
+): ReconcileResult {
+  events.record(model, { type: 'Warning', reason, action: 'Apply', note: message });
+  return { requeueAfterMs: REFUSED_RETRY_MS };
 }
 
 async function reconcileService(
   context: ReconcileContext,
   model: Existing<Model>,
   namespaceTerminating: boolean,
-): Promise<Pick<ModelWorld, 'defaultVersion' | 'serviceRefusal'>> {
-  if (!isServed(model.spec)) return { defaultVersion: defaultVersionOf(model) };
+): Promise<Pick<ModelWorld, 'serviceRefusal'>> {
+  if (!isServed(model.spec)) return {};
   const key = { namespace: context.key.namespace, name: serviceName(model.metadata.name) };
   // Foreign Services are not in the cache.
   const service = context.stores.of(Service).get(key) ?? (await context.client.find(Service, key));
@@ -187,5 +199,5 @@ async function reconcileService(
   const actions = planService(seen);
   if (actions.length > 0) await checkUnchanged(context, Model, model);
   const refused: readonly Refusal[] = [...(await perform(context, actions)), ...takenService(seen)];
-  return { defaultVersion: rememberedDefault(seen), serviceRefusal: refused[0] };
+  return { serviceRefusal: refused[0] };
 }

@@ -10,7 +10,7 @@ import {
 import { defined } from '../../lib/base/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { Model } from '../kinds.ts';
-import { isServed } from '../objects/effective-spec.ts';
+import { effectiveSpec, isServed } from '../objects/effective-spec.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { formatMeasurement } from '../reconcile/numbers.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
@@ -41,9 +41,9 @@ const undecided = (message: string): DesiredCondition => unknownCondition('Promo
 export function gateStatus(world: ModelWorld, options: GateOptions): GateStatus {
   const { model } = world;
   const { policy, newest, isDataChanged } = options;
-  if (model.spec.serving?.gate === undefined) return {};
+  if (effectiveSpec(model).serving?.gate === undefined) return {};
   if (policy.kind === 'pinned') {
-    const message = `serving.version pins version ${model.spec.serving.version}, so the gate has no say. It applies again with serving.version best.`;
+    const message = `serving.version pins version ${model.spec.serving?.version}, so the gate has no say. It applies again with serving.version best.`;
     return { promoted: open(message) };
   }
   const nothingHeld = open(`No version is held back.${aboutStaleNumber(options)}`);

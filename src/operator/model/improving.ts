@@ -6,12 +6,12 @@ import {
   hasValidationRows,
   isBestChosen,
   isPlateau,
-  patienceOf,
   REASONS,
+  settingsOf,
 } from '../../api/index.ts';
 import { median } from '../../network/trust/index.ts';
 import type { Model } from '../kinds.ts';
-import { isSuspended } from '../objects/effective-spec.ts';
+import { effectiveSpec, isSuspended } from '../objects/effective-spec.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import type { Findings } from './findings.ts';
@@ -54,7 +54,7 @@ export function improvingCondition(
   model: Model,
   { policy, majority, isOutdated, reports, commonRounds }: ImprovingOptions,
 ): DesiredCondition | undefined {
-  const { spec } = model;
+  const spec = effectiveSpec(model);
   if (!hasValidationRows(spec, policy)) return undefined;
   const withOwnData = dataOf(spec)?.partition === 'own' ? reports : [];
   const newRowsAge = Math.max(0, ...withOwnData.map(({ report }) => report.ownDataAge ?? 0));
@@ -80,15 +80,13 @@ export function improvingCondition(
   return falseCondition(
     'Improving',
     REASONS.Plateau,
-    `Training has stopped helping: the loss on the validation rows has not fallen for ${patienceOf(spec)} updates or more. ${best}${advice}`,
+    `Training has stopped helping: the loss on the validation rows has not fallen for ${settingsOf(spec).patience} updates or more. ${best}${advice}`,
   );
 }
 
 /** Whether validators have paused the training because it no longer improves the model. */
-export const isEarlyStopped = (
-  { spec }: Pick<Model, 'spec'>,
-  improving: Pick<Condition, 'reason'> | undefined,
-): boolean => spec.learning.earlyStopping !== undefined && improving?.reason === REASONS.Plateau;
+export const isEarlyStopped = (model: Model, improving: Pick<Condition, 'reason'> | undefined): boolean =>
+  effectiveSpec(model).learning.earlyStopping !== undefined && improving?.reason === REASONS.Plateau;
 
 export type Pause =
   | 'Suspended'

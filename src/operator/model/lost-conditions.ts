@@ -114,7 +114,7 @@ function startAgainText(found: Findings, lost: Version): string {
 
 /** A Model that needs its true age, and whose run has no end, gets no version until it has been trained for longer than the lost one. */
 function delaySentences(model: Model, lost: Version): readonly string[] {
-  const { spec, metadata } = model;
+  const [spec, { metadata }] = [effectiveSpec(model), model];
   const { epochs, privacy, audit } = spec.learning;
   const hasEnd = epochs !== undefined || privacy !== undefined;
   if (!needsTrueAge(spec) || hasEnd || agreedUidOf(model) !== undefined) return [];

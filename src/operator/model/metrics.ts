@@ -16,6 +16,7 @@ import { worstMetrics } from '../model/measurements.ts';
 import { reportingVotes } from '../model/reporting-votes.ts';
 import { convergence } from '../model/status.ts';
 import { isCurrent, isScaledToZero, type ModelWorld, recentReports } from '../model/world.ts';
+import { effectiveSpec } from '../objects/effective-spec.ts';
 import { isFresh, modelReport } from '../reports/received-report.ts';
 
 export const OF_MODEL = ['namespace', 'network', 'model'] as const;
@@ -166,7 +167,7 @@ export function modelMetrics(gauges: Gauges) {
       }
       show(servedUpdates, labels, servedVersion?.updates);
       show(servedNumber, labels, servedVersion?.age);
-      show(heldBack, labels, model.spec.serving?.gate && Number(status.heldBack !== undefined));
+      show(heldBack, labels, effectiveSpec(model).serving?.gate && Number(status.heldBack !== undefined));
       const comparison = status.heldBack?.comparison;
       if (comparison !== undefined) {
         for (const figure of ['value', 'needed', 'baseline'] as const)

@@ -1,10 +1,7 @@
 import { type PretrainedPin, type PretrainedStatus, pinOf, REASONS } from '../../api/index.ts';
-import { defined, TOKENIZATION } from '../../lib/base/index.ts';
-import { getsTokenization } from '../objects/effective-spec.ts';
+import { defined } from '../../lib/base/index.ts';
 import { type FindMajority, majorityAmong } from './majority.ts';
-import { type ModelWorld, type RecentReport, type Reported, recentReports } from './world.ts';
-
-type World = Reported & Pick<ModelWorld, 'others'>;
+import { type RecentReport, type Reported, recentReports } from './world.ts';
 
 /** What validators say if the folder in a claim no longer has the pinned files. */
 const FOLDER_CHANGED: ReadonlySet<string> = new Set([REASONS.PretrainedDigestMismatch, REASONS.PretrainedNotFound]);
@@ -13,7 +10,7 @@ const FOLDER_CHANGED: ReadonlySet<string> = new Set([REASONS.PretrainedDigestMis
  * The files of a pretrained model and the version that holds them. Each is decided once, by validators with more than half of the stake.
  * Reports about earlier specs count, since no change of a spec names other files. Undefined while there is nothing to say.
  */
-export function pretrainedStatus(world: World): PretrainedStatus | undefined {
+export function pretrainedStatus(world: Reported): PretrainedStatus | undefined {
   const { spec, status } = world.model;
   if (spec.architecture.pretrained === undefined) return undefined;
   const reports = recentReports(world);
@@ -30,16 +27,7 @@ export function pretrainedStatus(world: World): PretrainedStatus | undefined {
   const chat = status?.pretrained?.chat ?? majority(({ pretrained }) => pretrained?.chat)?.claim;
   const download = downloadOf(reports);
   const estimate = estimateOf(reports) ?? status?.pretrained?.estimate;
-  const tokenization = recorded === undefined ? newTokenization(world) : status?.pretrained?.tokenization;
-  return { ...pin, ...defined({ base, chat, tokenization, estimate, download }) };
-}
-
-/** A Model without pinned files is new. Validators before 0.5.0, which keep no history, would refuse it with the field. See ADR 123. */
-function newTokenization({ model, learners, others = [] }: World): number | undefined {
-  const hasOlder = [...learners, ...others].some(
-    ({ received }) => received !== undefined && !received.report.keepsHistory,
-  );
-  return getsTokenization(model) && !hasOlder ? TOKENIZATION : undefined;
+  return { ...pin, ...defined({ base, chat, estimate, download }) };
 }
 
 /** That of the smallest validator on which a stage fits, since pipelines are planned for that one. */

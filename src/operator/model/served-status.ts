@@ -1,6 +1,8 @@
 /** The part of a Model's status that is about its stored versions and their roles. Pure. */
+
 import { isBestChosen, type ModelStatus, type ServingPolicy, shortCid, stalePromotionOf } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
+import { effectiveSpec } from '../objects/effective-spec.ts';
 import type { DesiredCondition } from '../reconcile/conditions.ts';
 import { gateStatus } from './gate-status.ts';
 import type { FindMajority } from './majority.ts';
@@ -84,7 +86,7 @@ function bestOf(
   const claim = majority(({ best, certified, isResuming }) => {
     if (best !== undefined) return versionOf(best);
     // With own probes no manifest names the best version, so a new validator may not have heard of it yet.
-    return isResuming && isBestChosen(model.spec, policy) ? undefined : certified && 'none';
+    return isResuming && isBestChosen(effectiveSpec(model), policy) ? undefined : certified && 'none';
   })?.claim;
   const best = claim === 'none' ? undefined : (claim ?? before?.bestVersion);
   if (best === undefined) return undefined;

@@ -1,8 +1,7 @@
 import { LABELS, type ModelSpec, PORTS, type PretrainedStatus, REASONS, serviceName } from '../../api/index.ts';
 import { controllerOf, difference, type Existing, ownerReference, Service } from '../../lib/kube/index.ts';
 import type { Model } from '../kinds.ts';
-import { DEFAULT_VERSION, managed, validatorsOf } from '../labels.ts';
-import { type DefaultVersion, defaultVersionOf } from '../objects/effective-spec.ts';
+import { managed, validatorsOf } from '../labels.ts';
 import { type Action, adoption } from '../reconcile/action.ts';
 import { digestOf } from '../reconcile/digest.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
@@ -27,17 +26,11 @@ export function withoutService(spec: ModelSpec): ModelSpec {
 
 const isOwn = (service: Service, model: Model): boolean => controllerOf(service)?.uid === model.metadata.uid;
 
-/** What an unset `serving.version` means, with the copy on the Service taken into account. */
-export function rememberedDefault({ model, service }: ModelService): DefaultVersion {
-  const own = service !== undefined && isOwn(service, model) ? service : undefined;
-  return defaultVersionOf(model, own?.metadata.annotations?.[DEFAULT_VERSION]);
-}
-
 /** Creates the Service of a Model, and reverts changes of the fields that the operator sets. A foreign Service is not touched. */
 export function planService(world: ModelService): readonly Action[] {
   const { model, service, namespaceTerminating } = world;
   if (model.metadata.deletionTimestamp !== undefined || namespaceTerminating) return [];
-  const object = buildService(model, rememberedDefault(world));
+  const object = buildService(model);
   // An apply removes only fields that an earlier apply has set.
   if (service === undefined)
     return [{ do: settingsOf(object) === undefined ? 'create' : 'apply', kind: Service, object }];
@@ -69,7 +62,7 @@ function routeOf({ metadata, spec }: Model, pretrained: PretrainedStatus | undef
  * The Service selects all ready validators of the network. One that cannot answer forwards the request, so the endpoints are right
  * without the operator. Unless the spec names a type, users can change it.
  */
-function buildService(model: Model, defaultVersion: DefaultVersion): Service {
+function buildService(model: Model): Service {
   const { name, namespace } = model.metadata;
   const { network } = model.spec;
   const settings = model.spec.serving?.service;
@@ -80,10 +73,7 @@ function buildService(model: Model, defaultVersion: DefaultVersion): Service {
       name: serviceName(name),
       ...(namespace === undefined ? {} : { namespace }),
       labels: { ...managed, [LABELS.model]: name, [LABELS.network]: network },
-      annotations: {
-        ...(settings && { ...settings.annotations, [SETTINGS]: digestOf(settings) }),
-        [DEFAULT_VERSION]: defaultVersion,
-      },
+      ...(settings && { annotations: { ...settings.annotations, [SETTINGS]: digestOf(settings) } }),
       ownerReferences: [ownerReference(model)],
     },
     spec: {

@@ -5,12 +5,9 @@ import {
   PRETRAINED_REASONS,
   REASONS,
   type Reason,
-  requiredAfter,
 } from '../../api/index.ts';
-import { effectiveSpec } from '../objects/effective-spec.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
-import { isFresh, oldReleaseOf } from '../reports/received-report.ts';
 import type { Findings } from './findings.ts';
 import { lostServing } from './lost-conditions.ts';
 import { unservedPin } from './missing-version.ts';
@@ -18,7 +15,7 @@ import { reportedProblem } from './pretrained-condition.ts';
 import { servingAsleep, whyNotStarted } from './rest-conditions.ts';
 import { missingStage } from './stages-condition.ts';
 import { amongServing, isAnswered, isSwitching } from './working-condition.ts';
-import { areAsleep, counts, currentReports, isScaledToZero } from './world.ts';
+import { areAsleep, currentReports, isScaledToZero } from './world.ts';
 
 /** Reasons of Serving that need a change of the spec, of its Secret or of the validators. They are reasons of Ready too. */
 export const WRONG_SERVING: ReadonlySet<Reason> = new Set([
@@ -98,18 +95,11 @@ const isAboutPretrained = ({ model }: Findings, { reason }: DesiredCondition): b
   model.spec.architecture.pretrained !== undefined &&
   [...PRETRAINED_REASONS, REASONS.VolumeFull].some((one) => one === reason);
 
-/** Condition Serving while a validator or server cannot read the spec. Releases before 0.4.0 do not report that themselves. */
+/** Condition Serving while a validator or server cannot read the spec. */
 function outdatedValidators({ model, learners, others = [], now }: Findings): DesiredCondition | undefined {
   for (const { node, report } of currentReports({ model, now, learners: [...learners, ...others] })) {
     if (report.problem?.reason === REASONS.ValidatorsOutdated)
       return falseCondition('Serving', REASONS.ValidatorsOutdated, `${node}: ${report.problem.message}`);
-  }
-  for (const { node, received } of [...learners, ...others].filter(counts)) {
-    const release = isFresh(received, now) ? oldReleaseOf(received.report) : undefined;
-    const [field] = release === undefined ? [] : requiredAfter(release, effectiveSpec(model));
-    if (field === undefined) continue;
-    const message = `${node} runs release ${release}, which does not understand ${field} of this Model. Upgrade the validator.`;
-    return falseCondition('Serving', REASONS.ValidatorsOutdated, message);
   }
   return undefined;
 }

@@ -11,12 +11,13 @@ import {
   type ServingPolicy,
   serviceName,
   servingPolicyOf,
+  specOf,
   writtenStatus,
 } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import { faultTolerance } from '../../network/trust/index.ts';
-import { defaultVersionOf, effectiveSpec, isServed } from '../objects/effective-spec.ts';
+import { effectiveSpec, isServed } from '../objects/effective-spec.ts';
 import { updateConditions } from '../reconcile/conditions.ts';
 import { formatMeasurement, mean } from '../reconcile/numbers.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
@@ -42,7 +43,7 @@ import { predictUrl } from './service.ts';
 import { shortfallOf, startedAt, type TargetProgress, targetProgress } from './target-progress.ts';
 import { baseVersionStatus, versionStatus } from './version-status.ts';
 import { counts, isScaledToZero, type ModelWorld, type RecentReport, type Reported } from './world.ts';
-import { defaultedStatus, modelWarnings } from './written-spec.ts';
+import { defaultsStatus, modelWarnings } from './written-spec.ts';
 
 export type { Learner, ModelWorld } from './world.ts';
 
@@ -62,15 +63,15 @@ export function modelStatus(
   const before = isOutdated ? undefined : model.status;
   const isSameSpec = (writtenStatus(model)?.observedGeneration ?? generation) === generation;
   const isWaiting = !listening && isSameSpec && !isOutdated;
-  const { defaultVersion = defaultVersionOf(model), serviceRefusal } = world;
-  const policy = servingPolicyOf(effectiveSpec(model, defaultVersion));
+  const { serviceRefusal } = world;
+  const policy = servingPolicyOf(effectiveSpec(model));
   const majority = majorityAmong(world, reports);
   const roles = isTrained(model.spec)
     ? servedStatus(world, { policy, majority, versions, isGone, isDataChanged: isChanged })
     : servedBase(versions.version);
   const { status: served, promoted } = roles;
   const validators = countServing(world, isTrained(model.spec) ? served.servedVersion?.cid : undefined, isWaiting);
-  const measured = numbers(model.spec, reports, before);
+  const measured = numbers(effectiveSpec(model), reports, before);
   const servedMetrics = servedMetricsOf(roles, measured, model);
   const isVersionServed = policy.kind !== 'latest' && served.servedVersion !== undefined;
   const shortfall = isVersionServed ? shortfallOf(model.spec.learning.target, servedMetrics) : undefined;
@@ -120,11 +121,10 @@ export function modelStatus(
     ...Object.fromEntries(parts.flatMap((part) => Object.entries(part.status ?? {}))),
     serving: {
       policy: policy.kind,
-      defaultVersion,
-      ...pinnedVersionOf(model.spec, policy),
+      ...pinnedVersionOf(specOf(model), policy),
       ...(isServed(model.spec) && { validators, ...address }),
     },
-    ...defaultedStatus(model),
+    ...defaultsStatus(model),
     ...(warnings.length === 0 ? {} : { warnings: warnings }),
     ...defined({ pretrained }),
     ...(isTrained(model.spec)

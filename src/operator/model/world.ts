@@ -2,7 +2,6 @@ import { modelUid } from '../../api/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { RatedVoter } from '../../network/trust/index.ts';
 import type { Model, ModelShard } from '../kinds.ts';
-import type { DefaultVersion } from '../objects/effective-spec.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import type { CertifiedVersion } from '../reports/certified-versions.ts';
 import { isDistrusted, isFresh, modelReport, type ReceivedReport } from '../reports/received-report.ts';
@@ -54,8 +53,6 @@ export interface ModelWorld {
   readonly listening: boolean;
   /** How the value of the worst validator has changed. */
   readonly curve: readonly Point[];
-  /** What an unset `serving.version` means. Default: what the Model itself says. */
-  readonly defaultVersion?: DefaultVersion;
   /** Absent if the spec names no API key. */
   readonly apiKey?: ApiKeyState | undefined;
   /** Why the Model has no Service. */

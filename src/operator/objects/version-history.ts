@@ -1,7 +1,9 @@
 /** The history of a Model's versions, as its status records it and a charter repeats it. Pure. See ADR 97. */
+
 import { findVersion, historyLengthOf, resolveVersion, type StoredVersionStatus } from '../../api/index.ts';
 import type { CharteredVersion, CharterHistory } from '../../network/membership/index.ts';
 import type { Model } from '../kinds.ts';
+import { effectiveSpec } from './effective-spec.ts';
 
 /** The versions that have stopped answering. The one that answered last comes first. */
 export const lastServedFirst = (versions: readonly StoredVersionStatus[]): readonly StoredVersionStatus[] =>
@@ -10,7 +12,8 @@ export const lastServedFirst = (versions: readonly StoredVersionStatus[]): reado
     .toSorted((a, b) => Date.parse(b.servedUntil ?? '') - Date.parse(a.servedUntil ?? ''));
 
 /** What a charter says about the versions that have answered; undefined if there is nothing to say. */
-export function charterHistoryOf({ spec, status }: Pick<Model, 'spec' | 'status'>): CharterHistory | undefined {
+export function charterHistoryOf(model: Model): CharterHistory | undefined {
+  const [spec, { status }] = [effectiveSpec(model), model];
   const earlier = lastServedFirst(status?.versions ?? []).slice(0, historyLengthOf(spec));
   const { servedVersion, heldBack } = spec.serving?.gate === undefined ? {} : (status ?? {});
   const isApproved = servedVersion !== undefined && servedVersion.cid !== heldBack?.cid;

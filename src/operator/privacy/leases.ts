@@ -1,4 +1,4 @@
-import { hasCommonRounds, loraSettingsOf, type ModelSpec, type Privacy } from '../../api/index.ts';
+import { hasCommonRounds, type ModelSpec, type Privacy, settingsOf } from '../../api/index.ts';
 import { termsOf } from '../../ml/learning/privacy/budget.ts';
 import { MAX_LEASES, type PrivacyLedger } from '../../network/membership/index.ts';
 import type { LeaseReport, ModelReport } from '../../network/overlay/index.ts';
@@ -95,7 +95,7 @@ function together({ ready, due, before, onTheWay, usual }: Demand): {
 /** A lease that ends within a round would shorten it, so that owners spend equal budgets in different numbers of rounds. */
 function roundStepsOf(spec: ModelSpec): number | undefined {
   if (spec.code === undefined && !hasCommonRounds(spec)) return undefined;
-  return (spec.architecture.pretrained?.lora === undefined ? spec.learning : loraSettingsOf(spec)).localSteps;
+  return settingsOf(spec).localSteps;
 }
 
 /** Adds a ledger to each model with `learning.privacy`. @param reportsOn see LeaseWorld.reports */

@@ -5,10 +5,12 @@ import type { Findings } from '../model/findings.ts';
 import { BUDGET_SPENT, isEarlyStopped } from '../model/improving.ts';
 import type { ModelPart } from '../model/part.ts';
 import type { RecentReport } from '../model/world.ts';
+import { effectiveSpec } from '../objects/effective-spec.ts';
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
 
 /** @param leasedSteps the spent steps in the stored charter */
-export function privacyPart({ spec, status }: Model, leasedSteps = 0): ModelPart {
+export function privacyPart(model: Model, leasedSteps = 0): ModelPart {
+  const [spec, { status }] = [effectiveSpec(model), model];
   const { privacy } = spec.learning;
   if (privacy === undefined) return {};
   // The count never falls.

@@ -1,4 +1,5 @@
 import {
+  ANNOTATIONS,
   agreedUidOf,
   findCondition,
   isServer,
@@ -26,7 +27,7 @@ import {
 } from '../../lib/kube/index.ts';
 import { Model, ModelShard, Network, type StakeKeyReservation, type ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { charterLabels, managed, STAKE_KEY } from '../labels.ts';
-import { defaultVersionOf } from '../objects/effective-spec.ts';
+import { effectiveSpec } from '../objects/effective-spec.ts';
 import { networkInUse } from '../objects/network-in-use.ts';
 import { isPodReady } from '../objects/pod.ts';
 import { isWanted } from '../objects/shard.ts';
@@ -168,7 +169,7 @@ export const relevant = {
       metadata.labels,
       spec,
       agreedUidOf(model),
-      defaultVersionOf(model),
+      metadata.annotations?.[ANNOTATIONS.signedAs],
       status?.version !== undefined,
       status?.lostVersion,
       spec.code && status?.privacy?.spentSteps,
@@ -177,7 +178,7 @@ export const relevant = {
       stalePromotionOf(model),
       urgentPartOf(charterHistoryOf(model)),
       // When a pin on 800 is removed, the best version 700 answers again. Its charter is needed at once; see membership/renewal.ts.
-      spec.serving?.gate && status?.servedVersion?.cid === status?.bestVersion?.cid,
+      effectiveSpec(model).serving?.gate && status?.servedVersion?.cid === status?.bestVersion?.cid,
     ];
   },
   version: ({ metadata, spec, status }: Model) => [

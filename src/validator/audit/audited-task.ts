@@ -1,4 +1,4 @@
-import { loraSettingsOf, type TrainingSpec } from '../../api/index.ts';
+import { settingsOf, type TrainingSpec } from '../../api/index.ts';
 import type { Learner } from '../../ml/learning/index.ts';
 import type { AuditTerms } from '../../network/audit/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
@@ -33,5 +33,4 @@ export function audited(task: Task | undefined): AuditedTask | undefined {
   return { model, learner, terms: learner.audit.terms, age: progress.age, steps: stepsOf(model.spec) };
 }
 
-const stepsOf = (spec: TrainingSpec): number =>
-  spec.architecture.pretrained?.lora === undefined ? spec.learning.localSteps : loraSettingsOf(spec).localSteps;
+const stepsOf = (spec: TrainingSpec): number => settingsOf(spec).localSteps;

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import { everyAgeOf, loraSettingsOf } from '../../api/index.ts';
+import { everyAgeOf, settingsOf } from '../../api/index.ts';
 import { type Charter, type CharterJob, jobOf, type TrainingModel } from '../../network/membership/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { ModelTask } from '../learn/model-task.ts';
@@ -72,7 +72,7 @@ export class JobTraining implements TrainingGate {
   #count({ uid, spec }: TrainingModel, isUnclaimed: boolean): void {
     const charter = this.#options.charter();
     if (charter?.chain === undefined || jobOf(charter, uid) === undefined) return;
-    const { localSteps } = spec.architecture.pretrained?.lora === undefined ? spec.learning : loraSettingsOf(spec);
+    const { localSteps } = settingsOf(spec);
     const [{ steps }, at] = [this.#stateOf(uid), { chain: charter.chain, now: this.#options.now() }];
     if (isUnclaimed) {
       steps.countUnclaimed(localSteps, at);

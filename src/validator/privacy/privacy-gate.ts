@@ -1,4 +1,4 @@
-import { everyAgeOf, hasCommonRounds, loraSettingsOf } from '../../api/index.ts';
+import { everyAgeOf, hasCommonRounds, settingsOf } from '../../api/index.ts';
 import type { TrainingModel } from '../../network/membership/index.ts';
 import type { LeaseReport, ModelReport } from '../../network/overlay/index.ts';
 import type { Exchanging, TrainingGate, TrainingState } from '../training-gate.ts';
@@ -36,10 +36,10 @@ export function privacyGate({ task: taskOf, lease, reports, isAwaited, certifyAt
   const spent = new WeakSet<Task>();
   return {
     meter(model, learner): Exchanging {
-      const { learning, architecture, code } = model.spec;
+      const { learning, code } = model.spec;
       // Code gets its steps with each task that leaves for its pod, so that no repeated round can come without.
       if (learning.privacy === undefined || code !== undefined) return learner;
-      const { localSteps } = architecture.pretrained?.lora === undefined ? learning : loraSettingsOf(model.spec);
+      const { localSteps } = settingsOf(model.spec);
       const run = { age: 0, quietRounds: 0 };
       const task = taskOf(model.uid);
       if (task !== undefined) runs.set(task, run);

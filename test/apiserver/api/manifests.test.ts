@@ -4,7 +4,6 @@ import { parseAllDocuments } from 'yaml';
 import { KINDS, type KindName } from '../../../src/api/index.ts';
 import { examples } from '../../unit/docs/examples.ts';
 import { apiServer } from '../harness.ts';
-import { withAllDefaults } from './stored-spec.ts';
 
 const api = apiServer();
 afterAll(() => api.close());
@@ -24,7 +23,7 @@ test.each([...files, ...examples.map(([title, object]) => [title, JSON.stringify
       const path = `/apis/${object.apiVersion}/namespaces/${namespace}/${kind.plural}?fieldValidation=Strict`;
       const { code, body } = await api.call('POST', path, object);
       expect(code, body.message).toBe(201);
-      expect(kind.schema.parse(object).spec).toEqual(withAllDefaults(object.kind, body.spec));
+      expect(kind.schema.parse(object).spec).toEqual(body.spec);
     }
   },
 );

@@ -2,7 +2,6 @@ import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { API_VERSION, KINDS, type Kind } from '../../../src/api/index.ts';
 import { apiServer } from '../harness.ts';
-import { withAllDefaults } from './stored-spec.ts';
 import { CASES, type Case } from './verdict.table.ts';
 import { AUDIT_CASES } from './verdict-audit.table.ts';
 import { CODE_CASES } from './verdict-code.table.ts';
@@ -87,7 +86,7 @@ describe('zod and the API server agree on', () => {
     expect([zod.valid, server.valid], said).toEqual([of.says === undefined, of.says === undefined]);
     if (zod.valid && server.valid) {
       // compare the defaults too
-      expect(zod.spec).toEqual(withAllDefaults(of.kind, server.spec));
+      expect(zod.spec).toEqual(server.spec);
     }
     if (!server.valid && of.says !== undefined) expect(server.messages).toContain(of.says);
   });

@@ -1,20 +1,19 @@
 import { describe, expect, test } from 'vitest';
 import {
   API_VERSION,
-  completeSpec,
   customResourceDefinition,
   everyAgeOf,
   type Model,
   ModelSpec,
   mainMetricOf,
-  patienceOf,
+  settingsOf as realSettingsOf,
   requiredAfter,
   weighsByRows,
   withValue,
 } from '../../../src/api/index.ts';
 import { applyDefaults, mergePatch } from '../../../src/embedded/fields/index.ts';
 import type { Schema } from '../../../src/embedded/resource.ts';
-import { defaultedStatus, modelWarnings } from '../../../src/operator/model/written-spec.ts';
+import { modelWarnings } from '../../../src/operator/model/written-spec.ts';
 import { effectiveSpec } from '../../../src/operator/objects/effective-spec.ts';
 
 const SCHEMA = customResourceDefinition('Model').spec.versions[0]?.schema.openAPIV3Schema as Schema;
@@ -22,43 +21,26 @@ const CODE = { code: { runtime: 'torch' } };
 const WITH_DATA = { ...CODE, data: { partition: 'own' } };
 const STOPPING = { ...CODE, learning: { earlyStopping: {} } };
 
-/** A Model after the API server has stored it, and the operator has written its status. */
-function reconciled(given: unknown): Model {
-  const model = applyDefaults(SCHEMA, given) as Model;
-  return { ...model, status: { ...defaultedStatus(model) } } as Model;
-}
-const created = (spec: object, annotations = {}): Model =>
-  reconciled({ apiVersion: API_VERSION, kind: 'Model', metadata: { name: 'one', annotations }, spec });
+/** A Model as the API server stores it. */
+const stored = (given: unknown): Model => applyDefaults(SCHEMA, given) as Model;
+const created = (spec: object): Model =>
+  stored({ apiVersion: API_VERSION, kind: 'Model', metadata: { name: 'one' }, spec });
 
 /** What a validator finds in its charter. */
 function settingsOf(model: Model): object {
   const spec = ModelSpec.parse(effectiveSpec(model));
   const { localSteps, merge, fanout, compression, earlyStopping } = spec.learning;
-  expect(completeSpec(spec)).toEqual(spec);
-  expect([everyAgeOf(spec), patienceOf(spec)]).toEqual([spec.versions.everyAge, earlyStopping?.patience]);
-  return { everyAge: everyAgeOf(spec), localSteps, merge, fanout, bits: compression.bits, patience: patienceOf(spec) };
+  const { patience } = realSettingsOf(spec);
+  expect([everyAgeOf(spec), patience]).toEqual([spec.versions.everyAge, earlyStopping?.patience]);
+  return { everyAge: everyAgeOf(spec), localSteps, merge, fanout, bits: compression.bits, patience };
 }
 const DEFAULTS = { everyAge: 5, localSteps: 50, merge: 'pooled', fanout: 7, bits: 8, patience: 50 };
 
 describe('the defaults of a Model with code', () => {
-  test('reach validators, and agree with those of the stored spec', () => {
+  test('reach validators', () => {
     const model = created(STOPPING);
     expect(settingsOf(model)).toEqual(DEFAULTS);
-    for (const spec of [model.spec, ModelSpec.parse(model.spec)]) {
-      expect([everyAgeOf(spec), patienceOf(spec), weighsByRows(spec), mainMetricOf(spec)]).toEqual([
-        5,
-        50,
-        true,
-        'loss',
-      ]);
-    }
-    expect(patienceOf(created(CODE).spec)).toBe(50);
-    expect(modelWarnings(model)).toEqual([]);
-  });
-
-  test('apply to a spec in which a program has filled in the general ones', () => {
-    const model = created(ModelSpec.parse(STOPPING));
-    expect(settingsOf(model)).toEqual(DEFAULTS);
+    expect([weighsByRows(effectiveSpec(model)), mainMetricOf(model.spec)]).toEqual([true, 'loss']);
     expect(modelWarnings(model)).toEqual([]);
   });
 
@@ -76,23 +58,9 @@ describe('the defaults of a Model with code', () => {
     expect(modelWarnings(model)).toEqual([]);
   });
 
-  test.each([
-    ['learning', 'fanout', 1],
-    ['learning.earlyStopping', 'patience', 5000],
-  ])('give way to the stored default of %s.%s as the warning advises', (parent, name, value) => {
-    const spec = withValue(STOPPING, `${parent}.${name}`, value);
-    const annotations = { 'kubectl.kubernetes.io/last-applied-configuration': JSON.stringify({ spec }) };
-    const overruled = created(spec, annotations);
-    expect(settingsOf(overruled)).toEqual(DEFAULTS);
-    expect(modelWarnings(overruled)).toEqual([expect.stringContaining(`add ${name} to the list ${parent}.explicit`)]);
-    const advised = created(withValue(spec, `${parent}.explicit`, [name]), annotations);
-    expect(settingsOf(advised)).toEqual({ ...DEFAULTS, [name]: value });
-    expect(modelWarnings(advised)).toEqual([]);
-  });
-
   test('return when a field is removed', () => {
     const model = created(withValue(STOPPING, 'learning.fanout', 2));
-    expect(settingsOf(reconciled(mergePatch(model, { spec: { learning: { fanout: null } } })))).toEqual(DEFAULTS);
+    expect(settingsOf(stored(mergePatch(model, { spec: { learning: { fanout: null } } })))).toEqual(DEFAULTS);
   });
 });
 
@@ -100,7 +68,6 @@ describe('code implies own data', () => {
   test('so validators get the same spec whether these are written or not', () => {
     expect(effectiveSpec(created(CODE)).data?.partition).toBe('own');
     expect(effectiveSpec(created(CODE))).toEqual(effectiveSpec(created(WITH_DATA)));
-    expect(created(CODE).status).toEqual(created(WITH_DATA).status);
   });
 
   test.each(['iid', 'byLabel'])('and refuses the partition %s', (partition) => {
@@ -142,8 +109,8 @@ describe('a field without effect on code', () => {
 
   test.each([
     ['data.format', 'csv', 'data.format'],
-    ['data.split.seed', 1, 'data.split'],
-    ['data.split.testRows', 360, 'data.split'],
+    ['data.split.seed', 1, 'data.split.seed'],
+    ['data.split.testRows', 360, 'data.split.testRows'],
     ['learning.batchSize', 32, 'learning.batchSize'],
     ['learning.optimizer.name', 'adam', 'learning.optimizer'],
     ['serving.receipts', 'onRequest', 'serving.receipts'],

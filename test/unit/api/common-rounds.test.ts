@@ -6,13 +6,17 @@ import {
   ModelSpec,
   maxShareWarnings,
   specWarnings,
+  WrittenSpec,
   withValue,
 } from '../../../src/api/index.ts';
 
 const learning = { commonRounds: {} };
 const TABLE = { data: { source: { builtin: 'digits' }, partition: 'byLabel' }, learning };
 const CODE = { code: { runtime: 'torch' }, learning };
-const warningsOf = (written: object) => specWarnings(ModelSpec.parse(written), { written });
+const warningsOf = (given: object) => {
+  const written = WrittenSpec.parse(given);
+  return specWarnings(written, completeSpec(written));
+};
 
 describe('learning.commonRounds', () => {
   test.each([
@@ -47,16 +51,15 @@ describe('learning.commonRounds', () => {
     expect([violated({ maxShare: '0.5' }, {}), violated({}, undefined), violated(undefined, {})]).toEqual([0, 1, 1]);
   });
 
-  test.each([TABLE, CODE])('has no warnings for defaults, also once they are filled in', (written) => {
+  test.each([TABLE, CODE])('has no warnings for defaults', (written) => {
     expect(warningsOf(written)).toEqual([]);
-    expect(warningsOf(completeSpec(ModelSpec.parse(written), { written }))).toEqual([]);
   });
 
   test.each([
     ['learning.merge', 'mean'],
     ['learning.peers', 'exponential'],
     ['learning.fanout', 3],
-    ['learning.compression', { bits: 32 }],
+    ['learning.compression.bits', 8],
     ['code.completeRounds', true],
   ])('says that %s has no effect', (path, value) => {
     expect(warningsOf(withValue(CODE, path, value))).toEqual([expect.stringContaining(`${path} has no effect`)]);

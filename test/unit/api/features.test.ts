@@ -5,6 +5,7 @@ import {
   specWarnings,
   trainsInRounds,
   unauditedBySpec,
+  WrittenSpec,
   withValue,
 } from '../../../src/api/index.ts';
 import { FEATURES, type FeatureName, PAIRS } from '../../../src/api/model/features.ts';
@@ -112,7 +113,9 @@ describe('a limited pair', () => {
   test('of an adaptive pace and audits keeps the fixed pace, and says so', () => {
     const spec = ModelSpec.parse(specOf(['pace', 'audits']));
     expect(hasAdaptivePace(spec.learning)).toBe(false);
-    expect(specWarnings(spec)).toEqual(['learning.pace has no effect with learning.audit: remove it.']);
+    expect(specWarnings(WrittenSpec.parse(specOf(['pace', 'audits'])), spec)).toEqual([
+      'learning.pace has no effect with learning.audit: remove it.',
+    ]);
   });
 
   test.each([
@@ -122,7 +125,9 @@ describe('a limited pair', () => {
   ] as const)('of rounds and %s gossips, and says so', (feature, field) => {
     const spec = ModelSpec.parse(specOf(['rounds', feature]));
     expect([trainsInRounds(ModelSpec.parse(specOf(['rounds']))), trainsInRounds(spec)]).toEqual([true, false]);
-    expect(specWarnings(spec)).toEqual([`learning.inRounds has no effect with ${field}: remove it.`]);
+    expect(specWarnings(WrittenSpec.parse(specOf(['rounds', feature])), spec)).toEqual([
+      `learning.inRounds has no effect with ${field}: remove it.`,
+    ]);
   });
 
   test('of quantization and a job is paid by audits only with LoRA', () => {

@@ -1,16 +1,19 @@
 import { describe, expect, test } from 'vitest';
-import { isAfter, readSpec, unknownFields } from '../../../src/api/index.ts';
+import { isAfter, ModelSpec, readSpec, unknownFields, WrittenSpec } from '../../../src/api/index.ts';
 import { FIELDS, type Field } from '../../../src/api/model/fields.ts';
+import { type JsonSchema, structuralSchema } from '../../../src/api/structural.ts';
 import { descriptionOf } from '../../../src/ml/learning/model/description.ts';
-import { fieldsOf } from '../../fault/specs/fields.ts';
 
-const schemas = new Map(
-  fieldsOf('Model').map(({ path, schema }) => [path.filter((step) => step !== '0').join('.'), schema.items ?? schema]),
-);
+const fieldsIn = ({ properties = {} }: JsonSchema, parent = ''): (readonly [string, JsonSchema])[] =>
+  Object.entries(properties).flatMap(([name, field]) => {
+    const schema = field.items ?? field;
+    return [[`${parent}${name}`, schema] as const, ...fieldsIn(schema, `${parent}${name}.`)];
+  });
+const schemas = new Map([WrittenSpec, ModelSpec].flatMap((spec) => fieldsIn(structuralSchema(spec))));
 const pathsWhere = (is: (field: Field) => boolean) => [...FIELDS.values()].filter(is).map(({ path }) => path);
 
 describe('the table in src/api/model/fields.ts', () => {
-  test('has exactly the fields of the schema', () => {
+  test('has exactly the fields of the written and the complete spec', () => {
     expect([...FIELDS.keys()].sort()).toEqual([...schemas.keys()].sort());
   });
 

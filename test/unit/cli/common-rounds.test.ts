@@ -1,11 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { API_VERSION, Model, type ValidatorNode } from '../../../src/api/index.ts';
-import { roundsBetweenOwners, roundsInFleet } from '../../../src/cli/common-rounds/choice.ts';
+import { API_VERSION, hasCommonRounds, Model, ModelSpec } from '../../../src/api/index.ts';
+import { roundsInFleet, withRoundsFlags } from '../../../src/cli/common-rounds/choice.ts';
 import { memberLines } from '../../../src/cli/common-rounds/lines.ts';
 import { commonResultLines, commonRoundsWarnings, misfitWarnings } from '../../../src/cli/common-rounds/result.ts';
 import { firstAgreement, successorOf } from '../../../src/cli/network/proposal.ts';
 import { hasStopped } from '../../../src/cli/train/ending.ts';
 import { versionsTable } from '../../../src/cli/versions/listing.ts';
+import { agreedSpecOf } from '../../../src/network/joint/index.ts';
 import { a, b, SPEC } from '../network/joint/owners.ts';
 import { condition, convergedModel } from './fleet/objects.ts';
 
@@ -17,34 +18,29 @@ const manifestWith = (learning: object, name = 'sepsis') => ({
 });
 
 describe('the choice of common rounds', () => {
-  it('leaves them out for more than 16 validators, and for those of release 0.5.0', () => {
-    const old = {
-      metadata: { name: 'flock-0' },
-      spec: { network: 'ward' },
-      status: { version: '0.5.0' },
-    } as ValidatorNode;
-    const chosen = (validators: number, ...nodes: ValidatorNode[]) =>
-      roundsInFleet({}, { network: 'ward', validators, nodes }).commonRounds;
-    expect([chosen(16), chosen(17), chosen(2, old)]).toEqual([true, false, false]);
+  it('leaves them out for more validators than they take', () => {
+    expect([64, 65].map((validators) => roundsInFleet({}, validators).commonRounds)).toEqual([true, false]);
   });
 
-  it.each([{ merge: 'mean' }, { clip: 'curvature' }])('keeps a manifest with %j as it is, and says why', (learning) => {
-    const manifest = manifestWith(learning);
-    expect(roundsBetweenOwners(manifest, {})).toEqual({
-      manifest,
-      notes: [expect.stringContaining(`learning.${Object.keys(learning)}`)],
-    });
+  it('gives an agreement them unless the flag or the manifest chooses gossip', () => {
+    const isCommon = (learning: object, flags = {}) =>
+      hasCommonRounds(ModelSpec.parse(agreedSpecOf(withRoundsFlags(manifestWith(learning), flags).spec).spec));
+    expect([isCommon({}), isCommon({}, { commonRounds: false }), isCommon({ merge: 'mean' })]).toEqual([
+      true,
+      false,
+      false,
+    ]);
   });
 
   it('refuses a flag that contradicts the manifest', () => {
-    expect(() => roundsBetweenOwners(manifestWith({ commonRounds: {} }), { commonRounds: false })).toThrow(
+    expect(() => withRoundsFlags(manifestWith({ commonRounds: {} }), { commonRounds: false })).toThrow(
       'sets learning.commonRounds',
     );
   });
 
   it.each([
-    [{}, { commonRounds: {} }],
-    [{ commonRounds: {} }, {}],
+    [{ strategy: 'gossip' }, { commonRounds: {} }],
+    [{}, { strategy: 'gossip' }],
   ])('cannot go from %j to %j in a proposal, but under another name', (before, now) => {
     const newUid = () => crypto.randomUUID();
     const { agreement } = firstAgreement('ward', { cards: [a.card, b.card], models: [manifestWith(before)] }, newUid);

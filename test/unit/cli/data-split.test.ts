@@ -40,7 +40,7 @@ describe('murmur data', () => {
 
   it('leaves the groups out of the features of shared data', async () => {
     const { data } = JSON.parse((await shown(PATIENTS, { group: 'patient', output: 'json' })).out);
-    expect(data).toMatchObject({ ignore: ['patient'], split: { testRows: 30, group: 'patient' } });
+    expect(data).toMatchObject({ ignore: ['patient'], split: { group: 'patient' } });
     expect(data).not.toHaveProperty('splitWay');
   });
 

@@ -125,7 +125,6 @@ describe('murmur data', () => {
       classes: 2,
       missing: 'drop',
       dialect: { decimal: 'point' },
-      split: { testRows: 1 },
     });
     expect(text).toContain('red     5.1     1 (dog)');
   });

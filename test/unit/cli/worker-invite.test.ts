@@ -19,7 +19,6 @@ describe('opting in', () => {
     ['with learning.audit', model({ audit: {} })],
     ['All owners must agree', model({}, { status: { agreedUid: 'uid' } })],
     ['in a job', model({}, { metadata: { name: 'job-1', annotations: { [ANNOTATIONS.job]: '1' } } })],
-    ['needs validation rows', model({}, { status: { serving: { policy: 'latest', defaultVersion: 'latest' } } })],
   ])('is refused with the fix "%s"', (fix, refused) => {
     expect(() => workersFor(refused, { enable: true }, false)).toThrow(
       expect.objectContaining({ fix: expect.stringContaining(fix) }),

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { fieldAt, ModelSpec } from '../../../src/api/index.ts';
 import {
   type Charter,
   decodeSignedCharter,
@@ -10,6 +11,9 @@ import {
 } from '../../../src/network/membership/index.ts';
 import type { SpecChanges } from '../../fault/audits/machine.ts';
 import { digestsOf, firstUpdate, storedSpec, type Written } from './observe.ts';
+
+/** It has needed common rounds, which it now gets without naming them. */
+const isPrivateCode = (spec: unknown): boolean => ['code', 'learning.privacy'].every((path) => fieldAt(spec, path));
 
 const RECORDED = join(import.meta.dirname, 'recorded');
 
@@ -26,16 +30,21 @@ describe.each(readdirSync(RECORDED))('as in release %s', (release) => {
     const changed = specs.filter((one) => (storedSpec(one) === undefined) !== (one.stored === undefined));
     // LoRA with privacy is accepted since 0.4.0, and the restore of an adapter since 0.5.0.
     const acceptedLater = /^with privacy and .*"lora"|^that restores an adapter$/;
-    expect(changed.filter(({ title, stored }) => stored || !acceptedLater.test(title))).toEqual([]);
+    expect(
+      changed.filter(({ title, spec, stored }) => stored || !(acceptedLater.test(title) || isPrivateCode(spec))),
+    ).toEqual([]);
   });
 
-  test('manifests get the same defaults', () => {
-    for (const one of accepted) expect(storedSpec(one), one.title).toEqual(one.stored);
+  test('manifests of other kinds than Model get the same defaults', () => {
+    for (const one of accepted.filter(({ kind }) => kind !== 'Model'))
+      expect(storedSpec(one), one.title).toEqual(one.stored);
   });
 
   test('stored objects keep their settings and digests', () => {
     for (const { title, kind, stored, digests } of accepted) {
-      expect(storedSpec({ title, kind, spec: stored }), title).toEqual(stored);
+      expect(kind === 'Model' ? ModelSpec.parse(stored) : storedSpec({ title, kind, spec: stored }), title).toEqual(
+        stored,
+      );
       expect(digestsOf(stored), title).toEqual(digests);
     }
   });

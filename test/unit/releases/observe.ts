@@ -1,7 +1,9 @@
 /** What must not change between releases. record.ts runs these functions in a release, and the tests run them in this checkout. */
-import { API_VERSION, KINDS, type Kind, type KindName, TrainingSpec } from '../../../src/api/index.ts';
+
+import { API_VERSION, KINDS, type Kind, type KindName, TrainingSpec, writtenFormOf } from '../../../src/api/index.ts';
 import { sha256OfJson } from '../../../src/ml/learning/index.ts';
 import { agreedSpecOf, modelProblems } from '../../../src/network/joint/index.ts';
+import { storedMeaningOf } from '../../../src/operator/migrate/stored-model.ts';
 import { trainingRunOf } from '../../../src/validator/learn/run/training-run.ts';
 import { auditedSpec, machine, type SpecChanges } from '../../fault/audits/machine.ts';
 
@@ -25,12 +27,13 @@ export function storedSpec({ kind, name, spec, before }: Written): unknown {
   return violatedTransitions({ spec: stored }, { spec: parsed(before) }).length === 0 ? stored : undefined;
 }
 
-/** The digests by which validators and owners recognise a Model. Undefined if it is not trained. */
+/** The digests by which validators and owners recognise a Model whose spec is complete. Undefined if it is not trained. */
 export function digestsOf(stored: unknown): object | undefined {
   const spec = TrainingSpec.safeParse(stored).data;
   if (spec === undefined) return undefined;
   const { sha256 } = trainingRunOf(spec, { columns: 6, classes: 3, scaling: { factor: 1 } }, '');
-  const agreed = agreedSpecOf(stored).spec;
+  const form = writtenFormOf(storedMeaningOf(spec));
+  const agreed = agreedSpecOf(form.spec, 'agreement', form.metadata).spec;
   return {
     spec: sha256.spec,
     validation: sha256.validation,

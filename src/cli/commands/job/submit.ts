@@ -1,17 +1,9 @@
-import { ModelSpec, signedSpecWarnings } from '../../../api/index.ts';
+import { specWarnings, WrittenSpec } from '../../../api/index.ts';
 import { usageError } from '../../../client/errors.ts';
 import { count, duration, plural } from '../../../client/numbers.ts';
 import { identityFile, userIdentity } from '../../../client/user/identity.ts';
-import { isRecord } from '../../../lib/base/index.ts';
 import { type Call, ChainError, type ChainView, type JobTerms } from '../../../market/chain/index.ts';
-import {
-  agreedSpecOf,
-  encodeJobSpec,
-  modelProblems,
-  shown,
-  vetJobSpec,
-  withoutLocalFields,
-} from '../../../network/joint/index.ts';
+import { agreedSpecOf, encodeJobSpec, manifestProblems, shown, vetJobSpec } from '../../../network/joint/index.ts';
 import { percent, startOfPeriod, timeText, tokens } from '../../chain/amounts.ts';
 import { type ChainFlags, withChain } from '../../chain/connect.ts';
 import { pretrainedWarnings, publishedSpec } from '../../chain/job-offer.ts';
@@ -105,16 +97,13 @@ async function readJobSpec(file: string, pay: JobTerms['pay'], io: Io) {
     usageError(`Model ${shown(name)} cannot be a job:\n  ${problems.join('\n  ')}`, `Correct ${file}.`);
   // The name is only a label, and the network gives the Model another.
   const label = /^[a-z0-9][-a-z0-9]{0,39}$/.test(name) ? name : undefined;
-  const isValid = ModelSpec.safeParse(model.spec).success;
-  // Encoding drops unknown fields, which are mostly typing errors.
-  const problems = modelProblems(isValid && isRecord(model.spec) ? withoutLocalFields(model.spec) : model.spec, 'job');
+  const problems = manifestProblems({ spec: model.spec }, 'job');
   if (problems.length > 0) throw refuse(problems);
   const bytes = encodeJobSpec(model.spec, label);
   const vetted = vetJobSpec(bytes, undefined, pay);
   if ('problems' in vetted) throw refuse(vetted.problems);
-  const left = agreedSpecOf(model.spec).removed.filter((field) => field !== 'network');
+  const left = agreedSpecOf(model.spec, 'job').removed.filter((field) => field !== 'network');
   if (left.length > 0) io.err.write(`These fields are left out, since the network sets them: ${left.join(', ')}.\n`);
-  for (const warning of signedSpecWarnings(ModelSpec.parse(model.spec), { written: model.spec }))
-    io.err.write(`! ${warning}\n`);
+  for (const warning of specWarnings(WrittenSpec.parse(model.spec), vetted.spec)) io.err.write(`! ${warning}\n`);
   return { name, spec: vetted.spec, bytes };
 }

@@ -160,7 +160,7 @@ async function withEarlierInput(
   if (earlier === undefined && !isCode) return model;
   if (earlier === undefined)
     throw failed(`No Model of the agreement has your code.`, `Give it: murmur train CODE --name ${name} ${where}`);
-  if (!isCode) await setLocalFields(connection, model, io.note);
+  if (!isCode) await setLocalFields(connection, model);
   const spec = isCode
     ? {
         ...firstLocalFields(model, earlier.spec.shards.replicas),

@@ -7,7 +7,7 @@ import { given, quoted } from '../../../client/repeated-flags.ts';
 import { deepEqual } from '../../../lib/base/index.ts';
 import type { Profile } from '../../../ml/data/index.ts';
 import { type AgreedModel, type Card, fromAgreed, isSummed, printable } from '../../../network/joint/index.ts';
-import { checkSumFlag, roundsBetweenOwners } from '../../common-rounds/choice.ts';
+import { checkSumFlag, withRoundsFlags } from '../../common-rounds/choice.ts';
 import type { Io } from '../../io.ts';
 import { checkedCosts, progressText } from '../../network/approval.ts';
 import { readInvitation, writeOwnFile } from '../../network/files.ts';
@@ -61,11 +61,11 @@ export async function networkInvite(flags: InviteFlags, io: Io): Promise<void> {
   checkSumFlag(flags);
   if (flags.secureSum === true) checkEnoughPartners(partners);
   const { offered, own, isStarted } = await offerOf(flags, io);
-  const { manifest, notes: ofRounds } = roundsBetweenOwners(offered, flags);
+  const manifest = withRoundsFlags(offered, flags);
   const { name = manifest.metadata.name, out = `${name}-invitation.json` } = flags;
   const { model: made, notes } = modelOf({ ...manifest, metadata: { name } }, undefined, randomUUID);
   if (isSummed(made)) checkEnoughPartners(partners);
-  for (const note of [...notes, ...ofRounds]) io.note(note);
+  for (const note of notes) io.note(note);
   const costs = await checkedCosts({ models: [made] }, async () => 'not asked');
   await checkPublicRows(made, io);
   // A Model that was made from the code fits it.

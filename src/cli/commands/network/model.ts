@@ -1,5 +1,5 @@
 import { usageError } from '../../../client/errors.ts';
-import { checkSumFlag, roundsBetweenOwners, type SumFlags } from '../../common-rounds/choice.ts';
+import { checkSumFlag, type SumFlags, withRoundsFlags } from '../../common-rounds/choice.ts';
 import type { Io } from '../../io.ts';
 import { modelOfCode, type OwnCodeFlags } from '../../network/own-code.ts';
 import { yamlText } from '../../render/yaml.ts';
@@ -20,7 +20,6 @@ export async function networkModel(
       `${path} is neither a Python script nor a Flower app.`,
       'For a table, murmur data FILE --schema suggests the fields of a Model.',
     );
-  const { manifest, notes } = roundsBetweenOwners(await modelOfCode(source, flags, io), flags);
-  for (const note of notes) io.note(note);
+  const manifest = withRoundsFlags(await modelOfCode(source, flags, io), flags);
   io.out.write(yamlText(manifest, { hasShortLists: true }));
 }

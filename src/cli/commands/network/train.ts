@@ -195,7 +195,7 @@ async function giveFile(
 ): Promise<Model> {
   const { client, namespace } = connection;
   const { name } = before.metadata;
-  if (before.spec.data?.ownFiles === undefined) await setLocalFields(connection, before, report.note);
+  if (before.spec.data?.ownFiles === undefined) await setLocalFields(connection, before);
   const reading = { mapping: {}, ...own.reading };
   await giveOwnData(
     { connection, model: name, node, file: own.file, reading, yes, onProgress: byteProgress(report, io) },

@@ -1,5 +1,12 @@
 /** Collects a report from the cluster of one owner. What cannot be had becomes a gap, which the report names. */
-import { agreedUidOf, hasCommonRounds, hasSecureSum, type Model, weighsByRows } from '../../../api/index.ts';
+import {
+  agreedUidOf,
+  specOf as completeSpecOf,
+  hasCommonRounds,
+  hasSecureSum,
+  type Model,
+  weighsByRows,
+} from '../../../api/index.ts';
 import { runningIn } from '../../../client/cluster/choose.ts';
 import type { Connection } from '../../../client/cluster/connection.ts';
 import { listFleets } from '../../../client/cluster/list.ts';
@@ -114,7 +121,7 @@ function lateOwnersOf({ network, models }: Standing): string[] {
     // With a secure sum, the final version has the figures of all, and no owner tells any.
     if (model?.status?.commonRounds?.final !== true || model.spec.code !== undefined || hasSecureSum(model.spec))
       return [];
-    const { spec, status } = model;
+    const [spec, { status }] = [completeSpecOf(model), model];
     return present.flatMap((owner) => {
       const { version, rows } = heardOf(network, owner.name, name) ?? {};
       const isComplete = version?.cid === status?.bestVersion?.cid && (rows !== undefined || !weighsByRows(spec));
@@ -148,7 +155,7 @@ async function gatherModel(
     ...(canMeasure
       ? await ownResult(seat, { model: name, cid: result.cid }, heard, io.signal)
       : { result: heard, warnings: [] }),
-    rounds: hasCommonRounds(model.spec) ? await historyOf(name, rounds, gathering) : undefined,
+    rounds: hasCommonRounds(completeSpecOf(model)) ? await historyOf(name, rounds, gathering) : undefined,
     ...(spent && { privacy: { spentEpsilon: Number(spent.spentEpsilon), spentSteps: spent.spentSteps } }),
     testCurve: seat === undefined ? [] : await testCurveOf(seat, name, io.signal),
   };

@@ -3,7 +3,14 @@ import { API_VERSION, type DataSchema, isTabular, TrainingSpec, withValue } from
 import { failed, usageError } from '../../../client/errors.ts';
 import { deepEqual } from '../../../lib/base/index.ts';
 import { type Profile, withPooledScaling } from '../../../ml/data/index.ts';
-import { type AgreedModel, type Agreement, fromAgreed, isSummed, printable } from '../../../network/joint/index.ts';
+import {
+  type AgreedModel,
+  type Agreement,
+  isSummed,
+  printable,
+  signedModelOf,
+  withoutLocalFields,
+} from '../../../network/joint/index.ts';
 import type { ManifestObject } from '../../up/manifest.ts';
 import { firstAgreement } from '../proposal.ts';
 import { changesOf } from '../review.ts';
@@ -20,6 +27,12 @@ export const modelObject = (name: string, spec: object): ManifestObject => ({
   metadata: { name },
   spec,
 });
+
+/** The manifest that gives this agreed spec again. */
+export function manifestOf({ name, spec }: Pick<AgreedModel, 'name' | 'spec'>): ManifestObject {
+  const form = signedModelOf({ spec });
+  return { ...modelObject(name, withoutLocalFields(form.spec)), metadata: { name, ...form.metadata } };
+}
 
 /** Readers ignore the letter case, so two owners' spellings become one name. */
 function extended(names: readonly string[], more: readonly string[]): string[] {
@@ -73,7 +86,7 @@ export function agreementFrom(invitation: Invitation, given: readonly Answer[]):
   );
   checkProfiles(model, profiles);
   const { name, spec, uid } = commonModel(invitation, answers, profiles);
-  const wishes = { cards: [card, ...answers.map((one) => one.card)], models: [modelObject(name, fromAgreed(spec))] };
+  const wishes = { cards: [card, ...answers.map((one) => one.card)], models: [manifestOf({ name, spec })] };
   return { agreements: [{ agreement: firstAgreement(name, wishes, () => uid).agreement, signatures: {} }], profiles };
 }
 

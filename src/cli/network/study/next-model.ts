@@ -1,14 +1,12 @@
 /** The Model of a further experiment: an agreed one with other settings. Pure. */
 import { createHash } from 'node:crypto';
 import {
-  defaultedFields,
   fieldAt,
   fieldsWhere,
-  isTabular,
-  ModelSpec,
+  isImplied,
   NAME_MAX,
-  tabularLearningOf,
   unknownFields,
+  WrittenSpec,
   withValue,
 } from '../../../api/index.ts';
 import { usageError } from '../../../client/errors.ts';
@@ -18,16 +16,13 @@ import {
   agreedSpecOf,
   agreementDigest,
   changeProblems,
-  fromAgreed,
-  modelProblems,
+  manifestProblems,
   withoutLocalFields,
 } from '../../../network/joint/index.ts';
 import type { ManifestObject } from '../../up/manifest.ts';
-import { modelObject } from './common-model.ts';
+import { manifestOf, modelObject } from './common-model.ts';
 
 type Json = AgreedModel['spec'];
-
-const OPTIMIZER = 'learning.optimizer';
 
 export interface ExperimentWishes {
   /** Values as they were typed, by the path of their field. */
@@ -59,14 +54,24 @@ export function nextModel(current: Agreement, { set, fresh, name, from }: Experi
   if (name !== undefined && fresh !== true) throw usageError('--name is for a further Model.', 'Add --fresh.');
   if (name !== undefined && names.includes(name))
     throw usageError(`The agreement has a Model ${name} already.`, 'Choose another --name.');
-  const spec = [...(set ?? [])].reduce((one, [path, text]) => withSetting(one, path, text), fromAgreed(base.spec));
-  const problems = modelProblems(spec);
+  const agreed = manifestOf(base);
+  // A Model that starts again need not keep the split of one that was signed with other defaults.
+  const start = fresh === true ? modelObject(name ?? freeName(base.name, names), withoutOldSplit(agreed)) : agreed;
+  const spec = [...(set ?? [])].reduce((one, [path, text]) => withSetting(one, path, text), start.spec as Json);
+  const manifest = { ...start, spec };
+  const problems = manifestProblems(manifest);
   if (problems.length > 0)
     throw usageError(`The Model cannot have these settings:\n  ${problems.join('\n  ')}`, 'Correct --set.');
-  if (fresh === true) return modelObject(name ?? freeName(base.name, names), spec);
-  const [problem] = changeProblems({ ...base, spec: agreedSpecOf(spec).spec }, current);
-  if (problem === undefined) return modelObject(base.name, spec);
+  if (fresh === true) return manifest;
+  const [problem] = changeProblems({ ...base, spec: agreedSpecOf(spec, 'agreement', start.metadata).spec }, current);
+  if (problem === undefined) return manifest;
   throw usageError(`Model ${base.name} cannot go on from its weights: ${problem.split(/[:.] /)[0]}.`, 'Add --fresh.');
+}
+
+/** Without the choice against groups, if only the absence of the field in the signed spec stands for it. */
+function withoutOldSplit({ metadata, spec }: ManifestObject): Json {
+  const field = 'data.split.findGroups';
+  return isImplied({ metadata }, field) ? withValue(spec as Json, field, undefined) : (spec as Json);
 }
 
 /** @throws CommandError unless an agreement can have the field */
@@ -89,30 +94,22 @@ function checkField(spec: Json, path: string, text: string): void {
 
 function withSetting(given: Json, path: string, text: string): Json {
   checkField(given, path, text);
-  const before = ModelSpec.safeParse(given).data;
-  // The preset has an optimizer of its own, whose other fields are to stay.
-  const hasPresetOptimizer = before !== undefined && isTabular(before) && path.startsWith(`${OPTIMIZER}.`);
-  const kept = hasPresetOptimizer ? withValue(given, OPTIMIZER, tabularLearningOf(before.learning).optimizer) : given;
+  const before = WrittenSpec.safeParse(given).data;
   // Only that preset has bins.
   const columns = path === 'architecture.preset' && text !== 'tabular' ? before?.data?.schema?.columns : undefined;
   const spec =
     columns === undefined
-      ? kept
+      ? given
       : withValue(
-          kept,
+          given,
           'data.schema.columns',
           columns.map(({ bins, ...column }) => column),
         );
   // Decimal numbers are texts in a spec and whole ones are not, so the value is tried as both.
   const isValid = (one: Json): boolean =>
-    ModelSpec.safeParse(one).error?.issues.some((issue) => issue.path.join('.').startsWith(path)) !== true;
+    WrittenSpec.safeParse(one).error?.issues.some((issue) => issue.path.join('.').startsWith(path)) !== true;
   const [asJson, asText] = [withValue(spec, path, jsonOf(text) ?? undefined), withValue(spec, path, text)];
-  const changed = isValid(asJson) || !isValid(asText) ? asJson : asText;
-  const after = ModelSpec.safeParse(changed).data;
-  // A value that equals the general default would give way to the default for this kind of model.
-  if (after === undefined || text === 'null' || !(path in defaultedFields(after, { written: changed }))) return changed;
-  const explicit = path.replace(/[^.]*$/, 'explicit');
-  return withValue(changed, explicit, [fieldAt(changed, explicit) ?? [], path.split('.').at(-1)].flat());
+  return isValid(asJson) || !isValid(asText) ? asJson : asText;
 }
 
 function jsonOf(text: string): unknown {

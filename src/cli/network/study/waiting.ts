@@ -8,9 +8,9 @@ import {
   type AgreedModel,
   type Agreement,
   agreementDigest,
-  jointSpecOf,
   printable,
   resolveAgreements,
+  signedModelOf,
 } from '../../../network/joint/index.ts';
 import type { Io } from '../../io.ts';
 import { runStep } from '../../train/steps.ts';
@@ -91,7 +91,7 @@ export function awaitModel(
   const result = async () => {
     const found = await client.find(listedKinds.models, { namespace, name: model.name });
     if (found === undefined || agreedUidOf(found) !== model.uid) return undefined;
-    const wanted = jointSpecOf({ spec: model.spec, quorum: found.spec.versions.quorum }, found.spec);
+    const wanted = signedModelOf({ spec: model.spec, quorum: found.spec.versions.quorum }, found.spec).spec;
     return deepEqual(JSON.parse(JSON.stringify(wanted)), found.spec) ? found : undefined;
   };
   return waitFor(connection, name, { what: 'created the Model', timeout, result }, io);

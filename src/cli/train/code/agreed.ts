@@ -1,5 +1,5 @@
 /** What `train` does differently with the Model of an agreement: it gives it the owner's code, and changes nothing that was agreed. Pure. */
-import { agreedUidOf, type CodeBest, isChosenByLoss, type Model } from '../../../api/index.ts';
+import { agreedUidOf, type CodeBest, type Model, specOf } from '../../../api/index.ts';
 import { usageError } from '../../../client/errors.ts';
 import { deepEqual, defined } from '../../../lib/base/index.ts';
 
@@ -9,11 +9,14 @@ export const AGREED_NOTE =
 export const isAgreedCode = (model: Model | undefined): boolean =>
   model?.spec.code?.tensors !== undefined && agreedUidOf(model) !== undefined;
 
+import { NO_GATE } from '../new-model.ts';
+
 /** @throws CommandError if the Model takes no uploaded code, or for a flag that the operator would undo */
 export function checkAgreedFlags(
-  { metadata, spec }: Model,
+  model: Model,
   { rounds, localSteps, best }: { readonly rounds?: number; readonly localSteps?: number; readonly best?: CodeBest },
 ): void {
+  const [spec, { metadata }] = [specOf(model), model];
   if (spec.code?.imageDigest !== undefined)
     throw usageError(
       `The owners of Model ${metadata.name} have agreed to run only the image ${spec.code.imageDigest}.`,
@@ -37,6 +40,6 @@ export function firstLocalFields({ spec }: Model, validators: number, gate = tru
   if (spec.code?.runtime !== undefined) return {};
   return defined({
     shards: validators < spec.shards.replicas ? { replicas: validators } : undefined,
-    serving: gate && spec.serving === undefined && isChosenByLoss(spec.code?.best) ? { gate: {} } : undefined,
+    serving: gate ? undefined : NO_GATE,
   });
 }

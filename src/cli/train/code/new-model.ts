@@ -8,6 +8,7 @@ import {
   isNameOfScore,
   Model,
   type ModelCode,
+  specOf,
 } from '../../../api/index.ts';
 import { usageError } from '../../../client/errors.ts';
 import type { PackedUpload } from '../../../client/upload/pack.ts';
@@ -15,7 +16,7 @@ import { defined } from '../../../lib/base/index.ts';
 import type { RoundsFlags } from '../../common-rounds/choice.ts';
 import { checkNotDeleted, nameTaken } from '../earlier-model.ts';
 import { isTrialNetwork } from '../fleet.ts';
-import { modelNameOf, SHARD_REPLICAS } from '../new-model.ts';
+import { modelNameOf, NO_GATE, SHARD_REPLICAS } from '../new-model.ts';
 import { isAgreedCode } from './agreed.ts';
 import { mergeNodeConfigs, type NodeConfig, nodeConfigWords } from './node-config.ts';
 import { type PrivacyFlags, privacyOfFlags } from './privacy.ts';
@@ -89,9 +90,9 @@ export function newCodeModel(options: CodeModelOptions) {
     spec: defined({
       network: network === DEFAULT_NETWORK ? undefined : network,
       ...codeChanges(options),
-      ...(options.commonRounds && { learning: { ...learningOf(options), commonRounds: {} } }),
+      ...(options.commonRounds === false && { learning: { ...learningOf(options), strategy: 'gossip' } }),
       shards: validators < SHARD_REPLICAS ? { replicas: validators } : undefined,
-      serving: gate && isChosenByLoss(options.best) ? { gate: {} } : undefined,
+      serving: gate ? undefined : NO_GATE,
     }),
   };
   const [issue] = Model.safeParse(model).error?.issues ?? [];
@@ -131,7 +132,8 @@ export function codeChanges(options: CodeModelOptions, before?: ModelCode): obje
 }
 
 /** Whether `--best` now names a metric which the gate of `train` would overrule, since that compares losses. A gate with settings is the user's own. */
-export function endsGate({ spec }: Model, best: CodeBest | undefined): boolean {
+export function endsGate(model: Model, best: CodeBest | undefined): boolean {
+  const spec = specOf(model);
   const gate = spec.serving?.gate;
   const isOfTrain = gate !== undefined && (gate.promotion ?? gate.minLead) === undefined;
   return isOfTrain && isChosenByLoss(spec.code?.best) && !isChosenByLoss(best);

@@ -8,6 +8,7 @@ import {
   parseMetrics,
   REASONS,
   roundOfVersion,
+  specOf,
 } from '../../../api/index.ts';
 import { isCheckout } from '../../../client/folders.ts';
 import { quoted } from '../../../client/repeated-flags.ts';
@@ -90,8 +91,8 @@ export function printCodeResult({ settings, source, cluster, earlier, owners }: 
 }
 
 /** Without common rounds, a version before the last has the best weights of its proposer, and does not tell their round. */
-const mayBeEarlier = ({ spec, status }: Model, round: number | undefined): boolean =>
-  !hasCommonRounds(spec) && round !== undefined && round < (status?.code?.round ?? 0);
+const mayBeEarlier = (model: Model, round: number | undefined): boolean =>
+  !hasCommonRounds(specOf(model)) && round !== undefined && round < (model.status?.code?.round ?? 0);
 
 /** Fewer rounds than were trained are another spec, whose last version has the same weights. */
 function hasSameRounds(earlier: Model | undefined, model: Model): boolean {

@@ -1,8 +1,10 @@
 /** `--validators`: a fleet of that size, in a network of its own. Pure. */
 import { usageError } from '../../../client/errors.ts';
-import { MAX_VALIDATORS } from '../../common-rounds/choice.ts';
 import type { Cluster } from '../cluster.ts';
 import { type FleetChoice, trialNetwork } from '../fleet.ts';
+
+/** Each is a process on this machine, with one for the code beside it. */
+const MAX_VALIDATORS = 16;
 
 /** @throws CommandError if such a fleet cannot be created */
 export function trialOf(validators: number | undefined, { isOwn, context }: Cluster): { readonly network?: string } {

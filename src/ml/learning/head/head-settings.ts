@@ -1,15 +1,5 @@
-import {
-  chosen,
-  chosenTestRows,
-  DEFAULT_OPTIMIZER,
-  DEFAULT_TEST_ROWS,
-  HEAD_OPTIMIZER,
-  hasOwnProbe,
-  hasValidationRows,
-  servingPolicyOf,
-} from '../../../api/index.ts';
-import { deepEqual } from '../../../lib/base/index.ts';
-import { REFERENCE_ROWS, type SafeText, safe } from '../../data/index.ts';
+import { hasOwnProbe, hasValidationRows, servingPolicyOf, settingsOf } from '../../../api/index.ts';
+import { type SafeText, safe, sharedSizesOf } from '../../data/index.ts';
 import type { LearnableModelSpec } from '../spec.ts';
 
 /**
@@ -17,12 +7,6 @@ import type { LearnableModelSpec } from '../spec.ts';
  * in nearly the same direction, as those of RoBERTa do. It is not fitted to the data, since embeddings differ between processors.
  */
 const INPUT_FACTOR = { classification: 12, regression: 3 } as const;
-/** The default number of test rows is cut to this share of small data. With partition `own`, no shared row is needed for training. */
-const MAX_TEST_SHARE = { shared: 1 / 5, own: 1 / 2 } as const;
-/** With partition `own`, this many shared rows at most are validation rows. */
-const MAX_VALIDATION_ROWS = 2000;
-
-type Optimizer = LearnableModelSpec['learning']['optimizer'];
 
 export interface HeadSettings {
   /** The spec that is in effect: a linear model, with defaults that suit it. */
@@ -37,7 +21,7 @@ export interface HeadSettings {
 export function headSettings(given: LearnableModelSpec, rows: number): HeadSettings {
   const { data, learning, task } = given;
   const split = splitOf(given, rows);
-  const optimizer = optimizerOf(learning.optimizer);
+  const optimizer = settingsOf(given).optimizer;
   const isCut = split.testRows !== data.split.testRows;
   return {
     spec: {
@@ -53,22 +37,12 @@ export function headSettings(given: LearnableModelSpec, rows: number): HeadSetti
   };
 }
 
-function optimizerOf(given: Optimizer): Optimizer {
-  if (deepEqual(given, DEFAULT_OPTIMIZER)) return { ...given, weightDecay: HEAD_OPTIMIZER.weightDecay };
-  return chosen(given, 'learningRate') === undefined
-    ? { ...given, learningRate: HEAD_OPTIMIZER.learningRate[given.name] }
-    : given;
-}
-
+/** A Model without `maxTestRows` has at most as many test rows as its placeholder says, and no minimum of validation rows. */
 function splitOf(spec: LearnableModelSpec, rows: number): LearnableModelSpec['data']['split'] {
   const { split, partition } = spec.data;
-  if (hasOwnProbe(spec.data) || split.given === true) return split;
-  const most = Math.ceil(rows * MAX_TEST_SHARE[partition === 'own' ? 'own' : 'shared']);
-  const testRows = chosenTestRows(split) ?? Math.min(DEFAULT_TEST_ROWS, most);
-  const left = rows - testRows;
-  const isChosen = partition === 'own' && split.validationRows === undefined && left > 1;
+  if (hasOwnProbe(spec.data) || split.given === true || split.maxTestRows !== undefined) return split;
+  const { testRows, validationRows } = sharedSizesOf(rows, partition, split.testRows, settingsOf(spec).testRows);
+  const isChosen = partition === 'own' && split.validationRows === undefined && rows - testRows > 1;
   if (!isChosen || !hasValidationRows(spec, servingPolicyOf(spec))) return { ...split, testRows };
-  // A tenth of a small shared file would choose the best version by chance. The reference set gets the rest.
-  const spare = Math.min(MAX_VALIDATION_ROWS, Math.max(left - REFERENCE_ROWS, Math.floor(left / 2)));
-  return { ...split, testRows, validationRows: spare };
+  return { ...split, testRows, validationRows };
 }

@@ -1,9 +1,9 @@
 import {
-  chosenTestRows,
   hasOwnProbe,
   hasValidationRows,
   isJudgedLocally,
   servingPolicyOf,
+  settingsOf,
   splitWayOf,
 } from '../../../api/index.ts';
 import {
@@ -22,16 +22,17 @@ import {
   type SafeText,
   type SplitSummary,
   safe,
+  sharedSizesOf,
   splitRows,
   stableSplit,
+  trainedSizesOf,
+  validationRowsAmong,
 } from '../../data/index.ts';
 import type { LearnableModelSpec } from '../spec.ts';
 import type { LearnerInit } from '../types.ts';
 
-/** By default, at most this share of a validator's own rows are test rows, and the same holds for a small probe. */
-const MAX_OWN_SHARE = 1 / 5;
-/** Fewer rows would judge models by chance. */
-const MIN_PROBE_ROWS = 50;
+/** Where the spec names no number of held-out rows, this much of the usual number is not reported as too few. */
+const ENOUGH_OF_SHARE = 0.5;
 
 /** The rows of a table by their use. */
 export interface HeldOutRows {
@@ -62,16 +63,16 @@ export function heldOutRows(
       ? givenSizesOf(table.splitBy.values, spec, isNeeded)
       : sizesOf(table.rows, spec, isNeeded);
   const sizes = { seed: data.split.seed, ...counts };
-  const split = stableSplit(table, {
-    ...{
-      ...sizes,
-      basis,
-      text: data.text,
-      column: way === undefined ? (table.found?.group ?? table.found?.time) : way.column,
-    },
+  const column = way === undefined ? (table.found?.group ?? table.found?.time) : way.column;
+  const { summary: found, ...sets } = stableSplit(table, {
+    ...{ ...sizes, basis, text: data.text, column },
     isConstant: data.source?.builtin !== undefined,
     hasPieces: spec.task === 'generation',
   });
+  // In a later export, the rows that were never trained on are their share only roughly.
+  const isShare = settingsOf(spec).testRows === undefined && data.split.validationRows === undefined;
+  const isEnough = isShare && found.testRows >= ENOUGH_OF_SHARE * counts.testRows;
+  const split = { ...sets, summary: { ...found, isShort: found.isShort && !isEnough } };
   const { train, validation, summary } = split;
   // Sums depend on the order of rows, which must stay that of release 0.3.0.
   const fitted = summary.isByPosition ? splitRows(table.rows, sizes).train : concatRows(validation, train);
@@ -92,20 +93,17 @@ export function heldOutRows(
   };
 }
 
-/** Validators' own tables differ in size, so the default number of test rows is cut to a share of each. @throws DataError */
+/** @throws DataError */
 function sizesOf(
   rows: number,
-  { data }: LearnableModelSpec,
+  spec: LearnableModelSpec,
   isValidated: boolean,
 ): Pick<SplitSummary, 'testRows' | 'validationRows'> {
-  const { split } = data;
-  const isOwn = hasOwnProbe(data);
-  const isCut = isOwn && chosenTestRows(split) === undefined;
-  const testRows = isCut ? Math.min(split.testRows, Math.ceil(rows * MAX_OWN_SHARE)) : split.testRows;
+  const { split } = spec.data;
+  const { testRows, validationRows: usual } = usualSizesOf(rows, spec);
   checkTestRows(rows, testRows);
   const left = rows - testRows;
-  const validationRows =
-    split.validationRows ?? (isOwn ? probeSizeOf(left) : isValidated ? defaultValidationRows(left) : 0);
+  const validationRows = split.validationRows ?? (isValidated || hasOwnProbe(spec.data) ? usual : 0);
   if (validationRows < left) return { testRows, validationRows };
   throw new DataError(
     'DataMalformed',
@@ -116,25 +114,32 @@ function sizesOf(
   );
 }
 
+/** Validators' own tables differ in size, so their sets are shares of each. Those of a shared file are, if the spec has `maxTestRows`. */
+function usualSizesOf(rows: number, spec: LearnableModelSpec): Pick<SplitSummary, 'testRows' | 'validationRows'> {
+  const { data } = spec;
+  const { maxTestRows, testRows } = data.split;
+  if (hasOwnProbe(data)) return trainedSizesOf(rows, maxTestRows ?? testRows, settingsOf(spec).testRows);
+  if (maxTestRows !== undefined) return sharedSizesOf(rows, data.partition, maxTestRows);
+  return { testRows, validationRows: defaultValidationRows(rows - testRows) };
+}
+
 /** All rows of the test files are used, unless the spec asks for fewer. */
 function givenSizesOf(
   sets: Float64Array,
-  { data }: LearnableModelSpec,
+  spec: LearnableModelSpec,
   isValidated: boolean,
 ): Pick<SplitSummary, 'testRows' | 'validationRows'> {
+  const { data } = spec;
   const rowsIn = (set: number): number => sets.reduce((rows, one) => rows + Number(one === set), 0);
   const [train, validation] = [rowsIn(GIVEN_SETS.train), rowsIn(GIVEN_SETS.validation)];
   const isOwn = hasOwnProbe(data);
-  const drawn = isOwn ? probeSizeOf(train) : defaultValidationRows(train);
+  const drawn = isOwn ? validationRowsAmong(train) : defaultValidationRows(train);
   const usual = validation > 0 ? Math.min(validation, MAX_DEFAULT_VALIDATION_ROWS) : drawn;
   return {
-    testRows: Math.min(chosenTestRows(data.split) ?? sets.length, rowsIn(GIVEN_SETS.test)),
+    testRows: Math.min(settingsOf(spec).testRows ?? sets.length, rowsIn(GIVEN_SETS.test)),
     validationRows: data.split.validationRows ?? (isOwn || isValidated ? usual : 0),
   };
 }
-
-const probeSizeOf = (rows: number): number =>
-  Math.max(1, defaultValidationRows(rows), Math.min(MIN_PROBE_ROWS, Math.floor(rows * MAX_OWN_SHARE)));
 
 /** The first row of each class. Without a class in its probe, a validator would reject the models that have learned it. */
 function oneOfEachClass({ labels, classes, schema }: Dataset, rows: Rows): ReadonlySet<number> {

@@ -1,4 +1,4 @@
-import { isTabular, tabularLearningOf } from '../../../api/index.ts';
+import { isTabular, settingsOf } from '../../../api/index.ts';
 import {
   declaredEncoding,
   declaredFeatures,
@@ -15,7 +15,8 @@ import type { EngineOptions } from './prepared.ts';
 export function prepareTabular(options: EngineOptions, tables: Tables, train: Rows): EngineOptions {
   const { model } = options;
   if (!isTabular(model.spec)) return options;
-  const spec = { ...model.spec, learning: tabularLearningOf(model.spec.learning) };
+  const { batchSize, optimizer } = settingsOf(model.spec);
+  const spec = { ...model.spec, learning: { ...model.spec.learning, batchSize, optimizer } };
   return {
     ...options,
     ...(options.encoding === undefined && inputOf(options, tables, train)),

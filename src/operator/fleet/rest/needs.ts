@@ -103,7 +103,11 @@ function whyTrained(world: FleetWorld, { model, members }: Duty): string | undef
   if (trainers.some((member) => reportOf(world, member, model)?.isAtRest !== true))
     return 'is being trained. Training ends by learning.earlyStopping, stopAtTarget, epochs or code.rounds, or by suspend.';
   if (isSuspended(model) || isServer(world.fleet.spec.template)) return undefined;
-  if (hasCommonRounds(spec) && !model.status?.commonRounds?.final && whyPaused(model) !== REASONS.TargetReached)
+  if (
+    hasCommonRounds(effectiveSpec(model)) &&
+    !model.status?.commonRounds?.final &&
+    whyPaused(model) !== REASONS.TargetReached
+  )
     return 'has no final result of its rounds yet.';
   if (spec.data?.users !== undefined) return 'takes rows of users, which can arrive at any time.';
   if (world.members.some((member) => reportOf(world, member, model)?.watchesData))

@@ -1,4 +1,5 @@
 /** Keeps the ledgers of rollbacks in the charter, which is their only record. Pure. */
+
 import { findCondition, MAX_WORKERS, modelUid } from '../../../api/index.ts';
 import { evidenceKeyOf } from '../../../market/chain/index.ts';
 import { type CharterModel, type RollbackLedger, rollbacksOf } from '../../../network/membership/index.ts';
@@ -6,6 +7,7 @@ import { peerIdSuffix } from '../../../network/overlay/index.ts';
 import { median, reachesQuorum, type VotingMember } from '../../../network/trust/index.ts';
 import type { Model } from '../../kinds.ts';
 import type { CharterPart } from '../../network/part.ts';
+import { effectiveSpec } from '../../objects/effective-spec.ts';
 import type { Host } from '../world.ts';
 import { EMPTY_LEDGER, nextLedger, type RollbackWorld } from './ledger.ts';
 
@@ -89,7 +91,7 @@ function versionsOf(model: Model): RollbackWorld['versions'] {
   const { bestVersion, version, servedVersion, serving } = model.status ?? {};
   const isOpen = findCondition(model, 'Promoted')?.status === 'True' && serving?.policy === 'best';
   const mayAnswer = (cid: string): boolean =>
-    model.spec.serving?.gate === undefined || isOpen || cid === servedVersion?.cid;
+    effectiveSpec(model).serving?.gate === undefined || isOpen || cid === servedVersion?.cid;
   return [bestVersion, version]
     .filter((one) => one !== undefined)
     .map(({ cid, age }) => ({ version: cid, age, ...(!mayAnswer(cid) && { isHeld: true as const }) }));

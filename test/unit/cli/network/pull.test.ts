@@ -11,12 +11,12 @@ import {
   seatsOf,
   verifyJointCertificate,
   votingSetOfAgreement,
-  withLocalFields,
 } from '../../../../src/network/joint/index.ts';
 import { encodeSignedCharter, signCharter } from '../../../../src/network/membership/index.ts';
 import { certificateOf, showCertificate, voteDigest } from '../../../../src/network/trust/index.ts';
 import { DIGESTS } from '../../client/pull/stored-model.ts';
 import { a, b, c, d, first, MODEL, signed } from '../../network/joint/owners.ts';
+import { withLocalFields } from '../../network/joint/signed-spec.ts';
 import { FakeCluster } from '../pull/fake-cluster.ts';
 
 const agreement = first(a, b);
@@ -54,7 +54,7 @@ const write = (name: string, content: string | Uint8Array) => writeFile(join(clu
 beforeAll(async () => {
   await new Promise<void>((resolve) => validator.listen(0, '127.0.0.1', resolve));
   const url = `http://127.0.0.1:${(validator.address() as AddressInfo).port}`;
-  const local = withLocalFields(MODEL.spec, undefined);
+  const local = withLocalFields(MODEL.spec, { serving: { version: 'latest' } });
   const spec = { ...local, versions: { ...local.versions, quorum: quorumOf(agreement) } };
   cluster = await FakeCluster.start({
     pods: () => new Map([['flock-0', { url, blocksUrl: url }]]),

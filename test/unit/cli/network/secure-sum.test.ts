@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { API_VERSION, Model, ModelSpec, specWarnings } from '../../../../src/api/index.ts';
+import { API_VERSION, completeSpec, Model, specWarnings, WrittenSpec } from '../../../../src/api/index.ts';
 import { memberLines } from '../../../../src/cli/common-rounds/lines.ts';
 import { commonResultLines, commonRoundsWarnings } from '../../../../src/cli/common-rounds/result.ts';
 import { checkedCosts } from '../../../../src/cli/network/approval.ts';
@@ -50,8 +50,10 @@ describe('an agreement with a secure sum', () => {
   });
 
   it('warns that learning.clip has no effect', () => {
-    const warningsOf = ({ learning }: typeof PLAIN) =>
-      specWarnings(ModelSpec.parse({ ...SPEC, learning: { ...learning, clip: 'ball' } }));
+    const warningsOf = ({ learning }: typeof PLAIN) => {
+      const written = WrittenSpec.parse({ ...SPEC, learning: { ...learning, clip: 'ball' } });
+      return specWarnings(written, completeSpec(written));
+    };
     expect([warningsOf(SUMMED), warningsOf(PLAIN)]).toEqual([
       [expect.stringContaining('learning.clip has no effect')],
       [],

@@ -55,13 +55,13 @@ describe('the status of a model', () => {
   });
 
   it('says that training has stopped helping, which is not a problem', () => {
-    const state = stateOf(regressionModel(plateau));
+    const state = stateOf(regressionModel(plateau, { earlyStopping: { enabled: false } }));
     expect(fleetText(state, 200)[0]).toMatch(/no longer improving$/);
     expect(state.problems).toEqual([]);
     const conditions = [...plateau.conditions, condition('Converged', 'True', 'TargetReached', 62)];
-    expect(fleetText(stateOf(regressionModel({ conditions })), 200)[0]).toMatch(
-      /converged after 58 s, no longer improving$/,
-    );
+    expect(
+      fleetText(stateOf(regressionModel({ conditions }, { target: { metric: 'r2', value: '0.8' } })), 200)[0],
+    ).toMatch(/converged after 58 s, no longer improving$/);
   });
 
   it('says why a target is not reached after early stopping', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Model } from '../../../../src/api/index.ts';
+import { hasCommonRounds, Model, specOf } from '../../../../src/api/index.ts';
 import { privacyOf } from '../../../../src/cli/network/totals.ts';
 import { newCodeModel } from '../../../../src/cli/train/code/new-model.ts';
 import { checkPrivacyFlag, roundsOfBudget } from '../../../../src/cli/train/code/privacy.ts';
@@ -15,8 +15,8 @@ describe('--privacy', () => {
   it('sets the fields that it names, in a Model with common rounds', () => {
     expect(modelOf({ epsilon: '3', steps: '200' }).spec).toHaveProperty('learning', {
       privacy: { epsilon: '3', steps: 200 },
-      commonRounds: {},
     });
+    expect(hasCommonRounds(specOf(earlier))).toBe(true);
     expect(() => modelOf({ epsilon: '3' }, false)).toThrow('learning.privacy needs learning.commonRounds');
   });
 

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { join, relative } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { isNameOfScore, type Model, ValidatorFleet } from '../../../../src/api/index.ts';
+import { isNameOfScore, Model, specOf, ValidatorFleet } from '../../../../src/api/index.ts';
 import { readBest } from '../../../../src/cli/program/code-flags.ts';
 import { commandOf, earlierArguments } from '../../../../src/cli/train/code/command.ts';
 import { buildCommands, dependenciesIn, imageOf } from '../../../../src/cli/train/code/image.ts';
@@ -126,8 +126,9 @@ describe('the choice of the best version', () => {
   it('is not overruled by a gate on the loss', () => {
     const upload = { cid: 'bafyreidru3m5mcpqsk4obnimkt3pnjm6soasmgiicouvlp27ftjo5o2rsm', file: 'train.py', bytes: 1 };
     const options = { name: 'mine', runtime: 'local', command: ['python'], upload, commonRounds: true };
-    const servingWith = (best: string) => newCodeModel({ ...options, best: readBest(best) }).spec.serving;
-    expect(['max:dice', 'min:loss', 'last'].map(servingWith)).toEqual([undefined, { gate: {} }, { gate: {} }]);
+    const gateWith = (best: string) =>
+      specOf(Model.parse(newCodeModel({ ...options, best: readBest(best) }))).serving?.gate;
+    expect(['max:dice', 'min:loss', 'last'].map(gateWith)).toEqual([undefined, {}, {}]);
   });
 
   it('never takes a score for a loss', () => {

@@ -76,12 +76,12 @@ describe('following a new export', () => {
     });
   });
 
-  it('gives up on validators that refuse the gate', async () => {
+  it('gives up on validators that cannot read the Model', async () => {
     const conditions = [
       condition('Ready', 'False', 'ValidatorsOutdated', 0, 'serving.gate is unknown to this release.'),
     ];
     const failure = follow([{ status: { conditions, version: undefined } }], BAD, { timeout: 60_000 });
-    await expect(failure).rejects.toMatchObject({ fix: expect.stringContaining('--no-gate') });
+    await expect(failure).rejects.toMatchObject({ fix: expect.stringContaining('Upgrade') });
   });
 });
 

@@ -66,12 +66,12 @@ describe('a new Model for images', () => {
     const { split, err } = await dryRun(folders, 'pets');
     expect(split).toEqual({ given: true });
     expect(err).toContain('validation images such as val/cat/0.png; test images such as test/cat/0.png');
-    expect((await dryRun(folders, 'pets', '--no-given-sets')).split).toEqual({ testRows: 7 });
+    expect((await dryRun(folders, 'pets', '--no-given-sets')).split).toBeUndefined();
   });
 
   it('says why test images without labels are not used', async () => {
     const { split, err } = await dryRun([...classesIn('train'), 'test'], 'pets');
-    expect(split).toEqual({ testRows: 2 });
+    expect(split).toBeUndefined();
     expect(err).toMatch(/The test files cannot be used.*test images of pets have no labels/);
   });
 

@@ -3,12 +3,13 @@ import path from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { TrainingSpec, viewOf } from '../../../../src/api/index.ts';
 import { giveOwnData, type OwnDataOptions } from '../../../../src/client/upload/own-data.ts';
-import { agreedSpecOf, withLocalFields } from '../../../../src/network/joint/index.ts';
+import { agreedSpecOf } from '../../../../src/network/joint/index.ts';
 import type { Charter } from '../../../../src/network/membership/index.ts';
 import { createServer } from '../../../../src/validator/json-server.ts';
 import { loadFiles } from '../../../../src/validator/learn/data/load-files.ts';
 import { serveUploads } from '../../../../src/validator/uploads/routes.ts';
 import { wantedUploads } from '../../../../src/validator/uploads/wanted.ts';
+import { withLocalFields } from '../../network/joint/signed-spec.ts';
 import { holder, signal, temporaryFolder } from '../../validator/uploads/holder.ts';
 
 const ROWS = await readFile('samples/own-data/ward-a.csv', 'utf8');

@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { ModelSpec } from '../../../../src/api/index.ts';
+import { completeSpec, WrittenSpec } from '../../../../src/api/index.ts';
 import { MAX_WEIGHTS } from '../../../../src/ml/learning/model/layer-sizes.ts';
-import { agreedSpecOf, modelProblems, withLocalFields } from '../../../../src/network/joint/index.ts';
+import { agreedSpecOf, modelProblems } from '../../../../src/network/joint/index.ts';
 import { MAX_AGREED_WEIGHTS } from '../../../../src/network/joint/model-size.ts';
 import { MODEL, SPEC } from './owners.ts';
+import { withLocalFields } from './signed-spec.ts';
 
 const withData = (data: object) => ({ data: { ...SPEC.data, ...data } });
 const dense = (units: number) => ({ class_name: 'Dense', config: { units } });
@@ -44,10 +45,13 @@ describe('a model of an agreement', () => {
   });
 
   it('can have shared data, of which every owner then holds out the same rows', () => {
-    const { spec } = agreedSpecOf({ data: { source: { builtin: 'digits' } } });
+    const { spec } = agreedSpecOf({
+      data: { source: { builtin: 'digits' } },
+      learning: { earlyStopping: { enabled: false } },
+    });
     expect(modelProblems(spec)).toEqual([]);
     const serving = { version: 'latest', apiKeySecretRef: { name: 'ours', key: 'key' } };
-    expect(withLocalFields(spec, { serving }).serving).toEqual({ ...serving, version: 'best' });
+    expect(withLocalFields(spec, { serving }).serving).toEqual({ ...serving, version: 'best', gate: {} });
   });
 
   it('has the limit of weights that validators have', () => {
@@ -56,9 +60,9 @@ describe('a model of an agreement', () => {
 
   it("takes the local fields from the owner's Model, and no others", () => {
     const own = { network: 'ward', serving: { version: 'latest' }, shards: { replicas: 1 }, versions: { keep: 9 } };
-    const local = ModelSpec.parse({ ...SPEC, ...own, learning: { baseline: true, batchSize: 1 } });
+    const local = WrittenSpec.parse({ ...SPEC, ...own, learning: { baseline: true, batchSize: 1 } });
     expect(withLocalFields(MODEL.spec, local)).toEqual(
-      ModelSpec.parse({ ...SPEC, ...own, learning: { baseline: true } }),
+      completeSpec(WrittenSpec.parse({ ...SPEC, ...own, learning: { strategy: 'gossip', baseline: true } })),
     );
   });
 });

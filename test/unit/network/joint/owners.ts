@@ -38,7 +38,11 @@ export const [a, b, c, d, e] = PARTIES as [Party, Party, Party, Party, Party];
 export const SPEC = {
   data: { partition: 'own', schema: { columns: [{ name: 'pulse' }, { name: 'age' }], classes: ['no', 'yes'] } },
 };
-export const MODEL = { uid: 'uid-1', name: 'sepsis', spec: agreedSpecOf(SPEC).spec };
+export const MODEL = {
+  uid: 'uid-1',
+  name: 'sepsis',
+  spec: agreedSpecOf({ ...SPEC, learning: { strategy: 'gossip' } }).spec,
+};
 
 export const ownersOf = (parties: readonly Party[]) => parties.map(({ card }) => ({ ...card, weight: 1 }));
 

@@ -9,6 +9,7 @@ import { AuditTallies, TALLY_KEPT_MS } from '../../../../src/operator/audit/tall
 import { workEvents, workStatus } from '../../../../src/operator/audit/work.ts';
 import { operatorMetrics } from '../../../../src/operator/context/metrics.ts';
 import { type Learner, type ModelWorld, modelStatus } from '../../../../src/operator/model/status.ts';
+import { effectiveSpec } from '../../../../src/operator/objects/effective-spec.ts';
 import { NetworkReports } from '../../../../src/operator/reports/network-reports.ts';
 import { NOW, nodeOf, receivedReport, reportOf } from '../cluster.ts';
 
@@ -35,7 +36,7 @@ describe('the credit of a validator', () => {
       ...{ peerId, name: `v${at}`, stakeKey: `key-${at}`, weight: weights[at]! },
       ...{ role: 'validator' as const, notAfter: 0, addresses: [] },
     }));
-    const models = [{ uid: UID, name: 'digits', generation: 1, spec: model.spec, probeSeed: 1 }];
+    const models = [{ uid: UID, name: 'digits', generation: 1, spec: effectiveSpec(model), probeSeed: 1 }];
     const charter: Charter = { network: 'garden/default', seq: 1, issuedAt: 0, members, models, placements: [] };
     const reports = new NetworkReports(charter);
     const tallies = new AuditTallies(reports);

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { withValue } from '../../../../src/api/index.ts';
 import { checkAgreedFlags } from '../../../../src/cli/train/code/agreed.ts';
-import { withLocalFields } from '../../../../src/network/joint/index.ts';
 import { obstacleOf } from '../../../../src/operator/code/obstacles.ts';
 import { awaitedOwnersCondition } from '../../../../src/operator/code/other-owners.ts';
 import type { RecentReport } from '../../../../src/operator/model/world.ts';
 import { AGREED } from '../../network/joint/code/agreed-code.ts';
+import { withLocalFields } from '../../network/joint/signed-spec.ts';
 import { codeModel, created, UPLOAD, withRuntime, worldOf } from './objects.ts';
 
 const DIGEST = `sha256:${'a'.repeat(64)}`;

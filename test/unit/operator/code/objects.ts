@@ -10,7 +10,11 @@ import { modelWith } from '../model/reporting-fleet.ts';
 export const RUNTIME = { name: 'torch', image: 'trainer:1', command: ['python', 'train.py'] };
 export const UPLOAD = { cid: `bafyreia${'a'.repeat(51)}`, file: 'my-app' };
 
-export const codeSpec = (code: object = {}) => ({ data: undefined, code: { runtime: 'torch', ...code } });
+export const codeSpec = (code: object = {}) => ({
+  data: undefined,
+  learning: { strategy: 'gossip' },
+  code: { runtime: 'torch', ...code },
+});
 export const codeModel = (code: object = {}): Model => modelWith(codeSpec(code));
 
 const at = (ms: number): string => new Date(ms).toISOString();

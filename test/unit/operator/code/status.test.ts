@@ -65,7 +65,7 @@ describe('a Model with code', () => {
     const model = judged(codeModel(), four({ age: 1 }));
     expect(states(model)).toEqual(['True Reconciled', 'True Reconciled']);
     expect(findCondition(model, 'Serving')).toBeUndefined();
-    expect(model.status.serving).toEqual({ policy: 'best', defaultVersion: 'best' });
+    expect(model.status.serving).toEqual({ policy: 'best' });
   });
 
   it.each([

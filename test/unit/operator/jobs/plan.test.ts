@@ -4,6 +4,7 @@ import type { Existing } from '../../../../src/lib/kube/index.ts';
 import type { ChainCharter } from '../../../../src/network/membership/index.ts';
 import type { JobsWorld } from '../../../../src/operator/jobs/plan.ts';
 import type { Model } from '../../../../src/operator/kinds.ts';
+import { effectiveSpec } from '../../../../src/operator/objects/effective-spec.ts';
 import { job, plan, viewOf } from './fixtures.ts';
 
 const view = viewOf([job(1, 600)]);
@@ -16,7 +17,13 @@ function running(more: Partial<JobsWorld> = {}) {
   const { work, models } = plan({ ...more, models: [model] });
   const recorded = {
     chain: { network: view.network, genesis: view.genesis, work } as ChainCharter,
-    models: models.map((one) => ({ uid: modelUid(one), name: 'job-1', generation: 1, probeSeed: 1, spec: one.spec })),
+    models: models.map((one) => ({
+      uid: modelUid(one),
+      name: 'job-1',
+      generation: 1,
+      probeSeed: 1,
+      spec: effectiveSpec(one),
+    })),
   };
   return { ...more, model, models: [model], recorded };
 }
@@ -62,8 +69,8 @@ describe('the plan for jobs', () => {
     const { learning, shards } = model.spec;
     const spec = { ...model.spec, learning: { ...learning, batchSize: 1 }, shards: { ...shards, replicas: 1 } };
     const { actions, models } = plan({ recorded, models: [{ ...model, spec }] });
-    expect(actions).toEqual([expect.objectContaining({ patch: { spec: { learning: { batchSize: 32 } } } })]);
-    expect(models[0]?.spec).toMatchObject({ learning: { batchSize: 32 }, shards: { replicas: 1 } });
+    expect(actions).toEqual([expect.objectContaining({ patch: { spec: { learning: { batchSize: null } } } })]);
+    expect(effectiveSpec(models[0]!)).toMatchObject({ learning: { batchSize: 32 }, shards: { replicas: 1 } });
   });
 
   it("never touches a user's Model of the same name, nor a copy of a job's", () => {

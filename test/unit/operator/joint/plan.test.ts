@@ -268,7 +268,7 @@ describe('the terms of a charter', () => {
     expect(planJoint(world({ models: [ours] }))).toEqual([]);
     const outdated = { ...ours, spec: { ...ours.spec, learning: { ...spec.learning, batchSize: 3 } } };
     expect(planJoint(world({ models: [outdated] })).map((action) => 'patch' in action && action.patch)).toEqual([
-      { spec: { learning: { batchSize: spec.learning.batchSize } } },
+      { spec: { learning: { batchSize: null } } },
     ]);
     // A number that no version has would be left out as stale.
     const version = { cid: serving.version, short: 'bafy', age: 700, certifiedAt: '', bytes: 4, chunks: 1 };

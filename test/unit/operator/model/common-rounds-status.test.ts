@@ -73,7 +73,7 @@ describe('the conditions of common rounds', () => {
   });
 
   test('take a plateau from the members, and not from the age of the best version', () => {
-    const endless = modelWith({ learning: { commonRounds: {} } });
+    const endless = modelWith({ learning: { commonRounds: {}, earlyStopping: { enabled: false } } });
     const old = { ...saying(), certified: { ...FINAL.certified!, age: 90_000 } };
     expect(stateOf(judged(endless, four(old)), 'Improving')).toBe('True Reconciled');
     expect(stateOf(judged(endless, four(saying({ plateau: true }))), 'Improving')).toBe('False Plateau');

@@ -102,7 +102,7 @@ describe('a version that is worse', () => {
 
   it.each([
     ['a pin', { gate: {}, version: '700' }, 'True Reconciled'],
-    ['no gate', {}, 'undefined undefined'],
+    ['no gate', { gate: { enabled: false } }, 'undefined undefined'],
   ])('is not held back with %s', (_, serving, state) => {
     const model = judged(edited(held, { serving }), four(holding('worse')));
     expect([stateOf(model, 'Promoted'), model.status.heldBack]).toEqual([state, undefined]);
@@ -161,7 +161,7 @@ it('one validator cannot say that a version is held back', () => {
 it('lets the charter vouch for a pinned version without a gate, if that is known to be certified', () => {
   const pinning = (voters: number | undefined) =>
     charterHistoryOf({
-      spec: { serving: { version: '100' }, versions: {} },
+      ...modelWith({ serving: { version: '100', gate: { enabled: false } } }),
       status: { versions: [{ cid: 'old', age: 100, voters }] },
     } as never);
   expect([pinning(3)?.approved, pinning(undefined)]).toEqual([{ version: 'old', age: 100 }, undefined]);

@@ -4,7 +4,7 @@ import { NOW } from '../cluster.ts';
 import { four, GOOD, judged, keeping, messageOf, modelWith, stateOf, validator } from './reporting-fleet.ts';
 
 describe('a Model with own probes whose validators are replaced', () => {
-  const before = judged(modelWith({ data: LOAN_DATA }), four(keeping([GOOD])));
+  const before = judged(modelWith({ data: LOAN_DATA, learning: { strategy: 'gossip' } }), four(keeping([GOOD])));
   const successor = { ...keeping([GOOD]), age: 0, loss: null, isResuming: true } as const;
 
   it('keeps its best version while they have not heard of it', () => {

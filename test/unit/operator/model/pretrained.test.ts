@@ -7,6 +7,7 @@ import { modelEvents } from '../../../../src/operator/model/events.ts';
 import { isOnServersAlone, learnersOf } from '../../../../src/operator/model/learners.ts';
 import { type Learner, type ModelWorld, modelStatus } from '../../../../src/operator/model/status.ts';
 import { nodeStatus } from '../../../../src/operator/node/status.ts';
+import { effectiveSpec } from '../../../../src/operator/objects/effective-spec.ts';
 import { Cluster, NOW, nodeOf, receivedReport } from '../cluster.ts';
 
 const UID = 'uid-model';
@@ -79,17 +80,6 @@ describe('the pin of a pretrained model', () => {
     expect(judge(model({ pretrained: PIN }), all(said)).pretrained).toEqual(PIN);
   });
 
-  it.each([
-    ['a new Model', undefined, true, 3],
-    ['an existing Model', { pretrained: PIN }, true, undefined],
-    ['a Model on older validators', undefined, undefined, undefined],
-  ])('fixes the tokenization of %s', (_, status, keepsHistory, tokenization) => {
-    const architecture = { pretrained: { hub: 'birds/songs', lora: { rank: 2 } } };
-    const chats = model(status, { task: 'generation', architecture, data: { source: HEAD.data.source } });
-    const learners = validators(all(lists(PIN)), { manifests: 2, keepsHistory });
-    expect(judge(chats, [], { learners }).pretrained).toEqual({ ...PIN, tokenization });
-  });
-
   it('is made again if the folder in a claim has changed before anybody stored it', () => {
     const changed = fails('PretrainedDigestMismatch');
     const dropped = judge(model({ pretrained: PIN }, CLAIM), all(changed));
@@ -149,8 +139,6 @@ describe('the base of a pretrained model', () => {
     expect(ready(judge(model(undefined, spec), all(fails('HubUnreachable'))))).toBe('False HubUnreachable: a: Fix it.');
     const full = validators(all({}), { manifests: 2, problems: [{ reason: 'VolumeFull', message: 'Enlarge it.' }] });
     expect(ready(judge(model(undefined, spec), [], { learners: full }))).toBe('False VolumeFull: a: Enlarge it.');
-    const old = validators(all(fails('SpecInvalid')), {});
-    expect(ready(judge(model(undefined, spec), [], { learners: old }))).toMatch(/^False ValidatorsOutdated/);
   });
 
   it('is not the version of a Model that is trained', () => {
@@ -204,7 +192,7 @@ describe('a Model without data', () => {
 
   it('warns of settings for training', () => {
     const status = judge(model(STORED, { learning: { batchSize: 8 } }), all(HOLDING));
-    expect(status.warnings).toEqual([expect.stringMatching(/^learning has no effect/)]);
+    expect(status.warnings).toEqual([expect.stringMatching(/^learning.batchSize has no effect/)]);
   });
 
   it('does not make a validator look stuck', () => {
@@ -232,8 +220,12 @@ it('is pinned by servers and ready without shards, but only in a network without
   const among = (nodes: readonly object[], of: Model, said: Said) => {
     const status = { conditions: [{ type: 'PodReady', status: 'True' }] };
     const all = nodes.map((node) => ({ ...ValidatorNode.parse(node), status }) as ValidatorNode);
-    const heard = learnersOf(of.spec, all, (name) => validators([said]).find(({ node }) => node === name)?.received);
-    return judge(of, [], { ...heard, shards: [], hasNoShards: isOnServersAlone(of.spec, all) });
+    const heard = learnersOf(
+      effectiveSpec(of),
+      all,
+      (name) => validators([said]).find(({ node }) => node === name)?.received,
+    );
+    return judge(of, [], { ...heard, shards: [], hasNoShards: isOnServersAlone(effectiveSpec(of), all) });
   };
   expect(among([server], model(), lists(PIN)).pretrained).toEqual(PIN);
   expect(ready(among([server], model(STORED), HOLDING))).toMatch(/^True/);

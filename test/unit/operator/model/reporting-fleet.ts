@@ -1,5 +1,5 @@
 /** A Model whose validators report on its versions, for the tests of the history and the gate. */
-import { findCondition, Model, ModelSpec, type ModelStatus } from '../../../../src/api/index.ts';
+import { findCondition, Model, type ModelStatus, WrittenSpec } from '../../../../src/api/index.ts';
 import type { ModelReport, StoredVersionReport } from '../../../../src/network/overlay/index.ts';
 import { type Learner, type ModelWorld, modelStatus } from '../../../../src/operator/model/status.ts';
 import { NOW, receivedReport } from '../cluster.ts';
@@ -72,7 +72,7 @@ export function modelWith(spec: object = {}): Model {
 export const edited = (model: Model, spec: object): Model => ({
   ...model,
   metadata: { ...model.metadata, generation: (model.metadata.generation ?? 0) + 1 },
-  spec: ModelSpec.parse({ data: DATA, ...spec }),
+  spec: WrittenSpec.parse({ data: DATA, ...spec }),
 });
 
 export type Judged = Model & { readonly status: ModelStatus };

@@ -1,13 +1,6 @@
 import { Registry } from 'prom-client';
 import { describe, expect, it } from 'vitest';
-import {
-  DEFAULT_PATIENCE,
-  findCondition,
-  Model,
-  ModelSpec,
-  type ModelStatus,
-  specWarnings,
-} from '../../../../src/api/index.ts';
+import { findCondition, Model, type ModelStatus } from '../../../../src/api/index.ts';
 import type { ModelReport } from '../../../../src/network/overlay/index.ts';
 import { operatorMetrics } from '../../../../src/operator/context/metrics.ts';
 import { modelEvents } from '../../../../src/operator/model/events.ts';
@@ -27,7 +20,7 @@ function model(spec: object = {}, status?: ModelStatus): Model {
     apiVersion: 'murmuration.dev/v1alpha1',
     kind: 'Model',
     metadata: { name: 'churn', namespace: 'garden', uid: UID, generation: 1 },
-    spec: { data: { source: { builtin: 'digits' } }, ...spec },
+    spec: { data: { source: { builtin: 'digits' } }, learning: { earlyStopping: { enabled: false } }, ...spec },
   });
   return { ...parsed, ...(status === undefined ? {} : { status }) };
 }
@@ -112,8 +105,9 @@ describe('the served version', () => {
   });
 
   it('is the pinned one, with an event, and the best one is still named', () => {
-    const before = judge(model(), four(servingBest));
-    const pinned = model({ serving: { version: PINNED.cid } }, before);
+    const serving = { gate: { enabled: false } };
+    const before = judge(model({ serving }), four(servingBest));
+    const pinned = model({ serving: { ...serving, version: PINNED.cid } }, before);
     const status = judge(pinned, four({ best: BEST, pinned: PINNED, serves: PINNED.cid }));
     expect([status.servedVersion?.cid, status.bestVersion?.cid]).toEqual([PINNED.cid, BEST.cid]);
     expect(modelEvents(before, status)).toMatchObject([
@@ -209,19 +203,6 @@ describe('condition Serving', () => {
     expect(findCondition({ status }, 'Serving')?.message).toContain('a stored version: "1000", "500".');
   });
 
-  it.each([
-    ['0.1.0', 'data.ignore', {}, { data: { source: { builtin: 'digits' }, ignore: ['id'] } }],
-    ['0.2.0', 'serving.apiKeySecretRef', { votes: 2 }, { serving: { apiKeySecretRef: { name: 'key' } } }],
-    ['0.2.0', 'task', { votes: 2 }, { task: 'regression' }],
-    ['0.3.0', 'learning.explicit', { manifests: 2 }, { learning: { explicit: ['batchSize'] } }],
-  ])('names a validator of release %s, which does not understand %s', (release, field, ofRelease, spec) => {
-    const status = judge(model(spec), [learner('new', {}, { splits: 2 }), learner('old', {}, ofRelease)]);
-    expect([is(status, 'Serving'), is(status, 'Ready')]).toEqual(Array(2).fill('False ValidatorsOutdated'));
-    expect(findCondition({ status }, 'Ready')?.message).toMatch(
-      new RegExp(`^old .* ${release}, .* ${field} .*Upgrade`),
-    );
-  });
-
   it('names a field of newer CRDs, and the validator that reports it', () => {
     const newer = { ...model(), spec: { ...model().spec, later: true } };
     const problem = { reason: 'ValidatorsOutdated', message: 'later is unknown.' };
@@ -233,7 +214,7 @@ describe('condition Serving', () => {
   it('reports a missing Service, which leaves the Model not ready and without an address', () => {
     const status = judge(model(), four({}), { serviceRefusal: { reason: 'NameTaken', message: 'Delete it.' } });
     expect([is(status, 'Serving'), is(status, 'Ready')]).toEqual(['False NameTaken', 'False NameTaken']);
-    expect(status.serving).toEqual({ policy: 'best', defaultVersion: 'best', validators: { ready: 0, total: 4 } });
+    expect(status.serving).toEqual({ policy: 'best', validators: { ready: 0, total: 4 } });
   });
 });
 
@@ -242,8 +223,8 @@ describe('condition Improving', () => {
   const stopping = { learning: { earlyStopping: { patience: 800 } } };
 
   it('becomes False exactly when the patience is used up', () => {
-    expect(is(judge(model(), four(idleFor(DEFAULT_PATIENCE - 1))), 'Improving')).toBe('True Reconciled');
-    expect(is(judge(model(), four(idleFor(DEFAULT_PATIENCE))), 'Improving')).toBe('False Plateau');
+    expect(is(judge(model(), four(idleFor(5000 - 1))), 'Improving')).toBe('True Reconciled');
+    expect(is(judge(model(), four(idleFor(5000))), 'Improving')).toBe('False Plateau');
     expect(is(judge(model(stopping), four(idleFor(799), idleFor(9000))), 'Improving')).toBe('True Reconciled');
   });
 
@@ -253,7 +234,7 @@ describe('condition Improving', () => {
   });
 
   it('explains a pause of the Model and its validators only with early stopping', () => {
-    expect(is(judge(model(), four(idleFor(DEFAULT_PATIENCE))), 'Learning')).toBe('False Stuck');
+    expect(is(judge(model(), four(idleFor(5000))), 'Learning')).toBe('False Stuck');
     const status = judge(model(stopping), four(idleFor(800)));
     expect(is(status, 'Learning')).toBe('False EarlyStopped');
     expect(modelEvents(undefined, status).filter(({ type }) => type === 'Warning')).toEqual([]);
@@ -305,31 +286,6 @@ describe('a regression model', () => {
     const status = judge(model({ task: 'regression' }, before), four(measured(3, -0.2), measured(4, 0.9)));
     expect(status.metrics).toEqual({ loss: '0.5', rmse: '4', r2: '-0.2' });
     expect(status.accuracy).toBeUndefined();
-  });
-});
-
-describe('the warning about the learning rate', () => {
-  const warnings = (optimizer?: object) => judge(model({ learning: { optimizer } }), []).warnings;
-
-  it.each([[{ momentum: '0.9' }], [{ name: 'adam' }]])('is given for %j', (optimizer) => {
-    expect(warnings(optimizer)).toEqual([expect.stringContaining('learningRate is "0.3"')]);
-  });
-
-  it('is given for plain SGD in a regression', () => {
-    const spec = {
-      task: 'regression',
-      data: { source: { builtin: 'digits' } },
-      learning: { optimizer: { weightDecay: '0.01' } },
-    };
-    expect(specWarnings(ModelSpec.parse(spec))).toContainEqual(expect.stringContaining('high for regression'));
-  });
-
-  it.each([
-    [undefined],
-    [{ decaySteps: 10, learningRate: '0.1', momentum: '0' }],
-    [{ momentum: '0.9', learningRate: '0.30' }],
-  ])('is not given for %j', (optimizer) => {
-    expect(warnings(optimizer)).toBeUndefined();
   });
 });
 

@@ -47,12 +47,14 @@ it('the charter is planned again when the best version answers after a pin on a 
 });
 
 it('a Model without a gate and without earlier versions has no history in the charter', () => {
-  expect(contentOf([serving(700, { spec: { serving: {} } })]).models[0]).not.toHaveProperty('history');
+  expect(contentOf([serving(700, { spec: { serving: { gate: { enabled: false } } } })]).models[0]).not.toHaveProperty(
+    'history',
+  );
 });
 
 it('histories take only the room that is left, and one with a held-back version comes first', () => {
   const earlier = Array.from({ length: MAX_HISTORY }, (_, at) => 10 ** 14 + at);
-  const architecture = { layers: [{ class_name: 'Dense', config: { note: 'x'.repeat(1200) } }] };
+  const architecture = { layers: [{ class_name: 'Dense', config: { note: 'x'.repeat(1100) } }] };
   const spec = { architecture, versions: { history: MAX_HISTORY } };
   const [usual, held] = [false, true].map((isHeld) => serving(700, { earlier, spec, isHeld }));
   const models = Array.from({ length: 256 }, (_, at) => ({

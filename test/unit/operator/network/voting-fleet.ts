@@ -1,4 +1,4 @@
-import { Model } from '../../../../src/api/index.ts';
+import { ModelSpec } from '../../../../src/api/index.ts';
 import { type CharterModel, votingRuleAt } from '../../../../src/network/membership/index.ts';
 import type { FullReport } from '../../../../src/network/overlay/index.ts';
 import { publicKeyOf, type VotingMember, votingSetOf } from '../../../../src/network/trust/index.ts';
@@ -12,12 +12,7 @@ const UID = 'uid-1';
 /** Stake keys of validators, by number. */
 export const keys = Array.from({ length: 13 }, (_, n) => publicKeyOf(new Uint8Array(32).fill(n + 1)));
 
-const { spec } = Model.parse({
-  apiVersion: 'murmuration.dev/v1alpha1',
-  kind: 'Model',
-  metadata: { name: 'digits' },
-  spec: { data: { source: { builtin: 'digits' }, classes: 10 }, versions: { everyAge: EVERY } },
-});
+const spec = ModelSpec.parse({ data: { source: { builtin: 'digits' }, classes: 10 }, versions: { everyAge: EVERY } });
 export const model: CharterModel = { uid: UID, name: 'digits', generation: 1, spec, probeSeed: 1 };
 
 interface Charter extends RecordedVoting {

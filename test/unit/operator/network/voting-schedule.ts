@@ -1,4 +1,4 @@
-import { Model } from '../../../../src/api/index.ts';
+import { ModelSpec } from '../../../../src/api/index.ts';
 import { seeded } from '../../../../src/lib/base/random.ts';
 import {
   type Charter,
@@ -21,12 +21,7 @@ const RULES = { quorum: '2/3', minimumVoters: 1 };
 /** Stake keys of validators, by number. */
 const keys = Array.from({ length: 12 }, (_, n) => publicKeyOf(new Uint8Array(32).fill(n + 1)));
 
-const { spec } = Model.parse({
-  apiVersion: 'murmuration.dev/v1alpha1',
-  kind: 'Model',
-  metadata: { name: 'digits' },
-  spec: { data: { source: { builtin: 'digits' }, classes: 10 }, versions: { everyAge: EVERY } },
-});
+const spec = ModelSpec.parse({ data: { source: { builtin: 'digits' }, classes: 10 }, versions: { everyAge: EVERY } });
 const MODEL: CharterModel = { uid: UID, name: 'digits', generation: 1, spec, probeSeed: 1 };
 
 const MEMBERS = keys.map(

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { Model } from '../../../../src/api/index.ts';
+import { completeSpec, Model } from '../../../../src/api/index.ts';
 import type { PrivacyLedger } from '../../../../src/network/membership/index.ts';
 import { type LeaseWorld, leasesPart, planLeases } from '../../../../src/operator/privacy/leases.ts';
 import { privacyPart } from '../../../../src/operator/privacy/status.ts';
@@ -12,7 +12,7 @@ const model = Model.parse({
   metadata: { name: 'mail' },
   spec: {
     data: { source: { builtin: 'spambase' }, partition: 'own' },
-    learning: { privacy: { epsilon: '3', steps: 48 } },
+    learning: { strategy: 'gossip', privacy: { epsilon: '3', steps: 48 } },
   },
 });
 const privacy = model.spec.learning.privacy!;
@@ -43,7 +43,11 @@ describe('leases of steps', () => {
   it('are whole common rounds, so that owners with equal budgets end in the same round', () => {
     const sizesWith = (learning: object) => {
       const models = [
-        { uid: 'u', name: 'mail', spec: { ...model.spec, learning: { ...model.spec.learning, ...learning } } },
+        {
+          uid: 'u',
+          name: 'mail',
+          spec: completeSpec({ ...model.spec, learning: { ...model.spec.learning, ...learning } }),
+        },
       ];
       const part = leasesPart([], () => [waiting('a')]);
       const [leased] = part.content!({ models } as never, { newest: [] } as never).models;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Model } from '../../../../src/api/index.ts';
+import { ModelSpec } from '../../../../src/api/index.ts';
 import { type Charter, generateIdentity } from '../../../../src/network/membership/index.ts';
 import { isRater, type ModelReport, type Report } from '../../../../src/network/overlay/index.ts';
 import {
@@ -29,12 +29,7 @@ const secrets = [generateStakeKey(), generateStakeKey(), generateStakeKey()];
 const peers = await Promise.all(secrets.map(async () => (await generateIdentity()).peerId));
 const [firstPeer = ''] = peers;
 
-const { spec } = Model.parse({
-  apiVersion: 'murmuration.dev/v1alpha1',
-  kind: 'Model',
-  metadata: { name: 'digits' },
-  spec: { data: { source: { builtin: 'digits' }, classes: 10 } },
-});
+const spec = ModelSpec.parse({ data: { source: { builtin: 'digits' }, classes: 10 } });
 
 const charter: Charter = {
   network: NETWORK,

@@ -8,6 +8,7 @@ import { cidOf, decodeManifest } from '../../../../src/network/chunks/index.ts';
 import { reportLimits } from '../../../../src/network/overlay/index.ts';
 import type { Model, ValidatorNode } from '../../../../src/operator/kinds.ts';
 import { stagesOf } from '../../../../src/operator/model/division.ts';
+import { effectiveSpec } from '../../../../src/operator/objects/effective-spec.ts';
 import { replicaBytes } from '../../../../src/operator/shard/sizes.ts';
 import { footprintOf } from '../../../../src/validator/pretrained/footprint.ts';
 import { NOW } from '../cluster.ts';
@@ -74,7 +75,9 @@ it.each([
         earlierChunks: 0,
         lackedBy: () => 0,
       });
-      const taken = sum(Object.values(footprintOf(pin, layout, [model.spec], undefined, [shard.spec.layers!])));
+      const taken = sum(
+        Object.values(footprintOf(pin, layout, [effectiveSpec(model)], undefined, [shard.spec.layers!])),
+      );
       // The footprint is an upper bound, and the division leaves a quarter of each volume free.
       expect(reserved / taken).toBeGreaterThan(0.85);
       expect(reserved / taken).toBeLessThan(1.25);

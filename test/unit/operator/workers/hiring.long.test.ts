@@ -1,4 +1,5 @@
 /** A real employer and real payrolls. The contract is a list that follows their calls. */
+
 import fc from 'fast-check';
 import { pino } from 'pino';
 import { describe, expect, it } from 'vitest';
@@ -14,6 +15,7 @@ import {
 } from '../../../../src/market/chain/index.ts';
 import { modelProblems } from '../../../../src/network/joint/models.ts';
 import type { CharterModel } from '../../../../src/network/membership/index.ts';
+import { effectiveSpec } from '../../../../src/operator/objects/effective-spec.ts';
 import { workersPart } from '../../../../src/operator/workers/charter.ts';
 import type { Entry } from '../../../../src/operator/workers/entries.ts';
 import { Employer, type HiringRound } from '../../../../src/operator/workers/hiring/employer.ts';
@@ -113,7 +115,7 @@ class Market {
       name: 'digits',
       generation: 1,
       probeSeed: 0,
-      spec: model.spec,
+      spec: effectiveSpec(model),
     }));
     const part = workersPart(entries, () => '0', 0, this.employer.state);
     return part.content!({ models, members: [], placements: [] }, { recorded, newest: [] }).models[0]!;

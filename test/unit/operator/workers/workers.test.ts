@@ -3,6 +3,7 @@ import { API_VERSION, LABELS, Model, VERDICTS_FINALIZER } from '../../../../src/
 import type { ConfigMap, Existing, Service } from '../../../../src/lib/kube/index.ts';
 import type { Member } from '../../../../src/network/membership/index.ts';
 import { peerIdSuffix, type WorkersReport } from '../../../../src/network/overlay/index.ts';
+import { effectiveSpec } from '../../../../src/operator/objects/effective-spec.ts';
 import { workersPart } from '../../../../src/operator/workers/charter.ts';
 import { type Entry, entriesOf } from '../../../../src/operator/workers/entries.ts';
 import { workerEvents } from '../../../../src/operator/workers/events.ts';
@@ -56,8 +57,8 @@ const report: WorkersReport = {
   peers: [{ key: peerIdSuffix(idOf('ann')), state: 'working', tasks: 5, rows: 50, late: 0, replays: 3 }],
 };
 
-function contentOf(entries: readonly Entry[], { spec } = modelWith({})) {
-  const models = [{ uid: 'uid', name: 'digits', generation: 1, probeSeed: 0, spec }];
+function contentOf(entries: readonly Entry[], model = modelWith({})) {
+  const models = [{ uid: 'uid', name: 'digits', generation: 1, probeSeed: 0, spec: effectiveSpec(model) }];
   const content = { models, members: [{ peerId: idOf('a') } as Member], placements: [] };
   return workersPart(entries, () => 'b', now).content!(content, { recorded: [], newest: [] });
 }

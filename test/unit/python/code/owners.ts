@@ -1,4 +1,5 @@
 /** Owners with validators in this process, and real Python as their training pods. */
+
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
@@ -6,8 +7,9 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { CODE_VARIABLES, TrainingSpec } from '../../../../src/api/index.ts';
 import { pythonPackageFolder } from '../../../../src/client/code/index.ts';
-import { type AgreedModel, withLocalFields } from '../../../../src/network/joint/index.ts';
+import type { AgreedModel } from '../../../../src/network/joint/index.ts';
 import { codeAddress } from '../../../../src/validator/code/server.ts';
+import { withLocalFields } from '../../network/joint/signed-spec.ts';
 import { TOKEN } from '../../validator/code/scripted-pod.ts';
 import { startOwners } from '../../validator/common-rounds/members.ts';
 import { digits } from '../../validator/flock.ts';

@@ -4,10 +4,11 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { ModelSpec, requiredAfter } from '../../../../src/api/index.ts';
 import { loadStart } from '../../../../src/ml/learning/index.ts';
 import { type BuiltVersion, buildVersion } from '../../../../src/network/chunks/index.ts';
-import { modelProblems, withLocalFields } from '../../../../src/network/joint/index.ts';
+import { modelProblems } from '../../../../src/network/joint/index.ts';
 import { Backups, type BackupsOptions } from '../../../../src/validator/backup/backups.ts';
 import { serving } from '../../ml/learning/restore/pulled-folders.ts';
 import { SPEC } from '../../network/joint/owners.ts';
+import { withLocalFields } from '../../network/joint/signed-spec.ts';
 
 const backup = { url: 's3://lake/sepsis' };
 const tensors = [{ name: 'w', shape: [2], data: Float32Array.of(1, 2) }];

@@ -1,7 +1,7 @@
 /** Real loops of rounds, with the real guard and frames, on a simulated clock. Only the code and the network are made up. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { VirtualClock } from '../../../../bench/learning/clock.ts';
-import { completeSpec, ModelSpec, TrainingSpec } from '../../../../src/api/index.ts';
+import { completeSpec, TrainingSpec, WrittenSpec } from '../../../../src/api/index.ts';
 import { seeded } from '../../../../src/lib/base/index.ts';
 import type { NamedTensor, Snapshot } from '../../../../src/ml/learning/index.ts';
 import { createCodeEngine } from '../../../../src/ml/learning/thread/code/code-engine.ts';
@@ -77,7 +77,7 @@ export async function simulate(schedule: Schedule, limitMs = 1_200_000): Promise
   const { members, rounds, fanout = 7, maxDelayMs = 20, loss = 0, bits = 8, isOpenEnded } = schedule;
   const [clock, random] = [new VirtualClock(), seeded(schedule.seed)];
   const written = { code: { runtime: 'local', ...schedule.code }, learning: { fanout, compression: { bits } } };
-  const spec = TrainingSpec.parse(completeSpec(ModelSpec.parse(written), { written }));
+  const spec = TrainingSpec.parse(completeSpec(WrittenSpec.parse(written)));
   const model = { uid: `seed-${schedule.seed}`, name: 'model', generation: 1, probeSeed: 1, spec };
   const ids = members.map((_, at) => String(at));
   const states: Simulated[] = members.map(() => ({ trained: [], rounded: [], evaluations: 0, weights: new Map() }));

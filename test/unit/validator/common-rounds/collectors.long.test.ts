@@ -1,10 +1,12 @@
 /** Weights that are large enough for collectors, on real connections. */
+
 import { createHash } from 'node:crypto';
 import { expect, onTestFinished, test } from 'vitest';
 import { samplesOf, sum } from '../../../../bench/operator/parse-metrics.ts';
 import { TrainingSpec } from '../../../../src/api/index.ts';
-import { agreedSpecOf, withLocalFields } from '../../../../src/network/joint/index.ts';
+import { agreedSpecOf } from '../../../../src/network/joint/index.ts';
 import { codeAddress } from '../../../../src/validator/code/server.ts';
+import { withLocalFields } from '../../network/joint/signed-spec.ts';
 import { runPod, type Script, TOKEN } from '../code/scripted-pod.ts';
 import { digits } from '../flock.ts';
 import { Consortium } from '../joint/consortium.ts';

@@ -1,14 +1,16 @@
 /** Real validators in this process that train in common rounds, as the owners of a joint network or as one fleet. No operator runs. */
+
 import { rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { expect } from 'vitest';
 import { TrainingSpec } from '../../../../src/api/index.ts';
-import { agreedSpecOf, modelProblems, withLocalFields } from '../../../../src/network/joint/index.ts';
+import { agreedSpecOf, modelProblems } from '../../../../src/network/joint/index.ts';
 import type { TrainingModel } from '../../../../src/network/membership/index.ts';
 import { POLL_MS } from '../../../../src/validator/learn/data/data-watch.ts';
 import type { World } from '../../../../src/validator/world.ts';
 import { WARD_DATA } from '../../ml/learning/wards.ts';
+import { withLocalFields } from '../../network/joint/signed-spec.ts';
 import { digits, eventually, type Flock } from '../flock.ts';
 import type { Consortium, Owner } from '../joint/consortium.ts';
 

@@ -1,10 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { hasCommonRounds, TrainingSpec } from '../../../../src/api/index.ts';
-import { agreedSpecOf, modelProblems, withLocalFields } from '../../../../src/network/joint/index.ts';
+import { agreedSpecOf, modelProblems } from '../../../../src/network/joint/index.ts';
 import { verifyCertificate } from '../../../../src/network/trust/index.ts';
 import { tickets, ticketsCsv } from '../../ml/learning/head/tickets.ts';
 import { jsonLines, modelFolder, TEXTS } from '../../ml/learning/lora/engines.ts';
 import { MockHub } from '../../ml/pretrained/mock-hub.ts';
+import { withLocalFields } from '../../network/joint/signed-spec.ts';
 import { untilFinal } from '../common-rounds/members.ts';
 import { digits, eventually } from '../flock.ts';
 import { baseOf, pinOf } from '../pretrained/stage.ts';

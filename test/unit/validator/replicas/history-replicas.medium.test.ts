@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ModelSpec, withValue } from '../../../../src/api/index.ts';
+import { type Model, ModelSpec, withValue } from '../../../../src/api/index.ts';
 import { BLOCK_BYTES } from '../../../../src/lib/disk/index.ts';
 import { type BuiltVersion, ChunkStore } from '../../../../src/network/chunks/index.ts';
 import { givenUpEvents } from '../../../../src/operator/node/given-up-versions.ts';
@@ -202,7 +202,9 @@ describe('an earlier version without room', () => {
         servedUntil: new Date(age * 1000).toISOString(),
       }));
       const spec = ModelSpec.parse(withValue(digits().spec, field, 1));
-      one.history.earlier = [...charterHistoryOf({ spec, status: { versions } })!.earlier];
+      one.history.earlier = [
+        ...charterHistoryOf({ metadata: { name: 'digits' }, spec, status: { versions } } as Model)!.earlier,
+      ];
       await one.settle();
       expect([one.held(), givenUp(one)]).toEqual([[[0, 1], [0, 1], []], []]);
     });

@@ -7,8 +7,8 @@ import {
   isTabular,
   type ModelSpec,
   maxShareOf,
+  settingsOf as realSettingsOf,
   splitWayOf,
-  tabularLearningOf,
   weighsByRows,
 } from '../../../../api/index.ts';
 import { count, measure, plural } from '../../../../client/numbers.ts';
@@ -180,6 +180,11 @@ function valuesText({ kind = 'number', categories, unit, offset, factor, bins, f
   return parts.filter((part) => part !== false).join(', ');
 }
 
+function presetOf(spec: ModelSpec): object {
+  const { batchSize, optimizer } = realSettingsOf(spec);
+  return { batchSize, optimizer };
+}
+
 /** Every field that the table of columns does not have. */
 export function settingsOf({ agreed, spec }: StudiedModel): Content {
   const flat = (value: unknown, path: string): readonly string[] =>
@@ -190,7 +195,7 @@ export function settingsOf({ agreed, spec }: StudiedModel): Content {
   const leftOut = spec?.code === undefined ? 'data.schema.columns:' : 'data.schema.';
   const settings = flat(agreed.spec, '').filter((line) => spec === undefined || !line.startsWith(leftOut));
   const shown = (lines: readonly string[]): Content => lines.map((line) => html`<code class="setting">${line}</code> `);
-  const ofPreset = spec && isTabular(spec) ? flat(tabularLearningOf(spec.learning), 'learning') : [];
+  const ofPreset = spec && isTabular(spec) ? flat(presetOf(spec), 'learning') : [];
   const signed = flat(spec?.learning, 'learning');
   const replaced = ofPreset.filter((line) => !signed.includes(line));
   return [

@@ -4,11 +4,10 @@ import {
   everyAgeOf,
   hasOwnProbe,
   hasSecureSum,
-  loraSettingsOf,
   MAX_ROUND_VOTERS,
   maxShareOf,
-  patienceOf,
   secureSumProblem,
+  settingsOf,
   type TrainingSpec,
 } from '../../../../api/index.ts';
 import { ModelError, type PartitionSlot } from '../../../../ml/data/index.ts';
@@ -62,7 +61,7 @@ const ownersOf = ({ seats }: Fleet): number => new Set(seats?.map(({ owner }) =>
 /** What a round adds to the age. */
 export function stepsOf(spec: TrainingSpec): number {
   if (spec.code !== undefined) return 1;
-  return (spec.architecture.pretrained?.lora === undefined ? spec.learning : loraSettingsOf(spec)).localSteps;
+  return settingsOf(spec).localSteps;
 }
 
 /** @param pinsFirst whether `serving.version` names the restored weights. Each owner has its own, so it counts only in one fleet */
@@ -77,7 +76,7 @@ export function rulesOf(spec: TrainingSpec, fleet: Fleet, pinsFirst = false): Ru
     rounds: code?.rounds ?? Number.POSITIVE_INFINITY,
     comparesOften: code === undefined && !isAdapter,
     keepsBest: pinsFirst && seats === undefined,
-    patience: patienceOf(spec),
+    patience: settingsOf(spec).patience,
     minDelta: learning.earlyStopping?.minDelta,
     stopsEarly: learning.earlyStopping !== undefined,
     best: code?.best,

@@ -1,4 +1,4 @@
-import { everyAgeOf, loraSettingsOf, type ModelSpec } from '../../../../api/index.ts';
+import { everyAgeOf, type ModelSpec, settingsOf } from '../../../../api/index.ts';
 import type { World } from '../../../world.ts';
 
 /** Of all models together. Seats accept 100 requests a second from each other. */
@@ -35,7 +35,7 @@ export class AdaptivePace {
 
   constructor(options: AdaptivePaceOptions) {
     const { spec } = options;
-    const { localSteps } = spec.architecture.pretrained?.lora === undefined ? spec.learning : loraSettingsOf(spec);
+    const { localSteps } = settingsOf(spec);
     this.#options = options;
     this.#minRoundMs = localSteps * Math.max(MIN_STEP_MS, MIN_VERSION_MS / everyAgeOf(spec));
   }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { ModelSpec, tabularLearningOf } from '../../../../../src/api/index.ts';
+import { ModelSpec, settingsOf } from '../../../../../src/api/index.ts';
 import { modelOf } from '../../../../../src/cli/network/proposal.ts';
 import { changesOf } from '../../../../../src/cli/network/review.ts';
 import { type ExperimentWishes, nextModel } from '../../../../../src/cli/network/study/next-model.ts';
@@ -19,7 +19,7 @@ const withModels = (...names: readonly string[]): Agreement => ({
 function next(settings: Readonly<Record<string, string>>, wishes: ExperimentWishes = {}, current = withModels('risk')) {
   const manifest = nextModel(current, { set: new Map(Object.entries(settings)), ...wishes });
   const { model } = modelOf(manifest, current, () => 'new');
-  return { ...model, learning: tabularLearningOf(ModelSpec.parse(model.spec).learning) };
+  return { ...model, learning: settingsOf(ModelSpec.parse(model.spec)) };
 }
 
 it('changes only the learning rate of the optimizer that is in effect, and goes on with the Model', () => {
@@ -45,8 +45,9 @@ it('shows the signers how a further Model differs from the earlier one', () => {
     'model risk-2 is added',
     'model risk-2, beside risk: architecture.preset was "tabular", and becomes "logistic"',
     'model risk-2, beside risk: learning.clip was "auto", and becomes "none"',
-    'model risk-2, beside risk: learning.batchSize was 128, and becomes 32',
     'model risk-2, beside risk: learning.optimizer.weightDecay was "0.01", and becomes unset',
+    'model risk-2, beside risk: learning.batchSize was 128, and becomes 32',
+    'model risk-2, beside risk: learning.earlyStopping.patience was 1500, and becomes 3000',
     'model risk-2, beside risk: its schema or its tensors differ',
   ]);
 });

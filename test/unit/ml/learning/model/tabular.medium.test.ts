@@ -2,7 +2,7 @@ import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { completeSpec, ModelSpec, requiredAfter, tabularLearningOf } from '../../../../../src/api/index.ts';
+import { completeSpec, requiredAfter, settingsOf, WrittenSpec } from '../../../../../src/api/index.ts';
 import { readTable, suggestSchema } from '../../../../../src/ml/data/index.ts';
 import { tensorFlow } from '../../../cli/pull/tensorflow.ts';
 import { asked, csv, loans } from '../restore/loans.ts';
@@ -57,14 +57,14 @@ describe('preset tabular', () => {
   it('has defaults that give way to a choice, and is refused by release 0.3.0', () => {
     const specOf = (learning: object) => {
       const written = { architecture, learning, data: { source: { builtin: 'digits' } } };
-      return completeSpec(ModelSpec.parse(written), { written });
+      return completeSpec(WrittenSpec.parse(written));
     };
     const choice = { batchSize: 32, optimizer: { name: 'sgd', learningRate: '0.1' } };
-    expect(tabularLearningOf(specOf({}).learning)).toMatchObject({
+    expect(settingsOf(specOf({}))).toMatchObject({
       batchSize: 128,
       optimizer: { weightDecay: '0.01' },
     });
-    expect(tabularLearningOf(specOf(choice).learning)).toMatchObject(choice);
+    expect(settingsOf(specOf(choice))).toMatchObject(choice);
     expect(requiredAfter('0.3.0', specOf({}))).toContain('architecture.preset');
   });
 });

@@ -1,7 +1,7 @@
 import { agreedSpecOf } from '../../../../../src/network/joint/index.ts';
 
 export const CODE = { rounds: 7, tensors: { shapes: { 'layer.weight': [2, 3], 'layer.bias': [3] } } };
-export const AGREED = agreedSpecOf({ code: CODE }).spec;
+export const AGREED = agreedSpecOf({ code: CODE, learning: { strategy: 'gossip' } }).spec;
 
 /** Each field of `code` that an owner sets for itself. */
 export const LOCAL = {

@@ -2,13 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { completeSpec, ModelSpec, TrainingSpec } from '../../../../../src/api/index.ts';
 import { FIELDS } from '../../../../../src/api/model/fields.ts';
 import { costOf } from '../../../../../src/cli/network/model-cost.ts';
-import {
-  agreedSpecOf,
-  changeProblems,
-  modelProblems,
-  withLocalFields,
-} from '../../../../../src/network/joint/index.ts';
+import { agreedSpecOf, changeProblems, modelProblems } from '../../../../../src/network/joint/index.ts';
 import { dataSha256Of, runOfLearner } from '../../../../../src/validator/learn/run/training-run.ts';
+import { withLocalFields } from '../signed-spec.ts';
 import { AGREED, CODE, LOCAL } from './agreed-code.ts';
 
 function digestsOf(given: ModelSpec) {

@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { VirtualClock } from '../../../../../bench/learning/clock.ts';
-import { completeSpec, ModelSpec, TrainingSpec } from '../../../../../src/api/index.ts';
+import { completeSpec, TrainingSpec, WrittenSpec } from '../../../../../src/api/index.ts';
 import { seeded } from '../../../../../src/lib/base/index.ts';
 import type { Disk } from '../../../../../src/lib/disk/index.ts';
 import type { Snapshot } from '../../../../../src/ml/learning/index.ts';
@@ -103,7 +103,7 @@ export class Simulation {
   constructor(size: number, { seed = 1, rounds = 4, learning = {} } = {}) {
     const code = { runtime: 'local', rounds, timeoutSeconds: ABSENT_MS / 1000 };
     const written = { code, learning: { commonRounds: {}, pace: 'adaptive', ...learning } };
-    this.#spec = TrainingSpec.parse(completeSpec(ModelSpec.parse(written), { written }));
+    this.#spec = TrainingSpec.parse(completeSpec(WrittenSpec.parse(written)));
     this.random = seeded(seed);
     this.fleet = () => fleetOf(size);
     this.nodes = Array.from({ length: size }, (_, at) => new Node(`${at}`));

@@ -2,7 +2,7 @@
 import { pino } from 'pino';
 import { VirtualClock } from '../../../../../bench/learning/clock.ts';
 import { mean } from '../../../../../bench/learning/mean.ts';
-import { completeSpec, ModelSpec, TrainingSpec } from '../../../../../src/api/index.ts';
+import { completeSpec, TrainingSpec, WrittenSpec } from '../../../../../src/api/index.ts';
 import { oneAtATime, seeded } from '../../../../../src/lib/base/index.ts';
 import type { Disk } from '../../../../../src/lib/disk/index.ts';
 import { Participant } from '../../../../../src/ml/learning/exchange/participant.ts';
@@ -57,7 +57,7 @@ export async function runSites(written: object, options: SitesOptions = {}): Pro
     stopAtMs = 7000,
     pauseAtMs = stopAtMs + 10_000,
   } = options;
-  const spec = TrainingSpec.parse(completeSpec(ModelSpec.parse(written), { written }));
+  const spec = TrainingSpec.parse(completeSpec(WrittenSpec.parse(written)));
   const model = { uid: 'model', name: 'model', generation: 1, probeSeed: 1, spec };
   const [clock, stop, metrics] = [new VirtualClock(), new AbortController(), createValidatorMetrics()];
   const after = (ms: number) => new Promise<void>((resolve) => clock.at(clock.now + ms, resolve));

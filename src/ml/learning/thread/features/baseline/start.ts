@@ -1,4 +1,4 @@
-import { DEFAULT_PATIENCE, type Metrics } from '../../../../../api/index.ts';
+import type { Metrics } from '../../../../../api/index.ts';
 import type { PartitionSlot, Sample } from '../../../../data/index.ts';
 import type { Compiled } from '../../../runtime/compiled-model.ts';
 import type { AloneResult } from '../../../types.ts';
@@ -12,6 +12,8 @@ import type { baselineOperations } from './operations.ts';
 
 /** The copy is trained for at most this many steps. */
 const MAX_BASELINE_STEPS = 20_000;
+/** It stops earlier after this many steps without better weights. */
+const PATIENCE = 5000;
 /** After a restart it catches up by this many steps for each step of the model. */
 const MAX_PACE = 2;
 /** Other calls wait for about this long while the copy is trained by itself. */
@@ -128,7 +130,7 @@ class Baseline {
     }
     const isSound = compiled.read(this.#weights);
     if (isSound) this.#best?.observe(this.#weights, this.#steps);
-    const isPlateau = this.#steps - (this.#best?.best?.age ?? this.#steps) >= DEFAULT_PATIENCE;
+    const isPlateau = this.#steps - (this.#best?.best?.age ?? this.#steps) >= PATIENCE;
     this.#isDone = !isSound || isPlateau || this.#steps === MAX_BASELINE_STEPS;
     this.#isComparable ||= this.#isDone;
     this.#metrics = undefined;

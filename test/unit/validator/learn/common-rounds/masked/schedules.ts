@@ -1,6 +1,6 @@
 /** Draws a run with masks from a seed, and says which promises it has broken. Faults and lies end after a while. */
 import { hash } from 'node:crypto';
-import { completeSpec, ModelSpec, TrainingSpec } from '../../../../../../src/api/index.ts';
+import { completeSpec, TrainingSpec, WrittenSpec } from '../../../../../../src/api/index.ts';
 import type { Envelope } from '../../../../../../src/validator/learn/loops/common-rounds/agreement/notes.ts';
 import { VolatileDisk } from '../../../../network/chunks/volatile-disk.ts';
 import { type Node, ownersOf, Simulation } from '../simulation.ts';
@@ -18,7 +18,7 @@ const written = {
   code: { runtime: 'local', rounds: ROUNDS, timeoutSeconds: 5 },
   learning: { commonRounds: {}, pace: 'adaptive', secureSum: true },
 };
-const spec = TrainingSpec.parse(completeSpec(ModelSpec.parse(written), { written }));
+const spec = TrainingSpec.parse(completeSpec(WrittenSpec.parse(written)));
 const model = { uid: 'model', name: 'model', generation: 1, probeSeed: 1, spec };
 
 export interface Outcome {
