@@ -158,7 +158,8 @@ ui:
 networkPolicy:
   enabled: true
   operator:
-    # Who may read metrics, as a list of NetworkPolicyPeer. Default: everyone.
+    # Your Prometheus, as a list of NetworkPolicyPeer. It may reach port 8080 of the operator and of validators.
+    # Default: the pods of their own namespaces.
     metricsFrom: []
     # Ports on which pods reach the API server.
     apiServerPorts: [443, 6443]
@@ -169,13 +170,13 @@ networkPolicy:
     extraEgress: []
   validators:
     enabled: true
-    # Namespaces in which a NetworkPolicy restricts connections between validators to that namespace and the operator.
-    # Default: watchNamespaces, or if that is empty, default and the release's namespace. List all namespaces with fleets.
+    # Namespaces in which the policies are part of the release, besides watchNamespaces or the release's own. The operator copies
+    # them to all others with validators. Default: default, unless watchNamespaces is set.
     namespaces: []
     # Additional peers that may connect to validators, as a list of NetworkPolicyPeer.
     overlayFrom: []
-    # Who may request predictions, metrics and model weights, as a list of NetworkPolicyPeer. Default: everyone.
-    # This applies to requests through the Services of Models too.
+    # Who may request predictions, as a list of NetworkPolicyPeer. `{podSelector: {}}` is the namespace of the validators.
+    # Default: that namespace, and everyone if a Model of the network has a Service of type NodePort or LoadBalancer.
     httpFrom: []
     # From where invited workers may connect, as a list of NetworkPolicyPeer. Default: everywhere.
     workersFrom: []

@@ -8840,6 +8840,8 @@ spec:
   ingress:
     - ports:
         - port: metrics
+      from:
+        - podSelector: {}
     - ports:
         - port: health
   egress:
@@ -8878,6 +8880,7 @@ metadata:
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
     app.kubernetes.io/version: 0.7.0
+    murmuration.dev/for-validators: "true"
 spec:
   podSelector:
     matchExpressions:
@@ -8905,6 +8908,16 @@ spec:
         - port: 4003
     - ports:
         - port: 8080
+      from:
+        - podSelector: {}
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: murmuration-system
+          podSelector:
+            matchLabels:
+              app.kubernetes.io/name: murmuration
+              app.kubernetes.io/instance: murmuration
+              app.kubernetes.io/component: operator
     - ports:
         - port: 4004
     - from:
@@ -8918,6 +8931,31 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
+  name: murmuration-published
+  namespace: default
+  labels:
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/instance: murmuration
+    app.kubernetes.io/name: murmuration
+    app.kubernetes.io/part-of: murmuration
+    app.kubernetes.io/version: 0.7.0
+    murmuration.dev/for-validators: "true"
+spec:
+  podSelector:
+    matchExpressions:
+      - key: murmuration.dev/network
+        operator: Exists
+      - key: murmuration.dev/http-internal
+        operator: DoesNotExist
+  policyTypes:
+    - Ingress
+  ingress:
+    - ports:
+        - port: 8080
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
   name: murmuration-training
   namespace: default
   labels:
@@ -8926,6 +8964,7 @@ metadata:
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
     app.kubernetes.io/version: 0.7.0
+    murmuration.dev/for-validators: "true"
 spec:
   podSelector:
     matchExpressions:
@@ -8945,6 +8984,7 @@ metadata:
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
     app.kubernetes.io/version: 0.7.0
+    murmuration.dev/for-validators: "true"
 spec:
   podSelector:
     matchLabels:
@@ -8966,6 +9006,7 @@ metadata:
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
     app.kubernetes.io/version: 0.7.0
+    murmuration.dev/for-validators: "true"
 spec:
   podSelector:
     matchExpressions:
@@ -8993,6 +9034,16 @@ spec:
         - port: 4003
     - ports:
         - port: 8080
+      from:
+        - podSelector: {}
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: murmuration-system
+          podSelector:
+            matchLabels:
+              app.kubernetes.io/name: murmuration
+              app.kubernetes.io/instance: murmuration
+              app.kubernetes.io/component: operator
     - ports:
         - port: 4004
     - from:
@@ -9006,6 +9057,31 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
+  name: murmuration-published
+  namespace: murmuration-system
+  labels:
+    app.kubernetes.io/component: operator
+    app.kubernetes.io/instance: murmuration
+    app.kubernetes.io/name: murmuration
+    app.kubernetes.io/part-of: murmuration
+    app.kubernetes.io/version: 0.7.0
+    murmuration.dev/for-validators: "true"
+spec:
+  podSelector:
+    matchExpressions:
+      - key: murmuration.dev/network
+        operator: Exists
+      - key: murmuration.dev/http-internal
+        operator: DoesNotExist
+  policyTypes:
+    - Ingress
+  ingress:
+    - ports:
+        - port: 8080
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
   name: murmuration-training
   namespace: murmuration-system
   labels:
@@ -9014,6 +9090,7 @@ metadata:
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
     app.kubernetes.io/version: 0.7.0
+    murmuration.dev/for-validators: "true"
 spec:
   podSelector:
     matchExpressions:
@@ -9033,6 +9110,7 @@ metadata:
     app.kubernetes.io/name: murmuration
     app.kubernetes.io/part-of: murmuration
     app.kubernetes.io/version: 0.7.0
+    murmuration.dev/for-validators: "true"
 spec:
   podSelector:
     matchLabels:
@@ -9230,6 +9308,27 @@ rules:
       - get
       - list
       - watch
+  - apiGroups:
+      - networking.k8s.io
+    resources:
+      - networkpolicies
+    verbs:
+      - get
+      - list
+      - watch
+  - apiGroups:
+      - networking.k8s.io
+    resources:
+      - networkpolicies
+    resourceNames:
+      - murmuration-validators-copy
+      - murmuration-published-copy
+      - murmuration-training-copy
+      - murmuration-seats-copy
+    verbs:
+      - create
+      - patch
+      - delete
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -9553,6 +9652,7 @@ spec:
             - --leader-elect
             - --metrics-address=:8080
             - --health-address=:8081
+            - --network-policies
           env:
             - name: NODE_OPTIONS
               value: ""

@@ -1,5 +1,6 @@
 # Publishes OpenAI's API of ../serving.yaml with TLS. Give the Model an API key first.
 # Enter your GatewayClass, your host name, and the Secret with its certificate.
+# If the gateway's pods run in another namespace, add it to networkPolicy.validators.httpFrom of the chart.
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata:

@@ -38,6 +38,9 @@ export const STAKE_KEY = 'murmuration.dev/stake-key';
 /** Annotation on a pod: peer id that it was started with. Pods of release 0.1.0 lack it. */
 export const PEER_ID = 'murmuration.dev/peer-id';
 
+/** Label on a validator's pod that no Service offers outside the cluster. The chart's NetworkPolicies open port 8080 of the others. */
+export const HTTP_INTERNAL = 'murmuration.dev/http-internal';
+
 /** Annotation on the Service of a Model: a copy of its `status.serving.defaultVersion`. */
 export const DEFAULT_VERSION = 'murmuration.dev/default-serving-version';
 

@@ -40,7 +40,7 @@ export const NAMESPACED_RULES: readonly PolicyRule[] = [
     resources: ['validatorfleets/finalizers', 'validatornodes/finalizers', 'models/finalizers', 'networks/finalizers'],
     verbs: ['update'],
   },
-  // Only labels are patched: those of exposed seats and of convicted validators.
+  // Only labels are patched: those for NetworkPolicies, and of convicted validators.
   { apiGroups: [''], resources: ['pods'], verbs: [...READ, 'create', 'patch', 'delete'] },
   { apiGroups: [''], resources: ['services'], verbs: [...READ, 'create', 'patch', 'delete'] },
   // Watched by the operator's label, and otherwise read by name. Rules cannot select by label.

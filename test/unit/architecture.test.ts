@@ -48,6 +48,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'code',
     'config-maps',
     'privacy',
+    'policies',
     'tokens',
     'jobs',
     'agreements',
@@ -264,7 +265,7 @@ describe('the architecture', () => {
   });
 
   it('has each file of the built image that a test or a script names', () => {
-    const built = /(?<!onnxruntime-node|ajv|@mermaid-js\/tiny)['"`/]dist\/([\w./-]+)\.js\b/g;
+    const built = /(?<!onnxruntime-node|client-node|ajv|@mermaid-js\/tiny)['"`/]dist\/([\w./-]+)\.js\b/g;
     const missing = files.flatMap((file) =>
       [...read(file).matchAll(built)]
         .map(([, name = '']) => `src/${name}.ts`)

@@ -35,7 +35,19 @@ const processes: readonly Process[] = [
   {
     // The stages of a pipeline are ModelShards, so placing them is a job of the core.
     name: 'operator',
-    features: ['agreements', 'audit', 'chain', 'code', 'config-maps', 'jobs', 'joint', 'privacy', 'tokens', 'workers'],
+    features: [
+      'agreements',
+      'audit',
+      'chain',
+      'code',
+      'config-maps',
+      'jobs',
+      'joint',
+      'policies',
+      'privacy',
+      'tokens',
+      'workers',
+    ],
     modules: ['audit', 'chain', 'joint', 'learning', 'settlement'],
     startup: ['index.ts', 'operator.ts', 'start/assembly.ts', 'start/features.ts'],
   },

@@ -63,6 +63,10 @@ spec:
             {{- with .Values.refuseTokenSecrets }}
             - --refuse-token-secrets
             {{- end }}
+            {{- /* Without policies, the operator deletes its copies of them, if it may. */}}
+            {{- if or .Values.networkPolicy.enabled .Values.rbac.create }}
+            - --network-policies
+            {{- end }}
             {{- with .Values.extraArgs }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

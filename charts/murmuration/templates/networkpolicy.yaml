@@ -13,6 +13,30 @@
       protocol: TCP
     {{- end }}
 {{- end }}
+{{- define "murmuration.policyMetadata" -}}
+name: {{ include "murmuration.fullname" .root }}-{{ .name }}
+namespace: {{ .namespace }}
+labels:
+  {{- include "murmuration.labels" .root | nindent 2 }}
+  # The operator copies it from its own namespace to those with validators that lack it.
+  murmuration.dev/for-validators: "true"
+{{- with include "murmuration.annotations" (dict "root" .root) }}
+{{- . | nindent 0 }}
+{{- end }}
+{{- end }}
+{{- /* Who reads metrics: Prometheus, and users through the proxy of the API server, whose addresses only a connected Helm finds. */}}
+{{- $readers := .Values.networkPolicy.operator.metricsFrom | default list }}
+{{- if .Values.networkPolicy.enabled }}
+{{- $scrapesValidators := and (.Values.metrics.podMonitor).enabled .Values.networkPolicy.validators.enabled (not .Values.networkPolicy.validators.httpFrom) }}
+{{- if and (not $readers) (or (.Values.metrics.serviceMonitor).enabled $scrapesValidators) }}
+{{- fail "The NetworkPolicies would keep Prometheus out. Name its namespace: --set-json 'networkPolicy.operator.metricsFrom=[{\"namespaceSelector\":{\"matchLabels\":{\"kubernetes.io/metadata.name\":\"monitoring\"}}}]'" }}
+{{- end }}
+{{- range (lookup "discovery.k8s.io/v1" "EndpointSlice" "default" "kubernetes").endpoints }}
+{{- range .addresses }}
+{{- $readers = append $readers (dict "ipBlock" (dict "cidr" (printf "%s/%s" . (contains ":" . | ternary "128" "32")))) }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- /* `helm upgrade --reuse-values` brings no defaults of new values. */}}
 {{- $training := .Values.networkPolicy.training | default dict }}
 {{- if and $training.limitEgress (not (and .Values.networkPolicy.enabled .Values.networkPolicy.validators.enabled)) }}
@@ -40,14 +64,18 @@ spec:
   ingress:
     - ports:
         - port: metrics
-      {{- with .Values.networkPolicy.operator.metricsFrom }}
       from:
+        {{- with $readers }}
         {{- toYaml . | nindent 8 }}
+        {{- end }}
+        {{- if .Values.networkPolicy.operator.metricsFrom }}
         # The pod of `helm test`.
         - podSelector:
             matchLabels:
               {{- include "murmuration.testLabels" $ | nindent 14 }}
-      {{- end }}
+        {{- else }}
+        - podSelector: {}
+        {{- end }}
     # Probes come from the kubelet.
     - ports:
         - port: health
@@ -94,19 +122,17 @@ spec:
     {{- toYaml . | nindent 4 }}
     {{- end }}
 {{- if .Values.networkPolicy.validators.enabled }}
-{{- $namespaces := .Values.networkPolicy.validators.namespaces | default .Values.watchNamespaces | default (list "default" .Release.Namespace) }}
+{{- $named := .Values.networkPolicy.validators.namespaces | default list }}
+{{- $namespaces := append ($named | default (list "default")) .Release.Namespace }}
+{{- with .Values.watchNamespaces }}
+{{- $namespaces = concat $named . }}
+{{- end }}
 {{- range $namespaces | uniq }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "murmuration.fullname" $ }}-validators
-  namespace: {{ . }}
-  labels:
-    {{- include "murmuration.labels" $ | nindent 4 }}
-  {{- with include "murmuration.annotations" (dict "root" $) }}
-  {{- . | nindent 2 }}
-  {{- end }}
+  {{- include "murmuration.policyMetadata" (dict "root" $ "name" "validators" "namespace" .) | nindent 2 }}
 spec:
   podSelector:
     matchExpressions:
@@ -137,10 +163,21 @@ spec:
     # Health, metrics and predictions.
     - ports:
         - port: 8080
-      {{- with $.Values.networkPolicy.validators.httpFrom }}
       from:
+        {{- with $.Values.networkPolicy.validators.httpFrom }}
         {{- toYaml . | nindent 8 }}
-      {{- end }}
+        {{- else }}
+        - podSelector: {}
+        {{- end }}
+        - namespaceSelector:
+            matchLabels:
+              kubernetes.io/metadata.name: {{ $.Release.Namespace }}
+          podSelector:
+            matchLabels:
+              {{- include "murmuration.selector" $ | nindent 14 }}
+        {{- with $readers }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
     # Invited workers. Nothing listens unless a Model has learning.workers.
     - ports:
         - port: 4004
@@ -159,18 +196,31 @@ spec:
     {{- with $.Values.networkPolicy.validators.extraIngress }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
+{{- if not $.Values.networkPolicy.validators.httpFrom }}
+---
+# Validators behind a Model's Service of type NodePort or LoadBalancer. The operator labels all others.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  {{- include "murmuration.policyMetadata" (dict "root" $ "name" "published" "namespace" .) | nindent 2 }}
+spec:
+  podSelector:
+    matchExpressions:
+      - key: murmuration.dev/network
+        operator: Exists
+      - key: murmuration.dev/http-internal
+        operator: DoesNotExist
+  policyTypes: [Ingress]
+  ingress:
+    - ports:
+        - port: 8080
+{{- end }}
 ---
 # Training pods connect to their validators, and nobody connects to them.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "murmuration.fullname" $ }}-training
-  namespace: {{ . }}
-  labels:
-    {{- include "murmuration.labels" $ | nindent 4 }}
-  {{- with include "murmuration.annotations" (dict "root" $) }}
-  {{- . | nindent 2 }}
-  {{- end }}
+  {{- include "murmuration.policyMetadata" (dict "root" $ "name" "training" "namespace" .) | nindent 2 }}
 spec:
   podSelector:
     matchExpressions:
@@ -199,13 +249,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ include "murmuration.fullname" $ }}-seats
-  namespace: {{ . }}
-  labels:
-    {{- include "murmuration.labels" $ | nindent 4 }}
-  {{- with include "murmuration.annotations" (dict "root" $) }}
-  {{- . | nindent 2 }}
-  {{- end }}
+  {{- include "murmuration.policyMetadata" (dict "root" $ "name" "seats" "namespace" .) | nindent 2 }}
 spec:
   podSelector:
     matchLabels:

@@ -53,7 +53,7 @@ rules:
     resources: [events]
     verbs: [create, patch]
 ---
-# Cluster-wide permissions: stake key reservations, and reading the state of nodes and namespaces.
+# Cluster-wide permissions: stake key reservations, NetworkPolicies, and reading the state of nodes and namespaces.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -72,6 +72,19 @@ rules:
   - apiGroups: [""]
     resources: [nodes, namespaces]
     verbs: [get, list, watch]
+  {{- if not .Values.watchNamespaces }}
+  # Copies of the chart's NetworkPolicies, in each namespace with validators. It can write no other policy.
+  - apiGroups: [networking.k8s.io]
+    resources: [networkpolicies]
+    verbs: [get, list, watch]
+  - apiGroups: [networking.k8s.io]
+    resources: [networkpolicies]
+    resourceNames:
+      {{- range list "validators" "published" "training" "seats" }}
+      - {{ $name }}-{{ . }}-copy
+      {{- end }}
+    verbs: [create, patch, delete]
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -21,6 +21,7 @@ export interface OperatorFlags extends ClusterFlags {
   readonly imagePullSecrets?: readonly string[];
   readonly clusterUserIds: boolean;
   readonly refuseTokenSecrets: boolean;
+  readonly networkPolicies: boolean;
   readonly debug?: boolean;
 }
 
@@ -51,6 +52,7 @@ export async function operator(flags: OperatorFlags, io: Io): Promise<void> {
       ...(imagePullSecrets === undefined ? {} : { imagePullSecrets }),
       clusterUserIds,
       refuseTokenSecrets: flags.refuseTokenSecrets,
+      networkPolicies: flags.networkPolicies,
       metricsAddress,
       healthAddress,
       log,

@@ -29,6 +29,7 @@ export function addOperator(program: Command, io: Io): void {
       "comma-separated Secrets with registry credentials for validators, each in the validator's namespace",
       readNames,
     )
+    .option('--network-policies', "apply the chart's NetworkPolicies to the validators of all namespaces", false)
     .option('--cluster-user-ids', 'let the cluster assign the user ids of validators, as OpenShift requires', false)
     .option('--kubeconfig <file>', 'kubeconfig to use outside a cluster (default: $KUBECONFIG, ~/.kube/config)')
     .option('--context <name>', 'context of the kubeconfig (default: its current one)');

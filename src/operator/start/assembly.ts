@@ -93,7 +93,7 @@ export function assemble(options: OperatorOptions): { client: Client; manager: M
     now: () => clock.now(),
   };
   const served = (one: string): boolean => options.watchNamespaces?.includes(one) ?? true;
-  const features = operatorFeatures(deps, { client: manager.client, events: manager.events, clock, log });
+  const features = operatorFeatures(deps, { client: manager.client, events: manager.events, clock, log }, options);
   const modelFeatures = features.flatMap((feature) => feature.model ?? []);
   const nodeFeatures = features.flatMap((feature) => feature.node ?? []);
   const model = modelController(deps, modelFeatures);

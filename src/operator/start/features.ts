@@ -8,12 +8,18 @@ import { configMapsFeature } from '../config-maps/feature.ts';
 import type { Dependencies } from '../context/dependencies.ts';
 import type { Feature } from '../context/feature.ts';
 import { jointFeature } from '../joint/feature.ts';
+import { policiesFeature } from '../policies/feature.ts';
 import { privacyFeature } from '../privacy/feature.ts';
 import { refusedTokensFeature } from '../tokens/feature.ts';
 import { workersFeature } from '../workers/feature.ts';
+import type { OperatorOptions } from './options.ts';
 
 /** All optional features. Each works on the charter that those before it have shaped, so privacy also covers agreed models and jobs. */
-export function operatorFeatures(deps: Dependencies, tools: Omit<FollowerTools, 'connect'>): readonly Feature[] {
+export function operatorFeatures(
+  deps: Dependencies,
+  tools: Omit<FollowerTools, 'connect'>,
+  options: Pick<OperatorOptions, 'namespace' | 'watchNamespaces' | 'networkPolicies'>,
+): readonly Feature[] {
   const withChains = { ...deps, chains: new ChainFollowers({ ...tools, connect: connectChain }) };
   return [
     auditFeature(deps, tools.clock),
@@ -24,5 +30,6 @@ export function operatorFeatures(deps: Dependencies, tools: Omit<FollowerTools, 
     codeFeature(deps),
     configMapsFeature(deps.overlays, tools),
     ...(deps.settings.everywhere.refusesTokens ? [refusedTokensFeature()] : []),
+    ...(options.networkPolicies ? [policiesFeature(options.watchNamespaces ? undefined : options.namespace)] : []),
   ];
 }

@@ -21,6 +21,8 @@ export interface OperatorOptions {
   readonly clusterUserIds?: boolean;
   /** Refuse `architecture.pretrained.tokenSecretRef`, so that only the grants of fleets decide where a token goes. */
   readonly refuseTokenSecrets?: boolean;
+  /** Label pods for the NetworkPolicies of the chart. Without `watchNamespaces`, also copy these to all namespaces with validators. */
+  readonly networkPolicies?: boolean;
   /** The release that this process runs, such as `0.1.0`, for its metrics. */
   readonly release?: string;
   /** `host:port` of /metrics; `0` to disable it. */

@@ -11,7 +11,7 @@ import type {
   Service,
 } from '../../lib/kube/index.ts';
 import type { StakeKeyReservation, ValidatorFleet, ValidatorNode } from '../kinds.ts';
-import { APP_NAME, INSTANCE } from '../labels.ts';
+import { APP_NAME, HTTP_INTERNAL, INSTANCE } from '../labels.ts';
 import { extraGraceSeconds } from '../objects/pod.ts';
 import { isModelVolume } from '../objects/pod-volumes.ts';
 import { placeOf } from '../queue/queued-pod.ts';
@@ -192,7 +192,8 @@ export function trimPod(pod: Existing<Pod>): Existing<Pod> {
       pod,
       only(
         pod.metadata.labels,
-        (name) => name === APP_NAME || OWNER_LABELS.includes(name) || TRAINING_LABELS.includes(name),
+        (name) =>
+          name === APP_NAME || name === HTTP_INTERNAL || OWNER_LABELS.includes(name) || TRAINING_LABELS.includes(name),
       ),
       only(pod.metadata.annotations, isOfOperator),
     ),

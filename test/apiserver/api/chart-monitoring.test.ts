@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { findHelm, type Rendered, template } from './helm.ts';
+import { findHelm, type Rendered, template, WITH_PROMETHEUS } from './helm.ts';
 
 const helm = await findHelm();
 if (!helm.found) test.skip(`the monitoring of the chart (no helm: ${helm.why})`);
@@ -18,7 +18,7 @@ describe.runIf(helm.found)('the monitoring of the chart', () => {
   test('has one value to switch on each part', async () => {
     const values = ['serviceMonitor', 'podMonitor', 'prometheusRule', 'dashboards'];
     const on = Object.fromEntries(values.map((name) => [`metrics.${name}.enabled`, true]));
-    const objects = await template(path, on);
+    const objects = await template(path, { ...on, ...WITH_PROMETHEUS });
     expect(monitoring(objects).toSorted()).toEqual([
       'ConfigMap murmuration-dashboard-fleet',
       'ConfigMap murmuration-dashboard-model',
@@ -48,7 +48,11 @@ describe.runIf(helm.found)('the monitoring of the chart', () => {
   });
 
   test('reads validators in watched namespaces only', async () => {
-    const objects = await template(path, { 'metrics.podMonitor.enabled': true, watchNamespaces: ['a', 'b'] });
+    const objects = await template(path, {
+      ...WITH_PROMETHEUS,
+      'metrics.podMonitor.enabled': true,
+      watchNamespaces: ['a', 'b'],
+    });
     const monitor = objects.find(({ kind }) => kind === 'PodMonitor');
     expect(monitor?.spec.namespaceSelector).toEqual({ matchNames: ['a', 'b'] });
   });

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { findHelm, type Rendered, template } from './helm.ts';
+import { findHelm, type Rendered, template, WITH_PROMETHEUS } from './helm.ts';
 
 const helm = await findHelm();
 
@@ -62,7 +62,7 @@ describe.runIf(helm.found)('the values of the chart', () => {
     const common = { commonLabels: { team: 'birds', 'app.kubernetes.io/name': 'x' }, commonAnnotations: { note: 'a' } };
     const monitoring = ['serviceMonitor', 'podMonitor', 'prometheusRule', 'dashboards'];
     const all = Object.fromEntries(monitoring.map((part) => [`metrics.${part}.enabled`, true]));
-    const objects = await render({ ...common, ...all, 'ui.enabled': true, 'crds.install': true });
+    const objects = await render({ ...common, ...all, ...WITH_PROMETHEUS, 'ui.enabled': true, 'crds.install': true });
     for (const { kind, metadata } of objects.filter((object) => object.kind !== 'Pod')) {
       expect(metadata, `${kind} ${metadata.name}`).toMatchObject({
         labels: { team: 'birds', 'app.kubernetes.io/name': 'murmuration' },

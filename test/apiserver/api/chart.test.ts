@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { GROUP, KINDS, LABELS, PORTS } from '../../../src/api/index.ts';
 import { apiServer } from '../harness.ts';
-import { findHelm, lint, type Rendered, template } from './helm.ts';
+import { findHelm, lint, type Rendered, template, WITH_PROMETHEUS } from './helm.ts';
 
 const helm = await findHelm();
 const api = apiServer();
@@ -50,6 +50,7 @@ describe.runIf(helm.found)('the chart', () => {
       '--metrics-address=:8080',
       '--health-address=:8081',
       '--image=murmuration:0.7.0',
+      '--network-policies',
     ]);
     const names = container.env.map(({ name }: { name: string }) => name);
     expect(names).toEqual(['NODE_OPTIONS', 'POD_NAME', 'POD_NAMESPACE']);
@@ -135,7 +136,10 @@ describe.runIf(helm.found)('the chart', () => {
 
   test('creates a ServiceMonitor only if enabled', async () => {
     expect(of(await template(path), 'ServiceMonitor')).toEqual([]);
-    const monitor = one(await template(path, { 'metrics.serviceMonitor.enabled': true }), 'ServiceMonitor');
+    const monitor = one(
+      await template(path, { ...WITH_PROMETHEUS, 'metrics.serviceMonitor.enabled': true }),
+      'ServiceMonitor',
+    );
     const service = one(await template(path), 'Service');
     expect(monitor.spec.endpoints[0].port).toBe(service.spec.ports[0].name);
     expect(service.metadata.labels).toMatchObject(monitor.spec.selector.matchLabels);
@@ -144,7 +148,7 @@ describe.runIf(helm.found)('the chart', () => {
   test('creates a NetworkPolicy in each namespace with fleets, which admits the operators', async () => {
     const objects = await template(path, { 'networkPolicy.validators.namespaces': ['default', 'birds'] });
     const policies = of(objects, 'NetworkPolicy').filter(({ metadata }) => metadata.name.endsWith('-validators'));
-    expect(policies.map(({ metadata }) => metadata.namespace)).toEqual(['default', 'birds']);
+    expect(policies.map(({ metadata }) => metadata.namespace)).toEqual(['default', 'birds', 'murmuration-system']);
     const byDefault = of(await template(path), 'NetworkPolicy').map(({ metadata }) => metadata.namespace);
     expect(byDefault).toEqual(expect.arrayContaining(['default', 'murmuration-system']));
     const operator = one(objects, 'Deployment').spec.template.metadata.labels;
@@ -154,7 +158,7 @@ describe.runIf(helm.found)('the chart', () => {
   });
 
   test('opens the joint port to everyone on exposed seats only', async () => {
-    const policies = of(await template(path, { 'networkPolicy.validators.namespaces': ['birds'] }), 'NetworkPolicy');
+    const policies = of(await template(path, { watchNamespaces: ['birds'] }), 'NetworkPolicy');
     const isOpen = (rule: { from?: unknown }) =>
       rule.from === undefined && JSON.stringify(rule).includes(`${PORTS.joint}`);
     expect(policies.map(({ spec }) => spec).filter((spec) => spec.ingress?.some(isOpen))).toEqual([
@@ -167,7 +171,7 @@ describe.runIf(helm.found)('the chart', () => {
   });
 
   test('opens only the port for code to training pods, and only to those of the same namespace', async () => {
-    const policies = of(await template(path, { 'networkPolicy.validators.namespaces': ['birds'] }), 'NetworkPolicy');
+    const policies = of(await template(path, { watchNamespaces: ['birds'] }), 'NetworkPolicy');
     const rules = policies.flatMap(({ spec }) => spec.ingress ?? []);
     expect(rules.filter((rule) => JSON.stringify(rule).includes(LABELS.trainingModel))).toEqual([
       { from: [{ podSelector: having(LABELS.trainingModel) }], ports: [{ port: PORTS.code }] },

@@ -49,3 +49,6 @@ export async function template(
 
 /** Runs `helm lint --strict`. Throws its output if it fails. */
 export const lint = (helm: string): Promise<unknown> => run(helm, ['lint', '--strict', 'charts/murmuration'], LIMITS);
+
+/** The value without which the chart refuses to create monitors. */
+export const WITH_PROMETHEUS = { 'networkPolicy.operator.metricsFrom': [{ namespaceSelector: {} }] };

@@ -4,6 +4,7 @@ import type {
   V1Deployment,
   V1Lease,
   V1Namespace,
+  V1NetworkPolicy,
   V1Node,
   V1PersistentVolumeClaim,
   V1Pod,
@@ -77,6 +78,7 @@ export type Event = Core<EventsV1Event, 'events.k8s.io/v1', 'Event'>;
 export type Lease = Core<V1Lease, 'coordination.k8s.io/v1', 'Lease'>;
 export type Deployment = Core<V1Deployment, 'apps/v1', 'Deployment'>;
 export type PodDisruptionBudget = Core<V1PodDisruptionBudget, 'policy/v1', 'PodDisruptionBudget'>;
+export type NetworkPolicy = Core<V1NetworkPolicy, 'networking.k8s.io/v1', 'NetworkPolicy'>;
 
 const core = { group: '', version: 'v1' } as const;
 
@@ -118,6 +120,13 @@ export const PodDisruptionBudget = defineKind<PodDisruptionBudget>({
   version: 'v1',
   kind: 'PodDisruptionBudget',
   plural: 'poddisruptionbudgets',
+  namespaced: true,
+});
+export const NetworkPolicy = defineKind<NetworkPolicy>({
+  group: 'networking.k8s.io',
+  version: 'v1',
+  kind: 'NetworkPolicy',
+  plural: 'networkpolicies',
   namespaced: true,
 });
 
