@@ -9,7 +9,7 @@ import { randomBytes } from 'node:crypto';
 import type { ListenAddress } from '../api/index.ts';
 import type { Log } from '../lib/base/index.ts';
 import { Client, type ClusterConfig, HttpTransport, type Transport, Unauthorized } from '../lib/kube/index.ts';
-import { asViewer, withoutCredentials } from './as-viewer.ts';
+import { asViewer, toValidators, withoutCredentials } from './as-viewer.ts';
 import type { ReadCurves } from './curve-reader.ts';
 import { CHECK_DEADLINE_MS, Feed, type FeedOptions, type Intervals, kinds } from './feed.ts';
 import { type RunningPage, serveLocalPage } from './local-page.ts';
@@ -66,7 +66,9 @@ const sharedIntervals: Intervals = { stateMs: 2000, checkMs: 15_000, curvesMs: 3
 /** Serves the page to everybody who has a token of the cluster, until it is closed. @throws if it cannot listen */
 export async function startSharedPage(options: SharedOptions): Promise<RunningPage> {
   const { clock, random, log, readCurves, listen } = options;
-  const transport = new HttpTransport({ config: withoutCredentials(options.cluster), clock });
+  const cluster = withoutCredentials(options.cluster);
+  const transport = new HttpTransport({ config: cluster, clock });
+  const access = { cluster, transport, clock };
   const now = (): number => clock.monotonic();
   const clientOf = (token: string): Client =>
     new Client({ transport: asViewer(transport, token), clock, random, userAgent: 'murmuration-ui', attempts: 2 });
@@ -78,7 +80,7 @@ export async function startSharedPage(options: SharedOptions): Promise<RunningPa
         client: clientOf(token),
         cluster: '',
         namespace,
-        readCurves: readCurves({ transport: asViewer(transport, token), namespace }),
+        readCurves: readCurves({ transport: toValidators(access, token, namespace, signal), namespace }),
         clock,
         random,
         signal,
@@ -87,7 +89,10 @@ export async function startSharedPage(options: SharedOptions): Promise<RunningPa
       }),
   });
   const tokens = new TokenCheck({ now, ask: (token, namespace) => isAccepted(clientOf(token), namespace) });
-  const connect = (token: string) => ({ client: clientOf(token), transport: asViewer(transport, token) });
+  const connect = (token: string, namespace: string, signal: AbortSignal) => ({
+    client: clientOf(token),
+    transport: toValidators(access, token, namespace, signal),
+  });
   const http = sharedPage({
     namespace: options.namespace,
     tokens,

@@ -8,8 +8,12 @@ type Asked = {
   readonly Body: Pick<Question, 'input' | 'apiKey'>;
 };
 
-/** Who has sent a request. `id` is the same for all requests of a viewer. @throws Refusal */
-export type Identify = (request: FastifyRequest, place: string) => Promise<Viewer & { readonly id: string }>;
+/** Who has sent a request. `id` is the same for all requests of a viewer, and the signal ends the request. @throws Refusal */
+export type Identify = (
+  request: FastifyRequest,
+  place: string,
+  signal: AbortSignal,
+) => Promise<Viewer & { readonly id: string }>;
 
 const MAX_BODY_BYTES = 256 * 1024;
 /** Fewer than a transport has connections, so that slow validators do not hold up the rest of the page. */
@@ -33,13 +37,13 @@ export function serveModels(http: FastifyInstance, identify: Identify): void {
   const asking: string[] = [];
   http.post<Asked>('/:place/models/:model/:route', { schema, bodyLimit: MAX_BODY_BYTES }, async (request, reply) => {
     if (!isSameOrigin(request)) throw new Refusal(403, 'Only the page itself may send this request.');
-    const { id, ...viewer } = await identify(request, request.params.place);
+    const stop = new AbortController();
+    const { id, ...viewer } = await identify(request, request.params.place, stop.signal);
     // The browser has disconnected in the meantime, so there would be no `close` event.
     if (reply.raw.destroyed) return reply.hijack();
     if (asking.length >= MAX_REQUESTS || asking.filter((one) => one === id).length >= MAX_REQUESTS_PER_VIEWER)
       throw new Refusal(429, 'Too many requests are under way. Try again in a moment.');
     asking.push(id);
-    const stop = new AbortController();
     const deadline = setTimeout(() => stop.abort(), DEADLINE_MS);
     reply.raw.once('close', () => {
       asking.splice(asking.indexOf(id), 1);

@@ -22,8 +22,8 @@ export interface SharedPageOptions {
   readonly tokens: Pick<TokenCheck, 'check'>;
   readonly sessions: Sessions;
   readonly watches: Watches;
-  /** A connection with this token, and no other credentials. */
-  readonly connect: (token: string) => Omit<Viewer, 'namespace'>;
+  /** A connection with this token, and no other credentials, until the signal. */
+  readonly connect: (token: string, namespace: string, signal: AbortSignal) => Omit<Viewer, 'namespace'>;
   readonly clock: Clock;
 }
 
@@ -79,13 +79,13 @@ export function sharedPage({
     return reply;
   });
 
-  serveModels(http, async (request, place) => {
+  serveModels(http, async (request, place, signal) => {
     const proxied = bearerOf(request);
     const token = proxied ?? sessions.tokenOf(sessionOf(request));
     if (token === undefined) throw new Refusal(401, 'You are not signed in. Reload the page.');
     const checked = await tokens.check(token, place, proxied === undefined ? undefined : sourceOf(request));
     if (checked !== 'accepted') throw new Refusal(...refusals[checked]);
-    return { ...connect(token), namespace: place, id: token };
+    return { ...connect(token, place, signal), namespace: place, id: token };
   });
 
   http.post<Place & { readonly Body: { readonly token: string } }>(

@@ -1,6 +1,8 @@
 import { execFile, execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { KubeConfig } from '@kubernetes/client-node';
+import { Tunnels } from '../../src/client/pod/tunnels.ts';
 import { limit } from '../time-limits.ts';
 
 const run = promisify(execFile);
@@ -90,9 +92,18 @@ export class Cluster {
     return this.kubectl('get', '--raw', `/api/v1/namespaces/${this.namespace}/pods/${name}:8080/proxy${path}`);
   }
 
-  /** Returns the status that a validator reports. */
+  /** Returns the status that a validator reports, which it gives only through a port forward. */
   async status(pod: string): Promise<ValidatorStatus> {
-    return JSON.parse(await this.pod(pod, '/status')) as ValidatorStatus;
+    const config = new KubeConfig();
+    config.loadFromFile(this.kubeconfig);
+    const tunnels = new Tunnels(config, this.namespace);
+    try {
+      const answer = await fetch(`http://127.0.0.1:${await tunnels.to(pod, 8080)}/status`);
+      if (!answer.ok) throw new Error(await answer.text());
+      return (await answer.json()) as ValidatorStatus;
+    } finally {
+      await tunnels.close();
+    }
   }
 
   predict(pod: string, model: string, instances: readonly (readonly number[])[]): Promise<number[][]> {

@@ -85,7 +85,7 @@ export function connect(config: ResolvedConfig, namespace: string, signal: Abort
     signal,
     signIn: () => config.signIn(signal),
   });
-  const tunnels = new Tunnels(config.toKubeConfig, namespace);
+  const tunnels = new Tunnels(config, namespace);
   const transport = new ForwardFallback({ transport: direct, tunnels, namespace, clock: systemClock });
   const close = async (): Promise<void> => {
     await tunnels.close();

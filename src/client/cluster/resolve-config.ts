@@ -1,6 +1,5 @@
 /** Turns a context of a kubeconfig into what requests and WebSockets need: address, proxy, TLS options and credentials. */
 import type { RequestOptions } from 'node:https';
-import type { KubeConfig } from '@kubernetes/client-node';
 import type { ClusterConfig } from '../../lib/kube/index.ts';
 import { chooseProxy } from './choose-proxy.ts';
 import { ExecPlugin, type PluginCredential, type PluginIo } from './exec-plugin.ts';
@@ -14,8 +13,6 @@ export interface ResolvedConfig extends ClusterConfig {
   readonly namespace: string | undefined;
   /** Runs the credential plugin, if there is one and its credential is missing or has expired. */
   signIn(signal: AbortSignal): Promise<void>;
-  /** The same configuration for the WebSockets of the Kubernetes client library, which takes a second to load. */
-  readonly toKubeConfig: () => Promise<KubeConfig>;
 }
 
 /** Runs no plugin and opens no connection. @throws CommandError that names a field which cannot be used */
@@ -33,7 +30,7 @@ export async function resolveConfig(context: Context, io: PluginIo): Promise<Res
       : new ExecPlugin(exec, user.origin, await clusterInfo(context), io);
   const authorization = authorizationOf(user);
   const given = new WeakMap<RequestOptions, PluginCredential>();
-  const resolved: ResolvedConfig = {
+  return {
     namespace: context.namespace,
     getCurrentCluster: () => (proxyUrl === undefined ? { server } : { server, proxyUrl }),
     getCurrentContext: () => context.name,
@@ -57,9 +54,7 @@ export async function resolveConfig(context: Context, io: PluginIo): Promise<Res
       return credential !== undefined && plugin?.forget(credential) === true;
     },
     signIn: async (signal) => void (await plugin?.credential(signal)),
-    toKubeConfig: () => forWebSockets(resolved),
   };
-  return resolved;
 }
 
 function serverOf({ cluster }: Context): { readonly server: string; readonly hasScheme: boolean } {
@@ -84,24 +79,6 @@ async function clusterInfo({ cluster }: Context): Promise<object> {
     'disable-compression': fields['disable-compression'] || undefined,
     config: fields.extensions?.find(({ name }) => name === 'client.authentication.k8s.io/exec')?.extension ?? null,
   };
-}
-
-/** The library opens a WebSocket with what these two methods give, so it gets the same credentials and proxy as requests. */
-async function forWebSockets(resolved: ResolvedConfig): Promise<KubeConfig> {
-  const [{ KubeConfig }, { connectorTo }] = await Promise.all([
-    import('@kubernetes/client-node'),
-    import('../../lib/kube/index.ts'),
-  ]);
-  const { server, proxyUrl } = resolved.getCurrentCluster();
-  const config = new KubeConfig();
-  config.getCurrentCluster = () => ({ name: resolved.getCurrentContext(), server, skipTLSVerify: false });
-  config.applyToHTTPSOptions = async (options: RequestOptions) => {
-    await resolved.applyToHTTPSOptions(options);
-    const open = connectorTo(new URL(server), proxyUrl === undefined ? undefined : new URL(proxyUrl), options);
-    const socket = await open();
-    options.createConnection = () => socket;
-  };
-  return config;
 }
 
 const defined = (values: object): object =>

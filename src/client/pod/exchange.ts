@@ -64,7 +64,7 @@ export async function exchange(
   return { status, ...(headers && { headers }), bytes: await readBytes(body, maxBytes) };
 }
 
-/** The API server does not let this user reach validators. They never answer with 403 themselves. */
+/** The API server does not let this user reach validators. Their own 403 ends in `ForwardFallback`. */
 export class ProxyForbidden extends CommandError {
   constructor(verb: 'get' | 'create', namespace: string) {
     super(

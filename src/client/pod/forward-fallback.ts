@@ -1,8 +1,9 @@
 /**
  * Reaches validators through a port forward where the pod proxy cannot.
  *
- * The pod proxy connects from the control plane to the pod's address. Firewalls often drop these packets, as is usual on EKS,
- * and then the request hangs. A port forward goes through the kubelet, which the control plane can reach.
+ * The pod proxy connects from the control plane to the pod's address. Firewalls and NetworkPolicies often drop these packets,
+ * and then the request hangs. A port forward goes through the kubelet, which the control plane can reach. It is also the only way to
+ * the routes that are for a validator's owner.
  */
 import { Readable } from 'node:stream';
 import { Agent } from 'undici';
@@ -15,6 +16,8 @@ import type { Tunnels } from './tunnels.ts';
 
 /** How long the preferred route may take before the other one is tried too. */
 const HEAD_START_MS = 2000;
+/** The same while no route has answered yet. */
+const FIRST_HEAD_START_MS = 250;
 
 type Route = 'proxy' | 'forward';
 const routeNames = { proxy: 'the pod proxy', forward: 'the port forward' } as const;
@@ -25,6 +28,8 @@ export interface ForwardFallbackOptions {
   readonly tunnels: Pick<Tunnels, 'to' | 'refusal'>;
   readonly namespace: string;
   readonly clock: Clock;
+  /** The route that is expected to answer. */
+  readonly preferred?: Route;
 }
 
 /**
@@ -37,10 +42,11 @@ export class ForwardFallback implements Transport {
   readonly #options: ForwardFallbackOptions;
   /** Not the global dispatcher, which may use an HTTP proxy. Callers set all deadlines. */
   readonly #agent = new Agent({ allowH2: false, headersTimeout: 0, bodyTimeout: 0 });
-  #preferred: Route = 'proxy';
+  #preferred: Route | undefined;
 
   constructor(options: ForwardFallbackOptions) {
     this.#options = options;
+    this.#preferred = options.preferred;
     this.host = options.transport.host;
   }
 
@@ -67,12 +73,13 @@ export class ForwardFallback implements Transport {
     routes: Readonly<Record<Route, (signal: AbortSignal) => Promise<TransportResponse>>>,
   ): Promise<TransportResponse> {
     signal.throwIfAborted();
-    const first = this.#preferred;
+    const first = this.#preferred ?? 'proxy';
+    const headStartMs = this.#preferred === undefined ? FIRST_HEAD_START_MS : HEAD_START_MS;
     const second = otherThan(first);
     const stops = { proxy: new AbortController(), forward: new AbortController() };
     const failures: Partial<Record<Route, string>> = {};
     const secondMayStart = Promise.withResolvers<void>();
-    const cancelTimer = streaming ? undefined : this.#options.clock.after(HEAD_START_MS, secondMayStart.resolve);
+    const cancelTimer = streaming ? undefined : this.#options.clock.after(headStartMs, secondMayStart.resolve);
     const attempt = async (route: Route) => {
       const own = AbortSignal.any([signal, stops[route].signal]);
       own.throwIfAborted();
@@ -98,11 +105,13 @@ export class ForwardFallback implements Transport {
 
   async #proxy(request: TransportRequest): Promise<TransportResponse> {
     const answer = await this.#options.transport.request(request);
-    if (answer.status < 500) return answer;
+    if (answer.status < 500 && answer.status !== 403) return answer;
     const bytes = await readBytes(answer.body, MAX_JSON_BYTES);
     // Validators answer with `error`, the API server with a Status, and load balancers with any text.
     const { error } = (parseJson(bytes) ?? {}) as { readonly error?: unknown };
-    if (typeof error !== 'string' && !isRecord(error)) throw new Error(refusalOf(answer.status, bytes));
+    const isOfValidator = typeof error === 'string' || isRecord(error);
+    // A validator's 403 asks for a port forward.
+    if (answer.status === 403 ? isOfValidator : !isOfValidator) throw new Error(refusalOf(answer.status, bytes));
     return { ...answer, body: Readable.from([bytes]) };
   }
 

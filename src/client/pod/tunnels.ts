@@ -1,16 +1,17 @@
 /** Port-forwarding to pods through the API server, with one WebSocket per connection. */
+import type { RequestOptions } from 'node:https';
 import { createServer, type Server, type Socket } from 'node:net';
-import { PassThrough } from 'node:stream';
-import type { KubeConfig, PortForward } from '@kubernetes/client-node';
+import type { KubeConfig } from '@kubernetes/client-node';
+import { admitOwnUserOnly } from '../../lib/base/index.ts';
+import { type ClusterConfig, connectorTo } from '../../lib/kube/index.ts';
 import { printable } from './exchange.ts';
 
 /** The refusal for a user who may not forward ports. */
 export const FORWARD_FORBIDDEN = '403: you need permission to get and create pods/portforward';
 
-/** Local ports that forward to ports of pods, including ports that listen on the pod's loopback only. */
+/** Local ports that forward to ports of pods, including ports that listen on the pod's loopback only. Other users cannot use them. */
 export class Tunnels {
-  readonly #config: () => Promise<KubeConfig>;
-  #forwarder: Promise<PortForward> | undefined;
+  readonly #config: KubeConfig;
   readonly #namespace: string;
   /** By pod and port. */
   readonly #ports = new Map<string, Promise<number>>();
@@ -19,9 +20,8 @@ export class Tunnels {
   /** Why the last connection to a pod failed, by pod. */
   readonly #refused = new Map<string, string>();
 
-  /** @param config called when the first connection is made */
-  constructor(config: () => Promise<KubeConfig>, namespace: string) {
-    this.#config = config;
+  constructor(config: ClusterConfig, namespace: string) {
+    this.#config = forWebSockets(config);
     this.#namespace = namespace;
   }
 
@@ -48,17 +48,10 @@ export class Tunnels {
     await Promise.all([...this.#servers].map((server) => new Promise((resolve) => server.close(resolve))));
   }
 
-  #forward(): Promise<PortForward> {
-    this.#forwarder ??= this.#config().then(async (config) => {
-      const { PortForward } = await import('@kubernetes/client-node');
-      return new PortForward(config);
-    });
-    return this.#forwarder;
-  }
-
   #listen(pod: string, port: number): Promise<number> {
     const options = { pauseOnConnect: true, noDelay: true };
     const server = createServer(options, (socket) => void this.#connect(socket, pod, port));
+    admitOwnUserOnly(server);
     this.#servers.add(server);
     return new Promise((resolve, reject) => {
       server.once('error', reject);
@@ -73,15 +66,24 @@ export class Tunnels {
     this.#sockets.add(socket);
     socket.on('error', () => undefined);
     socket.on('close', () => this.#sockets.delete(socket));
-    const errors = new PassThrough();
-    errors.on('data', (bytes: Buffer) => {
-      if (bytes.length === 0) return;
-      this.#refused.set(pod, printable(bytes.toString('utf8')).trim().slice(0, 200));
-      socket.destroy();
-    });
+    // Channel 0 has the data, and channel 1 errors. Each begins with two bytes for the port.
+    const begun = new Set<number>();
+    const receive = (channel: number, message: Buffer): boolean => {
+      const bytes = begun.has(channel) ? message : message.subarray(2);
+      begun.add(channel);
+      if (channel === 0) socket.write(bytes);
+      else if (channel === 1 && bytes.length > 0) {
+        this.#refused.set(pod, printable(bytes.toString('utf8')).trim().slice(0, 200));
+        socket.destroy();
+      }
+      return channel <= 1;
+    };
     try {
-      const opened = await (await this.#forward()).portForward(this.#namespace, pod, [port], socket, errors, socket);
-      if (typeof opened === 'function') throw new Error('the forwarder did not open a connection');
+      // The library's PortForward loads its whole API, which takes a second and 60 MB.
+      const { WebSocketHandler } = await import('@kubernetes/client-node/dist/web-socket-handler.js');
+      const path = `/api/v1/namespaces/${this.#namespace}/pods/${pod}/portforward?ports=${port}`;
+      const opened = await new WebSocketHandler(this.#config).connect(path, null, receive);
+      WebSocketHandler.handleStandardInput(opened, socket);
       opened.onclose = () => socket.destroy();
       opened.onerror = () => socket.destroy();
       socket.on('close', () => opened.close());
@@ -93,6 +95,21 @@ export class Tunnels {
       socket.destroy();
     }
   }
+}
+
+/** The library opens a WebSocket with what these two methods give, so it gets the same credentials and proxy as requests. */
+function forWebSockets(config: ClusterConfig): KubeConfig {
+  const { server = '', proxyUrl } = config.getCurrentCluster() ?? {};
+  const used: Pick<KubeConfig, 'getCurrentCluster' | 'applyToHTTPSOptions'> = {
+    getCurrentCluster: () => ({ name: config.getCurrentContext(), server, skipTLSVerify: false }),
+    async applyToHTTPSOptions(options: RequestOptions) {
+      await config.applyToHTTPSOptions(options);
+      const open = connectorTo(new URL(server), proxyUrl === undefined ? undefined : new URL(proxyUrl), options);
+      const socket = await open();
+      options.createConnection = () => socket;
+    },
+  };
+  return used as KubeConfig;
 }
 
 function whyRefused(error: unknown): string {

@@ -14,6 +14,7 @@ export * from './hosts.ts';
 export * from './json.ts';
 export * from './log.ts';
 export * from './one-at-a-time.ts';
+export * from './own-user.ts';
 export * from './proxy-rules.ts';
 export * from './quantity.ts';
 export * from './random.ts';

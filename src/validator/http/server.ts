@@ -15,6 +15,7 @@ import {
 import { createServer, refuse } from '../json-server.ts';
 import type { LearningCurves } from '../learn/measuring/learning-curves.ts';
 import type { Catalog } from '../serving/catalog.ts';
+import { closeRoutes, isForwarded, ONLY_FORWARDED, openRoutes } from './access.ts';
 
 export interface HttpOptions {
   readonly metrics: Registry;
@@ -30,7 +31,7 @@ export interface HttpOptions {
 }
 
 /** `?q=` of the search index: words to find models by. */
-const SearchQuery = z.object({ q: z.string().max(256).default('') });
+const SearchQuery = z.object({ q: z.string().max(256).optional() });
 /** `?version=` of a certificate: CID or number of the version. */
 const CertificateQuery = z.object({ version: z.string().max(128).optional() });
 
@@ -42,12 +43,18 @@ const CertificateQuery = z.object({ version: z.string().max(128).optional() });
 export function createHttp(options: HttpOptions): FastifyInstance {
   const http = createServer();
   answerPreflights(http, () => options.serving.models?.() ?? []);
-  requireApiKeys(http, (name) => options.serving.model(name));
-  serveState(http, options);
-  serveCatalog(http, options);
-  serveHistory(http, options.history);
-  servePredictions(http, options.serving);
-  serveOpenAi(http, options.serving);
+  closeRoutes(http);
+  http.get('/status', async () => options.status());
+  serveCertificates(http, options.catalog);
+  openRoutes(http, (open) => {
+    requireApiKeys(open, (name) => options.serving.model(name));
+    serveState(open, options);
+    serveLists(open, options);
+    // It has the figures that /metrics has.
+    serveHistory(open, options.history);
+    servePredictions(open, options.serving);
+    serveOpenAi(open, options.serving);
+  });
   return http;
 }
 
@@ -61,7 +68,6 @@ function serveState(http: FastifyInstance, options: HttpOptions): void {
     options.refresh();
     return reply.type(options.metrics.contentType).send(await options.metrics.metrics());
   });
-  http.get('/status', async () => options.status());
 }
 
 /** OpenAI's list of models. */
@@ -76,21 +82,25 @@ function listForPage(reply: FastifyReply, serving: HttpOptions['serving']): obje
   return admitOrigin(reply, admitting) ? listOf(admitting) : undefined;
 }
 
-function serveCatalog(http: FastifyInstance, { catalog, serving }: HttpOptions): void {
+function serveLists(http: FastifyInstance, { catalog, serving }: HttpOptions): void {
+  const names = () => listOf(serving.models?.().filter(({ spec }) => spec.architecture.pretrained !== undefined) ?? []);
   http.get('/v1/models', async (request, reply) => {
     const query = SearchQuery.safeParse(request.query);
     if (!query.success) return refuse(reply, 400, 'q must be one text of at most 256 characters.');
     const forPage = listForPage(reply, serving);
     if (forPage !== undefined) return forPage;
-    const models = catalog.find(query.data.q);
+    const { q } = query.data;
+    // The catalog has figures, and the names of files and validators.
+    if (!isForwarded(request)) return q === undefined ? names() : refuse(reply, 403, ONLY_FORWARDED);
+    const models = catalog.find(q ?? '');
     const pretrained = models.filter(({ name }) => serving.model(name)?.spec.architecture.pretrained !== undefined);
     return { models, ...listOf(pretrained) };
   });
-  // For gateways. The catalog has the names of files and validators.
-  http.get('/public/v1/models', async (_request, reply) => {
-    const pretrained = serving.models?.().filter(({ spec }) => spec.architecture.pretrained !== undefined) ?? [];
-    return listForPage(reply, serving) ?? listOf(pretrained);
-  });
+  // For gateways, wherever they connect from.
+  http.get('/public/v1/models', async (_request, reply) => listForPage(reply, serving) ?? names());
+}
+
+function serveCertificates(http: FastifyInstance, catalog: HttpOptions['catalog']): void {
   http.get<{ Params: { name: string } }>('/v1/models/:name/certificate', async (request, reply) => {
     const { name } = request.params;
     const query = CertificateQuery.safeParse(request.query);

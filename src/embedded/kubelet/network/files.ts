@@ -22,8 +22,10 @@ export interface Endpoint {
   readonly port: number;
 }
 
-/** An address that refuses connections. */
-const closed: Endpoint = { host: '127.0.0.1', port: 1 };
+/** Nothing listens there, and only root could. */
+const CLOSED_PORT = 1;
+/** 127.64.0.0/10 */
+const POD_ADDRESS = /^127\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7])\./;
 
 /** Removes the cluster's domain suffix from a name. */
 const withoutClusterDomain = (name: string): string =>
@@ -87,10 +89,11 @@ export class NetworkFiles {
     return next === undefined ? undefined : (this.#next(next) ?? next);
   }
 
-  /** Like `routeOf`, but refuses unknown ports if pod ports are mapped, since pod addresses do not exist on this machine then. */
+  /** Like `routeOf`, but refuses a port on which the pod does not listen, since another user of the machine could. */
   locate(at: Endpoint, ports: 'own' | 'mapped'): Endpoint {
-    const isOfPod = at.host.startsWith('127.') && at.host !== closed.host;
-    return this.routeOf(at) ?? (ports === 'mapped' && isOfPod ? closed : at);
+    const to = this.routeOf(at) ?? at;
+    if (!POD_ADDRESS.test(to.host) || this.#next(to) !== undefined) return to;
+    return { host: ports === 'own' ? to.host : '127.0.0.1', port: CLOSED_PORT };
   }
 
   #next({ host, port }: Endpoint): Endpoint | undefined {

@@ -11,7 +11,7 @@ import type { Kinds } from '../kinds.ts';
 import type { Endpoint } from './files.ts';
 import { endpointOf } from './services.ts';
 
-/** Pods are not isolated from this machine, so nothing of them is offered to others. */
+/** For all users of this machine. Pods are not isolated from it, so nothing of them is offered to other machines. */
 const HOST = '127.0.0.1';
 /** Pause before a port that could not be opened is tried again. */
 const RETRY_MS = 2000;
@@ -21,6 +21,8 @@ export interface NodePortsOptions extends Dependencies {
   readonly kinds: Kinds;
   readonly events: EventRecorder;
   readonly retries: Retries;
+  /** Pods see connections come from the node's address, and so can tell them from port forwards. */
+  readonly addresses: { readonly host: string };
   /** The real address of a pod's port. */
   readonly locate: (at: Endpoint) => Endpoint;
 }
@@ -117,14 +119,14 @@ export class NodePorts {
   }
 
   #forward(key: string, client: Socket): void {
-    const { objects, kinds, locate } = this.#options;
+    const { objects, kinds, locate, addresses } = this.#options;
     const wanted = this.#wanted.get(key);
     const to = wanted && endpointOf(wanted.service, wanted.port, objects.list(kinds.pods).items as readonly Pod[]);
     if (to === undefined) {
       client.on('error', () => undefined).resetAndDestroy();
       return;
     }
-    const pod = connect({ ...locate(to), allowHalfOpen: true, noDelay: true });
+    const pod = connect({ ...locate(to), localAddress: addresses.host, allowHalfOpen: true, noDelay: true });
     client.on('error', () => pod.destroy()).on('close', () => pod.destroySoon());
     pod.on('error', () => client.destroy()).on('close', () => client.destroySoon());
     client.pipe(pod).pipe(client);

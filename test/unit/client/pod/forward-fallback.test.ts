@@ -4,6 +4,7 @@ import { exchange, MAX_JSON_BYTES, parseJson } from '../../../../src/client/pod/
 import { ForwardFallback } from '../../../../src/client/pod/forward-fallback.ts';
 import { Tunnels } from '../../../../src/client/pod/tunnels.ts';
 import { HttpTransport } from '../../../../src/lib/kube/index.ts';
+import { askAsNobody, isRoot } from '../../../other-user.ts';
 import { StillClock } from '../../lib/kube/clock.ts';
 import { WalledCluster } from './walled-cluster.ts';
 
@@ -16,7 +17,7 @@ beforeEach(async () => {
   clock = new StillClock();
   const config = new KubeConfig();
   config.loadFromString(cluster.kubeconfig);
-  tunnels = new Tunnels(async () => config, 'test');
+  tunnels = new Tunnels(config, 'test');
   transport = new ForwardFallback({
     transport: new HttpTransport({ config, clock }),
     tunnels,
@@ -42,7 +43,7 @@ async function ask(
 
 async function waitForProxy(): Promise<void> {
   await expect.poll(() => cluster.hanging).toBe(1);
-  await clock.pass(2000);
+  await clock.pass(250);
 }
 
 it('opens no port forward while the pod proxy works', async () => {
@@ -51,7 +52,7 @@ it('opens no port forward while the pod proxy works', async () => {
   expect([cluster.asked, clock.timers]).toEqual([{ proxy: 1, forward: 0 }, 0]);
 });
 
-it('sends the request through a port forward when the pod proxy has hung for 2 s, and cancels the first one', async () => {
+it('sends the request through a port forward when the pod proxy has hung for 250 ms, and cancels the first one', async () => {
   const asking = ask('a', { body: '{"instances":[]}' });
   await waitForProxy();
   expect(await asking).toEqual({
@@ -80,6 +81,12 @@ it('returns to the pod proxy when the port forward fails', async () => {
   expect((await ask('b')).status).toBe(200);
 });
 
+it('repeats a request through a port forward if the validator asks for that', async () => {
+  cluster.proxy = 'works';
+  cluster.answer = () => (cluster.asked.forward === 0 ? [403, { error: 'Use a port forward.' }] : [200, {}]);
+  expect((await ask('a')).status).toBe(200);
+});
+
 it('takes an error of the validator as its answer', async () => {
   cluster.proxy = 'works';
   cluster.answer = () => [503, { error: 'The model is loading.' }];
@@ -102,6 +109,10 @@ it('sends a slow request on the other route only if the first one fails', async 
   await expect(asking).rejects.toThrow();
   cluster.proxy = 'refuses';
   expect((await ask('a', { body: '{}', isSlow: true })).status).toBe(200);
+});
+
+it.runIf(isRoot)('does not lend a port forward to another user of the machine', async () => {
+  expect([await askAsNobody('127.0.0.1', await tunnels.to('a', 8080)), cluster.asked.forward]).toEqual(['', 0]);
 });
 
 it('carries a large answer whole', async () => {

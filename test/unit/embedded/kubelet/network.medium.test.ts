@@ -1,7 +1,10 @@
 import { once } from 'node:events';
-import { afterEach, describe, expect, it } from 'vitest';
+import { createServer } from 'node:net';
+import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
+import type { Service } from '../../../../src/embedded/kinds/index.ts';
 import { serviceRecords } from '../../../../src/embedded/kubelet/network/services.ts';
 import type { Pod } from '../../../../src/embedded/pod.ts';
+import { askAsNobody, isRoot } from '../../../other-user.ts';
 import { image, isReady, startCluster, type TestCluster } from './cluster.ts';
 
 const server = `import http from 'node:http';
@@ -49,6 +52,41 @@ describe.each(['own', 'mapped'] as const)('the network of pods with %s ports', (
     expect(String(answer)).toMatch(/I am other$/);
     await expect(cluster.kubelet.open({ namespace: 'default', name: 'other' }, 8081)).rejects.toThrow(
       /error trying to reach service: dial tcp [\d.]+:8081: connect: connection refused/,
+    );
+  });
+});
+
+describe.runIf(process.platform === 'linux')('another user of the machine', () => {
+  async function started(): Promise<{ readonly cluster: TestCluster; readonly host: string }> {
+    const cluster = await startCluster({ ports: 'own' });
+    onTestFinished(() => cluster.close());
+    const args = [server.replace("'I am ' + process.env.HOSTNAME", 'asked.socket.remoteAddress')];
+    cluster.run('web', {
+      containers: [{ name: 'main', image, args, readinessProbe: { httpGet: { port: 8080 }, periodSeconds: 1 } }],
+    });
+    return { cluster, host: (await cluster.until('web', isReady)).status?.podIP ?? '' };
+  }
+
+  it.runIf(isRoot)('reaches a pod only through a node port, which the pod can tell from a port forward', async () => {
+    const { cluster, host } = await started();
+    expect(await (await fetch(`http://${host}:8080`)).text()).toBe('127.0.0.1');
+    expect(await askAsNobody(host, 8080)).toBe('');
+    cluster.create('services', 'web', {
+      spec: { type: 'NodePort', selector: { app: 'web' }, ports: [{ port: 8080 }] },
+    });
+    const ref = { namespace: 'default', name: 'web' };
+    const nodePort = () => (cluster.objects.find(cluster.kind('services'), ref) as Service).spec?.ports?.[0]?.nodePort;
+    await expect.poll(nodePort).toBeDefined();
+    expect(await askAsNobody('127.0.0.1', nodePort()!)).toMatch(/\n127\.\d{2,3}\.0\.1$/);
+  });
+
+  it('gets no connection by listening on a port that the pod has not opened', async () => {
+    const { cluster, host } = await started();
+    const squatter = createServer((socket) => socket.destroy()).listen(8081, host);
+    onTestFinished(() => void squatter.close());
+    await once(squatter, 'listening');
+    await expect(cluster.kubelet.open({ namespace: 'default', name: 'web' }, 8081)).rejects.toThrow(
+      'connection refused',
     );
   });
 });

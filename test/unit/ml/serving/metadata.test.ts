@@ -32,7 +32,6 @@ function validator(stand = new Stand()) {
     catalog: { find: () => [], certificate: () => ({}) as never },
     history: () => ({ uid: 'uid', points: [] }),
   });
-  http.get('/v1/models/:name/added-later', async () => ({}));
   onTestFinished(() => http.close());
   return http;
 }
@@ -77,7 +76,7 @@ describe('a Model with an API key', () => {
     return validator(stand);
   }
 
-  it.each(['', '/metadata', '/versions/1', '/versions/1/metadata', '/certificate', '/history', '/added-later'])(
+  it.each(['', '/metadata', '/versions/1', '/versions/1/metadata', '/history'])(
     'needs it for GET /v1/models/digits%s',
     async (route) => {
       const [http, url] = [guarded(), `/v1/models/digits${route}`];

@@ -17,13 +17,44 @@ function http(overrides: Partial<HttpOptions> = {}) {
     ...overrides,
   });
   onTestFinished(() => made.close());
-  return { get: (url: string) => made.inject({ url }) };
+  return { made, get: (url: string) => made.inject({ url }) };
 }
 
 describe('the HTTP server', () => {
   it('serves no blocks: only the gateway does, which is reachable from the pod alone', async () => {
     const answer = await http().get('/ipfs/bafkreifzjut3te7nhyekklss27nh3k72ysco7y32koao5eei66wof36n5e?format=raw');
     expect(answer.statusCode).toBe(404);
+  });
+});
+
+describe('a client that has no port forward', () => {
+  const catalog = { find: () => [{ name: 'digits', accuracy: 1 } as never], certificate: () => ({}) as never };
+  const server = () => http({ catalog }).made.get('/added-later', async () => 'secret');
+  const strangers = [
+    { remoteAddress: '10.244.1.7' },
+    { remoteAddress: '127.0.0.6' },
+    { headers: { 'x-forwarded-for': '203.0.113.7' } },
+  ];
+
+  it.each(['/status', '/v1/models?q=', '/v1/models/digits/certificate', '/added-later'])(
+    'does not get %s',
+    async (url) => {
+      const made = server();
+      for (const stranger of strangers)
+        for (const method of ['GET', 'HEAD'] as const)
+          expect((await made.inject({ url, method, ...stranger })).statusCode).toBe(403);
+      for (const remoteAddress of ['127.0.0.1', '::1', '::ffff:127.0.0.1'])
+        expect((await made.inject({ url, remoteAddress })).statusCode).toBe(200);
+    },
+  );
+
+  it('gets health, metrics, the names of language models, and what a client of predictions needs', async () => {
+    const made = server();
+    for (const url of ['/healthz', '/readyz', '/metrics', '/v1/models/digits', '/v1/models/digits/metadata'])
+      expect((await made.inject({ url, ...strangers[0] })).statusCode, url).toBe((await made.inject(url)).statusCode);
+    expect((await made.inject({ url: '/v1/models', ...strangers[0] })).json()).toEqual({ object: 'list', data: [] });
+    const call = { method: 'POST', url: '/v1/models/digits:predict', body: '{}' } as const;
+    expect((await made.inject({ ...call, ...strangers[0] })).body).toBe((await made.inject(call)).body);
   });
 });
 
