@@ -1,4 +1,4 @@
-import { rm } from 'node:fs/promises';
+import { chmod, rm } from 'node:fs/promises';
 import { nameFlag } from '../../client/cluster/find-kubeconfig.ts';
 import { failed } from '../../client/errors.ts';
 import { identityOf, proxyDigestOf, startCluster } from '../../embedded/index.ts';
@@ -37,6 +37,9 @@ export async function cluster({ name, stop, debug }: ClusterCommandFlags, io: Io
   const unit = io.env[UNIT_VARIABLE];
   const place = await placeOf(found, unit, io);
   makeFolderSync(place.folder);
+  // A restored copy may have lost its modes. Pods inherit the mask, and their code may write to the machine's /tmp.
+  await chmod(place.folder, 0o700);
+  process.umask(0o077);
   // The folder that a unit has started in may have been replaced.
   if (place.folder !== found.folder) process.chdir(place.folder);
   const image = ownImage();

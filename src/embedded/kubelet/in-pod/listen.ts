@@ -1,5 +1,6 @@
 /** Makes servers of a pod listen on the pod's address instead of the one they ask for, and keeps other users of the machine from them. */
 import { type AddressInfo, Server } from 'node:net';
+import { PORTS } from '../../../api/pod-layout.ts';
 import { admitOwnUserOnly } from '../../../lib/base/index.ts';
 import type { NetworkFiles } from '../network/files.ts';
 import type { PodParameters } from './pod-parameters.ts';
@@ -37,8 +38,9 @@ export function patchListen({ address: own, container, ports }: PodParameters, n
     // A free port of 127.0.0.1 is for child processes, which do not have this module and need the real address.
     const isForChildren = host === '127.0.0.1' && requested?.port === 0;
     const isLocal = requested !== undefined && (LOCAL_HOSTS.has(host) || host === own);
-    if (isLocal) admitOwnUserOnly(this);
     if (!isLocal || isForChildren) return Reflect.apply(listen, this, args) as Server;
+    // Code shows a token that only its user can read. It connects anew for each request, and the check would slow its rounds.
+    if (requested.port !== PORTS.code) admitOwnUserOnly(this);
     if (host === '::' && requested.ipv6Only) {
       const error = new Error(`listen EAFNOSUPPORT: pod ${own} has no IPv6 address`);
       process.nextTick(() => this.emit('error', Object.assign(error, { code: 'EAFNOSUPPORT' })));
