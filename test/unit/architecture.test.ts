@@ -144,7 +144,16 @@ const privacyBudget = 'src/ml/learning/privacy/budget.ts';
 /** Worker threads compute with TensorFlow.js, which the users' library must not reach through learning's index.ts. */
 const compute = 'src/ml/learning/compute.ts';
 /** Entries besides a module's index.ts. The command line uses the first two to answer --help without loading the kinds. */
-const otherEntries = ['src/api/pod-layout.ts', 'src/api/listen-address.ts', reputation, privacyBudget, compute];
+/** Each thread of an embedded pod loads it from the sources. */
+const ownUser = 'src/lib/base/own-user.ts';
+const otherEntries = [
+  ownUser,
+  'src/api/pod-layout.ts',
+  'src/api/listen-address.ts',
+  reputation,
+  privacyBudget,
+  compute,
+];
 
 const layerOf = (module: string): number =>
   layers.findIndex((modules) => (modules as readonly string[]).includes(module));

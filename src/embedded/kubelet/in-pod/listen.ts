@@ -1,7 +1,7 @@
 /** Makes servers of a pod listen on the pod's address instead of the one they ask for, and keeps other users of the machine from them. */
 import { type AddressInfo, Server } from 'node:net';
 import { PORTS } from '../../../api/pod-layout.ts';
-import { admitOwnUserOnly } from '../../../lib/base/index.ts';
+import { admitOwnUserOnly } from '../../../lib/base/own-user.ts';
 import type { NetworkFiles } from '../network/files.ts';
 import type { PodParameters } from './pod-parameters.ts';
 
