@@ -42,7 +42,14 @@ try {
   for (const { seed, folder } of runs) {
     const { out } = await home.done(
       ...['train', script('train.py'), '--name', `seed-${seed}`, '--validators', '3', '--python', python, '-o', 'json'],
-      ...['--privacy', `epsilon=${values.epsilon}`, '--privacy', `steps=${STEPS}`],
+      ...[
+        '--privacy',
+        `epsilon=${values.epsilon}`,
+        '--privacy',
+        `steps=${STEPS}`,
+        '--privacy',
+        `otherRows=seed-${seed}`,
+      ],
       ...['--config', `seed=${seed}`, '--config', `rows=${ROWS}`],
     );
     const { privacy, commonRounds } = JSON.parse(out);

@@ -369,6 +369,8 @@ export const REASONS = {
   CodeFailed: 'CodeFailed',
   /** Training has stopped for good, since all steps of learning.privacy are spent. */
   PrivacyBudgetSpent: 'PrivacyBudgetSpent',
+  /** The Model gets no steps, since its rows would spend more than is allowed, together with those of other Models. */
+  PrivacyBudgetExceeded: 'PrivacyBudgetExceeded',
   /** A job is not trained, since more work would not be paid now. */
   JobPaused: 'JobPaused',
   /** The network has fewer validators than versions.minimumVoters, or none, or a selector matches too few. Audits need two. */

@@ -40,8 +40,10 @@ export const ANNOTATIONS = {
    * uid.
    */
   podIsGone: 'murmuration.dev/pod-is-gone',
-  /** Set by a user to delete a ValidatorNode without waiting until others hold its chunks. Value: its uid. */
+  /** Set by a user to delete a ValidatorNode at once, and to give up the versions and files that only it has. Value: its uid. */
   skipDrain: 'murmuration.dev/skip-drain',
+  /** On the volume of a deleted ValidatorNode: the last copies that it and the keys are kept for, as JSON. */
+  keptFor: 'murmuration.dev/kept-for',
   /** Set by a user so that a Model does not wait for verdicts on its workers, or a Network for its debts. Value: its uid. */
   skipWait: 'murmuration.dev/skip-wait',
   /** On a StakeKeyReservation: when the key was revoked (RFC 3339). No validator can use it any more. */

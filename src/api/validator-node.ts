@@ -151,7 +151,9 @@ const storage = z.object({
   retain: z
     .enum(['Retain', 'Delete'])
     .default('Delete')
-    .describe('Whether the volume and the keys are kept or deleted together with the ValidatorNode.'),
+    .describe(
+      'What happens to the volume and the keys when the ValidatorNode is deleted. Delete: they go as soon as they have no last copy. Retain: they stay.',
+    ),
 });
 
 const ownData = withRules(

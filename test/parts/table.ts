@@ -111,8 +111,18 @@ export const PARTS: Readonly<Record<string, Part>> = {
   },
   losses: {
     about: 'lost volumes, and the advice that leads back to a served version',
-    tests: ['scenario/{finished,lost-volumes,advice-after-loss}.long', 'unit/validator/finished-handover.long'],
-    sources: ['src/validator/replicas', 'src/validator/versions', 'src/operator/model'],
+    tests: [
+      'scenario/{finished,last-copy,lost-volumes,advice-after-loss}.long',
+      'unit/validator/finished-handover.long',
+    ],
+    sources: [
+      'src/validator/replicas',
+      'src/validator/versions',
+      'src/operator/model',
+      'src/operator/node/kept',
+      'src/operator/kept-models',
+      'src/operator/privacy',
+    ],
   },
   sleep: {
     about: 'suspended Models and fleets, and fleets that sleep and wake',

@@ -135,7 +135,8 @@ describe('a fleet that loses volumes', { timeout: patient(600_000) }, () => {
   });
 
   test('starts at the first heights with a new fleet and its new keys', async () => {
-    await shell('kubectl delete mdl target notes loans && kubectl delete vf tern');
+    await shell('kubectl delete mdl target notes loans && kubectl delete vf tern --cascade=foreground');
+    await shell('kubectl delete pvc,secret -l murmuration.dev/fleet=tern');
     const { status } = await hasReason('plateau', 'Replicated', 'VersionLost');
     await home.apply(object('ValidatorFleet', 'owls', { replicas: 2 }));
     const first = await modelWhere('plateau', 'to have a version', (model) => model.status?.version);

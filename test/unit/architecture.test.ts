@@ -47,6 +47,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     'audit',
     'code',
     'config-maps',
+    'kept-models',
     'privacy',
     'policies',
     'tokens',

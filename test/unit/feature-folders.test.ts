@@ -43,6 +43,7 @@ const processes: readonly Process[] = [
       'config-maps',
       'jobs',
       'joint',
+      'kept-models',
       'policies',
       'privacy',
       'tokens',

@@ -211,7 +211,7 @@ export const PAIRS: readonly Pair[] = [
   {
     of: ['restore', 'privacy'],
     is: 'limited',
-    says: 'The Model has a new budget. What the saved version has spent is not counted.',
+    says: 'The Model trains a further run. What the saved version has spent counts only if the ledger of this namespace has it.',
   },
   {
     of: ['restore', 'quantization'],

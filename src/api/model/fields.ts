@@ -220,6 +220,9 @@ const TABLE: Readonly<Record<string, SpecField>> = {
     fields: ['epsilon', 'delta', 'clip', 'steps', 'samplingRate'],
     newValues: { '0.4.0': withLora, '0.6.0': (_, spec) => fieldAt(spec, 'code') !== undefined },
   }),
+  // Only the operator reads these two.
+  'learning.privacy.totalEpsilon': local('0.7.0', { views: [], keepsTrainer: true, olderReaders: 'ignore' }),
+  'learning.privacy.otherRows': local('0.7.0', { views: [], keepsTrainer: true, olderReaders: 'ignore' }),
   'learning.audit': agreed('0.3.0', { fields: [] }),
   // It decides only who computes steps. features.ts refuses it in jobs.
   'learning.workers': agreed('0.4.0', { views: [], fields: ['admit', 'max'] }),

@@ -208,6 +208,11 @@ const modelStatus = z.object({
     .max(64)
     .optional()
     .describe('In a joint network: the uid of the model in the agreement. Validators know the model by it.'),
+  keptUid: z
+    .string()
+    .max(64)
+    .optional()
+    .describe('The uid of the deleted private Model that this one continues. Validators know the model by it.'),
   version: z
     .object({
       cid: z.string().max(128).describe('CID of the version.'),
@@ -448,4 +453,4 @@ export function agreedUidOf(model: Pick<Model, 'metadata' | 'status'>): string |
 
 /** The uid by which validators know a model: in charters, reports, votes and manifests. It is unique only within a network. */
 export const modelUid = (model: Pick<Model, 'metadata' | 'status'>): string =>
-  agreedUidOf(model) ?? model.metadata.uid ?? '';
+  agreedUidOf(model) ?? model.status?.keptUid ?? model.metadata.uid ?? '';

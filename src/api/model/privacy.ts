@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { label } from '../metadata.ts';
 import { decimal, positiveDecimal } from '../quantity.ts';
 import { integer, type Rule, type Transition, withRules } from '../rules.ts';
 import { withCommonRounds } from './common-rounds.ts';
@@ -30,6 +31,16 @@ export const privacy = z.object({
   samplingRate: between('samplingRate', '0.02', '0.00001', '1')
     .default('0.02')
     .describe('Probability that a row takes part in a step, as decimal text. It replaces learning.batchSize.'),
+  totalEpsilon: between('totalEpsilon', '5', '0.1', '1000')
+    .optional()
+    .describe(
+      'What the rows may spend in all private Models of the namespace, also in deleted ones. Default: epsilon.',
+    ),
+  otherRows: label('learning.privacy.otherRows')
+    .optional()
+    .describe(
+      'Declares that the rows are about other people than those of all earlier Models, except for Models with the same value.',
+    ),
 });
 export type Privacy = z.output<typeof privacy>;
 
@@ -39,6 +50,12 @@ export const BUDGET_FIELDS = ['epsilon', 'delta', 'steps', 'samplingRate'] as co
 export const privacyStatus = z.object({
   spentEpsilon: z.string().max(32).describe('Epsilon of the spent steps, at learning.privacy.delta.'),
   spentSteps: z.int().min(0).describe('Steps that were leased to validators, whether they have taken them or not.'),
+  spentByRows: z
+    .string()
+    .max(32)
+    .optional()
+    .describe('Epsilon that the rows have spent in all Models of the namespace, also in deleted ones.'),
+  lostSteps: z.int().min(0).optional().describe('Spent steps that were not taken, since validators were restarted.'),
   noiseMultiplier: z.string().max(32).describe('Standard deviation of the noise, as a multiple of clip.'),
   declaredByCode: z
     .boolean()
@@ -134,7 +151,7 @@ const IS_SAME_BUDGET = BUDGET_FIELDS.map(
 export const privacyTransition: Transition = {
   cel: `${isPrivate('self')} == ${isPrivate('oldSelf')} && (!${isPrivate('self')} || (${IS_SAME_BUDGET}))`,
   says:
-    'learning.privacy cannot be added, removed or changed later, except for its clip. Create a new Model: its epsilon adds to ' +
-    'what this one has spent on the same rows.',
+    'learning.privacy cannot be added, removed or changed later, except for clip, totalEpsilon and otherRows. Create a new ' +
+    'Model: what this one has spent counts for it too.',
   at: '.learning.privacy',
 };

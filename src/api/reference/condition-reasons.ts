@@ -142,6 +142,7 @@ const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
     reasons: [
       REASONS.NotInAgreement,
       REASONS.SuspendRefused,
+      REASONS.PrivacyBudgetExceeded,
       REASONS.Suspended,
       REASONS.Pending,
       REASONS.InProgress,
@@ -188,6 +189,7 @@ const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
       REASONS.RuntimeRefused,
       REASONS.CodeFailed,
       REASONS.PrivacyBudgetSpent,
+      REASONS.PrivacyBudgetExceeded,
       REASONS.JobPaused,
       REASONS.Suspended,
       REASONS.VersionNotFound,

@@ -93,6 +93,9 @@ export interface ModelLine extends VersionsOfModel {
   /** The budget of `learning.privacy`, and how much of it is spent. */
   readonly privacy?: Readonly<Record<'epsilon' | 'delta' | 'steps' | 'spentEpsilon' | 'spentSteps', number>> & {
     readonly declaredByCode?: boolean | undefined;
+    /** Epsilon of its rows in all Models. */
+    readonly spentByRows?: number;
+    readonly lostSteps?: number;
   };
   /** Set once validators have taken all of these steps. */
   readonly budgetSpent?: true;
@@ -243,9 +246,10 @@ function fleetLine(fleet: ValidatorFleet): FleetLine {
 function privacyOf({ spec, status }: Model): ModelLine['privacy'] {
   if (spec.learning.privacy === undefined) return undefined;
   const { epsilon, delta, steps } = spec.learning.privacy;
-  const { spentEpsilon = '0', spentSteps = 0, declaredByCode } = status?.privacy ?? {};
+  const { spentEpsilon = '0', spentSteps = 0, declaredByCode, spentByRows, lostSteps } = status?.privacy ?? {};
   const spent = { spentEpsilon: Number(spentEpsilon), spentSteps, ...(declaredByCode && { declaredByCode }) };
-  return { epsilon: Number(epsilon), delta: Number(delta), steps, ...spent };
+  const more = { ...(spentByRows && { spentByRows: Number(spentByRows) }), ...(lostSteps && { lostSteps }) };
+  return { epsilon: Number(epsilon), delta: Number(delta), steps, ...spent, ...more };
 }
 
 function modelLine(model: Model, { nodes, shards }: Listed, now: number): ModelLine {

@@ -110,9 +110,20 @@ function detailsText(model: ModelLine, width: number): readonly string[] {
   const rollback = model.workers?.rollbacks?.at(-1);
   if (rollback !== undefined) lines.push(`            ${rollbackText(rollback)}`);
   if (model.privacy !== undefined) {
-    const { epsilon, delta, steps, spentEpsilon, spentSteps, declaredByCode } = model.privacy;
-    const used = `${count(spentSteps)} of ${plural(steps, 'step')}${declaredByCode ? ', as the code declares' : ''}`;
+    const {
+      epsilon,
+      delta,
+      steps,
+      spentEpsilon,
+      spentSteps,
+      declaredByCode,
+      spentByRows = 0,
+      lostSteps,
+    } = model.privacy;
+    const lost = lostSteps === undefined ? '' : `, ${count(lostSteps)} of them lost in restarts`;
+    const used = `${count(spentSteps)} of ${plural(steps, 'step')}${lost}${declaredByCode ? ', as the code declares' : ''}`;
     lines.push(`  privacy   epsilon ${spentEpsilon} of ${epsilon} at delta ${delta}  (${used})`);
+    if (spentByRows > spentEpsilon) lines.push(`            its rows have spent ${spentByRows} in all Models`);
   }
   const isWaiting = model.state.phase === 'Waiting' && pretrained?.download === undefined;
   const waits = new Set([isWaiting ? model.state.message : undefined, awaitedVotersText(model.awaitedVoters)]);

@@ -143,6 +143,8 @@ export class ModelWatch {
 
 function checkNotCutShort(model: Model): void {
   const { reason, message } = findCondition(model, MODEL_CONDITIONS.Learning) ?? {};
+  if (reason === REASONS.PrivacyBudgetExceeded)
+    throw failed(`The rows of Model ${model.metadata.name} have too little privacy budget left.`, message);
   if (reason === REASONS.StoppedForHarm || reason === REASONS.NothingTrained)
     throw failed(
       `Model ${model.metadata.name} has not been trained to its end. Any versions from before stay.`,

@@ -35,7 +35,7 @@ export function planAuthority(
 ): AuthorityPlan {
   const where = `Secret ${namespace}/${AUTHORITY_SECRET}`;
   const restore = `Restore it from the backup of \`murmur key export\``;
-  const startAgain = `or, to start again with new validators, delete ConfigMap ${namespace}/${AUTHORITY_RECORD} and every ValidatorFleet and ValidatorNode, which deletes their keys, volumes and models`;
+  const startAgain = `or, to start again with new validators, delete ConfigMap ${namespace}/${AUTHORITY_RECORD} and every ValidatorFleet and ValidatorNode, whose volumes and keys stay only if they have a last copy`;
   if (secret.is === 'absent') {
     if (recorded === undefined) return { do: 'make' };
     const message = `${where} with the authority key ${recorded.authority} is gone. ${restore}, ${startAgain}.`;

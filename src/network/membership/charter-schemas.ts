@@ -30,6 +30,7 @@ import {
   digestText,
   factorPercent,
   holderText,
+  MAX_KEPT_MODELS,
   MAX_OWNERS,
   nameText,
   networkText,
@@ -76,6 +77,7 @@ const member = z
     addresses: z.array(addressText).max(8),
     owner: ownerText.exactOptional(),
     knowsUploads: z.literal(true).exactOptional(),
+    keptModels: z.array(uidText).max(MAX_KEPT_MODELS).exactOptional(),
   })
   .refine((m) => m.weight === 0 || m.stakeKey !== '', 'has a weight but no stake key');
 

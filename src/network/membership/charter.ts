@@ -51,6 +51,8 @@ export interface Member {
   readonly owner?: string;
   /** Set for operators from 0.4.0. Earlier ones leave uploads out of the charter, which must not delete them. */
   readonly knowsUploads?: true;
+  /** Set for the operator: the uids of models that the charter lacks, and whose versions and files must stay. */
+  readonly keptModels?: readonly string[];
 }
 
 /** The agreement under which a network of several owners runs. */
@@ -236,6 +238,10 @@ export interface Charter {
   /** Models that `openCharter` left out of `models`, to be reported. Not part of the signed charter. */
   readonly unreadable?: readonly UnreadableModel[];
 }
+
+/** The uids of models that nobody trains or serves, but that stay on the volumes. */
+export const keptModelsOf = (charter: Partial<Pick<Charter, 'members'>> | undefined): readonly string[] =>
+  charter?.members?.find(({ role }) => role === 'observer')?.keptModels ?? [];
 
 /** The members that train a model and vote on its versions. */
 export const trainersOf = (members: readonly Member[], { spec }: Pick<CharterModel, 'spec'>): readonly Member[] =>

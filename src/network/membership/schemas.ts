@@ -13,6 +13,9 @@ export const count = z.int().nonnegative();
 
 export const uidText = z.string().min(1).max(64);
 
+/** Most models that a charter can tell validators to keep. */
+export const MAX_KEPT_MODELS = 256;
+
 /** A Kubernetes name. */
 export const nameText = z.string().min(1).max(253);
 

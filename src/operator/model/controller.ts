@@ -1,8 +1,9 @@
-import { type ModelStatus, modelUid, serviceName } from '../../api/index.ts';
+import { LABELS, type ModelStatus, modelUid, serviceName } from '../../api/index.ts';
 import {
   Controller,
   type Existing,
   Namespace,
+  PersistentVolumeClaim,
   type ReconcileContext,
   type ReconcileResult,
   Service,
@@ -11,6 +12,7 @@ import { Model, ModelShard, ValidatorNode } from '../kinds.ts';
 import { migrateModel } from '../migrate/migrate-model.ts';
 import { needsMigration } from '../migrate/stored-model.ts';
 import { effectiveSpec, isServed } from '../objects/effective-spec.ts';
+import { keeperOf } from '../objects/kept-volume.ts';
 import { networkKey } from '../objects/network-key.ts';
 import { isAsleep, isStopped } from '../objects/stopped.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
@@ -24,6 +26,7 @@ import { keysOf, lookup, watched } from '../watch/watched.ts';
 import type { ApiKeys } from './api-keys.ts';
 import { stagesOf, tooFewLayers } from './division.ts';
 import { modelEvents } from './events.ts';
+import { keptFilesPart, withKeptVolumes } from './kept-volumes.ts';
 import { isOnServersAlone, isOutOfService, learnersOf } from './learners.ts';
 import { Curves } from './learning-curve.ts';
 import type { ModelMetrics } from './metrics.ts';
@@ -103,6 +106,12 @@ export function modelController(deps: ModelDependencies, features: readonly Mode
           ],
         },
       )
+      .watches(
+        PersistentVolumeClaim,
+        ({ metadata: { namespace = '', labels } }, stores) =>
+          keysOf(lookup.modelsOf(stores, namespace, labels?.[LABELS.network] ?? '')),
+        { ...watched.volumes, on: ({ metadata }) => [metadata.annotations, metadata.deletionTimestamp] },
+      )
       .owns(Service, watched.services)
       .reads(Namespace)
       .on(deps.reports.models)
@@ -135,7 +144,14 @@ async function reconcileModel(
   const seen = { model, shards: shards(), namespaceTerminating, stages, hasNoShards };
   const actions = planModel(seen);
   if (actions.length > 0) await checkUnchanged(context, Model, model);
-  const parts = await Promise.all(features.map((feature) => feature.part(stores, model, context)));
+  const left = lookup
+    .keptVolumesOf(stores, namespace, model.spec.network)
+    .filter(
+      (volume) =>
+        stores.of(ValidatorNode).get({ namespace, name: keeperOf(volume) })?.spec.network !== model.spec.network,
+    );
+  const ofFeatures = await Promise.all(features.map((feature) => feature.part(stores, model, context)));
+  const parts = [...ofFeatures, keptFilesPart(model, left)];
   const refused = [
     ...parts.flatMap((part) => part.refusals ?? []),
     ...(await perform(context, actions)),
@@ -148,11 +164,8 @@ async function reconcileModel(
   if (apiKey?.isChanged) deps.reports.networks.wake(networkKey(namespace, model.spec.network));
   const overlay = `${namespace}/${model.spec.network}`;
   const spec = effectiveSpec(model);
-  const received = {
-    model,
-    now: deps.now(),
-    ...learnersOf(spec, everyNode(), (node) => deps.reports.received(overlay, node)),
-  };
+  const present = learnersOf(spec, everyNode(), (node) => deps.reports.received(overlay, node));
+  const received = { model, now: deps.now(), ...present, learners: withKeptVolumes(model, present.learners, left) };
   const { target } = model.spec.learning;
   // Training starts again with other data, and after the weights were lost.
   const run = `${model.metadata.uid} ${model.status?.startedAt}`;

@@ -105,7 +105,7 @@ function startAgainText(found: Findings, lost: Version): string {
   if (learners.length === 0)
     return `The Model starts again once its network has validators. Apply their ValidatorFleet, and check with: murmur status -n ${model.metadata.namespace}`;
   if (findCondition(model, 'Learning')?.reason === REASONS.PrivacyBudgetSpent)
-    return `The privacy budget is spent, so the Model cannot start again. A new Model would spend a second budget on the same rows. Delete this one: kubectl delete mdl ${nameOf(model)}`;
+    return `The privacy budget is spent, so the Model cannot start again. A new Model on the same rows needs learning.privacy.totalEpsilon. Delete this one: kubectl delete mdl ${nameOf(model)}`;
   if (resumeFrom !== undefined)
     return `To start again, remove learning.resumeFrom: kubectl patch mdl ${nameOf(model)} --type merge -p '{"spec":{"learning":{"resumeFrom":null}}}'`;
   const waiting = `Validators train the Model from the start. Wait for its next version: ${waitCommand(model, "jsonpath='{.status.version.cid}'")}`;

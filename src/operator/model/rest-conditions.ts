@@ -4,6 +4,7 @@ import { isServed, isSuspended } from '../objects/effective-spec.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import type { Findings } from './findings.ts';
 import { SUSPENDED } from './improving.ts';
+import { onKeptVolumes } from './kept-volumes.ts';
 import { whyNothingToPull } from './lost-conditions.ts';
 import { areAsleep, type ModelWorld } from './world.ts';
 
@@ -20,11 +21,11 @@ export function stopped(type: string, world: ModelWorld): DesiredCondition {
   );
 }
 
-/** Undefined unless the only validators that stay are new ones, as when all sleepers of a fleet were just deleted. */
-export const whyNotStarted = ({ learners }: Pick<ModelWorld, 'learners'>): string | undefined =>
-  learners.every(({ leaving, awaitsOthers }) => leaving || awaitsOthers)
+/** Undefined unless the only validators that stay are new ones, as when all sleepers of a fleet were just deleted, or none stays. */
+export const whyNotStarted = (world: Pick<ModelWorld, 'model' | 'learners'>): string | undefined =>
+  world.learners.every(({ leaving, awaitsOthers }) => leaving || awaitsOthers)
     ? 'New validators start once those that have the model run again. See murmur status.'
-    : undefined;
+    : onKeptVolumes(world);
 
 /** Whether the Service of a Model leads to a pod that holds requests. */
 const holdsRequests = ({ model, learners, others = [] }: ModelWorld): boolean =>

@@ -20,6 +20,8 @@ export interface Learner {
   readonly leaving: boolean;
   /** Its fleet is scaled to zero. It has no pod, but keeps its volume. */
   readonly stopped?: boolean;
+  /** Its ValidatorNode is gone, and only its volume is left. */
+  readonly isKeptVolume?: boolean;
   /** Its fleet has fallen asleep. The pod may still be stopping. */
   readonly isAsleep?: boolean;
   /** It has no pod only because the validators that have a Model do not run yet. */

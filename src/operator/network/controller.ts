@@ -211,6 +211,9 @@ async function recordCharter(
     return signed === undefined || charter === undefined ? undefined : { signed, charter, sets, isVotingChanging };
   }
   const { stores, key, client, log, events } = context;
+  const first = world.parts?.flatMap((part) => part.beforeRecording?.(plan.content) ?? []) ?? [];
+  const [refusal] = await perform(context, first);
+  if (refusal !== undefined) throw new Error(`the next charter of ${world.network} waits: ${refusal.message}`);
   const charter: Charter = {
     network: world.network,
     seq: plan.seq,

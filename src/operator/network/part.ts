@@ -44,6 +44,8 @@ export interface CharterPart extends RoomRule {
   readonly shownByNodes?: unknown;
   /** For content that changes without any event. */
   readonly requeueAfterMs?: number;
+  /** What must be stored before a charter with this content is. */
+  beforeRecording?(content: CharterContent): readonly Action[];
   /** Performed once the charter is recorded. */
   readonly actions?: readonly Action[];
 }

@@ -9,6 +9,7 @@ import {
 } from '../../api/index.ts';
 import {
   type AnyKind,
+  ConfigMap,
   Conflict,
   Controller,
   Namespace,
@@ -24,6 +25,7 @@ import {
 } from '../../lib/kube/index.ts';
 import { Model, ModelShard, Network, StakeKeyReservation, ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { whyPaused } from '../model/improving.ts';
+import { markOf } from '../objects/kept-volume.ts';
 import { isUserProvidedKey } from '../objects/key-secret.ts';
 import { peerIdOf, stakeKeyOf } from '../objects/pod.ts';
 import { isReservedFor } from '../objects/reservation.ts';
@@ -43,6 +45,8 @@ import { changedField } from './changed-field.ts';
 import { buildPod } from './children/pod.ts';
 import { FORCE_DELETED_POLL_MS } from './force-deleted-pod.ts';
 import { givenUpEvents, givenUpVersions } from './given-up-versions.ts';
+import { observeKeptVolume } from './kept/observe.ts';
+import { planKeptVolume } from './kept/plan.ts';
 import { sourcesOf } from './model-sources.ts';
 import { type NodeDependencies, observeNode } from './observe.ts';
 import { isControlledBy } from './ownership.ts';
@@ -63,6 +67,9 @@ const USER_SECRET_RESYNC_MS = 60_000;
 
 /** How often a validator that waits for its queue or for a Model looks at the others, whose changes cause no reconcile. */
 const WAITING_POLL_MS = 2_000;
+
+/** How often it is checked whether a kept volume is still needed, or has to be fetched from. */
+const KEPT_POLL_MS = 2_000;
 
 /** Conditions whose changes are recorded as events. */
 const WITH_EVENTS = allBut(NODE_CONDITIONS, 'PodReady', 'Connected', 'ShardsHeld', 'Learning', 'VolumeSized');
@@ -118,6 +125,7 @@ export function nodeController(deps: NodeDependencies, features: readonly NodeFe
     )
     .watches(Node, (kubeNode, stores) => keysOf(lookup.podsOn(stores, kubeNode)), watched.kubeNodes)
     .reads(ValidatorFleet, watched.fleets)
+    .reads(ConfigMap, watched.keptModels)
     .on(deps.reports.nodes)
     .run((context) => reconcileNode(context, { ...deps, features, writer }));
 }
@@ -158,7 +166,7 @@ async function reconcileNode(context: ReconcileContext, deps: ReconcileDependenc
   let last = '';
   for (let round = 0; round < MAX_ROUNDS; round++) {
     const world = await observeNode(context, deps, refused);
-    if (world === undefined) return {};
+    if (world === undefined) return reconcileKeptVolume(context, deps);
     const actions = planNode(world);
     const plan = canonical(actions.map((action) => ({ ...action, kind: undefined })));
     // The same plan again: its effect is not in the cache yet, or it was refused. The change will enqueue this key.
@@ -187,11 +195,23 @@ async function reconcileNode(context: ReconcileContext, deps: ReconcileDependenc
       const now = await observeNode(context, deps, refused);
       return now === undefined ? {} : finish(context, now, deps, true);
     }
-    if (actions.some((action) => action.do === 'finalizer' && !action.present)) return {};
+    if (actions.some((action) => action.do === 'finalizer' && !action.present))
+      return requeueAfter(markOf(world.volume) && KEPT_POLL_MS);
   }
   throw new Error(
     `ValidatorNode ${context.key.name} still needs changes after ${MAX_ROUNDS} rounds: its plan does not converge`,
   );
+}
+
+/** It has the key of its ValidatorNode, so that no successor gets keys that are being deleted. */
+async function reconcileKeptVolume(context: ReconcileContext, { reports }: NodeDependencies): Promise<ReconcileResult> {
+  const kept = observeKeptVolume(context.stores, reports, context.key);
+  if (kept === undefined) return {};
+  const actions = planKeptVolume(kept);
+  if (actions.length > 0) await checkUnchanged(context, PersistentVolumeClaim, kept.volume);
+  for (const { reason, message } of await perform(context, actions))
+    context.events.record(kept.volume, { type: 'Warning', reason, action: 'Apply', note: message });
+  return { requeueAfterMs: KEPT_POLL_MS };
 }
 
 /**
@@ -277,6 +297,7 @@ async function finish(
       ? USER_SECRET_RESYNC_MS
       : undefined,
     pollDelayMs(world),
+    (world.awaitedVolume ?? markOf(world.volume)?.copies.find(({ of }) => of === 'versions')) && KEPT_POLL_MS,
     needsPlace(world) || world.modelAtRest !== undefined || waitsForModel(world.node) ? WAITING_POLL_MS : undefined,
     ...deps.features.map((feature) => feature.requeueAfterMs?.(status)),
   );

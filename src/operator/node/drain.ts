@@ -1,8 +1,9 @@
 import { ANNOTATIONS, findCondition, isTrue, REASONS } from '../../api/index.ts';
 import type { ModelShard, ValidatorNode } from '../kinds.ts';
+import { markOf } from '../objects/kept-volume.ts';
 import { isPodReady } from '../objects/pod.ts';
 import { hasRun, isCordoned, isResting, restOf, resumeText } from '../objects/rest.ts';
-import { isCertified, isWanted } from '../objects/shard.ts';
+import { hasTrainedChunks, isCertified, isWanted } from '../objects/shard.ts';
 import { isSuspended, mustStop, stopText, waitsForModel } from '../objects/stopped.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import { DELETION_WARNING } from '../reconcile/deletion-warning.ts';
@@ -48,6 +49,9 @@ export function drainOf(world: NodeWorld): Drain {
       canTerminate: true,
       condition: trueCondition('Drained', REASONS.Deleting, 'The namespace is being deleted.'),
     };
+  // Others may have joined since it was marked, but cannot fetch anything without its pod.
+  if (isDeleted && world.pod === undefined && markOf(world.volume)?.copies.some(({ of }) => of === 'versions'))
+    return { canTerminate: true, condition: trueCondition('Drained', REASONS.Deleting, 'Its volume is kept.') };
   if (hasReplays(world) && annotations?.[ANNOTATIONS.skipDrain] !== uid) {
     const message = `Waiting for its replays of the results of workers. To delete it without waiting: kubectl annotate vn ${name} ${ANNOTATIONS.skipDrain}=${uid}`;
     return { canTerminate: false, condition: falseCondition('Drained', REASONS.Draining, message) };
@@ -125,9 +129,6 @@ function keepsLastCopy({ node, pod, volume, heirs, uploads = [] }: NodeWorld, sh
     shards.some(({ shard, verified }) => verified === 0 && hasTrainedChunks(shard))
   );
 }
-
-const hasTrainedChunks = ({ status }: ModelShard): boolean =>
-  (status?.chunks ?? 0) + (status?.retainedChunks ?? 0) > (status?.base?.chunks ?? 0);
 
 function heirText({ node, heirs, uploads = [] }: NodeWorld, shards: readonly Handover[]): string {
   const heir = heirs?.temporary.find(({ metadata }) => metadata.deletionTimestamp === undefined);
@@ -221,7 +222,7 @@ type Stuck = readonly ['UnderReplicated' | 'CapacityExceeded', string];
 function whyUploadsStay(uploads: readonly UploadHandover[]): Stuck | undefined {
   const upload = uploads.find(({ wanted }) => wanted === 0);
   if (upload === undefined) return undefined;
-  const otherwise = `To continue without it, delete this ValidatorNode, and send the file again with murmur train. ${DELETION_WARNING}`;
+  const otherwise = `To continue without it, delete this ValidatorNode. ${DELETION_WARNING}`;
   return upload.lacksRoom
     ? [
         REASONS.CapacityExceeded,

@@ -29,6 +29,7 @@ import { whyPaused } from '../model/improving.ts';
 import type { AuthorityKeeper } from '../network/authority-keeper.ts';
 import type { CharteredPeers } from '../network/chartered-peers.ts';
 import { longestRoundMs } from '../objects/effective-spec.ts';
+import { markOf } from '../objects/kept-volume.ts';
 import { isUserProvidedKey } from '../objects/key-secret.ts';
 import { isReturning } from '../objects/rest.ts';
 import { mustStop } from '../objects/stopped.ts';
@@ -42,6 +43,7 @@ import { allHaveZones } from './children/placement-hints.ts';
 import { isInService } from './drain.ts';
 import { confirmedBy, forceDeletedPod, type TerminatedPods } from './force-deleted-pod.ts';
 import { heirsOf } from './heirs.ts';
+import { awaitedVolume, keepingOf } from './kept/observe.ts';
 import { keyHolder } from './key-holder.ts';
 import type { KeySecret } from './keys.ts';
 import type { NodeMetrics } from './metrics.ts';
@@ -92,6 +94,9 @@ export async function observeNode(
       : stores.of(StakeKeyReservation).get({ namespace: '', name: reservationName(publicKey) });
   const setting = deps.settings.of(stores, namespace, node.spec.network);
   const validators = () => lookup.nodesOf(stores, namespace, node.spec.network);
+  const volume = stores.of(PersistentVolumeClaim).get({ namespace, name: names.volume(name) });
+  const isDeleted = node.metadata.deletionTimestamp !== undefined;
+  const keptIn = markOf(volume) && volume?.metadata.labels?.[LABELS.network];
   return {
     node,
     now,
@@ -104,7 +109,13 @@ export async function observeNode(
       stake.is === 'key' && reservation === undefined
         ? keyHolder(stores, deps.releasedKeys, node, stake.name)
         : undefined,
-    volume: stores.of(PersistentVolumeClaim).get({ namespace, name: names.volume(name) }),
+    volume,
+    keeping: isDeleted || keptIn ? keepingOf(stores, deps.reports, namespace, keptIn ?? node.spec.network) : undefined,
+    hasSeat:
+      isDeleted &&
+      deps.reports.of(network)?.charter.members.some(({ peerId, owner }) => owner && peerId === node.status?.peerId) ===
+        true,
+    awaitedVolume: pod === undefined ? awaitedVolume(stores, deps.chartered, node) : undefined,
     service: stores.of(Service).get(key),
     pod,
     forceDeleted:

@@ -31,6 +31,8 @@ import { buildService } from './children/service.ts';
 import { buildVolume } from './children/volume.ts';
 import { drainOf } from './drain.ts';
 import { gracefulDeletion } from './grace-period.ts';
+import { lastCopiesOf } from './kept/last-copies.ts';
+import { isKeptForOthers, planMark, planTakeover } from './kept/plan.ts';
 import { wantedPodHash } from './kept-pod.ts';
 import { checkKey, type KeySecret } from './keys.ts';
 import { isControlledBy, isFromPredecessor, isLabelled } from './ownership.ts';
@@ -45,7 +47,7 @@ import type { NodeWorld } from './world.ts';
  *     finalizer -> keys, volume, service -> reservation -> status records them -> charter contains it -> pod
  *     fleet scaled to zero -> chunks handed over to validators that keep running -> pod gone
  *     deleted while stopped -> others are woken -> charter contains it -> pod -> drained
- *     drained -> pod gone -> volume and keys (unless retained), reservation -> finalizer
+ *     drained -> last copies marked -> pod gone -> volume and keys (unless retained or marked), reservation -> finalizer
  *
  * Invariants (test/unit/operator/node/plan.test.ts): no key is created if one was recorded before; no pod exists before its
  * keys are recorded and its stake key is reserved; the reservation is deleted only after the pod has stopped.
@@ -55,7 +57,7 @@ export function planNode(world: NodeWorld): readonly Action[] {
   if (node.metadata.deletionTimestamp !== undefined) return [...planRemoval(world), ...planConvicted(world)];
   if (node.spec.paused || world.namespaceTerminating) return [];
   if (!hasFinalizer(node)) return [{ do: 'finalizer', kind: ValidatorNode, object: node, present: true }];
-  return [...planKeys(world), ...planVolume(world), ...planService(world), ...planPod(world), ...planConvicted(world)];
+  return [planKeys, planVolume, planTakeover, planService, planPod, planConvicted].flatMap((plan) => plan(world));
 }
 
 const hasFinalizer = (node: ValidatorNode): boolean => node.metadata.finalizers?.includes(FINALIZER) ?? false;
@@ -141,6 +143,7 @@ function planPod(world: NodeWorld): readonly Action[] {
     if (world.modelAtRest !== undefined || waitsForModel(node)) return [];
     if (world.volume?.metadata.deletionTimestamp !== undefined || isVolumeTaken(world)) return [];
     if (world.forceDeleted !== undefined && !isProtected(world)) return [];
+    if (world.awaitedVolume !== undefined || isKeptForOthers(world)) return [];
     if (needsPlace(world) && world.place === undefined) return [];
     const built = buildPod(node, setting, world.volume?.metadata.uid);
     const object = inPlace(withPlacementHints(built, node, world.hasZones), world.place);
@@ -231,6 +234,9 @@ function planRemoval(world: NodeWorld): readonly Action[] {
   const { node, pod } = world;
   if (!hasFinalizer(node)) return [];
   const { canTerminate, waitsForFleet } = drainOf(world);
+  // First, since shards forget a holder that has stopped.
+  const marks = canTerminate && !world.namespaceTerminating ? planMark(world) : [];
+  if (marks.length > 0) return marks;
   if (pod !== undefined && isControlledBy(pod, node)) {
     if (pod.metadata.deletionTimestamp !== undefined) return confirmedGone(node, pod);
     if (canTerminate) return [gracefulDeletion(world, pod)];
@@ -275,7 +281,7 @@ function planCleanup(world: NodeWorld): readonly Action[] {
   if (service !== undefined && service.metadata.deletionTimestamp === undefined && isControlledBy(service, node)) {
     actions.push(deletion(Service, service));
   }
-  if (node.spec.storage.retain === 'Retain') return actions;
+  if (node.spec.storage.retain === 'Retain' || isKeptForOthers(world) || lastCopiesOf(world).length > 0) return actions;
   if (volume !== undefined && volume.metadata.deletionTimestamp === undefined && isLabelled(volume, node)) {
     actions.push(deletion(PersistentVolumeClaim, volume));
   }

@@ -20,6 +20,7 @@ import {
   SUSPENDED,
   TARGET_REACHED,
 } from '../model/improving.ts';
+import { discardCommand, keeperOf } from '../objects/kept-volume.ts';
 import { validatorImage } from '../objects/pod.ts';
 import { isReservedFor } from '../objects/reservation.ts';
 import { mustStop, stopText } from '../objects/stopped.ts';
@@ -205,13 +206,20 @@ function withoutAuthority({ authorityProblem }: NodeWorld): DesiredCondition | u
   return falseCondition('Ready', REASONS.KeyMissing, `${effect} ${authorityProblem}`);
 }
 
-function ownPodCondition({ node, pod, kubeNode, failed, modelAtRest, now }: NodeWorld): DesiredCondition {
+function ownPodCondition(world: NodeWorld): DesiredCondition {
+  const { node, pod, kubeNode, failed, modelAtRest, awaitedVolume, now } = world;
   if (pod === undefined && modelAtRest !== undefined) return modelAtRest;
   if (pod === undefined && mustStop(node))
     return falseCondition(
       'PodReady',
       REASONS.ScaledToZero,
       `The fleet is ${stopText(node)}. The volume and the keys are kept.`,
+    );
+  if (awaitedVolume !== undefined)
+    return falseCondition(
+      'PodReady',
+      REASONS.Pending,
+      `The pod starts when ${keeperOf(awaitedVolume)} has joined, whose kept volume has versions of a Model. To give these up: ${discardCommand(awaitedVolume)}`,
     );
   const isBackingOff = pod?.metadata.deletionTimestamp === undefined && failed !== undefined && failed.replaceAt > now;
   return pod !== undefined && isBackingOff

@@ -1,5 +1,7 @@
+import { LABELS } from '../../api/index.ts';
 import { PersistentVolumeClaim, Pod, Service } from '../../lib/kube/index.ts';
 import { nameTaken, type Refusal } from '../reconcile/refusal.ts';
+import { isKeptForOthers } from './kept/plan.ts';
 import { isControlledBy, isFromPredecessor, isLabelled } from './ownership.ts';
 import type { NodeWorld } from './world.ts';
 
@@ -26,6 +28,15 @@ export function takenName(world: NodeWorld): Refusal | undefined {
       message:
         `ConfigMap ${charterTaken} exists but does not contain the charter of network ${node.spec.network}, so its validators ` +
         `cannot start. Rename or delete the ConfigMap, or choose another spec.network.`,
+    };
+  }
+  if (volume !== undefined && isKeptForOthers(world)) {
+    const network = volume.metadata.labels?.[LABELS.network];
+    return {
+      reason: 'NameTaken',
+      message:
+        `PersistentVolumeClaim ${volume.metadata.name} is kept for a validator of network ${network}, since it has last copies. ` +
+        `Use another name, or give them up: kubectl delete pvc ${volume.metadata.name} -n ${node.metadata.namespace}`,
     };
   }
   if (volume !== undefined && isVolumeTaken(world)) {

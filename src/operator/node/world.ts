@@ -10,6 +10,7 @@ import type { ReceivedReport } from '../reports/received-report.ts';
 import type { PodSetting } from './children/pod.ts';
 import type { ForceDeletedPod } from './force-deleted-pod.ts';
 import type { Heirs } from './heirs.ts';
+import type { Keeping } from './kept/keeping.ts';
 import type { KeyHolder } from './key-holder.ts';
 import type { KeySecret } from './keys.ts';
 import type { FailedPod } from './pod-failures.ts';
@@ -66,6 +67,12 @@ export interface NodeWorld {
   readonly heirs?: Heirs | undefined;
   /** Its condition PodReady, if it must not run before the validators that have a Model do. */
   readonly modelAtRest?: DesiredCondition | undefined;
+  /** Only while it is being deleted, or its volume is marked as kept. */
+  readonly keeping?: Keeping | undefined;
+  /** The charter names it as a seat of a joint network. Only looked up while it is being deleted. */
+  readonly hasSeat?: boolean;
+  /** A kept volume whose validator must join the network before this one starts. */
+  readonly awaitedVolume?: PersistentVolumeClaim | undefined;
   /** Number of other validators in the network, without those of fleets that are scaled to zero. */
   readonly others: number;
   /** Its last report, and how others rate it; undefined if it has not reported. */

@@ -8,6 +8,10 @@ export type Holder = NonNullable<ModelShardStatus['holders']>[number];
 export const isCertified = ({ status }: ModelShard): boolean =>
   status?.versionCid !== undefined && (status.chunks ?? 0) + (status.retainedChunks ?? 0) > 0;
 
+/** Whether it has chunks beside those of a pretrained base, which can be downloaded again. */
+export const hasTrainedChunks = ({ status }: ModelShard): boolean =>
+  (status?.chunks ?? 0) + (status?.retainedChunks ?? 0) > (status?.base?.chunks ?? 0);
+
 /**
  * The CID of the version that a shard names by its number; undefined if it names none, or one that is not stored. The shard's own status remembers
  * it, since the Model no longer lists a version that only this shard keeps.

@@ -5,6 +5,8 @@ import type { LeaseReport, ModelReport } from '../../network/overlay/index.ts';
 import type { Model } from '../kinds.ts';
 import type { CharterPart } from '../network/part.ts';
 import type { NewReport } from '../reports/validator-reports.ts';
+import type { Standing } from './admission.ts';
+import { type Ledger, type PrivateModel, planEntries, withSteps } from './ledger.ts';
 
 /** A validator gets its share of the budget in this many leases. More lose fewer steps in a restart, but need more charters. */
 const LEASES_PER_VALIDATOR = 8;
@@ -20,6 +22,8 @@ export interface LeaseWorld {
   readonly recorded: PrivacyLedger | undefined;
   /** In the status of the Model, which outlasts the charter. */
   readonly spentInStatus: number;
+  /** False if the rows have no budget left for this Model, or there is no ledger to record steps in. Default: true. */
+  readonly isAdmitted?: boolean;
   /** One for each running validator of this cluster: its recent report on the model, if there is one. */
   readonly reports: readonly (Pick<ModelReport, 'privacy' | 'problem'> | undefined)[];
 }
@@ -28,11 +32,13 @@ export interface LeaseWorld {
  * Leases steps of DP-SGD to validators that are running out. Steps are numbered, and each number is leased once. Pure.
  *
  * Guarantees
- * - A step counts as spent in the charter that leases it, and that charter is stored before it is sent. Nothing is ever given back.
+ * - A step counts as spent in the charter that leases it, and that charter is stored before it is sent. The ledger of the namespace
+ *   has the step before that. Nothing is ever given back.
  * - The count is the highest of the charter, the status, and what validators have seen. One of them is enough to keep it.
  * - All validators share the budget, since nobody knows whether their files have rows in common.
  */
-export function planLeases({ privacy, roundSteps, recorded, spentInStatus, reports }: LeaseWorld): PrivacyLedger {
+export function planLeases(world: LeaseWorld): PrivacyLedger {
+  const { privacy, roundSteps, recorded, spentInStatus, reports, isAdmitted = true } = world;
   const { steps } = privacy;
   const terms = termsOf(privacy);
   // The API server refuses such a change, but an agreement between owners could make it.
@@ -42,7 +48,7 @@ export function planLeases({ privacy, roundSteps, recorded, spentInStatus, repor
   const before = recorded?.leases ?? [];
   // The first validator to read its data must not use up the budget alone.
   const isLoading = reports.some((report) => report !== undefined && (report.privacy ?? report.problem) === undefined);
-  if (isLoading || 2 * ready.length <= reports.length) return { terms, spent, leases: before };
+  if (!isAdmitted || isLoading || 2 * ready.length <= reports.length) return { terms, spent, leases: before };
 
   const unit = roundSteps ?? 1;
   const share = Math.ceil(steps / reports.length);
@@ -98,27 +104,43 @@ function roundStepsOf(spec: ModelSpec): number | undefined {
   return settingsOf(spec).localSteps;
 }
 
-/** Adds a ledger to each model with `learning.privacy`. @param reportsOn see LeaseWorld.reports */
-export const leasesPart = (
-  objects: readonly Model[],
-  reportsOn: (uid: string) => LeaseWorld['reports'],
-): CharterPart => ({
+export interface LeasesOptions {
+  /** The Models of the network. */
+  readonly objects: readonly Model[];
+  readonly ledger: Ledger | undefined;
+  /** Those of them that are private. */
+  readonly own: readonly PrivateModel[];
+  readonly standings: ReadonlyMap<string, Standing>;
+  /** See LeaseWorld.reports. */
+  readonly reportsOn: (uid: string) => LeaseWorld['reports'];
+}
+
+/** Adds the leases to each model with `learning.privacy`, and records their steps in the ledger first. */
+export const leasesPart = ({ objects, ledger, own, standings, reportsOn }: LeasesOptions): CharterPart => ({
   content(content, { newest }) {
     const models = content.models.map((model) => {
       const { privacy } = model.spec.learning;
       if (privacy === undefined) return model;
-      const spentInStatus =
-        objects.find(({ metadata }) => metadata.name === model.name)?.status?.privacy?.spentSteps ?? 0;
-      const ledger = planLeases({
+      const shown = objects.find(({ metadata }) => metadata.name === model.name)?.status?.privacy?.spentSteps ?? 0;
+      const recorded = newest.find(({ uid }) => uid === model.uid)?.privacy;
+      // The spec of an agreed Model follows its agreement a moment later.
+      const known = own.find((one) => one.uid === model.uid && termsOf(one.privacy) === termsOf(privacy));
+      const leases = planLeases({
         privacy,
         roundSteps: roundStepsOf(model.spec),
-        recorded: newest.find(({ uid }) => uid === model.uid)?.privacy,
-        spentInStatus,
+        recorded,
+        // The ledger is ahead of the charter for a moment, which must not use up the steps of a lease.
+        spentInStatus: recorded === undefined ? Math.max(shown, known?.entry.steps ?? 0) : shown,
+        isAdmitted: ledger !== undefined && known !== undefined && standings.get(known.key)?.refusal === undefined,
         reports: reportsOn(model.uid),
       });
-      return { ...model, privacy: { ...ledger, ...(model.spec.code && { shown: spentInStatus }) } };
+      return { ...model, privacy: { ...leases, ...(model.spec.code && { shown }) } };
     });
     return { ...content, models };
+  },
+  beforeRecording({ models }) {
+    const spent = own.map((one) => withSteps(one, models.find(({ uid }) => uid === one.uid)?.privacy?.spent ?? 0));
+    return ledger === undefined ? [] : planEntries(ledger, spent);
   },
 });
 

@@ -4,7 +4,7 @@ import { type ModelSeries, OF_MODEL } from '../model/metrics.ts';
 export function privacyMetrics(gauges: Gauges): ModelSeries {
   const epsilon = gauges.add({
     name: 'murmuration_model_privacy_epsilon',
-    help: 'Epsilon of a model with learning.privacy, by state: spent, or budget.',
+    help: 'Epsilon of a model with learning.privacy, by state: spent, budget, or rows for what its rows have spent in all Models.',
     labels: [...OF_MODEL, 'state'],
   });
   const budgetSpent = gauges.add({
@@ -16,6 +16,11 @@ export function privacyMetrics(gauges: Gauges): ModelSeries {
     const [budget, spent] = [spec.learning.privacy, status?.privacy];
     show(epsilon, { ...labels, state: 'budget' }, budget && Number(budget.epsilon));
     show(epsilon, { ...labels, state: 'spent' }, spent && Number(spent.spentEpsilon));
+    show(
+      epsilon,
+      { ...labels, state: 'rows' },
+      spent?.spentByRows === undefined ? undefined : Number(spent.spentByRows),
+    );
     show(budgetSpent, labels, budget && spent && Number(spent.spentSteps >= budget.steps));
   };
 }

@@ -1,4 +1,4 @@
-import { hasCommonRounds, type ModelStatus, type Privacy, REASONS } from '../../api/index.ts';
+import { hasCommonRounds, type ModelStatus, PRIVACY_LEDGER, type Privacy, REASONS } from '../../api/index.ts';
 import { budgetOf } from '../../ml/learning/privacy/budget.ts';
 import type { Model } from '../kinds.ts';
 import type { Findings } from '../model/findings.ts';
@@ -7,30 +7,74 @@ import type { ModelPart } from '../model/part.ts';
 import type { RecentReport } from '../model/world.ts';
 import { effectiveSpec } from '../objects/effective-spec.ts';
 import { type DesiredCondition, falseCondition } from '../reconcile/conditions.ts';
+import type { Standing } from './admission.ts';
 
-/** @param leasedSteps the spent steps in the stored charter */
-export function privacyPart(model: Model, leasedSteps = 0): ModelPart {
+export interface Spending {
+  /** The spent steps in the stored charter. */
+  readonly leasedSteps?: number | undefined;
+  /** Those that validators have lost in restarts. */
+  readonly lostSteps?: number;
+  readonly standing?: Standing | undefined;
+}
+
+export function privacyPart(model: Model, { leasedSteps = 0, lostSteps = 0, standing }: Spending = {}): ModelPart {
   const [spec, { status }] = [effectiveSpec(model), model];
   const { privacy } = spec.learning;
   if (privacy === undefined) return {};
-  // The count never falls.
+  // The counts never fall.
   const steps = Math.max(leasedSteps, status?.privacy?.spentSteps ?? 0);
+  const lost = Math.min(steps, Math.max(lostSteps, status?.privacy?.lostSteps ?? 0));
+  const shown = {
+    ...privacyStatus(privacy, steps, standing),
+    ...(lost > 0 && { lostSteps: lost }),
+    ...(spec.code !== undefined && { declaredByCode: true }),
+  };
+  if (standing?.refusal !== undefined) {
+    const refusal = { reason: REASONS.PrivacyBudgetExceeded, message: refusalText(model, standing.refusal) };
+    return {
+      status: { privacy: shown },
+      learning: () => falseCondition('Learning', refusal.reason, refusal.message),
+      // One that has a version goes on answering with it.
+      refusals: status?.version === undefined ? [refusal] : [],
+    };
+  }
   // The part of the code says when its run has ended, and why.
-  if (spec.code !== undefined)
-    return { status: { privacy: { ...privacyStatus(privacy, steps), declaredByCode: true } } };
+  if (spec.code !== undefined) return { status: { privacy: shown } };
   const ownEnd = ({ reports }: Findings) => (steps < privacy.steps ? undefined : budgetSpent(privacy, reports));
   return {
-    status: { privacy: privacyStatus(privacy, steps) },
+    status: { privacy: shown },
     learning: (found) => (hasCommonRounds(spec) ? commonEnd(found, ownEnd(found) !== undefined) : ownEnd(found)),
     whyIdle: ({ reports }) => waitsForLease(reports),
   };
 }
 
-function privacyStatus(privacy: Privacy, steps: number): NonNullable<ModelStatus['privacy']> {
+/** Rounded up, so that it remains a bound. */
+const roundedUp = (epsilon: number, digits = 3): number => Math.ceil(epsilon * 10 ** digits) / 10 ** digits;
+
+function privacyStatus(privacy: Privacy, steps: number, standing?: Standing): NonNullable<ModelStatus['privacy']> {
   const { noiseMultiplier, epsilonAfter } = budgetOf(privacy);
-  // Rounded up, so that it remains a bound.
-  const epsilon = Math.min(Number(privacy.epsilon), Math.ceil(epsilonAfter(steps) * 1000) / 1000);
-  return { spentEpsilon: String(epsilon), spentSteps: steps, noiseMultiplier: String(noiseMultiplier) };
+  const own = epsilonAfter(steps);
+  const epsilon = Math.min(Number(privacy.epsilon), roundedUp(own));
+  return {
+    spentEpsilon: String(epsilon),
+    spentSteps: steps,
+    noiseMultiplier: String(noiseMultiplier),
+    ...(standing && { spentByRows: String(standing.spent > own ? roundedUp(standing.spent) : epsilon) }),
+  };
+}
+
+function refusalText({ metadata: { name, namespace } }: Model, refusal: NonNullable<Standing['refusal']>): string {
+  if (refusal.is === 'damaged')
+    return `The entry ${refusal.key} of ConfigMap ${PRIVACY_LEDGER} cannot be read, so nobody knows what the rows have spent. Restore it from a backup.`;
+  const { needed, allowed, others } = refusal;
+  const total = roundedUp(needed, 2);
+  const patch = JSON.stringify({ spec: { learning: { privacy: { totalEpsilon: String(total) } } } });
+  const named = `${others.slice(0, 3).join(', ')}${others.length > 3 ? ` and ${others.length - 3} more` : ''}`;
+  return (
+    `The Model gets no steps: together with the other runs on its rows (${named}), it would take them to an epsilon of ${total}, and ${allowed} is allowed. ` +
+    'If its rows are about other people than theirs, give these a name in learning.privacy.otherRows. ' +
+    `Or allow that total in learning.privacy.totalEpsilon: kubectl patch mdl ${name} -n ${namespace} --type merge -p '${patch}'`
+  );
 }
 
 /** Condition Learning after all steps were leased; undefined while a validator has some left. */

@@ -4,7 +4,13 @@ import { limitsIn, podLimitFix, volumeLimitFix } from './limit-range.ts';
 
 /** An error of the API server that needs a user. It becomes a condition instead of being retried. */
 export interface Refusal {
-  readonly reason: 'Forbidden' | 'SpecInvalid' | 'NameTaken' | 'NotInAgreement' | 'SuspendRefused';
+  readonly reason:
+    | 'Forbidden'
+    | 'SpecInvalid'
+    | 'NameTaken'
+    | 'NotInAgreement'
+    | 'SuspendRefused'
+    | 'PrivacyBudgetExceeded';
   /** What was refused, why, and what to do about it. */
   readonly message: string;
   /** Kind of the object that was refused, or whose name is taken. */

@@ -8,6 +8,7 @@ import { configMapsFeature } from '../config-maps/feature.ts';
 import type { Dependencies } from '../context/dependencies.ts';
 import type { Feature } from '../context/feature.ts';
 import { jointFeature } from '../joint/feature.ts';
+import { keptModelsFeature } from '../kept-models/feature.ts';
 import { policiesFeature } from '../policies/feature.ts';
 import { privacyFeature } from '../privacy/feature.ts';
 import { refusedTokensFeature } from '../tokens/feature.ts';
@@ -28,6 +29,8 @@ export function operatorFeatures(
     privacyFeature(deps),
     workersFeature(withChains, tools.client),
     codeFeature(deps),
+    // After privacy and code, whose first status it replaces for a Model that is applied again.
+    keptModelsFeature(),
     configMapsFeature(deps.overlays, tools),
     ...(deps.settings.everywhere.refusesTokens ? [refusedTokensFeature()] : []),
     ...(options.networkPolicies ? [policiesFeature(options.watchNamespaces ? undefined : options.namespace)] : []),

@@ -279,7 +279,7 @@ export function trimVolume(volume: Existing<PersistentVolumeClaim>): Existing<Pe
   return {
     apiVersion,
     kind,
-    metadata: metadataOf(volume, labels),
+    metadata: metadataOf(volume, labels, only(volume.metadata.annotations, isOfOperator)),
     spec: shared({
       ...(requests === undefined ? {} : { resources: { requests } }),
       ...(accessModes && { accessModes }),

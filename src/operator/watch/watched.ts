@@ -17,7 +17,7 @@ import {
   Namespace,
   Node,
   type ObjectKey,
-  type PersistentVolumeClaim,
+  PersistentVolumeClaim,
   Pod,
   type PodDisruptionBudget,
   type Secret,
@@ -28,6 +28,8 @@ import {
 import { Model, ModelShard, Network, type StakeKeyReservation, type ValidatorFleet, ValidatorNode } from '../kinds.ts';
 import { charterLabels, managed, STAKE_KEY } from '../labels.ts';
 import { effectiveSpec } from '../objects/effective-spec.ts';
+import { keptModelLabels, keptModelOf } from '../objects/kept-model.ts';
+import { markOf } from '../objects/kept-volume.ts';
 import { networkInUse } from '../objects/network-in-use.ts';
 import { isPodReady } from '../objects/pod.ts';
 import { isWanted } from '../objects/shard.ts';
@@ -90,7 +92,16 @@ export const watched = {
   services: { selector: { labels: managed }, trim: trimService } satisfies WatchDeclaration<Service>,
   secrets: { selector: { labels: managed }, trim: trimSecret } satisfies WatchDeclaration<Secret>,
   /** Without a selector: models and validators can name PersistentVolumeClaims that users created. */
-  volumes: { trim: trimVolume } satisfies WatchDeclaration<PersistentVolumeClaim>,
+  volumes: {
+    trim: trimVolume,
+    indexes: {
+      keptIn: (volume) => {
+        const { namespace, labels, deletionTimestamp } = volume.metadata;
+        const isKept = markOf(volume) !== undefined && deletionTimestamp === undefined;
+        return isKept ? [objectIndex(namespace, labels?.[LABELS.network] ?? '')] : [];
+      },
+    },
+  } satisfies WatchDeclaration<PersistentVolumeClaim>,
   /** Without a selector: a user may have created one with a fleet's name. */
   budgets: { trim: trimBudget } satisfies WatchDeclaration<PodDisruptionBudget>,
   /** ConfigMaps by which users join a network. */
@@ -99,6 +110,7 @@ export const watched = {
     trim: trimUser,
     indexes: { network: ({ metadata }) => [objectIndex(metadata.namespace, metadata.labels?.[LABELS.network] ?? '')] },
   } satisfies WatchDeclaration<ConfigMap>,
+  keptModels: { selector: { labels: keptModelLabels } } satisfies WatchDeclaration<ConfigMap>,
   charters: { selector: { labels: charterLabels } } satisfies WatchDeclaration<ConfigMap>,
   /** Optional: the chart can be upgraded without its CRDs. */
   networks: { isOptional: true } satisfies WatchDeclaration<Network>,
@@ -172,6 +184,7 @@ export const relevant = {
       metadata.annotations?.[ANNOTATIONS.signedAs],
       status?.version !== undefined,
       status?.lostVersion,
+      status?.keptUid,
       spec.code && status?.privacy?.spentSteps,
       pretrained,
       namedVersions(spec).map((name) => resolveVersion(status, name)),
@@ -205,6 +218,15 @@ export const lookup = {
     stores.of(Model).byIndex('network', objectIndex(namespace, network)),
   usersOf: (stores: Stores, namespace: string, network: string) =>
     stores.of(ConfigMap, watched.users.selector).byIndex('network', objectIndex(namespace, network)),
+  /** The volumes that are marked for last copies, whether a validator has them again or not. */
+  keptVolumesOf: (stores: Stores, namespace: string, network: string) =>
+    stores.of(PersistentVolumeClaim).byIndex('keptIn', objectIndex(namespace, network)),
+  /** The ConfigMaps that record private and agreed Models. */
+  modelRecordsOf: (stores: Stores, namespace: string, network: string) =>
+    stores
+      .of(ConfigMap, watched.keptModels.selector)
+      .list(namespace)
+      .filter((map) => keptModelOf(map)?.network === network),
   /** See networkInUse. */
   network(stores: Stores, namespace: string, name: string) {
     const network = stores.of(Network).get({ namespace, name });

@@ -1,14 +1,16 @@
 import { randomBytes } from 'node:crypto';
+import path from 'node:path';
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
 import type { Service } from '../service.ts';
 import type { Versions } from '../versions/versions.ts';
+import { LostSteps } from './lost-steps.ts';
 import { privacyGate } from './privacy-gate.ts';
 import { StepLeases } from './step-leases.ts';
 
-export interface PrivacyComponents extends Pick<ValidatorContext, 'neighbours' | 'topology'> {
+export interface PrivacyComponents extends Pick<ValidatorContext, 'neighbours' | 'topology' | 'options' | 'world'> {
   readonly tasks: Tasks;
   readonly versions: Pick<Versions, 'certifyLast'>;
 }
@@ -20,9 +22,11 @@ export interface Privacy extends Service {
 
 /** Trains models with `learning.privacy` on the steps that the operator leases, and reports how many are left. */
 export function buildPrivacy(components: PrivacyComponents): Privacy {
-  const { neighbours, topology, tasks, versions } = components;
+  const { neighbours, topology, tasks, versions, options, world } = components;
   // Not from `world`: two processes with one holder would take the same steps.
   const leases = new StepLeases(() => randomBytes(16).toString('hex'));
+  const lostSteps = new LostSteps(path.join(options.stateDir, 'models'), world.disk);
+  const count = () => lostSteps.save(leases.left);
   const gate = privacyGate({
     task: (uid) => tasks.get(uid),
     lease: (uid) => leases.of(uid),
@@ -32,10 +36,14 @@ export function buildPrivacy(components: PrivacyComponents): Privacy {
   });
   const leaseOf = ({ uid }: CharterModel): Pick<ModelReport, 'privacy'> => {
     const task = tasks.get(uid);
-    return task?.learner && task.model.spec.learning.privacy ? { privacy: leases.of(uid).report } : {};
+    if (!task?.learner || !task.model.spec.learning.privacy) return {};
+    const lost = lostSteps.of(uid);
+    return { privacy: { ...leases.of(uid).report, ...(lost > 0 && { lost }) } };
   };
   return {
     onCharter: ({ models }) => leases.follow(models),
+    loops: [{ what: 'count the steps that are left', everyMs: 1_000, run: count }],
+    stop: count,
     gate,
     modelReport: leaseOf,
     modelStatus: leaseOf,

@@ -14,7 +14,13 @@ import {
   type Manifest,
   parseBlockCid,
 } from '../../network/chunks/index.ts';
-import { type Charter, type CharterModel, isWithdrawn, restoredPointsOf } from '../../network/membership/index.ts';
+import {
+  type Charter,
+  type CharterModel,
+  isWithdrawn,
+  keptModelsOf,
+  restoredPointsOf,
+} from '../../network/membership/index.ts';
 import type { CertificateStore } from '../volume/certificates.ts';
 import type { HistoryStore } from '../volume/history-store.ts';
 import { pinnedVersions } from './placement.ts';
@@ -85,7 +91,7 @@ export class StoredVersions {
     return [...certified, ...others].sort((a, b) => b.age - a.age);
   }
 
-  /** The kept versions of all models, also of those whose spec only a newer release can read. */
+  /** The kept versions of all models, also of deleted ones that are kept, and of those whose spec only a newer release can read. */
   kept(): readonly CertifiedVersion[] {
     return this.#uids().flatMap((uid) => this.list(uid));
   }
@@ -340,6 +346,8 @@ export class StoredVersions {
     const points = rollback?.points.map(({ version = '' }) => parseBlockCid(version)) ?? [];
     const resumeFrom = spec?.learning.resumeFrom;
     const named = [spec && pinnedCidOf(spec), resumeFrom === undefined ? undefined : parseBlockCid(resumeFrom)];
+    // Without a spec, it is not known who chooses the best one.
+    if (spec === undefined) named.push(this.#chosenBefore(uid)?.cid);
     return [this.best(uid)?.cid, ...named, this.approved(uid)?.cid, ...points].filter((cid) => cid !== undefined);
   }
 
@@ -349,7 +357,7 @@ export class StoredVersions {
 
   #uids(): readonly string[] {
     const { models = [], unreadable = [] } = this.#options.charter() ?? {};
-    return [...models, ...unreadable].map(({ uid }) => uid);
+    return [...[...models, ...unreadable].map(({ uid }) => uid), ...keptModelsOf(this.#options.charter())];
   }
 }
 

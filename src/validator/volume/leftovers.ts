@@ -3,7 +3,7 @@ import path from 'node:path';
 import type { Logger } from 'pino';
 import { namesIn } from '../../lib/disk/index.ts';
 import { versionOfDigest } from '../../network/chunks/index.ts';
-import type { Charter } from '../../network/membership/index.ts';
+import { type Charter, keptModelsOf } from '../../network/membership/index.ts';
 import type { ValidatorEvents } from '../events.ts';
 import type { World } from '../world.ts';
 import type { CertificateStore } from './certificates.ts';
@@ -57,14 +57,17 @@ export interface SweepComponents {
 }
 
 /** @param charter undefined if it may lack Models */
-type Sweep = (charter: Pick<Charter, 'models' | 'chain'> | undefined, isFull: boolean) => Promise<void>;
+type Sweep = (
+  charter: (Pick<Charter, 'models' | 'chain'> & Partial<Pick<Charter, 'members'>>) | undefined,
+  isFull: boolean,
+) => Promise<void>;
 
 /** Returns a function, to be called regularly, that removes what deleted Models have left on the volume and in memory. */
 export function leftoverSweep({ options, state, events, world, log }: SweepComponents): Sweep {
   const checkpoints = new Leftovers(path.join(options.stateDir, 'models'), world, log);
   const certificates = new Leftovers(path.join(options.stateDir, 'certificates'), world, log);
   return async (charter, isFull) => {
-    const uids = charter?.models.map(({ uid }) => uid);
+    const uids = charter?.models.map(({ uid }) => uid).concat(keptModelsOf(charter));
     for (const uid of await checkpoints.sweep(uids, isFull)) {
       state.history.forget(uid);
       if (state.certificates.list(uid).length === 0) events.emit('forgotten', uid);

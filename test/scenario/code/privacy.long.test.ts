@@ -121,6 +121,25 @@ test('changed code gets no pods, and the result stays', async () => {
   await home.done('pull', 'rings', '--out', path('pulled'));
 });
 
+test('the same script under another name gets no steps, and the command says why', async () => {
+  const { code, err } = await home.murmur(...command, '--name', 'again');
+  expect([code, err]).toEqual([1, expect.stringContaining('learning.privacy.totalEpsilon')]);
+  expect((await home.find(Model, 'again'))?.status?.privacy?.spentSteps).toBe(0);
+  await home.client.delete(Model, { namespace: 'default', name: 'again' });
+});
+
+test('the same command after the deletion of the Model brings its result back', async () => {
+  const { status, metadata } = (await home.find(Model, 'rings'))!;
+  await home.client.delete(Model, { namespace: 'default', name: 'rings' });
+  await home.done(...command);
+  expect((await home.find(Model, 'rings'))?.status).toMatchObject({
+    keptUid: metadata.uid,
+    bestVersion: { cid: status!.bestVersion!.cid },
+    privacy: { spentSteps: STEPS },
+  });
+  await home.done('pull', 'rings', '--out', path('pulled-again'));
+});
+
 test('the epochs of a script give the rounds of its invitation', async () => {
   const script = join(await mkdtemp(join(tmpdir(), 'epochs-')), 'train.py');
   const lines = [

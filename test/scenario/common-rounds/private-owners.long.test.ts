@@ -54,6 +54,10 @@ test('network train ends with one private version, although an owner loses steps
   }
   await run(north, 'network report --out @report.html');
   const { measured } = JSON.parse(await readFile(path('report.json'), 'utf8'));
-  expect(measured.models[0].privacy).toEqual({ spentEpsilon: expect.closeTo(8, 1), spentSteps: STEPS });
+  expect(measured.models[0].privacy).toEqual({
+    spentEpsilon: expect.closeTo(8, 1),
+    spentByRows: expect.closeTo(8, 1),
+    spentSteps: STEPS,
+  });
   await run(south, 'network verify @report.html');
 });

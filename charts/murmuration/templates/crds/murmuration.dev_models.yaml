@@ -736,7 +736,7 @@ spec:
                   message: "data cannot be added or removed later. Create a new Model: it shares the stored files of the pretrained model."
                   fieldPath: .data
                 - rule: (has(self.learning) && has(self.learning.privacy)) == (has(oldSelf.learning) && has(oldSelf.learning.privacy)) && (!(has(self.learning) && has(self.learning.privacy)) || (self.learning.privacy.epsilon == oldSelf.learning.privacy.epsilon && self.learning.privacy.delta == oldSelf.learning.privacy.delta && self.learning.privacy.steps == oldSelf.learning.privacy.steps && self.learning.privacy.samplingRate == oldSelf.learning.privacy.samplingRate))
-                  message: "learning.privacy cannot be added, removed or changed later, except for its clip. Create a new Model: its epsilon adds to what this one has spent on the same rows."
+                  message: "learning.privacy cannot be added, removed or changed later, except for clip, totalEpsilon and otherRows. Create a new Model: what this one has spent counts for it too."
                   fieldPath: .learning.privacy
                 - rule: has(self.code) == has(oldSelf.code)
                   message: "code cannot be added or removed once the Model exists: create a new Model."
@@ -2442,6 +2442,22 @@ spec:
                               message: learning.privacy.samplingRate must be a decimal number in quotes such as "0.02".
                             - rule: "!self.matches(r'^[0-9]+([.][0-9]+)?$') || (double(self) >= double('0.00001') && double(self) <= double('1'))"
                               message: learning.privacy.samplingRate must be from "0.00001" to "1" such as "0.02".
+                        totalEpsilon:
+                          description: "What the rows may spend in all private Models of the namespace, also in deleted ones. Default: epsilon."
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.privacy.totalEpsilon must be a decimal number in quotes such as "5".
+                            - rule: "!self.matches(r'^[0-9]+([.][0-9]+)?$') || (double(self) >= double('0.1') && double(self) <= double('1000'))"
+                              message: learning.privacy.totalEpsilon must be from "0.1" to "1000" such as "5".
+                        otherRows:
+                          description: Declares that the rows are about other people than those of all earlier Models, except for Models with the same value.
+                          type: string
+                          maxLength: 63
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
+                              message: learning.privacy.otherRows must be lower-case letters, digits and "-", beginning with a letter, such as "default".
                       required:
                         - epsilon
                     audit:
@@ -2804,6 +2820,10 @@ spec:
                   maxLength: 128
                 agreedUid:
                   description: "In a joint network: the uid of the model in the agreement. Validators know the model by it."
+                  type: string
+                  maxLength: 64
+                keptUid:
+                  description: The uid of the deleted private Model that this one continues. Validators know the model by it.
                   type: string
                   maxLength: 64
                 version:
@@ -3676,6 +3696,15 @@ spec:
                       type: integer
                       minimum: 0
                       description: Steps that were leased to validators, whether they have taken them or not.
+                      format: int64
+                    spentByRows:
+                      description: Epsilon that the rows have spent in all Models of the namespace, also in deleted ones.
+                      type: string
+                      maxLength: 32
+                    lostSteps:
+                      description: Spent steps that were not taken, since validators were restarted.
+                      type: integer
+                      minimum: 0
                       format: int64
                     noiseMultiplier:
                       type: string

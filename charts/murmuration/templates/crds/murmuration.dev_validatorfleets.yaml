@@ -422,7 +422,7 @@ spec:
                                   message: storage.storageClassName must be the name of a storage class, or "" for a volume that an administrator created.
                             retain:
                               default: Delete
-                              description: Whether the volume and the keys are kept or deleted together with the ValidatorNode.
+                              description: "What happens to the volume and the keys when the ValidatorNode is deleted. Delete: they go as soon as they have no last copy. Retain: they stay."
                               type: string
                               enum:
                                 - Retain

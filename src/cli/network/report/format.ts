@@ -67,7 +67,9 @@ const measuredModel = z.strictObject({
   warnings: z.array(text).max(16),
   rounds: roundHistorySchema.optional(),
   /** What this site has spent of `learning.privacy`. */
-  privacy: z.strictObject({ spentEpsilon: figure.min(0), spentSteps: count }).optional(),
+  privacy: z
+    .strictObject({ spentEpsilon: figure.min(0), spentSteps: count, spentByRows: figure.min(0).optional() })
+    .optional(),
   testCurve: z.array(z.strictObject({ updates: count, metrics: figures.metrics })).max(1024),
 });
 export type MeasuredModel = z.output<typeof measuredModel>;

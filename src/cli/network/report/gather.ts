@@ -156,7 +156,13 @@ async function gatherModel(
       ? await ownResult(seat, { model: name, cid: result.cid }, heard, io.signal)
       : { result: heard, warnings: [] }),
     rounds: hasCommonRounds(completeSpecOf(model)) ? await historyOf(name, rounds, gathering) : undefined,
-    ...(spent && { privacy: { spentEpsilon: Number(spent.spentEpsilon), spentSteps: spent.spentSteps } }),
+    ...(spent && {
+      privacy: {
+        spentEpsilon: Number(spent.spentEpsilon),
+        spentSteps: spent.spentSteps,
+        ...(spent.spentByRows && { spentByRows: Number(spent.spentByRows) }),
+      },
+    }),
     testCurve: seat === undefined ? [] : await testCurveOf(seat, name, io.signal),
   };
   return { measured, signed };

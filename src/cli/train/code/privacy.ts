@@ -3,6 +3,7 @@ import { BUDGET_FIELDS, CODE_DEFAULTS, type Model, type Privacy, privacySchema }
 import { usageError } from '../../../client/errors.ts';
 import { count, plural } from '../../../client/numbers.ts';
 import { printable } from '../../../client/pod/exchange.ts';
+import { defined } from '../../../lib/base/index.ts';
 import { isAgreedCode } from './agreed.ts';
 
 const FIELDS = Object.keys(privacySchema.shape);
@@ -13,7 +14,7 @@ export interface PrivacyFlags {
 }
 
 export const flagOfPrivacy = (privacy: Privacy): Readonly<Record<string, string>> => ({
-  ...privacy,
+  ...defined(privacy),
   steps: String(privacy.steps),
 });
 
@@ -54,7 +55,7 @@ export function checkPrivacyFlag(earlier: Model | undefined, flags: PrivacyFlags
   if (other === undefined) return;
   throw usageError(
     `The Model ${name} has --privacy ${other}=${before[other]}, which cannot be changed here.`,
-    'Leave out the flag, or choose another --name. On the same rows, the epsilons of two Models add up.',
+    'Leave out the flag, or choose another --name. What this Model has spent counts for that one too.',
   );
 }
 
@@ -63,5 +64,7 @@ export function privacyLines({ spec, status }: Model): readonly string[] {
   const [budget, spent] = [spec.learning.privacy, status?.privacy];
   if (budget === undefined || spent === undefined) return [];
   const steps = `${count(spent.spentSteps)} of ${plural(budget.steps, 'step')} are spent`;
-  return [`The code declares an epsilon of ${spent.spentEpsilon} at delta ${budget.delta}: ${steps}.`];
+  const { spentEpsilon, spentByRows = spentEpsilon } = spent;
+  const inAll = spentByRows === spentEpsilon ? '' : ` Its rows have spent ${spentByRows} in all Models.`;
+  return [`The code declares an epsilon of ${spentEpsilon} at delta ${budget.delta}: ${steps}.${inAll}`];
 }

@@ -24,13 +24,25 @@ export interface Mechanism {
   readonly delta: number;
 }
 
+/** The RDP of one step, at each order. That of several steps is the sum, also with other noise or other rates. */
+export const costOf = ({ samplingRate, noiseMultiplier }: Omit<Mechanism, 'delta'>): readonly number[] =>
+  ORDERS.map((order) => rdpOf(samplingRate, noiseMultiplier, order));
+
+/** Epsilon of several runs on the same rows. It is cheap. */
+export function epsilonOfRuns(
+  runs: readonly { readonly cost: readonly number[]; readonly steps: number }[],
+  delta: number,
+): number {
+  const taken = runs.filter(({ steps }) => steps > 0);
+  if (taken.length === 0) return 0;
+  const rdpAt = (i: number): number => taken.reduce((sum, { cost, steps }) => sum + steps * (cost[i] as number), 0);
+  return Math.max(0, Math.min(...ORDERS.map((order, i) => epsilonOf(rdpAt(i), order, delta))));
+}
+
 /** Returns epsilon as a function of the number of steps. That function is cheap. */
-export function accountantOf({ samplingRate, noiseMultiplier, delta }: Mechanism): (steps: number) => number {
-  const rdp = ORDERS.map((order) => rdpOf(samplingRate, noiseMultiplier, order));
-  return (steps) => {
-    if (steps === 0) return 0;
-    return Math.max(0, Math.min(...ORDERS.map((order, i) => epsilonOf(steps * (rdp[i] as number), order, delta))));
-  };
+export function accountantOf(mechanism: Mechanism): (steps: number) => number {
+  const cost = costOf(mechanism);
+  return (steps) => epsilonOfRuns([{ cost, steps }], mechanism.delta);
 }
 
 /** The least noise multiplier with which the steps cost at most `epsilon`. @throws RangeError if there is none */

@@ -1,6 +1,6 @@
 import { BUDGET_FIELDS, type Privacy } from '../../../api/index.ts';
 import { dropOldest } from '../../../lib/base/index.ts';
-import { accountantOf, noiseMultiplierFor } from './accountant.ts';
+import { costOf, epsilonOfRuns, type Mechanism, noiseMultiplierFor } from './accountant.ts';
 
 /** More than the models of a network. */
 const MAX_CACHED = 1024;
@@ -23,8 +23,25 @@ export function budgetOf(privacy: Privacy): PrivacyBudget {
   if (known !== undefined) return known;
   const sampling = { samplingRate: Number(privacy.samplingRate), delta: Number(privacy.delta) };
   const noiseMultiplier = noiseMultiplierFor({ epsilon: Number(privacy.epsilon), steps: privacy.steps }, sampling);
-  const budget = { noiseMultiplier, epsilonAfter: accountantOf({ ...sampling, noiseMultiplier }) };
+  const epsilonAfter = (steps: number) => composedEpsilon([{ ...sampling, noiseMultiplier, steps }], sampling.delta);
+  const budget = { noiseMultiplier, epsilonAfter };
   cache.set(termsOf(privacy), budget);
   dropOldest(cache, MAX_CACHED);
   return budget;
+}
+
+const costs = new Map<string, readonly number[]>();
+
+/** Epsilon of several runs of DP-SGD on the same rows. It is less than the sum of theirs. */
+export function composedEpsilon(
+  runs: readonly (Omit<Mechanism, 'delta'> & { readonly steps: number })[],
+  delta: number,
+): number {
+  const withCosts = runs.map((run) => {
+    const key = `${run.samplingRate} ${run.noiseMultiplier}`;
+    const cost = costs.get(key) ?? costOf(run);
+    dropOldest(costs.set(key, cost), MAX_CACHED);
+    return { cost, steps: run.steps };
+  });
+  return epsilonOfRuns(withCosts, delta);
 }

@@ -183,7 +183,9 @@ const report = z.object({
           .array(LayerRange.extend({ sessions: count, milliseconds: z.number().min(0).exactOptional() }))
           .max(MAX_STAGES + 2)
           .exactOptional(),
-        privacy: z.object({ holder: holderText, left: count, seen: count }).exactOptional(),
+        privacy: z
+          .object({ holder: holderText, left: count, seen: count, lost: count.exactOptional() })
+          .exactOptional(),
         commitment: bytesUpTo(MAX_COMMITMENT_BYTES).exactOptional(),
         credit: z.object({ claimed: count, audited: count, failed: count, credited: count }).exactOptional(),
         backup: BackupReport.exactOptional(),

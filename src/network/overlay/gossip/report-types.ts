@@ -77,6 +77,8 @@ export interface LeaseReport {
   readonly left: number;
   /** The highest number of spent steps in any charter that it has seen. */
   readonly seen: number;
+  /** Steps that it had left when it was restarted, in all. Absent if there were none. */
+  readonly lost?: number;
 }
 
 /** State of one model on one validator. Numbers that are not known yet are null, because DAG-CBOR has no NaN. */

@@ -82,7 +82,7 @@ describe('the conditions of common rounds', () => {
   test('show a spent budget only once the result is final, also at a member with steps left', () => {
     const secret = modelWith({ data: OWN, learning: { commonRounds: {}, privacy: { epsilon: '3', steps: 10 } } });
     const state = (said: object, steps: number) =>
-      stateOf(withPart(secret, four(said), privacyPart(secret, steps)), 'Learning');
+      stateOf(withPart(secret, four(said), privacyPart(secret, { leasedSteps: steps })), 'Learning');
     expect(state(saying(), 10)).toBe('False Pending');
     expect([state(FINAL, 10), state(FINAL, 5)]).toEqual(Array(2).fill('False PrivacyBudgetSpent'));
   });

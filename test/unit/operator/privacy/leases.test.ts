@@ -49,7 +49,13 @@ describe('leases of steps', () => {
           spec: completeSpec({ ...model.spec, learning: { ...model.spec.learning, ...learning } }),
         },
       ];
-      const part = leasesPart([], () => [waiting('a')]);
+      const part = leasesPart({
+        objects: [],
+        ledger: {} as never,
+        own: [{ uid: 'u', privacy, entry: { steps: 0 } } as never],
+        standings: new Map(),
+        reportsOn: () => [waiting('a')],
+      });
       const [leased] = part.content!({ models } as never, { newest: [] } as never).models;
       return leased!.privacy!.leases.map(({ from, to }) => to - from);
     };
@@ -146,7 +152,7 @@ describe('leases of steps', () => {
 
 describe('the status of a Model with privacy', () => {
   const partOf = (leasedSteps: number | undefined, spentSteps = 0) =>
-    privacyPart({ ...model, status: { privacy: { spentSteps } } } as never, leasedSteps);
+    privacyPart({ ...model, status: { privacy: { spentSteps } } } as never, { leasedSteps });
 
   it('has the epsilon of the leased steps, which never falls', () => {
     const epsilon = (...given: Parameters<typeof partOf>) => Number(partOf(...given).status?.privacy?.spentEpsilon);

@@ -30,10 +30,11 @@ const newest = complete(900, { best: bestVersionOf(best.cid, best.manifest) });
 /** A validator that has these certificates, newest first, and the manifests of all versions. No peer sends chunks. */
 function validator(serving: string, certified: readonly BuiltVersion[], spec: object = {}, history = EMPTY_HISTORY) {
   const model = digits({ serving: { version: serving }, ...spec });
-  const state = { certified, manifests: [older, best, newest], isFleetComplete: true };
+  const charter = { ...charterOf([]), models: [model] };
+  const state = { charter, certified, manifests: [older, best, newest], isFleetComplete: true };
   const stalled = () => Promise.reject(new FetchStalledError('bafy', 1, 10_000, []));
   const stored = new StoredVersions({
-    charter: () => ({ ...charterOf([]), models: [model] }),
+    charter: () => state.charter,
     certificates: {
       list: () => state.certified.map(({ cid, manifest }) => ({ version: `${cid}`, age: manifest.age }) as never),
     },
@@ -52,6 +53,15 @@ it('has not read all manifests while that of the best version is only on the vol
   expect(stored.hasReadManifests(digits().uid)).toBe(true);
   state.manifests = [newest];
   expect(stored.hasReadManifests(digits().uid)).toBe(false);
+});
+
+it('keeps the versions of a model that has left the charter only if the operator says so', () => {
+  const history = { ...EMPTY_HISTORY, run: { digest, from: 0, best: { cid: `${older.cid}`, age: 50 } } };
+  const { state, kept } = validator('best', [newest], {}, history);
+  state.charter = { ...state.charter, models: [] };
+  expect(kept()).toEqual([]);
+  state.charter = { ...state.charter, members: [{ role: 'observer', keptModels: [digits().uid] } as never] };
+  expect(kept()).toEqual([900, 100, 50]);
 });
 
 describe('the served version', () => {

@@ -34,6 +34,7 @@ it.each([
     CERTIFICATE,
   ],
   ['everything if it has come back', { models: [{ uid: MODEL }] }, DAY_MS, ALL],
+  ['everything if it is kept', { models: [], members: [{ role: 'observer', keptModels: [MODEL] }] }, DAY_MS, ALL],
   ['everything while the Models are not known', undefined, DAY_MS, ALL],
 ])('on a full volume, a deleted Model leaves %s', async (_what, charter, afterMs, left) => {
   certifier.accept(certificate);

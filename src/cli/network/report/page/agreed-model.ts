@@ -139,11 +139,15 @@ export function spentPart({ spec, measured }: StudiedModel): Content {
     title,
     paragraph(
       `Epsilon ${spent.spentEpsilon} of the agreed ${agreed.epsilon}, at delta ${agreed.delta}, in ${count(spent.spentSteps)} of ${plural(agreed.steps, 'step')}.`,
+      spent.spentByRows !== undefined &&
+        ` In all its private models, also in removed ones, its rows have spent an epsilon of ${spent.spentByRows}.`,
       spec?.code !== undefined && ' That holds only if its code has added the noise that it declares.',
     ),
     note(
       'This site states that figure, and no signature proves it. Steps count before they are taken, so it is an upper bound. Each other site has a budget of its own. ',
-      'The epsilons of other models on the same rows add to it, also those of models that were removed or started again.',
+      spent.spentByRows === undefined
+        ? 'The epsilons of other models on the same rows add to it, also those of models that were removed or started again.'
+        : 'What the same people spend in another namespace or cluster is not counted.',
     ),
   ];
 }

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { accountantOf, noiseMultiplierFor } from '../../../../../src/ml/learning/privacy/accountant.ts';
+import { composedEpsilon } from '../../../../../src/ml/learning/privacy/budget.ts';
 
 describe('the accountant', () => {
   // The last number is RdpAccountant().compose(PoissonSampledDpEvent(rate, GaussianDpEvent(noise)), steps).get_epsilon(delta).
@@ -20,6 +21,38 @@ describe('the accountant', () => {
       expect(accountantOf({ samplingRate, noiseMultiplier, delta })(steps) / epsilon).toBeCloseTo(1, 4);
     },
   );
+
+  // Each run is a rate, a noise and a number of steps, and is composed into the same RdpAccountant.
+  it.each([
+    [
+      [
+        [0.02, 1.2, 1000],
+        [0.02, 1.2, 1000],
+      ],
+      1e-5,
+      4.41184,
+    ],
+    [
+      [
+        [0.02, 2.7, 1000],
+        [0.1, 1.5, 37],
+        [1, 20, 5],
+      ],
+      1e-5,
+      2.75013,
+    ],
+    [
+      [
+        [0.0032, 0.8, 3000],
+        [0.5, 8, 100],
+      ],
+      1e-8,
+      4.65024,
+    ],
+  ] as const)('agrees with dp-accounting 0.7.0 on the runs %j', (runs, delta, epsilon) => {
+    const named = runs.map(([samplingRate, noiseMultiplier, steps]) => ({ samplingRate, noiseMultiplier, steps }));
+    expect(composedEpsilon(named, delta) / epsilon).toBeCloseTo(1, 4);
+  });
 
   it.each([0.1, 3])('finds the least noise that costs at most epsilon %d', (epsilon) => {
     const sampling = { samplingRate: 0.02, delta: 1e-5 };
