@@ -49,6 +49,11 @@ export class Neighbours {
     return [...this.#reports.values()].every(({ report }) => (report.splits ?? 1) >= SPLIT_FORMAT);
   }
 
+  /** Whether all members leave the values of few people out of versions, by their last reports. */
+  allVetRows(): boolean {
+    return [...this.#reports.values()].every(({ report }) => report.vetsRows === true);
+  }
+
   /** The recent reports about a model by those that train it. */
   reportsOf(uid: string): readonly ModelReport[] {
     return [...this.#reports.keys()]

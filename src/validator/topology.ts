@@ -34,6 +34,7 @@ export interface Topology {
   seatView(): SeatView | undefined;
   /** See Neighbours. */
   knowSplits(): boolean;
+  allVetRows(): boolean;
   manifestFormat(): number;
 
   /** Those that propose and vote. */
@@ -80,6 +81,7 @@ export const oneOwner = (roster: Roster, neighbours: Neighbours): Topology => ({
   provenAge: (_uid, certified) => certified,
   seatView: () => undefined,
   knowSplits: () => neighbours.knowSplits(),
+  allVetRows: () => neighbours.allVetRows(),
   manifestFormat: () => neighbours.manifestFormat(),
   voters: trainersIn(roster),
   isRelay: () => false,

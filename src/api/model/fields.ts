@@ -154,6 +154,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
     fields: ['name', 'kind', 'categories', 'unit', 'fill', 'offset', 'factor'],
   }),
   'data.schema.columns.bins': agreed('0.4.0'),
+  'data.schema.columns.open': agreed('0.7.0'),
   'data.schema.target': agreed('0.3.0', { fields: ['offset', 'factor'] }),
   'data.schema.target.nonNegative': agreed('0.5.0'),
   // It only repeats whether there is a source.

@@ -23,7 +23,16 @@ const column = withRules(
       .min(1)
       .max(1000)
       .optional()
-      .describe('All values of the column. Each becomes a feature that is 0 or 1.'),
+      .describe(
+        'The values of the column. Each becomes a feature that is 0 or 1. Others read them, so leave out those that fewer than ten ' +
+          'people have. Such rows are trained on as none of the categories.',
+      ),
+    open: z
+      .boolean()
+      .optional()
+      .describe(
+        'With categories: whether other values are usual. They then count as none of the categories, in files and in requests. Default: false.',
+      ),
     unit: z
       .string()
       .min(1)
@@ -60,6 +69,10 @@ const column = withRules(
     {
       cel: '!has(self.categories) || !(has(self.offset) || has(self.factor) || has(self.unit))',
       says: 'data.schema.columns.categories cannot be used with offset, factor or unit: remove them.',
+    },
+    {
+      cel: '!has(self.open) || has(self.categories)',
+      says: 'data.schema.columns.open requires categories: remove it.',
     },
     {
       cel: '!has(self.categories) || !has(self.bins)',

@@ -21,7 +21,6 @@ import {
   safe,
   splitNotes,
   suggestArchitecture,
-  suggestSchema,
   type TableSpec,
   UNUSED_CLASS_NAMES,
 } from '../../ml/data/index.ts';
@@ -39,6 +38,7 @@ import { type Found, foundIn } from '../data/found-columns.ts';
 import { type MappingFlags, mappingOf } from '../data/mapping.ts';
 import { dialectOf, notExtended, type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
 import { onlyForTables, type SplitFlags, withSplit, withSplitFlags } from '../data/split-flags.ts';
+import { suggestionFor } from '../data/suggestion.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { printJson } from '../render/json.ts';
@@ -176,14 +176,13 @@ const section = (title: string, fields: object): readonly string[] => [
     .replaceAll(/^/gm, '  '),
 ];
 
-/** Prints the fields of a Model without shared data. Warnings can quote rows, so they stay out of the YAML. */
+/** Prints the fields of a Model without shared data. Notes can quote rows, so they stay out of the YAML and the JSON. */
 function printSchema(table: Table, spec: TableSpec, { output }: DataFlags, io: Io): void {
   const {
-    warnings: ofSchema,
+    warnings,
     architecture = 'digests' in table ? { pretrained: { hub: table.hub } } : undefined,
     ...declared
-  } = 'digests' in table ? suggestSchema(table.digests, true) : suggestSchema(table, false);
-  const warnings = [...ofSchema, ...(table.notes ?? [])];
+  } = suggestionFor(rowsOf(table), { isText: 'digests' in table, keepsClasses: spec.classes !== undefined });
   const { task, text, labels, missing, missingValues, columnEncoding, classLabels } = spec;
   const label = table.schema?.label ?? spec.label;
   const split = spec.splitWay && splitFieldsOf(spec.splitWay);
@@ -214,6 +213,7 @@ function printSchema(table: Table, spec: TableSpec, { output }: DataFlags, io: I
   // The files of other owners may be written differently.
   const { dialect, mapping } = spec;
   const validatorNode = (dialect ?? mapping) && { data: { dialect, mapping } };
+  for (const note of table.notes ?? []) io.err.write(`! ${printable(note)}\n`);
   if (output === 'json') {
     printJson(io.out, 'DataSchema', { ...model, validatorNode, warnings });
     return;

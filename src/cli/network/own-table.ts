@@ -28,7 +28,6 @@ import {
   searchRulesOf,
   spelledOut,
   splitNotes,
-  suggestSchema,
   surveyDialect,
   tableSpecOf,
   withFound,
@@ -37,6 +36,7 @@ import { budgetOf } from '../../ml/learning/index.ts';
 import { type AgreedModel, printable } from '../../network/joint/index.ts';
 import { type MappingFlags, mappingOf } from '../data/mapping.ts';
 import { type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
+import { suggestionFor } from '../data/suggestion.ts';
 import type { Io } from '../io.ts';
 import { heldOutText, splitFieldsOf } from '../train/held-out.ts';
 import { type InspectFlags, inspectFile, taskText } from '../train/inspect.ts';
@@ -81,17 +81,12 @@ export async function suggestSpec(flags: SuggestFlags, io: Io) {
   }
   const { task, data, splitWay } = found;
   const spec = { format: 'auto', ...data, task, splitWay, mapping: flags.ownMapping } as const;
-  const table = await withFile({ file: flags.file, spec }, io, readTable);
+  const table = await withFile({ file: flags.file, spec }, io, byPatients(readTable));
   try {
     // Codes can be those of customers or patients, so an invitation lists them only if its Model does.
-    const { schema: full, architecture, warnings: ofFull } = suggestSchema(table, false, 0);
-    const omitsRare = flags.isReserved === true && data.missing === 'fill';
-    const schema = flags.isReserved ? reservedSchema(table, full, omitsRare) : full;
-    const warnings = ofFull.map((one) =>
-      omitsRare && one.startsWith('Column ')
-        ? one.replace(/Their names can identify.*/, 'They are left out of the schema.')
-        : one,
-    );
+    const suggested = suggestionFor(table, { maxCodes: 0, keepsClasses: flags.classes !== undefined });
+    const { schema: full, architecture, warnings } = suggested;
+    const schema = flags.isReserved ? reservedSchema(full) : full;
     io.note(`${flags.file}: ${taskText(found)}`);
     for (const note of [...found.notes, ...warnings]) io.note(`! ${printable(note)}`);
     const { label, missing, missingValues, columnEncoding, classLabels } = data;
@@ -132,7 +127,7 @@ export async function ownCategories(
   io: Io,
 ): Promise<string[][]> {
   if (!canAddCategories(model)) return [];
-  const added = await readAs(model, own, newCategories, io);
+  const added = await readAs(model, own, byPatients(newCategories), io);
   return (TrainingSpec.parse(model.spec).data.schema?.columns ?? []).map((column, at) => {
     const more = [...(added[at] ?? [])];
     const advice = more.flatMap((name) => {
@@ -186,7 +181,7 @@ export async function checkOwnFile(
     );
   }
   if (schema?.columns === undefined) return readAs(model, own, async () => ({ misfits: [] }), io);
-  const table = await readAs(model, own, hasOwnProbe(data) ? readToSplit(spec) : readTable, io);
+  const table = await readAs(model, own, hasOwnProbe(data) ? readToSplit(spec) : byPatients(readTable), io);
   try {
     const absent = (schema.classes ?? []).filter((_, label) => !table.labels.includes(label));
     const lack = printable(`${own.file} has no row of these classes: ${absent.join(', ')}.`);
@@ -220,9 +215,23 @@ export async function checkOwnFile(
   }
 }
 
+type Reader<T> = Parameters<typeof withFile<T>>[2];
+
+/** Finds the column of the patients first, so that what is said about the file counts them, and not their rows. */
+const byPatients =
+  <T>(read: Reader<T>): Reader<T> =>
+  async (file, name, given, context) => {
+    const { spec } = await withFound(file, name, given, context, {
+      isApplied: false,
+      ways: [],
+      isSecret: given.isPrivate === true,
+    });
+    return read(file, name, spec, context);
+  };
+
 /** Reads a table from which our validator will hold out rows. @throws DataError if it has too few groups or times for that */
 const readToSplit =
-  (model: TrainingSpec): Parameters<typeof withFile<Dataset>>[2] =>
+  (model: TrainingSpec): Reader<Dataset> =>
   async (file, name, given, context) => {
     const { spec, found } = await withFound(file, name, given, context, searchRulesOf(model, undefined));
     const table = await readTable(file, name, spec, context);
@@ -235,7 +244,7 @@ const readToSplit =
     }
   };
 
-function readAs<T>(model: AgreedModel, own: OwnFile, read: Parameters<typeof withFile<T>>[2], io: Io): Promise<T> {
+function readAs<T>(model: AgreedModel, own: OwnFile, read: Reader<T>, io: Io): Promise<T> {
   const { data, task, learning } = TrainingSpec.parse(model.spec);
   return withFile({ file: own.file, spec: { format: data.format } }, io, async (file, name, _, context) => {
     try {

@@ -1,8 +1,10 @@
 import { DataError } from './errors.ts';
+import { Holders } from './few-rows/tally.ts';
 import { mapAdvice } from './mapping/advice.ts';
 import { classNames, folded, plainText, preview } from './names.ts';
 import { looksLikeQuantity, quantityOf } from './quantities.ts';
 import { concat, fromData, type SafeText, safe } from './safe-text.ts';
+import { OTHER_CLASS } from './schema.ts';
 import { MAX_CLASSES } from './schema-shape.ts';
 import { SEVERAL_LABELS_ADVICE, severalLabelsIn } from './several-labels.ts';
 import { caseNotes } from './text/column-names.ts';
@@ -63,6 +65,8 @@ export class ClassNames {
   readonly #counts: number[] = [];
   /** Classes by name, in any letter case if that is unambiguous. */
   readonly #known: ClassLookup | undefined;
+  /** Who has each label that can only count as OTHER_CLASS. */
+  readonly #others = new Map<number, Holders>();
   /** The distinct labels: 1 and 1.0 are the same. */
   readonly #distinct = new Set<string | number>();
   #count = 0;
@@ -75,12 +79,17 @@ export class ClassNames {
   /**
    * Returns a provisional ID for a label; `finish` maps it to a class.
    * @param text the trimmed label
+   * @param group that of the row, if rows have groups
    * @throws DataError if there is no such class, or there are too many classes
    */
-  add(text: string, row: number): number {
+  add(text: string, row: number, group?: number): number {
     this.#count++;
     const id = this.#ids.get(text) ?? this.#aliases.get(text) ?? this.#register(text, row);
     this.#counts[id] = (this.#counts[id] ?? 0) + 1;
+    const others = this.#others.get(id);
+    others?.add(group);
+    // A frequent label is another spelling, or a class that the model lacks.
+    if (others?.areMany() === true) throw this.#unknown(text, id);
     return id;
   }
 
@@ -92,7 +101,7 @@ export class ClassNames {
       return {
         classes: classes ?? names.length,
         names,
-        relabelled: texts.map((text) => this.#classOf(text)),
+        relabelled: texts.map((text) => this.#known?.(text) ?? names.indexOf(OTHER_CLASS)),
         notes: [],
       };
     }
@@ -153,19 +162,21 @@ export class ClassNames {
     this.#ids.set(copy, id);
     this.#distinct.add(Number.isNaN(numberIn(copy)) ? copy : numberIn(copy));
     this.#rows.push(row);
-    if (this.#known !== undefined) this.#classOf(text);
-    else if (this.#distinct.size > (this.#options.classes ?? MAX_CLASSES)) throw this.#tooMany(text, row);
+    if (this.#known === undefined) {
+      if (this.#distinct.size > (this.#options.classes ?? MAX_CLASSES)) throw this.#tooMany(text, row);
+    } else if (this.#known(text) === undefined) {
+      if (this.#known(OTHER_CLASS) === undefined || this.#others.size === MAX_CLASSES) throw this.#unknown(text, id);
+      this.#others.set(id, new Holders());
+    }
     return id;
   }
 
-  #classOf(text: string): number {
-    const found = this.#known?.(text);
-    if (found !== undefined) return found;
+  #unknown(text: string, id: number): DataError {
     const { file, names = [] } = this.#options;
-    throw new DataError(
+    return new DataError(
       'LabelOutOfRange',
       concat(
-        safe`Row ${this.#rows[this.#ids.get(text) ?? 0]} of ${file} has class "${fromData(text.slice(0, 100))}", but the classes of the model's data `,
+        safe`Row ${this.#rows[id]} of ${file} has class "${fromData(text.slice(0, 100))}", but the classes of the model's data `,
         safe`are ${fromData(preview(names))}. Fix the row, or add the class to the model's data or data.schema.${this.#mapAdvice(text, names)}`,
       ),
     );

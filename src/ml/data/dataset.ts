@@ -54,6 +54,8 @@ export interface Dataset {
    * @param text which of the columns with words, from 0 on
    */
   readonly wordsAt?: (row: number, text: number) => Uint16Array;
+  /** Whether a cell was missing and got its fill value. Absent if none was. @param column its index in `schema` */
+  readonly isFilled?: ((row: number, column: number) => boolean) | undefined;
   /** Copies the features of these rows, unscaled, one row after another. */
   read(rows: Int32Array): Float32Array;
   /** Deletes the scratch file. */

@@ -47,6 +47,7 @@ function columnOf(declared: Column, { missing, missingValues, dialect, columnEnc
     name,
     kind,
     ...(categories && { categories: distinct(categories, safe`categories of "${notData(name)}"`) }),
+    ...(categories && declared.open === true && { open: true }),
     ...defined({ unit, missingValues }),
     ...(kind === 'date' && dialect?.dates !== undefined ? { dates: dialect.dates } : {}),
     ...(isFar ? { origin: Number(offset) } : {}),

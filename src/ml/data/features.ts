@@ -64,7 +64,9 @@ export const featuresIn = (columns: readonly SourceColumn[]): number =>
 export function originsOf(schema: TableSchema | undefined): Float64Array | undefined {
   if (schema === undefined || schema.columns.every(({ origin }) => origin === undefined)) return undefined;
   return Float64Array.from(
-    schema.columns.flatMap((column) => new Array<number>(widthOf(column)).fill(0).with(0, column.origin ?? 0)),
+    schema.columns.flatMap((column) =>
+      Array.from({ length: widthOf(column) }, (_, at) => (at === 0 ? (column.origin ?? 0) : 0)),
+    ),
   );
 }
 
@@ -125,10 +127,14 @@ export function writeWords(
   return words.length === 0 ? 'invalid' : undefined;
 }
 
+/** Whether values that the column does not list are usual. */
+export const isOpen = ({ codes, words, open }: SourceColumn): boolean =>
+  (codes ?? words) !== undefined || open === true;
+
 /** Whether a model answers for a cell with this problem. Codes and words that it does not know are usual, so they need no `data.missing`. */
 export function isReplaced(problem: Problem, column: SourceColumn): boolean {
   if (problem === 'missing') return takesMissing(column);
-  return (column.codes ?? column.words) !== undefined || (column.kind === 'category' && takesMissing(column));
+  return isOpen(column) || (column.kind === 'category' && takesMissing(column));
 }
 
 /** Writes what stands for a missing cell or an unknown category. @returns false if the column has nothing for it */
@@ -140,7 +146,7 @@ export function writeFill(
 ): boolean {
   if (!isReplaced(problem, column)) return false;
   const { fill, categories, origin = 0 } = column;
-  if (isExtended(column)) {
+  if (isExtended(column) || fill === undefined || (problem === 'invalid' && isOpen(column))) {
     writeNeutral(column, into, at);
     if (column.empty === 'feature') into[at + valueWidthOf(column)] = Number(problem === 'missing');
     return true;
@@ -148,6 +154,11 @@ export function writeFill(
   if (categories !== undefined) return writeCategory(String(fill), categories, into, at) === undefined;
   into[at] = Number(fill) - origin;
   return true;
+}
+
+/** Writes a category that the column does not list, also if such values are not usual. Rare categories are trained like this. */
+export function writeUnknown(column: SourceColumn, into: Float32Array | Uint8Array, at: number): void {
+  if (!writeFill('invalid', column, into, at)) writeNeutral(column, into, at);
 }
 
 function writeNeutral(column: SourceColumn, into: Float32Array | Uint8Array, at: number): void {

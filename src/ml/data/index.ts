@@ -1,7 +1,7 @@
 // Datasets: sources and file formats, read into rows and a schema, and split for training and testing.
 // It imports base, api, codec and disk. Files are fetched by a function that is passed in. Other modules import only this file.
 
-export { MAX_TARGET, robustTargetScaling } from './bins/column-statistics.ts';
+export { coarseTargetScaling, MAX_TARGET, robustTargetScaling } from './bins/column-statistics.ts';
 export * from './bins/encoding.ts';
 export { declaredEncoding, fitEncoding } from './bins/fit-encoding.ts';
 export { suggestArchitecture } from './bins/suggest-bins.ts';
@@ -15,7 +15,11 @@ export { BadInputError, DataError, type DataReason, ModelError } from './errors.
 export { type RawExampleSets, readExamples, readRawExamples } from './examples/raw-examples.ts';
 export { sampleTexts } from './examples/text-sample.ts';
 export type { RawExamples } from './examples/types.ts';
-export { featureNamesOf, featuresIn, isExtended, originsOf, startsOf, valueWidthOf } from './features.ts';
+export { featureNamesOf, featuresIn, isExtended, needsEffects, originsOf, startsOf, valueWidthOf } from './features.ts';
+export { MIN_ROWS } from './few-rows/tally.ts';
+export { usualScaling, usualTargetScaling } from './few-rows/usual-scaling.ts';
+export { vetClasses } from './few-rows/vet-classes.ts';
+export { vetColumns } from './few-rows/vet-columns.ts';
 export type { DataBytes, DataFile } from './files/data-file.ts';
 export { type DataLimits, DEFAULT_DATA_LIMITS, sizeText } from './files/limits.ts';
 export type { DataProgress, OnDataProgress } from './files/progress.ts';
@@ -72,6 +76,7 @@ export { allRows, keyOfText, keysOf } from './row-keys.ts';
 export { concat, fromData, HIDDEN, hideData, joined, notData, type SafeText, safe } from './safe-text.ts';
 export { Batches, type Examples, Sample } from './sample.ts';
 export type { SourceColumn, TableSchema } from './schema.ts';
+export { OTHER_CLASS } from './schema.ts';
 export { tableSchema } from './schema-shape.ts';
 export { shownSchema, shownSchemaShape } from './shown-schema.ts';
 export { dataFingerprint, type LoadedFile, loadData, loadLocalData, loadOwnUpload, loadWhole } from './sources/load.ts';
@@ -98,7 +103,7 @@ export {
 } from './split.ts';
 export { sharedSizesOf, trainedSizesOf, validationRowsAmong } from './split-sizes.ts';
 export { isInheritedSplit, type SplitBasis, type SplitSummary, stableSplit } from './stable-split.ts';
-export { MIN_ROWS, reservedSchema, suggestSchema } from './suggest-schema.ts';
+export { reservedSchema, suggestSchema } from './suggest-schema.ts';
 export { asOwn, type DataSpec, ownSpec, type TableSpec, tableSpecOf } from './table-spec.ts';
 export { noOwnData, OWN_DATA, prepareData, readTable, type Tables } from './tables.ts';
 export { splitValuesOf } from './text/split-values.ts';

@@ -31,7 +31,7 @@ export interface ReadLabels {
 
 export interface LabelReader {
   /** The quantity, or a provisional ID of the class. @throws DataError if the label is invalid */
-  add(text: string, row: number): number;
+  add(text: string, row: number, group?: number): number;
   /** @throws DataError if the labels as a whole do not fit the spec */
   finish(): ReadLabels;
 }

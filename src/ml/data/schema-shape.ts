@@ -35,7 +35,7 @@ const column = z.discriminatedUnion('kind', [
       kind: z.literal('category'),
       name,
       missingValues,
-      categories: z.array(text).min(1).max(MAX_CATEGORIES).exactOptional(),
+      categories: z.array(text).max(MAX_CATEGORIES).exactOptional(),
       open: z.boolean().exactOptional(),
       codes: z.array(text).max(MAX_CODES).exactOptional(),
       effects: z.array(z.array(finite).max(MAX_CODES)).min(1).max(MAX_EFFECTS).exactOptional(),

@@ -26,7 +26,10 @@ export interface SourceColumn {
   readonly kind: ColumnKind;
   /** The categories, in the order of their features. */
   readonly categories?: readonly string[];
-  /** Whether other values than `categories` are usual. Absent if the list may have names that few rows had. */
+  /**
+   * With `categories`: whether other values are usual, and count as none of them. If it is present, no category of few people is listed,
+   * unless `data.schema` names it.
+   */
   readonly open?: boolean;
   /** Instead of `categories`, if there are too many for one feature each. */
   readonly codes?: readonly string[];
@@ -57,6 +60,9 @@ export interface SourceColumn {
   /** Subtracted before numbers are rounded to float32, so that large numbers stay different from each other; absent: 0. */
   readonly origin?: number;
 }
+
+/** The class of all labels that are too rare to be named. */
+export const OTHER_CLASS = '(other)';
 
 export type ColumnKind = 'number' | 'boolean' | 'date' | 'category' | 'text';
 

@@ -23,6 +23,7 @@ export function withoutRepeats(table: Dataset, shared: Dataset, heldOut: Rows): 
     identities: undefined,
     splitBy: undefined,
     groups: undefined,
+    isFilled: undefined,
     pieceOf: table.pieceOf && kept.map((row) => table.pieceOf?.[row] as number),
     read: (rows) => table.read(rows.map((row) => kept[row] as number)),
   };

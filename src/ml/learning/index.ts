@@ -61,6 +61,7 @@ export { heldOutRows } from './thread/held-out-rows.ts';
 export { createLearner, type Learner } from './thread/learner.ts';
 export { memoryOf } from './thread/protocol.ts';
 export { TrainingThreads } from './thread/sharing.ts';
+export { describesPrivateRows } from './thread/vet-tables.ts';
 export { LEARNING_ERRORS } from './thread-errors.ts';
 export type {
   AloneResult,

@@ -145,6 +145,8 @@ export interface ModelInput {
   /** Number of classes; 0 for regression. Releases up to 0.2.0 leave it out, since their specs state it. */
   readonly classes?: number | undefined;
   readonly targetScaling?: TargetScaling | undefined;
+  /** Present if the input would be another one with `LearnerInit.isPublic`. */
+  readonly isVetted?: true | undefined;
   /** See ModelDescription. */
   readonly tokenization?: 3 | undefined;
 }
@@ -238,6 +240,8 @@ export interface LearnerInit {
   readonly targetScaling?: TargetScaling | undefined;
   /** Columns and classes of the model's table, if `data` is a different table. */
   readonly schema?: TableSchema | undefined;
+  /** Whether the model may be described with values of few people, as validators of release 0.6.0 do. */
+  readonly isPublic?: boolean | undefined;
   /** Folder for tables that are too large for memory. Default: the system's temporary folder. */
   readonly scratch?: string | undefined;
   /** Default: DEFAULT_DATA_LIMITS. */

@@ -110,6 +110,7 @@ export function codeOverLink(
       const fields = { do: 'train', round, ...slot, steps } as const;
       const answer = await ask({ fields, body: safetensorsParts(weights), place });
       const tensors = weightsOf(answer, `in round ${round}`);
+      refuse(refusalOfRows(answer.result, spec.data.minRows));
       const result = privacy === undefined ? answer.result : withoutFigures(answer.result);
       // Only common rounds can weigh by zero rows.
       const rows = result.rows === 0 && isCommon ? 0 : result.rows || undefined;
@@ -132,6 +133,12 @@ export function codeOverLink(
     },
     check: async () => link.broken.throwIfAborted(),
   };
+}
+
+/** A site without rows only sits out. The reason has no number of rows, which may be private. */
+function refusalOfRows({ rows, idle }: Answer['result'], minRows = 0): string | undefined {
+  if (!rows || idle === true || rows >= minRows) return undefined;
+  return `data.minRows is ${minRows}, but the code has told of fewer rows. Its weights would describe single people, and stay here. Add rows, or agree on a lower minimum.`;
 }
 
 function refuse(reason: string | undefined): void {

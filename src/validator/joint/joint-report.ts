@@ -70,6 +70,7 @@ export function jointReportOf(report: Report, options: JointReportOptions): Repo
     held: [],
     problems: [],
     splits: SPLIT_FORMAT,
+    vetsRows: true,
     ...(report.shortensTurns && { shortensTurns: true }),
     ...(audits.length > 0 && { audits }),
     ...evidence,

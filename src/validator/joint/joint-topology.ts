@@ -42,6 +42,7 @@ export function jointTopology(options: JointTopologyOptions): Topology {
       };
     },
     knowSplits: () => neighbours.knowSplits() && otherOwners.knowSplits(),
+    allVetRows: () => neighbours.allVetRows() && otherOwners.allVetRows(),
     // All owners must propose the same format, and validators that read only the first do not train joint models.
     manifestFormat: () => MANIFEST_FORMAT,
 

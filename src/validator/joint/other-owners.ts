@@ -87,6 +87,11 @@ export class OtherOwners {
     return this.#reports.knowSplits();
   }
 
+  /** See Neighbours.allVetRows. */
+  allVetRows(): boolean {
+    return this.#reports.allVetRows();
+  }
+
   /** Whether a seat of another owner reports, and is not done with a model. */
   isTraining(uid: string): boolean {
     return this.#reportsOf(this.#options.roster.foreign(), uid).some(({ isDone }) => isDone !== true);

@@ -63,6 +63,7 @@ export function buildSeatReports(
         encodeFitting({
           ...report,
           ...(!otherOwners.knowSplits() && { splits: 1 }),
+          vetsRows: otherOwners.allVetRows(),
           owners: otherOwners.describe(),
           mail: mailbox.digest,
         }),

@@ -19,6 +19,7 @@ import type { EmbeddingKeepers } from './data/embeddings/build-embeddings.ts';
 import { loadFiles, loadFilesOfCode, watchFiles } from './data/load-files.ts';
 import { ownFilesOf } from './data/own/own-files.ts';
 import { buildSplits } from './data/split/build-splits.ts';
+import { buildVetting } from './data/vetting.ts';
 import { sendRound } from './loops/code-rounds/round-transfer.ts';
 import { buildCommonLoops } from './loops/common-rounds/build-common-loops.ts';
 import { RoundHistories } from './loops/common-rounds/history/round-histories.ts';
@@ -277,6 +278,7 @@ function modelTaskOptions(components: LearningComponents): Omit<ModelTaskOptions
       return model === undefined ? 0 : startAgeOf(model);
     },
     runs: buildRuns(components, versions.stored),
+    vetting: buildVetting({ self: overlay.peerId, topology, monotonic: world.monotonic, sleep: world.sleep }),
     self: overlay.peerId,
     ages: (uid, sender) => topology().ages(uid, sender),
     seat: {

@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import { hasCommonRounds, trainsAlike } from '../../api/index.ts';
-import { deepEqual, oneAtATime } from '../../lib/base/index.ts';
+import { deepEqual, errorMessage, oneAtATime } from '../../lib/base/index.ts';
 import { widenHeap } from '../../lib/threads/index.ts';
 import {
   type AloneResult,
@@ -23,6 +23,7 @@ import { progressLogger } from './data/log-progress.ts';
 import { OwnData } from './data/own/own-data.ts';
 import { SameData } from './data/same-data.ts';
 import { type SplitKeeper, SplitOutdatedError } from './data/split/split-keeper.ts';
+import { type Vetting, VettingOutdatedError } from './data/vetting.ts';
 import { lastWeightsOf } from './learner/last-weights.ts';
 import { CheckpointSaver } from './learner/save-checkpoints.ts';
 import { AgeOutdatedError, ageToSkipTo, skipLostAges } from './learner/skip-lost-ages.ts';
@@ -43,6 +44,8 @@ const second = 1000;
 const FIRST_FIGURES_MS = 250;
 /** How soon a checkpoint that could not be written is written again, if that is sooner than the next. */
 const SAVE_RETRY_MS = 15 * second;
+/** After these, the next learner starts at once. */
+const OUTDATED = [SplitOutdatedError, AgeOutdatedError, VettingOutdatedError];
 const UNMEASURED = {
   loss: undefined,
   accuracy: undefined,
@@ -69,6 +72,7 @@ export class ModelTask {
   readonly #log: Logger;
   /** One for all learners: saves of the one that ends and of the next must not overlap. */
   readonly #checkpoints: CheckpointSaver;
+  readonly #vetting: Vetting | undefined;
   readonly #deliveries: Deliveries;
   readonly #progress: TaskProgress;
   readonly #stop = new AbortController();
@@ -106,6 +110,7 @@ export class ModelTask {
     );
     this.#partition = partition;
     this.split = readsRows ? options.split?.(model) : undefined;
+    this.#vetting = readsRows ? options.vetting?.() : undefined;
     this.runs = options.runs?.(() => this.#model);
     this.#options = options;
     this.#log = options.log.child({ model: model.name });
@@ -221,7 +226,7 @@ export class ModelTask {
         await this.#learn(signal);
       } catch (error) {
         if (signal.aborted) break;
-        if (error instanceof SplitOutdatedError || error instanceof AgeOutdatedError) this.#log.info(error.message);
+        if (OUTDATED.some((kind) => error instanceof kind)) this.#log.info(errorMessage(error));
         else if (error instanceof LearnerMovedError || error instanceof CodeGoneError) this.#log.warn(error.message);
         else await this.#options.sleep(this.#progress.failed(error), signal).catch(() => undefined);
       }
@@ -244,6 +249,7 @@ export class ModelTask {
     await this.sameData.take(loaded);
     const dataSha256 = dataSha256Of(model.spec, loaded);
     await this.split?.begin(model, dataSha256);
+    const isPublic = await this.#vetting?.begin(model, signal);
     const slot = this.#partition;
     const checkpoints = this.#checkpoints;
     const starting = startLearner(
@@ -254,7 +260,7 @@ export class ModelTask {
         ...options,
         log: this.#log,
         onProgress,
-        createLearner: (init) => this.#createLearner({ ...init, split: this.split?.basis(init.resume?.age) }),
+        createLearner: (init) => this.#createLearner({ ...init, isPublic, split: this.split?.basis(init.resume?.age) }),
         resume: async () =>
           structuredClone(this.#unsaved) ??
           ((await this.runs?.isCheckpointWithdrawn()) ? undefined : checkpoints.load()),
@@ -275,7 +281,7 @@ export class ModelTask {
       this.#log.info(from, resumed === undefined ? 'starts to learn' : 'resumes learning from its checkpoint');
       const certified = await options.catchUp(model, from.age, end);
       // A learner takes over the memory of weights, even of those that it refuses.
-      const kept = learner.input?.encoding && structuredClone(certified);
+      const kept = (learner.input?.encoding ?? learner.input?.schema) && structuredClone(certified);
       this.#origin = await chooseStart(learner, resumed, certified, this.#log);
       const { age: trainedAge } = this.#origin;
       this.#origin = await skipLostAges(learner, this.#origin, this.#ageToSkipTo(trainedAge), this.#log);
@@ -471,6 +477,10 @@ export class ModelTask {
   async #evaluate(learner: Learner): Promise<number> {
     this.sameData.check();
     await this.split?.check();
+    if (this.#vetting?.isOutdated() === true) {
+      await this.#checkpoints.save(learner);
+      throw new VettingOutdatedError('the release of other validators has changed; reading the data again');
+    }
     // The age of common rounds is agreed, so no member can skip any.
     if (!hasCommonRounds(this.model.spec) && this.#ageToSkipTo(this.progress.age) !== undefined) {
       await this.#checkpoints.save(learner);

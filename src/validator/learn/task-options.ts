@@ -6,6 +6,7 @@ import type { Problems } from '../problems.ts';
 import type { DataWatch } from './data/data-watch.ts';
 import type { OwnFiles } from './data/own/own-files.ts';
 import type { SplitKeeper } from './data/split/split-keeper.ts';
+import type { Vetting } from './data/vetting.ts';
 import type { LoadedData, StartLearnerOptions } from './learner/start-learner.ts';
 import type { NeighbourOptions } from './loops/build-loop.ts';
 import type { CommonTask } from './loops/common-rounds/build-common-loops.ts';
@@ -26,6 +27,8 @@ export interface ModelTaskOptions
   readonly ownFiles?: (model: TrainingModel) => OwnFiles | undefined;
   /** Remembers the held-out rows; absent: rows are split by position. */
   readonly split?: (model: TrainingModel) => SplitKeeper;
+  /** Absent: all validators leave the values of few people out of versions. */
+  readonly vetting?: () => Vetting;
   /** The newest certified version that neighbours know, if its age is above `age`. */
   readonly catchUp: (model: TrainingModel, age: number, signal: AbortSignal) => Promise<Snapshot | undefined>;
   /** The age from which a model counts its updates after its versions were lost; 0 at other times. */

@@ -102,6 +102,7 @@ export async function composeReport(
     shortensTurns: true,
     manifests: MANIFEST_FORMAT,
     splits: SPLIT_FORMAT,
+    vetsRows: true,
     ...(heights.length === 0 ? {} : { closed: heights }),
     ...fieldsOf(options, (service) => service.report?.()),
   };

@@ -30,7 +30,10 @@ describe('murmur data --schema', () => {
   const table = ['colour,weight,kind', ...rows].join('\n');
 
   it.each(['1.1', '1.2'] as const)('prints names that are text in YAML %s', async (version) => {
-    const text = await shown('x,y,country,on\n1,2,NO,yes\n3,5,DK,no\n4,1,12:30,no\n', { schema: true, label: 'on' });
+    const text = await shown(`x,y,country,on\n${'1,2,NO,yes\n3,5,DK,no\n4,1,12:30,no\n'.repeat(10)}`, {
+      schema: true,
+      label: 'on',
+    });
     expect(parse(text, { version }).data).toMatchObject({
       label: 'on',
       schema: {
@@ -46,19 +49,19 @@ describe('murmur data --schema', () => {
     expect(io.written.err()).toMatch(/^! Categories .*ROME/m);
   });
 
-  it('prints a valid spec with rounded values, and warns of rare categories beside it', async () => {
+  it('prints a valid spec with rounded values, and without rare categories', async () => {
     writeFileSync(join(folder, 'train.csv'), table);
     const io = fakeIo({ folder });
     await data({ file: 'train.csv', schema: true, missing: 'fill' }, io);
     expect(TrainingSpec.parse(parse(io.written.out())).data).toMatchObject({ partition: 'own', label: 'kind' });
     expect(parse(io.written.out()).data.schema).toEqual({
       columns: [
-        { name: 'colour', categories: ['red', 'teal'] },
+        { name: 'colour', categories: ['red'] },
         { name: 'weight', offset: '1250', factor: '0.09' },
       ],
       classes: ['cat', 'dog'],
     });
-    expect(io.written.err()).toMatch(/^! Column colour has rare categories, with fewer than 10 rows: teal \(1\)\./);
+    expect(io.written.err()).toMatch(/^! Categories with fewer than 10 rows .*: 1 of colour\./m);
   });
 
   it('scales the labels of a regression, and has only classes for texts', async () => {

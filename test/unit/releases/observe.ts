@@ -43,7 +43,8 @@ export function digestsOf(stored: unknown): object | undefined {
 
 /** The terms of an audited update, and the digest of the weights after it. They cover split, scaling, batches and arithmetic. */
 export async function firstUpdate(changes: SpecChanges): Promise<object> {
-  const { engine, work } = await machine({ spec: auditedSpec(changes) });
+  // So it is computed while a validator of release 0.6.0 is in the fleet, and for evidence from that time.
+  const { engine, work } = await machine({ spec: auditedSpec(changes), isPublic: true });
   const { terms, claim } = work();
   engine.dispose();
   return { terms, end: claim.end };

@@ -1940,7 +1940,7 @@ spec:
                                   - date
                                   - category
                               categories:
-                                description: All values of the column. Each becomes a feature that is 0 or 1.
+                                description: The values of the column. Each becomes a feature that is 0 or 1. Others read them, so leave out those that fewer than ten people have. Such rows are trained on as none of the categories.
                                 minItems: 1
                                 maxItems: 1000
                                 type: array
@@ -1948,6 +1948,9 @@ spec:
                                   type: string
                                   minLength: 1
                                   maxLength: 253
+                              open:
+                                description: "With categories: whether other values are usual. They then count as none of the categories, in files and in requests. Default: false."
+                                type: boolean
                               unit:
                                 description: "A currency or percent sign that the numbers have. For durations in Parquet files: s, ms, us or ns."
                                 type: string
@@ -1988,6 +1991,8 @@ spec:
                                 message: "data.schema.columns.categories is required with kind: category and must not be set otherwise: remove kind."
                               - rule: "!has(self.categories) || !(has(self.offset) || has(self.factor) || has(self.unit))"
                                 message: "data.schema.columns.categories cannot be used with offset, factor or unit: remove them."
+                              - rule: "!has(self.open) || has(self.categories)"
+                                message: "data.schema.columns.open requires categories: remove it."
                               - rule: "!has(self.categories) || !has(self.bins)"
                                 message: "data.schema.columns.categories cannot be used with bins: remove the bins."
                         classes:

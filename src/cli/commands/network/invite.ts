@@ -93,7 +93,7 @@ export async function networkInvite(flags: InviteFlags, io: Io): Promise<void> {
     for (const note of droppedSumNotes(earlier, made)) io.note(note);
     const suggested = flags.model === undefined && made.spec.code === undefined ? schemaOf(made) : undefined;
     if (suggested !== undefined && isReserved(isSummed(made), flags))
-      io.note([...reservedSchemaLines(made, suggested), ''].join('\n'));
+      io.note([...reservedSchemaLines(suggested), ''].join('\n'));
     const { namespace } = connection;
     if (flags.output === 'json')
       return printJson(io.out, 'NetworkInvitation', {

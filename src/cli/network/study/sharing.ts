@@ -32,19 +32,17 @@ export function sharedProfile(
   return undefined;
 }
 
-/** Only then does a row with a category that the schema lacks still count. */
+/** Only then does a row count whose category is frequent here, and is not in the schema. */
 export const canOmitCategories = ({ spec }: AgreedModel): boolean => TrainingSpec.parse(spec).data.missing === 'fill';
 
 /** What a schema that was suggested for a reserved inviter still tells of its rows. */
-export function reservedSchemaLines(
-  model: AgreedModel,
-  { columns = [], classes, target }: DataSchema,
-): readonly string[] {
-  const rare = canOmitCategories(model) ? `the categories that have at least ${MIN_ROWS} rows` : 'all categories';
+export function reservedSchemaLines({ columns = [], classes, target }: DataSchema): readonly string[] {
   const told = [
     'the names of the columns',
     ...(classes === undefined ? [] : ['the classes']),
-    ...(columns.some(({ categories }) => categories !== undefined) ? [rare] : []),
+    ...(columns.some(({ categories }) => categories !== undefined)
+      ? [`the categories that have at least ${MIN_ROWS} rows`]
+      : []),
     ...(target !== undefined || columns.some(({ offset }) => offset !== undefined)
       ? ['and of each number about its mean (offset) and one digit of its spread (factor)']
       : []),

@@ -1,4 +1,5 @@
 import type { Dataset, Labels } from '../dataset.ts';
+import { coarsened } from '../few-rows/coarsened.ts';
 import type { Rows } from '../split.ts';
 
 /** Bins are fitted to a sample, so that time and memory do not grow with the table. */
@@ -42,6 +43,18 @@ export function robustTargetScaling(labels: Labels): { readonly offset: number; 
   const { mean, deviation } = momentsOf(values);
   const spread = values.reduce((most, value) => Math.max(most, Math.abs(value - mean) / MAX_TARGET), deviation);
   return { offset: mean, factor: 1 / (spread || 1) };
+}
+
+/** The same from labels that several people share. */
+export function coarseTargetScaling(table: Dataset, rows: Rows): ReturnType<typeof robustTargetScaling> {
+  const sample = sampledRows(rows, 1);
+  return robustTargetScaling(
+    coarsened(
+      Float32Array.from(sample, (row) => table.labels[row] as number),
+      table,
+      sample,
+    ),
+  );
 }
 
 export function momentsOf(values: Float32Array): { readonly mean: number; readonly deviation: number } {

@@ -4,6 +4,7 @@ import type { DataSchema } from '../../../api/index.ts';
 import { CALENDAR } from '../calendar.ts';
 import type { Dataset } from '../dataset.ts';
 import { hasCalendar, originsOf, startsOf } from '../features.ts';
+import { coarsened } from '../few-rows/coarsened.ts';
 import { labelsAt } from '../label-arrays.ts';
 import type { SourceColumn } from '../schema.ts';
 import type { InputScaling, Rows } from '../split.ts';
@@ -26,16 +27,20 @@ export interface FitOptions {
   readonly scale: number | undefined;
   /** Whether the model is trained on other tables, which can have a wider range. */
   readonly hasOtherRows: boolean;
+  /** Whether edges may be the values of single rows. */
+  readonly isPublic?: boolean;
 }
 
 /** The scaling and the ramps that follow from these rows and their labels. */
 export function fitEncoding(
   table: Dataset,
   rows: Rows,
-  { scale, hasOtherRows }: FitOptions,
+  { scale, hasOtherRows, isPublic = false }: FitOptions,
 ): { readonly scaling: InputScaling; readonly encoding: Encoding } {
   const sample = sampledRows(rows, table.columns);
-  const features = columnsOf(table, sample).map((values) => scaledFeature(values, scale));
+  const features = columnsOf(table, sample).map((values) =>
+    scaledFeature(isPublic ? values : coarsened(values, table, sample), hasThreeValues(values), scale),
+  );
   const numbers = features.filter(({ levels }) => levels === undefined);
   const targets = targetsOf(labelsAt(table.labels, sample), table.classes);
   const weekly = weeklyTimes(table, features, targets);
@@ -54,7 +59,8 @@ export function fitEncoding(
     encoding: features.flatMap(({ values, levels }, feature) => {
       if (levels !== undefined) return indicatorRamp(feature, levels, momentsOf(values).mean);
       const atSplits = splits.flatMap((split) => (split.values === values ? split.edges : []));
-      return numberRamps(feature, [...quantileEdges(values, bins), ...atSplits], values, hasOtherRows);
+      // The outer edges of coarsened values lie within the range of the rows.
+      return numberRamps(feature, [...quantileEdges(values, bins), ...atSplits], values, hasOtherRows || !isPublic);
     }),
   };
 }
@@ -76,11 +82,16 @@ function weeklyTimes<Feature extends { readonly values: Float32Array }>(
   return new Set(starts.filter(isWeekly).map((start) => features[start]));
 }
 
+const firstTwoOf = (values: Float32Array) => [values[0] ?? 0, values.find((value) => value !== values[0])] as const;
+
+function hasThreeValues(values: Float32Array): boolean {
+  const [first, second] = firstTwoOf(values);
+  return values.some((value) => value !== first && value !== second);
+}
+
 /** `levels` are the values of a feature that has at most two. */
-function scaledFeature(given: Float32Array, scale: number | undefined) {
-  const [first = 0] = given;
-  const second = given.find((value) => value !== first);
-  const isNumber = given.some((value) => value !== first && value !== second);
+function scaledFeature(given: Float32Array, isNumber: boolean, scale: number | undefined) {
+  const [first, second] = firstTwoOf(given);
   const values = isNumber ? withoutOutliers(given) : given;
   const { mean, deviation } = scale === undefined ? momentsOf(values) : { mean: 0, deviation: scale };
   const [offset, factor] = [Math.fround(mean), deviation > 1e-12 ? Math.fround(1 / deviation) : 0];

@@ -4,6 +4,7 @@
  */
 import type { Dataset } from '../dataset.ts';
 import { featuresIn, needsEffects, startsOf, valueWidthOf, widthOf } from '../features.ts';
+import { commonCounts, MIN_ROWS } from '../few-rows/tally.ts';
 import { labelsAt } from '../label-arrays.ts';
 import { safe } from '../safe-text.ts';
 import type { SourceColumn, TableSchema } from '../schema.ts';
@@ -27,6 +28,8 @@ export interface FitCodesOptions {
   readonly hasRepeats: boolean;
   /** That of a restored version. Its effects stay, so that it answers as before. */
   readonly stored?: TableSchema | undefined;
+  /** Whether codes and words of few people may be listed. */
+  readonly isPublic?: boolean;
 }
 
 /** A schema with which a table is read into indexes again. */
@@ -36,7 +39,7 @@ export const withoutEffects = (schema: TableSchema): TableSchema => ({
 });
 
 /** Views of the tables with the effects of codes and words. They are those of the shared table, also in a validator's own. */
-export function fitCodes(tables: Tables, { train, hasRepeats, stored }: FitCodesOptions): Tables {
+export function fitCodes(tables: Tables, { train, hasRepeats, stored, isPublic = false }: FitCodesOptions): Tables {
   const { shared, own } = tables;
   const columns = shared.schema?.columns ?? [];
   const coded = columns.filter(needsEffects).length;
@@ -48,7 +51,7 @@ export function fitCodes(tables: Tables, { train, hasRepeats, stored }: FitCodes
   const fitted = columns.map((column, i): FittedColumn => {
     if (!needsEffects(column)) return { column };
     const effects = stored?.columns[i]?.effects;
-    const training = { table: shared, rows, folds, effects, maxBytes: MAX_CODE_BYTES / coded };
+    const training = { table: shared, rows, folds, effects, isPublic, maxBytes: MAX_CODE_BYTES / coded };
     return column.kind === 'text'
       ? fitWords(column, texts.indexOf(column), training)
       : fitColumn(column, featureOf(shared, rows, starts[i] as number), training);
@@ -79,10 +82,12 @@ function foldsOf({ rows, keys, splitBy }: Dataset, train: Rows, hasRepeats: bool
 
 /** @param indexes the code of each training row */
 function fitColumn(column: SourceColumn, indexes: Int32Array, training: TrainingRows): FittedColumn {
-  const { table, rows, folds, effects, maxBytes } = training;
+  const { table, rows, folds, effects, isPublic, maxBytes } = training;
   const { codes = [] } = column;
   const { classes } = table;
-  const counts = rowsOfCodes(indexes, codes.length);
+  const counts = isPublic
+    ? rowsOfCodes(indexes, codes.length)
+    : commonCounts(table, rows, codes.length, (_, at) => [indexes[at] as number]);
   const kept = effects === undefined ? mostFrequent(codes, counts, classes, maxBytes) : [...codes.keys()];
   const isKept = new Set(kept);
   const known = indexes.map((code) => (isKept.has(code) ? code : -1));
@@ -107,7 +112,9 @@ function fitColumn(column: SourceColumn, indexes: Int32Array, training: Training
     note: (name) =>
       leftOut > 0
         ? safe`The ${leftOut} rarest codes of column ${name} do not fit into a version, and count as unknown.`
-        : undefined,
+        : kept.length === 0
+          ? safe`No code of column ${name} is in ${MIN_ROWS} training rows or groups, so nothing is learned from it.`
+          : undefined,
   };
 }
 

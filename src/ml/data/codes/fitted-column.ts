@@ -18,6 +18,8 @@ export interface TrainingRows {
   readonly folds: Uint8Array;
   /** Those of a restored version. */
   readonly effects: Effects | undefined;
+  /** Whether codes and words of few people may be listed. */
+  readonly isPublic: boolean;
   /** The room for the column in a version. */
   readonly maxBytes: number;
 }

@@ -2,6 +2,8 @@
 import type { Dataset, ReadContext } from '../dataset.ts';
 import { DataError } from '../errors.ts';
 import { categoryOf, isExtended } from '../features.ts';
+import { MIN_ROWS } from '../few-rows/tally.ts';
+import { MAX_RARE_SHARE, misreadTest } from '../few-rows/unlisted-values.ts';
 import { acceptAdvice, mapAdvice } from '../mapping/advice.ts';
 import { mappingFlags } from '../mapping/flags.ts';
 import { indexOfName } from '../names.ts';
@@ -10,9 +12,8 @@ import type { SourceColumn } from '../schema.ts';
 import type { TableSpec } from '../table-spec.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import { nameOfColumn } from '../text/column-names.ts';
-import { isGarbled, quotedCell } from '../text/control-characters.ts';
+import { quotedCell } from '../text/control-characters.ts';
 import { type CsvOptions, openedTable, readCells } from '../text/csv.ts';
-import { WESTERN } from '../text/encoding.ts';
 import { type DateOrder, dateOf, isListed, isMissing, isNullWord, needsOrder, orderOf } from '../text/values.ts';
 import { detectedDialect, detectionWarnings } from './private-dialect.ts';
 import { otherDialectAdvice } from './stated-dialect.ts';
@@ -20,7 +21,7 @@ import { otherDialectAdvice } from './stated-dialect.ts';
 /** With `data.missing`, unknown categories count as empty cells. More than this share of them is worth a warning. */
 const MAX_UNKNOWN_SHARE = 0.1;
 /** Unknown categories that are counted one by one, and those for which a warning has a flag. */
-const MAX_COUNTED = 100;
+const MAX_COUNTED = 1000;
 const MAX_ADVISED = 4;
 
 const SET_DATES =
@@ -86,7 +87,9 @@ function checksOf(column: SourceColumn, wanted: OwnOptions, startsEmpty: boolean
   return [
     ...(mayBeEmpty ? [emptyCheck(column, wanted)] : []),
     ...(column.kind === 'date' ? [dateCheck(column, wanted)] : []),
-    ...(column.categories && missing !== 'refuse' ? [categoryCheck(column, column.categories, wanted)] : []),
+    ...(column.categories && (missing !== 'refuse' || column.open === true)
+      ? [categoryCheck(column, column.categories, wanted)]
+      : []),
   ];
 }
 
@@ -154,9 +157,9 @@ function categoryCheck(
   { missing, missingValues }: CsvOptions,
 ): ColumnCheck {
   const counts = new Map<string, number>();
-  const result = isExtended(column) && missing === 'fill' ? 'none of the categories' : 'empty cells';
-  /** How the categories look if UTF-8 is read as windows-1252. */
-  const mangled = new Set(categories.map((category) => new TextDecoder(WESTERN).decode(Buffer.from(category))));
+  const result =
+    column.open === true || (isExtended(column) && missing === 'fill') ? 'none of the categories' : 'empty cells';
+  const isMisread = misreadTest(categories);
   let [cells, unknown] = [0, 0];
   let misread: string | undefined;
   return {
@@ -164,7 +167,7 @@ function categoryCheck(
       cells++;
       if (isMissing(cell) || isListed(cell, missingValues) || categoryOf(cell, categories) >= 0) return;
       unknown++;
-      if (isGarbled(cell) || mangled.has(cell)) misread ??= cell;
+      if (isMisread(cell)) misread ??= cell;
       if (counts.has(cell) || counts.size < MAX_COUNTED) counts.set(cell, (counts.get(cell) ?? 0) + 1);
     },
     finish(name) {
@@ -172,7 +175,9 @@ function categoryCheck(
         const misfit = safe`Column ${name} has ${quotedCell(misread)}, so the file seems to be read in the wrong encoding. Such cells count as ${result}. ${SET_ENCODING}`;
         return { misfit };
       }
-      if (unknown <= cells * MAX_UNKNOWN_SHARE) return {};
+      // No schema can list rare values, so only frequent ones are a sign of another spelling, unless little else is there.
+      const common = [...counts.values()].reduce((sum, count) => sum + (count < MIN_ROWS ? 0 : count), 0);
+      if (common <= cells * MAX_UNKNOWN_SHARE && (column.open === true || unknown <= cells * MAX_RARE_SHARE)) return {};
       const frequent = [...counts]
         .sort((a, b) => b[1] - a[1])
         .slice(0, MAX_ADVISED)

@@ -1,10 +1,12 @@
-/** Computes the profile of a table. A group of fewer than MIN_ROWS rows is treated as if it were not there, so no share reveals its size. Pure. */
-import { columnsOf, countOf, momentsOf, sampledRows } from '../bins/column-statistics.ts';
+/** Computes the profile of a table. What too few people have is treated as if it were not there, so no share reveals their number. Pure. */
+import { columnsOf, momentsOf, sampledRows } from '../bins/column-statistics.ts';
 import { suggestBins } from '../bins/suggest-bins.ts';
 import type { Dataset } from '../dataset.ts';
 import { startsOf, valueWidthOf } from '../features.ts';
+import { coarsenedByGroups } from '../few-rows/coarsened.ts';
+import { commonCounts, MIN_ROWS } from '../few-rows/tally.ts';
 import type { SourceColumn } from '../schema.ts';
-import { MIN_ROWS } from '../suggest-schema.ts';
+import type { Rows } from '../split.ts';
 import { type ColumnProfile, MAX_SHARES, MIN_PROFILED_ROWS, type NumberProfile, type Profile } from './profile.ts';
 
 /** A value lies apart if it has this share of the cells, and is this many deviations from the others, which take this many values. */
@@ -25,42 +27,66 @@ export function profileOf(table: Dataset): Profile {
   const starts = startsOf(columns);
   const quantities = columns.filter(({ kind }) => kind === 'number' || kind === 'date').length;
   const labels = Float32Array.from(rows, (row) => table.labels[row] ?? 0);
-  const ofClasses = classes?.map((name, at) => ({ name, count: countOf(labels, (one) => one === at) }));
+  const sample = { table, rows };
+  const ofLabels =
+    classes === undefined
+      ? { numbers: numbersOf(coarsenedByGroups(labels, table, rows), 0) }
+      : sharesOf(sample, classes, (at) => labels[at] as number, rows.length);
   return {
     rows: Number(table.rows.toPrecision(2)),
     columns: columns.map((column, at) => ({
       name: column.name ?? String(at + 1),
-      ...statisticsOf(column, features.slice(starts[at], starts[at + 1]), quantities),
+      ...statisticsOf(sample, column, features.slice(starts[at], starts[at + 1]), quantities),
     })),
-    label: { name: label, ...(ofClasses ? sharesOf(ofClasses, rows.length) : { numbers: numbersOf(labels, 0) }) },
+    label: { name: label, ...ofLabels },
   };
+}
+
+/** The rows from which the statistics come. */
+interface Sample {
+  readonly table: Dataset;
+  readonly rows: Rows;
 }
 
 /** Only all rows are 100 %, and only none are 0 %. */
 const percentOf = (count: number, all: number): number =>
   count === all ? 100 : Math.min(99, Math.max(1, Math.round((100 * count) / all)));
 
-function statisticsOf(column: SourceColumn, features: readonly Float32Array[], quantities: number): Statistics {
+function statisticsOf(
+  sample: Sample,
+  column: SourceColumn,
+  features: readonly Float32Array[],
+  quantities: number,
+): Statistics {
+  const { table, rows } = sample;
   const [first = new Float32Array()] = features;
   const isEmpty = features[valueWidthOf(column)];
-  const values = first.filter((_, row) => isEmpty?.[row] !== 1);
-  if (values.length < MIN_ROWS) return { empty: 100 };
-  const missing = first.length - values.length;
-  const empty = missing < MIN_ROWS ? {} : { empty: percentOf(missing, first.length) };
-  const groups =
-    column.kind === 'boolean'
-      ? ['false', 'true'].map((name, value) => ({ name, count: countOf(values, (one) => one === value) }))
-      : column.categories?.map((name, at) => ({ name, count: countOf(features[at] ?? first, (one) => one === 1) }));
-  if (groups !== undefined) return { ...empty, ...sharesOf(groups, values.length) };
-  const { origin = 0 } = column;
+  const isPresent = (_: number, at: number): boolean => isEmpty?.[at] !== 1;
+  const [present = 0, missing = 0] = commonCounts(table, rows, 2, (row, at) => [Number(!isPresent(row, at))]);
+  if (present === 0) return { empty: 100 };
+  const empty = missing === 0 ? {} : { empty: percentOf(missing, rows.length) };
+  const { kind, categories, origin = 0 } = column;
+  const truthAt = (at: number): number => (isPresent(0, at) ? (first[at] as number) : -1);
+  if (kind === 'boolean') return { ...empty, ...sharesOf(sample, ['false', 'true'], truthAt, present) };
+  const categoryAt = (at: number): number => features.findIndex((feature) => feature[at] === 1);
+  if (categories !== undefined) return { ...empty, ...sharesOf(sample, categories, categoryAt, present) };
+  const values = coarsenedByGroups(first.filter(isPresent), table, rows.filter(isPresent));
   const numbers = numbersOf(values, origin);
   const quantiles = numbers.deviation > 0 ? suggestBins(values, origin, quantities) : undefined;
   return { ...empty, numbers: { ...numbers, ...(quantiles && quantiles.length > 1 && { quantiles }) } };
 }
 
-function sharesOf(groups: readonly { readonly name: string; readonly count: number }[], cells: number): Statistics {
-  const listed = groups
-    .filter(({ count }) => count >= MIN_ROWS)
+/** @param indexAt which of the names a row of the sample has, if any */
+function sharesOf(
+  { table, rows }: Sample,
+  names: readonly string[],
+  indexAt: (at: number) => number,
+  cells: number,
+): Statistics {
+  const counts = commonCounts(table, rows, names.length, (_, at) => [indexAt(at)]);
+  const listed = names
+    .map((name, at) => ({ name, count: counts[at] as number }))
+    .filter(({ count }) => count > 0)
     .sort((a, b) => b.count - a.count)
     .slice(0, MAX_SHARES);
   const counted = listed.reduce((sum, { count }) => sum + count, 0);

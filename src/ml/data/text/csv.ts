@@ -4,6 +4,7 @@ import { elementsOf } from '../../../lib/codec/index.ts';
 import { columnsOf, type Dataset, type ReadContext, TableBuilder } from '../dataset.ts';
 import { DataError, NoRowsError } from '../errors.ts';
 import { featuresIn, needsEffects } from '../features.ts';
+import { acceptingRare } from '../few-rows/unlisted-values.ts';
 import type { ByteSource } from '../files/byte-source.ts';
 import { type LabelOptions, labelReader } from '../label-reader.ts';
 import { Problems } from '../problems.ts';
@@ -273,8 +274,10 @@ function numbersOf({ layout: { features, names }, wanted }: Opened): readonly So
 
 /** Reads the rows. If a column has numbers that float32 cannot distinguish, they are read again with an offset subtracted. */
 async function readRows(opened: Opened, columns: readonly SourceColumn[]): Promise<Dataset> {
-  const writer = await rowsOf(opened, columns);
-  const shifted = opened.wanted.schema === undefined ? writer.shifted() : undefined;
+  const { schema, missing = 'refuse' } = opened.wanted;
+  const isRefusing = schema !== undefined && missing === 'refuse';
+  const writer = await rowsOf(opened, isRefusing ? await acceptingRare(opened, columns) : columns);
+  const shifted = schema === undefined ? writer.shifted() : undefined;
   if (shifted === undefined) return finished(opened, columns, writer);
   writer.discard();
   return finished(opened, shifted, await rowsOf(opened, shifted));

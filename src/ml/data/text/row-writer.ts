@@ -1,7 +1,16 @@
 import { ColumnRanges } from '../column-ranges.ts';
 import type { Dataset, TableBuilder } from '../dataset.ts';
 import { DataError } from '../errors.ts';
-import { cellValue, expectedValue, isExtended, startsOf, writeCell, writeFill, writeWords } from '../features.ts';
+import {
+  cellValue,
+  expectedValue,
+  isExtended,
+  startsOf,
+  writeCell,
+  writeFill,
+  writeUnknown,
+  writeWords,
+} from '../features.ts';
 import { type LabelReader, labelSchema } from '../label-reader.ts';
 import { plainText } from '../names.ts';
 import type { Problem, Problems } from '../problems.ts';
@@ -11,6 +20,7 @@ import type { SourceColumn, TableSchema } from '../schema.ts';
 import { knownWordsOf } from '../words/split-words.ts';
 import type { WordLists } from '../words/word-lists.ts';
 import type { TableRecord } from './cells.ts';
+import { FilledCells } from './filled-cells.ts';
 import type { Layout } from './layout.ts';
 import { MissingCells } from './missing-cells.ts';
 import { invalidCell, missingCell, totalNotes, withMappingAdvice, wrongWidth } from './row-problems.ts';
@@ -58,6 +68,7 @@ export class RowWriter {
   readonly #ranges: ColumnRanges;
   readonly #missing: MissingCells;
   readonly #keys: RowKeys;
+  readonly #filled: FilledCells;
   readonly #hasSignedLabels: boolean;
   /** Whether being empty is a value. Then only rows without a label are left out. */
   readonly #isEmptyValue: boolean;
@@ -85,6 +96,7 @@ export class RowWriter {
     this.#hasSignedLabels = hasSignedLabels(options);
     this.#ranges = new ColumnRanges(columns);
     this.#keys = new RowKeys(columns);
+    this.#filled = new FilledCells(columns.length);
     this.#missing = new MissingCells(options.layout, this.#isEmptyValue);
   }
 
@@ -110,6 +122,7 @@ export class RowWriter {
     const { features } = layout;
     const into = builder.next;
     this.#keys.begin();
+    this.#filled.begin();
     this.#texts = [];
     const text = this.#checkText(record);
     let isKept = text !== 'dropped';
@@ -168,7 +181,7 @@ export class RowWriter {
       const table = totalNote === undefined ? built : { ...built, totalNote };
       const keyed = this.#options.columns.length === 0 ? table : { ...table, keys: this.#keys.finish() };
       const worded = this.#options.wordLists?.attachTo(keyed) ?? keyed;
-      return split?.finish(worded) ?? worded;
+      return this.#filled.attachTo(split?.finish(worded) ?? worded);
     } catch (error) {
       this.discard();
       throw problems.endedBy(error);
@@ -202,7 +215,9 @@ export class RowWriter {
       }
     }
     const problem = isStated ? 'missing' : writeCell(cell, column, decimal, into, start);
-    if (column.codes !== undefined && problem !== 'missing') {
+    const isOther = problem === 'invalid' && column.open === true;
+    if (isOther) writeUnknown(column, into, start);
+    if (isOther || (column.codes !== undefined && problem !== 'missing')) {
       this.#keys.addCode(i, plainText(cell));
       if (problem === 'invalid') this.#missing.addUnknown(cell, at, safe`counts as none of them`);
       return undefined;
@@ -222,6 +237,7 @@ export class RowWriter {
     if (isAbsent && (missing === 'drop' || (missing === 'fill' && writeFill(problem, column, into, start)))) {
       const isNeutral = problem === 'invalid' && this.#isEmptyValue;
       if (!isNeutral) this.#missing.add(cell, at, mayBeValue);
+      if (!isNeutral) this.#filled.add(i);
       if (problem === 'invalid' && !isInferred)
         this.#missing.addUnknown(cell, at, isNeutral ? safe`counts as none of them` : safe`is read as missing`);
       return missing === 'drop' ? 'dropped' : undefined;
@@ -263,7 +279,7 @@ export class RowWriter {
     if (this.#hasWrongLabel && !areQuantities) return;
     let value: number;
     try {
-      value = labels.add(label, record.row);
+      value = labels.add(label, record.row, this.#options.split?.group);
     } catch (error) {
       if (!(error instanceof DataError)) throw error;
       this.#hasWrongLabel = true;
@@ -273,6 +289,7 @@ export class RowWriter {
     this.#labelled++;
     this.#last = record;
     if (!problems.isEmpty) return;
+    this.#filled.keep(builder.rows);
     builder.add(value);
     this.#keys.end();
     for (const words of this.#texts) this.#options.wordLists?.add(words);

@@ -140,6 +140,11 @@ export class SplitColumn {
     return false;
   }
 
+  /** The group of the record that was read last; undefined if rows have none. */
+  get group(): number | undefined {
+    return this.#kind === 'group' ? this.#value : this.#groupAt === undefined ? undefined : this.#group;
+  }
+
   keep(): void {
     if (this.#kind !== undefined) this.#values.push(this.#value);
     if (this.#groupAt !== undefined) this.#groups.push(this.#group);

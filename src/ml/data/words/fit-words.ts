@@ -2,6 +2,7 @@
 import { type Effects, effectCount } from '../codes/effects.ts';
 import { type FittedColumn, FOLDS, mostFrequent, type TrainingRows } from '../codes/fitted-column.ts';
 import type { Dataset } from '../dataset.ts';
+import { commonCounts, MIN_ROWS } from '../few-rows/tally.ts';
 import { labelsAt } from '../label-arrays.ts';
 import { rowsWhere } from '../row-arrays.ts';
 import { safe } from '../safe-text.ts';
@@ -17,7 +18,7 @@ const MAX_FITTED = { rows: 200_000, words: 8_000_000, wordsTimesEffects: 32_000_
 
 /** @param text which of the table's texts the column is, from 0 on */
 export function fitWords(column: SourceColumn, text: number, training: TrainingRows): FittedColumn {
-  const { table, rows, folds, effects, maxBytes } = training;
+  const { table, rows, folds, effects, isPublic, maxBytes } = training;
   const { words = [] } = column;
   const { classes } = table;
   const wordsIn = ({ wordsAt }: Dataset, row: number): Uint16Array => wordsAt?.(row, text) ?? new Uint16Array();
@@ -27,7 +28,9 @@ export function fitWords(column: SourceColumn, text: number, training: TrainingR
     })(),
     words.length,
   );
-  const frequent = counts.map((count) => (count < MIN_WORD_ROWS ? 0 : count));
+  const frequent = isPublic
+    ? counts.map((count) => (count < MIN_WORD_ROWS ? 0 : count))
+    : commonCounts(table, rows, words.length, (row) => wordsIn(table, row));
   const kept = effects === undefined ? mostFrequent(words, frequent, classes, maxBytes) : [...words.keys()];
   const order = kept.toSorted((a, b) => (counts[b] as number) - (counts[a] as number));
   const sample = sampleOf(rows, counts, classes);
@@ -56,7 +59,7 @@ export function fitWords(column: SourceColumn, text: number, training: TrainingR
     },
     note: (name) =>
       kept.length === 0
-        ? safe`No word of column ${name} is in ${MIN_WORD_ROWS} training rows, so nothing is learned from its texts.`
+        ? safe`No word of column ${name} is in ${isPublic ? MIN_WORD_ROWS : MIN_ROWS} training rows, so nothing is learned from its texts.`
         : undefined,
   };
 }

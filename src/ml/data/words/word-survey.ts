@@ -7,7 +7,7 @@ import { wordsOf } from './split-words.ts';
 
 /** For a column. The index of a word must fit into 16 bits. */
 export const MAX_WORDS = 50_000;
-/** A word in fewer rows has hardly any effect, and may be a name or an account number. */
+/** A word in fewer rows has hardly any effect. */
 export const MIN_WORD_ROWS = 3;
 /** Words that are counted at once, in all columns of a table together. */
 const MAX_COUNTED_WORDS = 300_000;

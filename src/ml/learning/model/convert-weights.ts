@@ -1,6 +1,7 @@
 /** Converts weights for data whose columns, categories or classes are in another order, or are scaled in another way. Pure. */
 
 import { deepEqual } from '../../../lib/base/index.ts';
+import { OTHER_CLASS } from '../../data/index.ts';
 import type { NamedTensor } from '../types.ts';
 import { convertRamps, type EarlierFeature } from './convert-ramps.ts';
 import type { ModelDescription } from './description.ts';
@@ -17,11 +18,13 @@ interface Dense {
 
 /** Whether the weights of one model can be used for the other, but mean something else there. */
 export function needsConversion(from: ModelDescription, to: ModelDescription): boolean {
-  const form = ({ task, architecture, columns, classes, shape, encoding }: ModelDescription) => [
+  // Categories and classes come and go as they become frequent or rare.
+  const hasRareClasses = [from, to].some(({ schema }) => schema?.classes?.includes(OTHER_CLASS));
+  const form = ({ task, architecture, columns, classes, shape, encoding, schema }: ModelDescription) => [
     task,
     architecture,
-    encoding === undefined && columns,
-    classes,
+    encoding === undefined && (schema?.columns.length || columns),
+    hasRareClasses || classes,
     shape,
   ];
   const meaning = (one: ModelDescription) => [
@@ -62,6 +65,11 @@ export function convertWeights(
   const readers = layers.filter(({ inputs }) => inputs.includes(GRAPH_INPUT));
   const first = readers.flatMap(denseOf);
   const [reader] = first;
+  const replaceKernel = ({ kernel, units }: Dense, data: Float32Array): void => {
+    const at = copy.findIndex((tensor) => tensor.data === kernel);
+    const tensor = copy[at] as NamedTensor;
+    copy[at] = { ...tensor, shape: data.length === kernel.length ? tensor.shape : [data.length / units, units], data };
+  };
   if (from.encoding !== undefined && to.encoding !== undefined && reader?.bias !== undefined) {
     const data = convertRamps(
       reader.kernel,
@@ -69,9 +77,9 @@ export function convertWeights(
       { from: from.encoding, to: to.encoding },
       earlierFeatures(from, to, isRescaled),
     );
-    const shape = [to.encoding.length, reader.units];
-    for (const [i, tensor] of copy.entries()) if (tensor.data === reader.kernel) copy[i] = { ...tensor, shape, data };
-  } else if (first.length === readers.length) for (const layer of first) convertInput(layer, from, to, isRescaled);
+    replaceKernel(reader, data);
+  } else if (first.length === readers.length)
+    for (const layer of first) replaceKernel(layer, convertInput(layer, from, to, isRescaled));
   for (const layer of layers.slice(-1).flatMap(denseOf)) {
     if (!hasOtherClasses) reorderClasses(layer, from, to);
     if (isRescaled) rescaleTarget(layer, from, to);
@@ -79,37 +87,44 @@ export function convertWeights(
   return copy;
 }
 
+/** Tells the features that keep their unit. Effects are fitted anew, so only their standardised values can be compared. */
+function rescaledIn(to: ModelDescription, isRescaled: boolean): (feature: number) => boolean {
+  const features = namedFeaturesOf(to);
+  return (feature) => isRescaled && features[feature]?.role !== 'effect';
+}
+
 function earlierFeatures(
   from: ModelDescription,
   to: ModelDescription,
   isRescaled: boolean,
 ): (feature: number) => EarlierFeature | undefined {
-  const sources = earlierFeaturesOf(from, to);
+  const [sources, hasUnit] = [earlierFeaturesOf(from, to), rescaledIn(to, isRescaled)];
   return (present) => {
     const feature = sources[present];
     if (feature === undefined) return undefined;
     const [before, now] = [scalingAt(from.scaling, feature), scalingAt(to.scaling, present)];
     return {
       feature,
-      valueAt: (x) => (isRescaled ? (x / now.factor + now.offset - before.offset) * before.factor : x),
+      valueAt: (x) => (hasUnit(present) ? (x / now.factor + now.offset - before.offset) * before.factor : x),
     };
   };
 }
 
+/** @returns the new kernel. The bias is changed to match */
 function convertInput(
-  { kernel, bias, units }: Dense,
+  { kernel: old, bias, units }: Dense,
   from: ModelDescription,
   to: ModelDescription,
   isRescaled: boolean,
-): void {
-  const old = kernel.slice();
+): Float32Array {
+  const kernel = new Float32Array(to.columns * units);
+  const hasUnit = rescaledIn(to, isRescaled);
   for (const [row, source] of earlierFeaturesOf(from, to).entries()) {
-    if (source === undefined) {
-      kernel.fill(0, row * units, (row + 1) * units);
-      continue;
-    }
+    if (source === undefined) continue;
     const now = scalingAt(to.scaling, row);
-    const before = isRescaled ? scalingAt(from.scaling, source) : now;
+    // A feature that too few people have is no longer scaled, and counts as its mean.
+    const isLost = now.factor === 0 && now.offset === 0;
+    const before = hasUnit(row) && !isLost ? scalingAt(from.scaling, source) : now;
     // A constant column has the factor 0.
     const ratio = now.factor === 0 ? 1 : before.factor / now.factor;
     for (let unit = 0; unit < units; unit++) {
@@ -118,6 +133,7 @@ function convertInput(
       if (bias !== undefined) bias[unit] = (bias[unit] ?? 0) + weight * (now.offset - before.offset) * before.factor;
     }
   }
+  return kernel;
 }
 
 /** A kernel or bias of the output for another number of classes. A new class starts as the mean of the others, so it is never predicted. */

@@ -49,7 +49,8 @@ export interface EngineRows {
 }
 
 /** @throws DataError, ModelError */
-export function engineRowsOf({ options, tables, split, compiled, input, lengthOf }: Prepared): EngineRows {
+export function engineRowsOf(prepared: Prepared): EngineRows {
+  const { options, tables, split, compiled, input, lengthOf, isVetted } = prepared;
   const { shared, scale } = tables;
   // The functions below must not keep the options, which have the data files.
   const { spec, uid, name } = options.model;
@@ -86,7 +87,10 @@ export function engineRowsOf({ options, tables, split, compiled, input, lengthOf
     return notes.length === 0 ? ofTables : { ...ofTables, notes: [...notes.map(notData), ...(ofTables.notes ?? [])] };
   };
   return {
-    input: input ?? { ...described(), ...(options.encoding && { encoding: options.encoding }) },
+    input: {
+      ...(input ?? { ...described(), ...(options.encoding && { encoding: options.encoding }) }),
+      ...(isVetted && { isVetted }),
+    },
     areInput: input === undefined,
     validationRow(at) {
       const row = validation[Math.floor(at * validation.length)];

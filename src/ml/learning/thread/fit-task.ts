@@ -23,9 +23,16 @@ import type { TargetScaling } from '../types.ts';
  * The task of a model, with the target scaling or class weights that follow from its labels. They are computed from the shared rows that
  * are not test rows, so all validators get the same result. With `data.probe: own`, balanced class weights differ between validators.
  * @param given the scaling of another learner of the same model
+ * @param vetted the scaling of these labels, if they are not public
  * @throws ModelError if the spec does not fit the classes of the data
  */
-export function fitTask(spec: LearnableModelSpec, table: Dataset, rows: Rows, given?: TargetScaling): Task {
+export function fitTask(
+  spec: LearnableModelSpec,
+  table: Dataset,
+  rows: Rows,
+  given?: TargetScaling,
+  vetted?: TargetScaling,
+): Task {
   const { task, architecture, learning } = spec;
   const { classes, schema } = table;
   const labels = () => labelsAt(table.labels, rows);
@@ -35,7 +42,7 @@ export function fitTask(spec: LearnableModelSpec, table: Dataset, rows: Rows, gi
     if (declared?.factor === 0)
       throw new ModelError('data.schema.target.factor is 0. Set it to 1 / standard deviation of the labels.');
     const scalingOf = isTabular(spec) ? robustTargetScaling : targetScalingOf;
-    const { offset, factor } = given ?? declared ?? scalingOf(labels());
+    const { offset, factor } = given ?? declared ?? vetted ?? scalingOf(labels());
     const nonNegative = spec.data.columnEncoding === 'extended' && isNonNegative(spec, labels(), given);
     return taskOf({
       task,

@@ -13,6 +13,7 @@ import { prepareStart } from './prepare-start.ts';
 import { prepareTabular } from './prepare-tabular.ts';
 import { closeTables, type EngineOptions, type Prepared, withProgress } from './prepared.ts';
 import { pulledOf } from './restore.ts';
+import { isVetting, vetNames, vetNumbers } from './vet-tables.ts';
 
 /** Builds a model of layers for tables of numbers. It closes the tables if it fails. @throws DataError, ModelError */
 export async function prepareLayers(backend: Backend, given: EngineOptions, read: Tables): Promise<Prepared> {
@@ -20,13 +21,21 @@ export async function prepareLayers(backend: Backend, given: EngineOptions, read
   try {
     const split = heldOutRows(withProgress(read.shared, given), given);
     const stored = pulledOf(given)?.description.schema;
-    const tables = fitCodes(read, { train: split.train, hasRepeats: split.summary.hasRepeats, stored });
+    const names = vetNames(given, read);
+    const { train, summary } = split;
+    const coded = fitCodes(names.tables, {
+      train,
+      hasRepeats: summary.hasRepeats,
+      stored,
+      isPublic: !isVetting(given),
+    });
+    const { tables, ...numbers } = vetNumbers(given, coded, split.fitted);
     const { shared } = tables;
-    const task = fitTask(given.model.spec, shared, split.fitted, given.targetScaling);
+    const task = fitTask(given.model.spec, shared, split.fitted, given.targetScaling, numbers.targetScaling);
     const notes = targetNotes(given.model.spec, task, given.targetScaling);
     const noted = notes.length === 0 ? shared : { ...shared, notes: [...notes, ...(shared.notes ?? [])] };
     const start = prepareStart(given, { ...tables, shared: noted }, task.output.scaling);
-    const init = prepareTabular(start.options, tables, split.train);
+    const init = prepareTabular({ ...start.options, scaling: start.options.scaling ?? numbers.scaling }, tables, train);
     const record = { ...start.record, encoding: init.encoding };
     const { spec, uid } = init.model;
     const isScaled = spec.data.schema?.columns?.some(({ offset, factor }) => (offset ?? factor) !== undefined);
@@ -46,7 +55,8 @@ export async function prepareLayers(backend: Backend, given: EngineOptions, read
     if (start.flat !== undefined) compiled.write(start.flat(compiled.layout));
     const copy = spec.learning.baseline === true ? await compile() : undefined;
     const blueprint = { spec, shape: record.shape, encoding: record.encoding };
-    return { options: init, tables: start.tables, split, compiled, copy, blueprint, backend: backend.name };
+    const isVetted = names.isVetted || numbers.isVetted;
+    return { options: init, tables: start.tables, split, compiled, copy, blueprint, isVetted, backend: backend.name };
   } catch (error) {
     compiled?.dispose();
     closeTables(read);

@@ -10,6 +10,7 @@ import {
   type Tables,
 } from '../../data/index.ts';
 import type { EngineOptions } from './prepared.ts';
+import { isVetting } from './vet-tables.ts';
 
 /** For preset tabular, the options with its encoding and its defaults. @throws ModelError */
 export function prepareTabular(options: EngineOptions, tables: Tables, train: Rows): EngineOptions {
@@ -26,7 +27,7 @@ export function prepareTabular(options: EngineOptions, tables: Tables, train: Ro
 
 /** A Model has a schema or a shared file, so the result never depends on a validator's own rows. */
 function inputOf(
-  { model }: EngineOptions,
+  options: EngineOptions,
   { shared, scale }: Tables,
   train: Rows,
 ): Pick<EngineOptions, 'scaling' | 'encoding'> {
@@ -36,10 +37,12 @@ function inputOf(
         'Leave out columns, or create a Model with preset: mlp.',
     );
   }
+  const { model } = options;
   const { schema, partition, users } = model.spec.data;
+  const hasOtherRows = partition === 'own' || users !== undefined;
   const input =
     schema === undefined
-      ? fitEncoding(shared, train, { scale, hasOtherRows: partition === 'own' || users !== undefined })
+      ? fitEncoding(shared, train, { scale, hasOtherRows, isPublic: !isVetting(options) })
       : { encoding: declaredEncoding(declaredFeatures(model.spec.data)) };
   const { length } = input.encoding;
   if (length === 0)

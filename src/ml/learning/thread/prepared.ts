@@ -27,6 +27,7 @@ export interface EngineOptions
     | 'encoding'
     | 'targetScaling'
     | 'schema'
+    | 'isPublic'
     | 'scratch'
     | 'limits'
     | 'maxWeights'
@@ -71,6 +72,8 @@ export interface Prepared {
   readonly inexact?: string | undefined;
   /** Default: what the tables describe. */
   readonly input?: ModelInput;
+  /** See ModelInput. */
+  readonly isVetted?: boolean;
   /** How workers build the same model. Absent if they cannot. */
   readonly blueprint?: Blueprint;
   /** Default: fullOversight. */

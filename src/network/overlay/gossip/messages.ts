@@ -212,6 +212,7 @@ const report = z.object({
   countsFactors: z.boolean().exactOptional(),
   shortensTurns: z.literal(true).exactOptional(),
   splits: count.min(1).exactOptional(),
+  vetsRows: z.boolean().exactOptional(),
   manifests: count.min(1).exactOptional(),
   keepsHistory: z.literal(true).exactOptional(),
   requested: z.array(z.string().max(REQUEST_TAG_LENGTH)).max(reportLimits.requested).exactOptional(),

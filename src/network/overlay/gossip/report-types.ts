@@ -309,6 +309,8 @@ export interface Report {
   readonly manifests?: number;
   /** The newest way to split rows that the sender knows. Towards its own fleet, a seat speaks for the other owners too. Absent: 1. */
   readonly splits?: number;
+  /** Whether the sender can leave the values of few people out of versions. A seat speaks for the other owners here too. */
+  readonly vetsRows?: boolean;
   /** Present if the sender replicates earlier versions, and reports on uploads. */
   readonly keepsHistory?: true;
   readonly closed?: readonly ClosedReport[];

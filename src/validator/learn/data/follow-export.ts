@@ -1,5 +1,6 @@
 import type { Logger } from 'pino';
 import type { TrainingSpec } from '../../../api/index.ts';
+import { deepEqual } from '../../../lib/base/index.ts';
 import { MalformedError } from '../../../lib/codec/index.ts';
 import { ModelError } from '../../../ml/data/index.ts';
 import {
@@ -17,7 +18,7 @@ import type { Manifest } from '../../../network/chunks/index.ts';
  * Keeps what a learner's weights have learned, if the data now have another order or scaling than those of the version that they are from.
  * The loss on the reference set decides between the conversions, and whether to use one: a checkpoint may be converted already, and
  * another mean can come from other rows or from another unit.
- * @param certified the weights of the newest version. They are used if the number of bins has changed, since no checkpoint fits then
+ * @param certified the weights of the newest version. They are used if the number of inputs or classes has changed, since no checkpoint fits then
  * @returns whether converted weights were loaded
  */
 export async function followExport(
@@ -33,7 +34,8 @@ export async function followExport(
     const to = learner.input && describeModel(spec, learner.input);
     if (from === undefined || to === undefined || !needsConversion(from, to)) return false;
     const { age, tensors: own } = await learner.snapshot();
-    const tensors = from.encoding?.length === to.encoding?.length ? own : certified?.tensors;
+    const [before, now] = [from, to].map(({ encoding, columns, classes }) => [encoding?.length ?? columns, classes]);
+    const tensors = deepEqual(before, now) ? own : certified?.tensors;
     if (tensors === undefined) return false;
     if (tensors !== own) checkTensors(from, tensors);
     let { loss } = await learner.score();

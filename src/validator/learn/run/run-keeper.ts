@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 import { countsEpochsAnew, type EpochsStart, hasCommonRounds, type TrainedRows } from '../../../api/index.ts';
 import { deepEqual } from '../../../lib/base/index.ts';
-import { type Learner, specSha256Of } from '../../../ml/learning/index.ts';
+import { describeModel, type Learner, specSha256Of } from '../../../ml/learning/index.ts';
 import type { Manifest } from '../../../network/chunks/index.ts';
 import { restoredPointsOf, rollbacksOf, type TrainingModel } from '../../../network/membership/index.ts';
 import type { KnownVersion, StoredVersions } from '../../replicas/stored-versions.ts';
@@ -69,6 +69,12 @@ export interface Entered {
 /** The rounds of `code` count from where epochs would. */
 const countsAnew = ({ code, learning }: TrainingModel['spec']): boolean =>
   code !== undefined || countsEpochsAnew(learning);
+
+const isRedescribed = (
+  manifest: Manifest | undefined,
+  spec: TrainingModel['spec'],
+  { input }: Entering['learner'],
+): boolean => manifest?.v === 2 && input !== undefined && !deepEqual(manifest.description, describeModel(spec, input));
 
 /**
  * Knows which run the weights of one task belong to, and gives each learner the weights that the run goes on from. Call `enter` for each
@@ -218,8 +224,11 @@ export class RunKeeper {
     const model = this.#options.model();
     const { uid, spec } = model;
     const entry = entryOf(world);
-    if (entry === 'continues' || !canGoBack(model)) return {};
+    if (!canGoBack(model)) return {};
     const options: FirstWeightsOptions = { learner, uid, spec, base, age: origin.age, stored, signal, log };
+    // Only a change of the release describes a run in another way. Losses are then compared anew, and the last weights may have overfitted.
+    if (isSameRun(world.newest, world.run) && isRedescribed(newest?.manifest, spec, learner)) return fromBest(options);
+    if (entry === 'continues') return {};
     const { resumeFrom, earlyStopping } = spec.learning;
     if (entry === 'joins') {
       const joined = newest !== undefined && this.#mayGiveUp() ? await fromNewest(newest, origin, options) : {};

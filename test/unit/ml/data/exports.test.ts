@@ -59,7 +59,7 @@ describe('durations', () => {
   });
 
   test('are converted to the unit of a suggested schema', async () => {
-    const given = { data: { schema: suggestSchema(await read(us), false).schema } };
+    const given = { data: { schema: suggestSchema(await read(us)).schema } };
     expect(shown(await tableOf(ns, given))).toEqual(shown(await tableOf(us, given)));
   });
 

@@ -58,6 +58,7 @@ export interface EngineOptions {
   readonly scaling?: ModelInput['scaling'];
   readonly resume?: Snapshot;
   readonly start?: StartModel;
+  readonly isPublic?: boolean;
 }
 
 export async function engine(options: EngineOptions = {}): Promise<Engine> {
@@ -69,6 +70,7 @@ export async function engine(options: EngineOptions = {}): Promise<Engine> {
     scaling: options.scaling,
     resume: options.resume,
     start: options.start,
+    isPublic: options.isPublic,
   });
 }
 

@@ -31,6 +31,7 @@ import { heldOutRows } from '../held-out-rows.ts';
 import { decoderTokenization, tokenizationFor } from '../inherited-tokens.ts';
 import { closeTables, type EngineOptions, type Prepared, type PretrainedContext, withProgress } from '../prepared.ts';
 import { checkDeclaredSchema, pulledOf } from '../restore.ts';
+import { vetNames } from '../vet-tables.ts';
 import { encoderHeadOf, labelledInputOf } from './encoder-rows.ts';
 import { type EvaluationPlan, evaluationPlanOf } from './evaluation-plan.ts';
 import { LoraModel } from './lora-model.ts';
@@ -123,9 +124,11 @@ async function prepareEncoder(
 ): Promise<PreparedLora> {
   const { spec } = options.model;
   const model = (await openEncoder(checkpoint)).withTokenization(tokenizationFor(options.split));
-  const tables = await encoderTables(model, options, context);
+  const read = await encoderTables(model, options, context);
+  const { tables: vetted, isVetted } = vetNames(options, read);
+  const tables = { ...read, ...vetted };
   const head = encoderHeadOf(spec.task, tables.shared.classes);
-  return assemble(options, context, {
+  const prepared = await assemble(options, context, {
     tables,
     dimensions: model.dimensions,
     hasTokens: model.modality === 'text',
@@ -133,6 +136,7 @@ async function prepareEncoder(
     task: (rows) => fitTask(spec, tables.shared, rows, options.targetScaling),
     exampleOf: (row, label, task) => labelledInputOf(model.modality === 'text', row, label, task),
   });
+  return { ...prepared, isVetted };
 }
 
 /** It closes the tables if it fails. */

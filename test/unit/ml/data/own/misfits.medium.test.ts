@@ -63,7 +63,7 @@ describe.each([
 it.each(['digits', 'spambase'])('owners of one class of %s get no warning', async (name) => {
   const bytes = gunzipSync(readFileSync(new URL(`../../../../../data/${name}.csv.gz`, import.meta.url)));
   const reference = await readTable(bytes, name, { format: 'csv', missing: 'drop' });
-  const { schema } = suggestSchema(reference, false);
+  const { schema } = suggestSchema(reference);
   for (const rows of Map.groupBy(reference.labels.keys(), (row) => reference.labels[row]).values()) {
     for (const count of [30, Math.min(500, rows.length)]) {
       const own = { ...reference, rows: count, read: (at: Int32Array) => reference.read(at.map((i) => rows[i]!)) };

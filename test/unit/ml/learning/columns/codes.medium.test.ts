@@ -82,7 +82,7 @@ describe('a suggested schema', () => {
   it('lists as many codes as preset tabular takes', async () => {
     const codes = (i: number) => Object.fromEntries(times(4, (column) => [`code${column}`, `C${(i + column) % 500}`]));
     const rows = times(5000, (i) => ({ ...codes(i), label: i % 2 }));
-    const { architecture, schema } = suggestSchema(await read(rows), false);
+    const { architecture, schema } = suggestSchema(await read(rows));
     expect(architecture).toEqual({ preset: 'tabular' });
     const encoding = declaredEncoding(declaredFeatures({ schema, columnEncoding: 'extended', missing: 'fill' }));
     expect(encoding).toHaveLength(MAX_ENCODED_FEATURES);
@@ -90,6 +90,6 @@ describe('a suggested schema', () => {
 
   it('has no preset tabular if the features for empty cells are too many', async () => {
     const rows = times(3, (i) => Object.fromEntries(times(1002, (column) => [`x${column}`, i])));
-    expect(suggestSchema(await read(rows), false).architecture).toBeUndefined();
+    expect(suggestSchema(await read(rows)).architecture).toBeUndefined();
   });
 });

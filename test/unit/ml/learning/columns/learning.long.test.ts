@@ -22,7 +22,7 @@ function r2Of(running: Running, rows: readonly Row[]): number {
 /** A Model without shared data, whose schema was suggested for these rows. */
 async function declared(rows: readonly Row[], task: 'classification' | 'regression') {
   const spec = { format: 'auto', task, missing: 'fill', columnEncoding: 'extended' } as const;
-  const { schema } = suggestSchema(await readTable(fileOf(rows), 'rows.csv', spec), false);
+  const { schema } = suggestSchema(await readTable(fileOf(rows), 'rows.csv', spec));
   return { source: undefined, partition: 'own', label: Object.keys(rows[0]!).at(-1), schema };
 }
 

@@ -89,7 +89,7 @@ describe('the effects of words', () => {
 
   it('get a note if no word repeats', async () => {
     const table = fitted(await read(ROWS.map((row, i) => ({ ...row, comment: `t${i}` }))));
-    expect(table.notes?.[0]).toContain('No word of column comment is in 3 training rows');
+    expect(table.notes?.[0]).toContain('No word of column comment is in 10 training rows');
   });
 });
 

@@ -71,7 +71,7 @@ describe('preset tabular', () => {
 
 describe('preset tabular among owners', () => {
   const suggested = async (rows = loans()) =>
-    suggestSchema(await readTable(csv(LIMIT, rows), 'loans.csv', { format: 'auto', task: 'regression' }), false).schema;
+    suggestSchema(await readTable(csv(LIMIT, rows), 'loans.csv', { format: 'auto', task: 'regression' })).schema;
 
   it('takes its bins from the schema alone', async () => {
     const data = { source: undefined, partition: 'own', schema: await suggested() };

@@ -30,6 +30,7 @@ it.each(['tabular', 'logistic'])(
     const before = train(await started({ ...given, file: csv(HEADER) }), 2);
     const { engine, spec } = await started({
       ...given,
+      data: { classes: before.description.classes + 1 },
       file: Buffer.from(String(csv(HEADER)).replace('fair', 'awful')),
     });
     const manifest = decodeManifest((await pull(before))['manifest.cbor']!);

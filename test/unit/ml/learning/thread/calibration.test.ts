@@ -63,6 +63,7 @@ describe('the proposal of a tabular model', () => {
       spec: TrainingSpec.parse({ architecture, data, learning: { classWeights } }),
       data: csv(1),
       ownData: csv(2),
+      isPublic: true,
     });
     while (teacher.age < 80) teacher.update();
     const overconfident = teacher.snapshot();
@@ -103,7 +104,7 @@ describe('private weights that are right but too sure', () => {
 
   /** A learner with such weights, and earlier weights that have learned less but have a lower loss. */
   async function tooSure(architecture: object, learning: object) {
-    const files = { data: csv, ownData: csv };
+    const files = { data: csv, ownData: csv, isPublic: true };
     const teacher = await engine({ spec: TrainingSpec.parse({ architecture, data }), ...files });
     const early = teacher.snapshot();
     while (teacher.age < 200) teacher.update();

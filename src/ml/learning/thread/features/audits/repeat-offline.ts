@@ -1,8 +1,10 @@
 import type { Opening } from '../../../../../network/audit/index.ts';
 import { DataError } from '../../../../data/index.ts';
+import { OTHER_TERMS } from '../../../audit/terms.ts';
 import type { Repeated } from '../../../audit/types.ts';
 import type { LearnerInit } from '../../../types.ts';
 import { createLearner } from '../../learner.ts';
+import { describesPrivateRows } from '../../vet-tables.ts';
 
 /** The model and its files, as a validator has them. */
 export type OfflineModel = Pick<LearnerInit, 'model' | 'data' | 'base' | 'start' | 'split' | 'scratch' | 'onProgress'>;
@@ -11,7 +13,18 @@ export type OfflineModel = Pick<LearnerInit, 'model' | 'data' | 'base' | 'start'
  * Repeats a claimed update without a validator, in a worker of its own. The caller checks the signature and the proof.
  * @throws DataError, ModelError, PretrainedError if the model cannot be built from these files
  */
-export async function repeatOffline(model: OfflineModel, { signed, claim, state }: Opening): Promise<Repeated> {
+export async function repeatOffline(model: OfflineModel, opening: Opening): Promise<Repeated> {
+  const repeated = await repeatWith(model, opening);
+  if (!('why' in repeated) || repeated.why !== OTHER_TERMS.rows || !describesPrivateRows(model.model.spec))
+    return repeated;
+  // Evidence from release 0.6.0 is about rows with all their values.
+  return repeatWith({ ...model, isPublic: true }, opening);
+}
+
+async function repeatWith(
+  model: OfflineModel & Pick<LearnerInit, 'isPublic'>,
+  { signed, claim, state }: Opening,
+): Promise<Repeated> {
   const { validator, run, terms } = signed.commitment;
   const learner = createLearner({
     ...model,
