@@ -35,17 +35,25 @@ export class Refusal extends Error {
   }
 }
 
-type Route = (model: string, input: object) => { readonly path: string; readonly body?: string };
+type Input = { readonly mapping?: unknown };
+type Route = (model: string, input: Input) => { readonly path: string; readonly body?: string };
 
 const openAi =
   (path: string): Route =>
   (model, input) => ({ path, body: JSON.stringify({ ...input, model }) });
 
+/** Whose mapping applies, if the validators of the site differ. */
+const queryOf = (mapping: unknown): string =>
+  typeof mapping === 'string' ? `?${new URLSearchParams({ mapping })}` : '';
+
 /** All that the page can ask. None of it changes a validator. */
 export const ROUTES: Readonly<Record<ModelRoute, Route>> = {
   evaluation: (model) => ({ path: `/v1/models/${model}/evaluation` }),
-  metadata: (model) => ({ path: `/v1/models/${model}/metadata` }),
-  predict: (model, input) => ({ path: `/v1/models/${model}:predict`, body: JSON.stringify(input) }),
+  metadata: (model, { mapping }) => ({ path: `/v1/models/${model}/metadata${queryOf(mapping)}` }),
+  predict: (model, { mapping, ...input }) => ({
+    path: `/v1/models/${model}:predict${queryOf(mapping)}`,
+    body: JSON.stringify(input),
+  }),
   embeddings: openAi('/v1/embeddings'),
   completions: openAi('/v1/completions'),
   chat: openAi('/v1/chat/completions'),

@@ -1,7 +1,10 @@
 import { execFileSync } from 'node:child_process';
+import { json } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { API_VERSION } from '../../src/api/index.ts';
 import { connect } from '../../src/client/cluster/connection.ts';
 import { loadKubeConfig } from '../../src/client/cluster/find-kubeconfig.ts';
+import { share } from '../../src/client/numbers.ts';
 import { systemClock } from '../../src/lib/base/index.ts';
 import type { Transport, TransportRequest } from '../../src/lib/kube/index.ts';
 import { startPage } from '../../src/ui/index.ts';
@@ -12,6 +15,9 @@ import { API_KEY, MARKUP, startModels } from './served-models.ts';
 const stack = new AsyncDisposableStack();
 const sent: TransportRequest[] = [];
 let browser: Browser;
+/** Sends the last request for a prediction again. */
+let lastAnswer: () => Promise<{ predictions: [number[]]; version: { age: number } }>;
+let serveAnother: (model: string) => Promise<unknown>;
 
 beforeAll(async () => {
   const api = stack.adopt(apiServer(), (one) => one.close());
@@ -22,9 +28,14 @@ beforeAll(async () => {
     // A model with random weights could draw an empty answer.
     return toValidator({ ...one, ...(one.body && { body: one.body.replace('"stream":true', '$&,"temperature":0') }) });
   };
+  lastAnswer = async () => (await json((await toValidator(sent.findLast(({ body }) => body)!)).body)) as never;
   const stop = new AbortController();
   const config = await loadKubeConfig({ kubeconfig: api.kubeconfig }, { env: {}, folder: '/' });
   const { client } = stack.adopt(connect(config, namespace, stop.signal), ({ close }) => close());
+  serveAnother = (name) => {
+    const path = `/apis/${API_VERSION}/namespaces/${namespace}/models/${name}/status`;
+    return api.call('PATCH', path, { status: { servedVersion: { cid: 'bafyother' } } }, 'application/merge-patch+json');
+  };
   const page = await startPage({
     ...{ client, transport: { request } as Transport, cluster: 'test', namespace },
     ...{ readCurves: async () => [], clock: systemClock, random: Math.random, signal: stop.signal, port: 0 },
@@ -97,6 +108,58 @@ it('predicts the class of a row, after it has said what is wrong with it', async
   await card.type('[list]', 'wood');
   await browser.press('Enter');
   expect(await card.text('.result tbody th')).toBe(MARKUP);
+});
+
+it('names the version, has the digits of the command, and clears the answer when an input changes', async () => {
+  const card = cardOf('birds');
+  const { predictions, version } = await lastAnswer();
+  expect(await card.text('.result tbody td')).toBe(share(Math.max(...predictions[0])));
+  expect(await card.text('.result .hint')).toBe(`Version ${version.age} answered.`);
+  await card.type('[type=number]', '30');
+  expect(await card.text('.result')).toBe('');
+});
+
+it('clears the answer when another version is served', async () => {
+  const card = cardOf('birds');
+  await browser.press('Enter');
+  await card.text('.result tbody');
+  await serveAnother('birds');
+  expect(await card.text('.result > .hint')).toBe('Another version answers now. Ask again.');
+});
+
+it('names a field that was left empty, and gives the empty form no answer', async () => {
+  const card = cardOf('spans');
+  await card.click('.try summary');
+  await card.click('form button');
+  expect(await card.text('.result [role=alert]')).toMatch(/^The row has no value at all/);
+  await card.type('[list]', 'wood');
+  await browser.press('Enter');
+  expect(await card.text('.result strong')).toBe('Left empty, and filled in: kind.');
+});
+
+it('says how many numbers a list must have', async () => {
+  const card = cardOf('digits');
+  await card.click('.try summary');
+  await card.type('textarea', '0,'.repeat(64));
+  await card.click('form button');
+  expect(await card.text('.result [role=alert]')).toBe('This model takes 64 numbers. Remove the comma at the end.');
+});
+
+it("takes the names and units of one validator's mapping, if they differ", async () => {
+  const card = cardOf('mapped');
+  await card.click('.try summary');
+  const answerFor = async (span: string, home: string) => {
+    await card.type('[type=number]', span);
+    await card.type('[list]', home);
+    await browser.press('Enter');
+    return card.text('.result tbody');
+  };
+  const inModelTerms = await answerFor('60', 'wood');
+  await card.use('.try select', 'focus()');
+  await browser.press('ArrowRight');
+  await card.text('form > .hint');
+  expect(await card.text('.fields')).toMatch(/^millimetres/);
+  expect(await answerFor('600', 'W')).toBe(inModelTerms);
 });
 
 it.each([

@@ -7,6 +7,7 @@ import { seeded } from '../../src/lib/base/index.ts';
 import type { Transport } from '../../src/lib/kube/index.ts';
 import { apiKeyDigestOf, type CharterModel } from '../../src/network/membership/index.ts';
 import type { TestApi } from '../apiserver/harness.ts';
+import { typed } from '../unit/cli/mapping-words.ts';
 import { MockHub } from '../unit/ml/pretrained/mock-hub.ts';
 import { tinyFolder } from '../unit/ml/pretrained/recorded-encoders.ts';
 import { tinyModel } from '../unit/ml/serving/pretrained-stand.ts';
@@ -19,8 +20,8 @@ export const API_KEY = 'sésame';
 export const MARKUP = '<img src=x onerror=window.broken=1>';
 const NODE = 'flock-0';
 
-function birdsCsv(): string {
-  const random = seeded(1);
+function birdsCsv(seed = 1): string {
+  const random = seeded(seed);
   const rows = Array.from({ length: 1200 }, () => {
     const span = 20 + 60 * random();
     const seen = span + 20 * (random() - 0.5);
@@ -30,10 +31,10 @@ function birdsCsv(): string {
   return ['span,home,kind', ...rows].join('\n');
 }
 
-const tableModel = (name: string, number: number, task: string, label: string): CharterModel => ({
+const tableModel = (name: string, number: number, task: string, label: string, data = {}): CharterModel => ({
   ...digits({
     task,
-    data: { source: { configMap: { name: 'birds' } }, label, split: { testRows: 300 } },
+    data: { source: { configMap: { name: 'birds' } }, label, split: { testRows: 300 }, ...data },
     learning: { waitMilliseconds: 10, earlyStopping: { patience: 200 } },
     serving: { version: 'best' },
     architecture: { preset: 'tabular' },
@@ -42,6 +43,11 @@ const tableModel = (name: string, number: number, task: string, label: string): 
   name,
   uid: `b8a7c0de-0000-4000-8000-00000000000${number}`,
 });
+
+const NODE_READINGS = [
+  { nodes: ['west'], mapping: typed('--rename millimetres=span --factor span=0.1 --map home:W=wood') },
+  { nodes: ['east'] },
+];
 
 const worker = { peerId: '', until: '2030-01-31T00:00:00Z', tasks: 6, rows: 60 };
 const ROUNDS = {
@@ -76,13 +82,19 @@ export async function startModels(
   const models = [
     ...pretrained,
     tableModel('birds', 1, 'classification', 'kind'),
-    tableModel('spans', 2, 'regression', 'span'),
+    tableModel('spans', 2, 'regression', 'span', { missing: 'fill' }),
+    { ...tableModel('mapped', 3, 'classification', 'kind', { partition: 'own' }), nodeReadings: NODE_READINGS },
+    {
+      ...digits({ versions: { everyAge: 200, minimumVoters: 1 }, learning: { earlyStopping: { patience: 200 } } }),
+      uid: 'b8a7c0de-0000-4000-8000-000000000004',
+    },
   ];
   const flock = stack.use(await Flock.make());
   const bird = await flock.hatch(NODE);
   const folder = path.join(bird.folder, 'mounts/configmap/birds');
   await mkdir(folder, { recursive: true });
   await writeFile(path.join(folder, 'data.csv'), birdsCsv());
+  await writeFile(path.join(bird.folder, 'own.csv'), birdsCsv(2));
   await flock.charter([bird.member], models);
   const { url } = (await flock.start(bird)).running;
   const reportOf = async (uid: string) =>

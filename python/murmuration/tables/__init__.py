@@ -2,14 +2,16 @@
 
 import json
 import os
+import warnings
 from functools import cached_property
+from itertools import groupby
 from pathlib import Path
 from typing import Any, Literal
 
 import numpy
 from numpy.typing import NDArray
 
-from .features import Column, features_of
+from .features import Column, Encoded, encode
 from .mapping import OwnMapping, read_mapping
 from .network import Network
 from .rows import DECIMAL_MARKS, Numbers, Rows, cells_of
@@ -24,16 +26,25 @@ class TableModel:
     If the folder has its owner's mapping, rows have that owner's names, spellings and units, and so have predicted
     quantities. With `mapping=False`, they have those of the Model.
 
-    `decimal` is the decimal mark of numbers that rows have as texts. Without it, that of a CSV file is detected, and
-    dicts and DataFrames have a point.
+    `decimal` is the decimal mark of numbers that rows have as texts. Without it, the mapping's applies. Without that,
+    the mark of a CSV file is detected, and dicts and DataFrames have a point.
+
+    An unknown value of a closed category is refused, unless `allow_unknown` is set. A warning names each column with
+    cells that were filled in or are unknown, and `replaced_cells` lists them.
     """
 
     def __init__(
-        self, folder: str | os.PathLike[str], *, mapping: bool = True, decimal: Literal["point", "comma"] | None = None
+        self,
+        folder: str | os.PathLike[str],
+        *,
+        mapping: bool = True,
+        decimal: Literal["point", "comma"] | None = None,
+        allow_unknown: bool = False,
     ) -> None:
         if decimal is not None and decimal not in DECIMAL_MARKS:
             raise ValueError(f'decimal must be "point" or "comma", not {decimal!r}.')
         self._folder = Path(folder)
+        self._allow_unknown = allow_unknown
         path = self._folder / "schema.json"
         if not path.is_file():
             raise FileNotFoundError(f"{path} does not exist. Give the folder that murmur pull has written.")
@@ -66,18 +77,41 @@ class TableModel:
 
     def features(self, rows: Rows) -> NDArray[numpy.float32]:
         """Returns the input of `model.onnx` and `model.keras` for these rows, in the units of the Model."""
-        return self._features(rows).astype(numpy.float32)
+        return self._features(rows, stacklevel=3).astype(numpy.float32)
 
-    def _features(self, rows: Rows) -> NDArray[numpy.float64]:
+    def replaced_cells(self, rows: Rows) -> dict[str, list[dict[str, Any]]]:
+        """Returns `filled` and `unknown`, as the answer of a validator has them."""
+        encoded = self._encoded(rows)
+        return {"filled": encoded.filled, "unknown": encoded.unknown}
+
+    def _encoded(self, rows: Rows) -> Encoded:
         names = [column.name for column in self._columns]
-        return features_of(cells_of(rows, names, self._mapping, self._numbers), self._columns)
+        return encode(cells_of(rows, names, self._mapping, self._numbers), self._columns, self._allow_unknown)
+
+    def _features(self, rows: Rows, stacklevel: int) -> NDArray[numpy.float64]:
+        features, filled, unknown = self._encoded(rows)
+        for column in _by_column(filled):
+            warnings.warn(_note_on(column, "a missing value", len(features)), stacklevel=stacklevel)
+        for column in _by_column(unknown):
+            what = f"a value that the model does not know, such as {column[0]['value']!r},"
+            warnings.warn(_note_on(column, what, len(features)), stacklevel=stacklevel)
+        return features
 
     def _outputs(self, rows: Rows) -> NDArray[numpy.float64]:
         scaling = self._schema["scaling"]
         # In 64 bits, timestamps that differ by seconds stay different.
-        centered = self._features(rows) - numpy.asarray(scaling.get("offset", 0.0))
+        centered = self._features(rows, stacklevel=4) - numpy.asarray(scaling.get("offset", 0.0))
         return self._network.run(centered * numpy.asarray(scaling["factor"]))
 
     @cached_property
     def _network(self) -> Network:
         return Network(self._folder)
+
+
+def _by_column(cells: list[dict[str, Any]]) -> list[list[dict[str, Any]]]:
+    return [list(same) for _, same in groupby(cells, lambda one: one["column"])]
+
+
+def _note_on(cells: list[dict[str, Any]], what: str, rows: int) -> str:
+    count, first = sum(len(one["instances"]) for one in cells), cells[0]
+    return f"Column {first['column']} has {what} in {count} of {rows} rows, first at index {first['instances'][0]}."

@@ -1,12 +1,11 @@
 """Turns cells into features by the columns of schema.json, as src/ml/data/features.ts does."""
 
 import re
-import warnings
 from collections import Counter
 from collections.abc import Hashable, Iterable
 from functools import reduce
 from operator import add
-from typing import Any, Literal
+from typing import Any, Literal, NamedTuple
 
 import numpy
 from numpy.typing import NDArray
@@ -36,10 +35,12 @@ _EXPECTED = {
     "number": "a number",
     "boolean": "true or false",
     "date": "a date such as 2024-01-31",
-    "category": "a category that the model knows",
+    "category": "a category",
     "text": "a text",
 }
-_UNKNOWN = {"category": "a category that the model does not know", "text": "no word that the model knows"}
+_MAX_LISTED = 30
+_MAX_SHOWN_LENGTH = 60
+_WHOLE = re.compile(r"(-?\d+)[.,]0{1,2}", re.ASCII)
 
 
 class Column:
@@ -52,12 +53,14 @@ class Column:
         self._is_extended = "fill" in fields and fields["fill"] is None
         self._marks_empty = fields.get("empty") == "feature"
         self._has_codes = "codes" in fields
+        self.is_open: bool = self._has_codes or self.kind == "text" or fields.get("open", False)
+        """Whether values that the model does not know are usual. In a closed column, they are mistakes."""
         names: list[str] = fields.get("categories", fields.get("codes", []))
         self._words = {word: at for at, word in enumerate(fields.get("words", []))}
         self._exact = {name: at for at, name in enumerate(names)}
         self._loose = _unambiguous(map(_code_key if self._has_codes else folded, names))
         # The category 1.0 of one format is 1 in another. Of several such categories the first counts.
-        self._numbers = {plain_number(name): at for at, name in reversed(list(enumerate(names)))}
+        self._numbers = {_number_in(name): at for at, name in reversed(list(enumerate(names)))}
         self._value_width = len(fields.get("categories", fields.get("effects", [0])))
         if self.kind == "date" and self._is_extended:
             self._value_width += _CALENDAR_FEATURES
@@ -65,7 +68,7 @@ class Column:
 
     def read(self, cell: Cell, decimal: str) -> list[float] | Problem:
         """Returns the features of a cell, or why it has none."""
-        text = cell if isinstance(cell, str) else repr(cell).removesuffix(".0")
+        text = _text_of(cell)
         is_absent = text == "" if self.kind == "text" else is_missing(text) and text not in self._exact
         if is_absent or is_listed(text, self._fields.get("missingValues", [])):
             return "missing"
@@ -88,20 +91,26 @@ class Column:
         if problem == "invalid" and self.kind != "category":
             return None
         fill = self._fields.get("fill")
-        if fill is not None:
+        if fill is not None and not (problem == "invalid" and self.is_open):
             return self._category(self._exact[fill]) if self.kind == "category" else [fill]
-        if "empty" not in self._fields and not (problem == "invalid" and self._has_codes):
+        if "empty" not in self._fields and problem == "missing":
             return None
         mean = self._fields.get("mean")
         neutral = self._category(None) if mean is None else self._measured(Date(mean) if self.kind == "date" else mean)
         return neutral + [float(problem == "missing")] * self._marks_empty
+
+    def expected(self) -> str:
+        """Says what a cell must be."""
+        names: list[str] = self._fields.get("categories", [])
+        more = f" and {len(names) - _MAX_LISTED} more" if len(names) > _MAX_LISTED else ""
+        return f"one of {', '.join(names[:_MAX_LISTED])}{more}" if names else _EXPECTED[self.kind]
 
     def _index_of(self, text: str) -> int | None:
         if plain_text(text) in self._exact:
             return self._exact[plain_text(text)]
         if self._has_codes:
             return self._loose.get(_code_key(plain_text(text)))
-        number = plain_number(text)
+        number = _number_in(text)
         return self._loose.get(folded(text)) if number is None else self._numbers.get(number)
 
     def _category(self, at: int | None) -> list[float]:
@@ -130,6 +139,15 @@ class Column:
         return [value.wall_clock - value.offset, *(value.calendar() if self._is_extended else [])]
 
 
+def _text_of(cell: Cell) -> str:
+    return cell if isinstance(cell, str) else repr(cell).removesuffix(".0")
+
+
+def _number_in(category: str) -> float | None:
+    whole = _WHOLE.fullmatch(category)
+    return plain_number(whole[1] if whole else category)
+
+
 def _code_key(text: str) -> str | float:
     """Files differ in letter case, and the code 7.0 of one format is 7 in another. But 12E3 is not 12000."""
     is_number = _DECIMAL.fullmatch(text) and sum(map(str.isdigit, text)) <= _MAX_CODE_DIGITS
@@ -143,26 +161,46 @@ def _unambiguous(keys: Iterable[Hashable]) -> dict[Any, int]:
     return {key: at for at, key in enumerate(listed) if counts[key] == 1}
 
 
-def features_of(table: Table, columns: list[Column]) -> NDArray[numpy.float64]:
-    """Returns the unscaled features of all rows, and warns of cells that were replaced."""
-    features = numpy.zeros((len(table.rows), sum(column.width for column in columns)))
+class Encoded(NamedTuple):
+    features: NDArray[numpy.float64]
+    """Not scaled."""
+    filled: list[dict[str, Any]]
+    """For each column with empty cells: `column`, and the indexes of their rows in `instances`."""
+    unknown: list[dict[str, Any]]
+    """The same for each `value` that the model does not know."""
+
+
+def encode(table: Table, columns: list[Column], allow_unknown: bool) -> Encoded:
+    """Reads all rows as src/ml/data/read-rows.ts does."""
+    encoded = Encoded(numpy.zeros((len(table.rows), sum(column.width for column in columns))), [], [])
     start = 0
     for at, column in enumerate(columns):
         name = column.name or str(at + 1)
-        replaced: dict[Problem, list[Cell]] = {}
+        filled: list[int] = []
+        unknown: dict[str, list[int]] = {}
         for row, cells in enumerate(table.rows):
             values = column.read(cells[at], table.decimal)
             if isinstance(values, str):
-                replaced.setdefault(values, []).append(cells[at])
                 replacement = column.replace(values)
+                found = f"The row at index {row} has {cells[at]!r} in column {name}, which must be {column.expected()}."
                 if replacement is None:
-                    found = f"The row at index {row} has {cells[at]!r} in column {name}"
-                    raise ValueError(f"{found}, which must be {_EXPECTED[column.kind]}. Fix or remove the row.")
+                    raise ValueError(f"{found} Fix or remove the row.")
+                if values == "missing":
+                    filled.append(row)
+                elif column.is_open or allow_unknown:
+                    unknown.setdefault(_text_of(cells[at])[:_MAX_SHOWN_LENGTH], []).append(row)
+                else:
+                    raise ValueError(
+                        f"{found} To predict such rows all the same, pass allow_unknown=True to TableModel."
+                    )
                 values = replacement
-            features[row, start : start + column.width] = values
-        for problem, cells in replaced.items():
-            what = "a missing value" if problem == "missing" else _UNKNOWN[column.kind]
-            count = f"{len(cells)} of {len(table.rows)} rows"
-            warnings.warn(f"Column {name} has {what} in {count}, such as {cells[0]!r}.", stacklevel=5)
+            encoded.features[row, start : start + column.width] = values
+        if filled:
+            encoded.filled.append({"column": name, "instances": filled})
+        encoded.unknown.extend({"column": name, "value": value, "instances": rows} for value, rows in unknown.items())
         start += column.width
-    return features
+    empty_cells = Counter(row for cells in encoded.filled for row in cells["instances"])
+    blank = min((row for row, count in empty_cells.items() if count == len(columns)), default=None)
+    if blank is not None:
+        raise ValueError(f"The row at index {blank} has no value at all. Fix or remove the row.")
+    return encoded

@@ -69,7 +69,7 @@ def cells_of(
     mapped = [mapping.column(name) for name in wanted]
     names = [name if column is None else column.source for name, column in zip(wanted, mapped, strict=True)]
     columns = _Wanted(names, {column.name for column in mapped if column and column.is_absent})
-    stated = DECIMAL_MARKS.get(written.decimal or "")
+    stated = DECIMAL_MARKS.get(written.decimal or mapping.dialect.get("decimal", ""))
     if isinstance(rows, (str, os.PathLike)):
         table = _read_csv(Path(rows), columns, mapping, stated)
     else:
@@ -89,7 +89,7 @@ def _warn_of_ambiguous(cells: list[Cell]) -> None:
     ambiguous = next((text for text in texts if _EITHER.fullmatch(text)), None)
     if ambiguous is not None and not any(map(_has_decimal_point, texts)):
         found = f"The rows have the text {ambiguous}, in which the mark can separate thousands or decimals."
-        warnings.warn(f"{found} It is read as {ambiguous.replace(',', '')}. {_STATE_DECIMAL}", stacklevel=6)
+        warnings.warn(f"{found} It is read as {ambiguous.replace(',', '')}. {_STATE_DECIMAL}", stacklevel=7)
 
 
 def _stored_cells(rows: Iterable[Mapping[str, Any]] | DataFrame, wanted: _Wanted) -> list[list[Cell]]:
@@ -162,7 +162,6 @@ def _read_csv(path: Path, wanted: _Wanted, mapping: OwnMapping, stated: str | No
         if len(record) <= max(places) or any(record[len(header) :]):
             found = f"The row at index {row} of {path} has {len(record)} columns"
             raise ValueError(f"{found}, but the table has {len(header)}. Fix or remove the row.")
-    stated = stated or DECIMAL_MARKS.get(mapping.dialect.get("decimal", ""))
     decimal = stated or _decimal_of(records[:_SNIFFED_ROWS], separator, path)
     return Table([_picked(record, places) for record in records], decimal)
 

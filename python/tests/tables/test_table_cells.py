@@ -8,7 +8,7 @@ from typing import Any
 import numpy
 import pytest
 
-from murmuration.tables.features import Column, features_of
+from murmuration.tables.features import Column, encode
 from murmuration.tables.rows import Rows, cells_of
 
 RECORDED = [json.loads(line) for line in (Path(__file__).parent / "recorded.jsonl").read_text("utf-8").splitlines()]
@@ -16,28 +16,28 @@ COLUMNS = [
     Column({"name": "price", "kind": "number", "fill": 7}),
     Column({"name": "city", "kind": "category", "categories": ["01", "Köln"], "fill": None, "empty": "feature"}),
 ]
-pytestmark = pytest.mark.filterwarnings("ignore:Column")
+OTHER = Column({"name": "other", "kind": "number"})
 
 
-def features(rows: Rows, columns: list[Column] = COLUMNS) -> list[list[float]]:
-    return features_of(cells_of(rows, [column.name for column in columns]), columns).tolist()
+def features(rows: Rows, columns: list[Column] = COLUMNS, allow_unknown: bool = False) -> list[list[float]]:
+    return encode(cells_of(rows, [column.name for column in columns]), columns, allow_unknown).features.tolist()
 
 
 @pytest.mark.parametrize("case", RECORDED, ids=lambda case: case["column"]["name"])
 def test_a_cell_has_the_features_that_murmur_predict_gives_it(case: dict[str, Any]) -> None:
     column = Column(case["column"])
     for cell, expected in case["cells"]:
-        rows = [{column.name or "": cell}]
+        rows = [{column.name or "": cell, "other": 1}]
         if expected is None:
             with pytest.raises(ValueError, match="Fix or remove the row"):
-                features(rows, [column])
+                features(rows, [column, OTHER], allow_unknown=True)
         else:
-            assert numpy.float32(features(rows, [column])[0]).tolist() == expected, cell
+            assert numpy.float32(features(rows, [column, OTHER], allow_unknown=True)[0][:-1]).tolist() == expected, cell
 
 
 def test_python_values_are_read_like_their_text() -> None:
-    rows = [{"City": 1.0, "price": numpy.int64(3), "other": object()}, {"price": None, "city": float("nan")}]
-    assert features(rows) == [[3, 1, 0, 0], [7, 0, 0, 1]]
+    rows = [{"City": 1.0, "price": numpy.int64(3), "other": object()}, {"price": 2, "city": float("nan")}]
+    assert features(rows) == [[3, 1, 0, 0], [2, 0, 0, 1]]
 
 
 def test_a_datetime_keeps_its_local_hour() -> None:
@@ -57,9 +57,16 @@ def test_a_repeated_header_is_left_out_in_any_letter_case(tmp_path: Path) -> Non
     assert [row[0] for row in features(tmp_path / "rows.csv")] == [1, 2, 3]
 
 
-def test_an_unknown_category_gets_a_warning() -> None:
-    with pytest.warns(UserWarning, match="Column city has a category that the model does not know in 1 of 1 rows"):
-        features([{"price": 1, "city": "Bonn"}])
+def test_an_unknown_category_is_refused_with_the_known_ones_unless_it_is_allowed() -> None:
+    rows = [{"price": 1, "city": "Bonn"}]
+    with pytest.raises(ValueError, match=r"'Bonn' in column city, which must be one of 01, Köln\. .*allow_unknown"):
+        features(rows)
+    assert features(rows, allow_unknown=True) == [[1, 0, 0, 0]]
+
+
+def test_a_row_without_any_value_is_refused() -> None:
+    with pytest.raises(ValueError, match="index 1 has no value at all"):
+        features([{"price": None, "city": "01"}, {"price": None, "city": ""}])
 
 
 def test_a_missing_column_is_named() -> None:

@@ -75,6 +75,7 @@ export function jsonFormat(io: Out, layout: AnswerLayout, model: string): Format
     whole: (answer) => write(io, document(answer, rowFields(answer, layout))),
     async add(part) {
       for (const [name, items] of Object.entries(rowFields(part, layout))) {
+        if (items.length === 0) continue;
         const list = lists.get(name) ?? new Spool('the predictions');
         lists.set(name, list);
         const lines = items.map((item) => `\n    ${JSON.stringify(item)}`);

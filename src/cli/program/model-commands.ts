@@ -43,6 +43,7 @@ export function addPredict(program: Command, io: Io): void {
     .option('--sheet <name>', 'sheet of an Excel workbook')
     .option('--keep <columns>', 'columns of the table to copy to the output, such as an id', readNames)
     .addOption(new Option('--keep-all', 'copy all columns of the table to the output').conflicts('keep'))
+    .option('--allow-unknown', 'predict rows with a category that the model does not know, instead of stopping')
     .option('--threshold <class=probability>', THRESHOLD_HELP)
     .option('--verify', 'accept only a signed answer, and compute it again here from the certified version')
     .addOption(

@@ -106,15 +106,17 @@ export function csvLines(answer: Answer, layout: AnswerLayout): readonly string[
   });
 }
 
-/** The fields of `-o json` that have an item for each row. */
+/** The fields of `-o json` that grow with the rows. */
 export function rowFields(answer: Answer, layout: AnswerLayout): Readonly<Record<string, readonly unknown[]>> {
-  const { rows, files, kept, predictions, isRegression } = answer;
+  const { rows, files, kept, predictions, isRegression, filled, unknown } = answer;
   const named = (cells: readonly string[]) => Object.fromEntries(layout.kept.map((name, at) => [name, cells[at]]));
   return {
     ...(rows && { rows }),
     ...(files && { files }),
     ...(kept && { kept: kept.cells.map(named) }),
     predictions: isRegression ? predictions.map((outputs) => outputs?.[0] ?? null) : predictions,
+    ...(filled && { filled }),
+    ...(unknown && { unknown }),
     ...(layout.threshold && {
       predictedClasses: rowsOf(answer, layout).map(({ label }) => layout.classes[label] ?? null),
     }),
@@ -144,7 +146,7 @@ export function answerNotes(answer: Answer, { rows, dropped }: RowCounts): reado
         : `Certified version ${version.age} (${version.cid}) answered.`;
   const without =
     files === undefined
-      ? `No prediction for ${plural(dropped, 'row')} of ${count(rows)}: cells are missing or unknown, and data.missing is drop.`
+      ? `No prediction for ${plural(dropped, 'row')} of ${count(rows)}: cells are missing or unknown.`
       : `No prediction for ${plural(dropped, 'unreadable image')} of ${count(rows)}.`;
   return [...notes, ...(dropped === 0 ? [] : [without]), weights, ...verifiedNotes(verified)];
 }

@@ -84,7 +84,11 @@ export class ImportanceSample implements Observer {
     const column = this.#sample.map(({ cells }) => cells[at] ?? '');
     const records = Array.from({ length: SHUFFLES }, () => {
       const others = shuffled(column, this.#random);
-      return this.#sample.map(({ row, cells }, i) => ({ row, instance: cells.with(at, others[i] ?? '') }));
+      return this.#sample.map(({ row, cells }, i) => {
+        const changed = cells.with(at, others[i] ?? '');
+        // A row without any value gets no answer.
+        return { row, instance: changed.some((cell) => cell !== '' && cell !== null) ? changed : cells };
+      });
     }).flat();
     const builder = new RowsBuilder(outputs);
     let next = 0;

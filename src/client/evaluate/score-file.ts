@@ -79,6 +79,7 @@ export async function scoreFile(
     add: (part, records) => collector?.add(part, records),
   };
   const reading = {
+    isScored: true,
     keep: groupColumn(question),
     labelled: labels === undefined ? { column: label, task: model.spec.task } : undefined,
   };

@@ -4,16 +4,16 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { modelUid } from '../../api/index.ts';
-import { silent, systemClock, TOKENIZATION } from '../../lib/base/index.ts';
+import { silent, systemClock } from '../../lib/base/index.ts';
 import { BadInputError, ModelError } from '../../ml/data/index.ts';
 import { BaseUnusableError } from '../../ml/inference/index.ts';
 import { Repeater } from '../../ml/serving/index.ts';
 import {
-  arithmeticOf,
   bodyDigest,
   type ForgedAnswer,
+  READING_ARITHMETIC,
   type Receipt,
-  tokenizationOf,
+  repetitionOf,
   verifyReceipt,
 } from '../../network/audit/index.ts';
 import { withConnection } from '../cluster/connection.ts';
@@ -82,7 +82,7 @@ export async function firstForged<T extends SignedRequest>(
     });
   const outputFor = async ({ input, receipt: { receipt } }: T): Promise<string> => {
     if (!isUtf8(input)) throw cannotRepeat('Its request is not UTF-8.');
-    return bodyDigest(await repeater.answer(Buffer.from(input).toString(), signal, tokenizationOf(receipt)));
+    return bodyDigest(await repeater.answer(Buffer.from(input).toString(), signal, repetitionOf(receipt)));
   };
   try {
     await load();
@@ -103,9 +103,9 @@ export async function firstForged<T extends SignedRequest>(
 
 /** @throws CommandError */
 export function checkArithmetic({ arithmetic }: Receipt): void {
-  if (tokenizationOf({ arithmetic }) !== undefined) return;
+  if (repetitionOf({ arithmetic }) !== undefined) return;
   throw failed(
-    `The answer was computed with version ${arithmetic} of the exact arithmetic, and this program has version ${arithmeticOf(TOKENIZATION)}.`,
+    `The answer was computed with version ${arithmetic} of the exact arithmetic, and this program has version ${READING_ARITHMETIC}.`,
     'Use the release of murmur that the validators run.',
   );
 }

@@ -10,8 +10,8 @@ import {
   type Refused,
   unanswered,
 } from '../pod/exchange.ts';
-import { modelPath } from './describe.ts';
-import { overflowIn, type Predictions, type ReceiptReader, readPredictions } from './instances.ts';
+import { IN_MODEL_TERMS, modelPath } from './describe.ts';
+import { type Predictions, type ReceiptReader, readPredictions } from './instances.ts';
 import { INFERENCE_TIMEOUT_MS } from './servers.ts';
 
 /** A prediction request and the pod to send it to. */
@@ -32,10 +32,11 @@ export type Reply = Predictions | (Refused & { readonly blames: 'request' | 'val
 /** Asks one pod. Throws as `fetchJson` does. */
 export async function askValidator(request: PredictRequest): Promise<Reply> {
   const { model, age, instances, acceptReceipt, signal } = request;
-  const sent = JSON.stringify({ instances });
+  // The answer names the unknown values, and the caller decides on them, since it knows their rows.
+  const sent = JSON.stringify({ instances, ...(!request.isPretrained && { allow_unknown: true }) });
   try {
     const { status, headers, bytes } = await exchange(request, {
-      path: `${modelPath(model, age)}:predict`,
+      path: `${modelPath(model, age)}:predict${IN_MODEL_TERMS}`,
       accept: 'application/json',
       ...(acceptReceipt && { headers: { [acceptReceipt.header]: 'required' } }),
       ...(request.isPretrained && { isSlow: true, timeoutMs: INFERENCE_TIMEOUT_MS }),
@@ -51,13 +52,6 @@ export async function askValidator(request: PredictRequest): Promise<Reply> {
       if (refusal !== undefined) return { refusal, blames: 'validator' };
       const truncated = Number(headers?.[TRUNCATED_HEADER]);
       return Number.isInteger(truncated) && truncated > 0 ? { ...answer, truncated } : answer;
-    }
-    const overflow = overflowIn(body);
-    if (overflow !== undefined) {
-      return {
-        refusal: `Instance ${overflow} has values so large that model ${model} overflows float32.`,
-        blames: 'request',
-      };
     }
     const text = errorIn(bytes) ?? printable(bytes.toString('utf8').slice(0, 200));
     // 404: the pod, or the model in it, is not there (yet). 429: it is busy.

@@ -35,6 +35,8 @@ export function joined(parts: readonly Answer[], last: Answer): Answer {
     ...last,
     predictions: parts.flatMap(({ predictions }) => predictions),
     rows: parts.flatMap(({ rows = [] }) => rows),
+    ...(parts.some(({ filled }) => filled) && { filled: parts.flatMap(({ filled = [] }) => filled) }),
+    ...(parts.some(({ unknown }) => unknown) && { unknown: parts.flatMap(({ unknown = [] }) => unknown) }),
     ...(last.files && { files: parts.flatMap(({ files = [] }) => files) }),
     ...(last.kept && { kept: { names: last.kept.names, cells: parts.flatMap(({ kept }) => kept?.cells ?? []) } }),
   };

@@ -6,7 +6,6 @@ import { fetchJson, type Pod, type Result } from '../pod/exchange.ts';
 import { type AnsweringVersion, answeringVersion } from './instances.ts';
 
 export interface Description {
-  /** Absent for validators of release 0.2.0, whose weights in training answer. */
   readonly version?: AnsweringVersion | undefined;
   readonly task?: string | undefined;
   readonly inputs?: ModelInputs | undefined;
@@ -31,14 +30,13 @@ export const pretrainedMetadata = answering.extend({
   contextLength: z.int().min(1).optional(),
 });
 const metadata = z.union([pretrainedMetadata, inputs.extend(answering.shape)]);
-const certificate = z.object({
-  certificate: z.object({ age: z.int().min(0) }),
-  input: inputs.optional().catch(undefined),
-});
 
 /** The path of a model, or of one of its versions. */
 export const modelPath = (model: string, version?: number | string): string =>
   `/v1/models/${encodeURIComponent(model)}${version === undefined ? '' : `/versions/${encodeURIComponent(version)}`}`;
+
+/** The query of commands. They apply a mapping themselves, since it also says how files and their labels are written. */
+export const IN_MODEL_TERMS = '?mapping=none';
 
 /** The flags that name a model and, with `--version`, one of its versions. */
 export interface VersionOptions {
@@ -71,37 +69,13 @@ export async function describeVersion(
   signal: AbortSignal,
   isPretrained = false,
 ): Promise<Result<Description>> {
-  const certified = (query: string) => fetchJson(pod, `${modelPath(model)}/certificate${query}`, certificate, signal);
-  let inPath: string | number | undefined = wanted;
-  if (wanted !== undefined && wanted !== 'base' && Number.isNaN(Number(wanted))) {
-    // Validators before release 0.5.0 take only numbers. A version of the history may have no certificate any more.
-    const found = await certified(`?version=${encodeURIComponent(wanted)}`);
-    if ('value' in found) inPath = found.value.certificate.age;
-  }
-  const found = await fetchJson(
-    pod,
-    `${modelPath(model, inPath)}/metadata`,
-    metadata,
-    signal,
-    isPretrained ? LOAD_TIMEOUT_MS : undefined,
-  );
-  if ('value' in found) {
-    const { version, task, ...described } = found.value;
-    const age = wanted === 'base' ? 0 : Number(wanted);
-    const isWanted = wanted === undefined || ('cid' in version && (version.cid === wanted || version.age === age));
-    if (!isWanted) return { refusal: `version ${wanted} is not stored` };
-    return {
-      value: {
-        version,
-        task,
-        ...('modality' in described ? { raw: { version, ...described } } : { inputs: described }),
-      },
-    };
-  }
-  if (isPretrained || wanted !== undefined || found.status !== 404) return found;
-  // Validators of release 0.2.0 lack the route.
-  const earlier = await certified('');
-  if ('value' in earlier) return { value: { inputs: earlier.value.input } };
-  const status = await fetchJson(pod, modelPath(model), z.unknown(), signal);
-  return 'refusal' in status ? status : { value: {} };
+  const path = `${modelPath(model, wanted)}/metadata${IN_MODEL_TERMS}`;
+  const found = await fetchJson(pod, path, metadata, signal, isPretrained ? LOAD_TIMEOUT_MS : undefined);
+  if ('refusal' in found) return found;
+  const { version, task, ...described } = found.value;
+  const age = wanted === 'base' ? 0 : Number(wanted);
+  const isWanted = wanted === undefined || ('cid' in version && (version.cid === wanted || version.age === age));
+  if (!isWanted) return { refusal: `version ${wanted} is not stored` };
+  const takes = 'modality' in described ? { raw: { version, ...described } } : { inputs: described };
+  return { value: { version, task, ...takes } };
 }

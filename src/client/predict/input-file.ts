@@ -2,6 +2,7 @@
 import { open, readFile, stat } from 'node:fs/promises';
 import { decodeText, isRecord } from '../../lib/base/index.ts';
 import {
+  BadInputError,
   type Cell,
   type DataBytes,
   DataError,
@@ -9,14 +10,17 @@ import {
   instanceRecords,
   type ModelInputs,
   notData,
+  type RowMapping,
   type UnlabelledOptions,
   type UnlabelledRecord,
   unlabelledRecords,
   valuesIn,
 } from '../../ml/data/index.ts';
-import { CommandError, failed, fileReason, usageError } from '../errors.ts';
+
+import { CommandError, fileReason, usageError } from '../errors.ts';
 import { namedFile } from '../folders.ts';
 import type { InputIo } from '../io.ts';
+import { printable } from '../pod/exchange.ts';
 import { readInstances } from './instances.ts';
 import { Spool } from './spool.ts';
 
@@ -135,38 +139,29 @@ function instancesIn(bytes: Uint8Array, name: string): readonly Instance[] | und
 export type ReadingOptions = Omit<UnlabelledOptions, keyof ModelInputs>;
 
 /**
- * The records of the file. Those of a request are passed on as they are.
- * @param inputs absent if the validator has not said what the model takes
+ * The records of the file. Those of a request mean what they mean over HTTP.
+ * @param ofRequests the site's mapping, as for a request
  * @throws CommandError
  */
 export async function* recordsOf(
   { name, bytes, instances }: InputFile,
-  inputs: ModelInputs | undefined,
+  inputs: ModelInputs,
   options: ReadingOptions,
+  ofRequests?: RowMapping,
 ): AsyncGenerator<UnlabelledRecord> {
   const shown = name === '-' ? 'the input' : name;
   try {
-    if (instances !== undefined && options.mapping !== undefined) checkIsTable(instances, bytes, shown);
-    else if (instances !== undefined && !isTable(instances, bytes, inputs)) {
+    if (instances !== undefined && !isTable(instances, bytes, inputs, options)) {
       // A flat list is one row, unless the model takes one value.
       const [first] = instances;
-      const areScalars =
-        instances.length === 1 &&
-        Array.isArray(first) &&
-        inputs !== undefined &&
-        valuesIn(inputs) === 1 &&
-        isFlat(bytes);
+      const areScalars = instances.length === 1 && Array.isArray(first) && valuesIn(inputs) === 1 && isFlat(bytes);
       const rows = areScalars ? first.map((value: Cell) => [value]) : instances;
-      return yield* instanceRecords(rows, notData(shown), { ...options, ...inputs });
-    }
-    if (inputs === undefined) {
-      throw failed(
-        `${shown} cannot be read, because validators of release 0.2.0 do not describe a model before its first certified version.`,
-        'Try again later, or give --file JSON such as {"instances": [[0, 1, 2]]}.',
-      );
+      return yield* instanceRecords(rows, notData(shown), { ...options, ...inputs }, ofRequests);
     }
     yield* unlabelledRecords(bytes, notData(shown), { ...options, ...inputs });
   } catch (error) {
+    if (error instanceof BadInputError)
+      throw usageError(printable(error.message), 'For the names and units of the Model, add --no-mapping.');
     if (!(error instanceof DataError)) throw error;
     // A column of nested values is read only because all are kept, so the spec cannot help.
     const keepsAll = options.keep?.columns === 'all';
@@ -180,20 +175,15 @@ export async function* recordsOf(
 export const withDecimalFlag = (text: string): string =>
   text.replace(/(?<=[Ss]et )data\.dialect\.decimal/g, '--decimal');
 
-/** The same request can be sent to the HTTP API, which knows no mapping. So it must not mean something else here. @throws CommandError */
-function checkIsTable(instances: readonly Instance[], bytes: DataBytes, file: string): void {
-  const head = bytes instanceof Uint8Array ? decodeText(bytes.subarray(0, HEAD_BYTES)) : '';
-  if (!isRequest(head) && instances.every(isRecord)) return;
-  throw usageError(
-    `Your files for this model have a mapping, but ${file} has the rows of a request, which have the names and units of the Model.`,
-    'If they do, add --no-mapping. For rows as your files have them, give a table or a JSON list of objects.',
-  );
-}
-
-/** Whether a list of objects has other keys than a request may have, such as ignored columns. */
-function isTable(instances: readonly Instance[], bytes: DataBytes, inputs: ModelInputs | undefined): boolean {
-  if (inputs === undefined || !(bytes instanceof Uint8Array) || isRequest(decodeText(bytes.subarray(0, HEAD_BYTES))))
-    return false;
+/** Whether a list of objects has other keys than a request may have, such as ignored columns, or is an owner's table. */
+function isTable(
+  instances: readonly Instance[],
+  bytes: DataBytes,
+  inputs: ModelInputs,
+  { mapping }: ReadingOptions,
+): boolean {
+  if (!(bytes instanceof Uint8Array) || isRequest(decodeText(bytes.subarray(0, HEAD_BYTES)))) return false;
+  if (mapping !== undefined) return instances.every(isRecord);
   const count = inputs.schema?.columns.length ?? 0;
   const label = inputs.schema?.label?.toLowerCase();
   return instances.some(

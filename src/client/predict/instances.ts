@@ -35,10 +35,23 @@ export interface Predictions {
   readonly predictions: readonly (readonly number[])[];
   /** Names of the classes, if they have some. */
   readonly classes?: readonly string[];
-  /** Absent for validators of release 0.2.0. */
   readonly version?: AnsweringVersion;
-  /** How many texts were cut, if any were. Validators before release 0.5.0 do not say. */
+  /** How many texts were cut, if any were. */
   readonly truncated?: number;
+  /** The cells that were empty, by the indexes of the instances. */
+  readonly filled?: z.output<typeof filledCells>;
+  /** The same for values that the model does not know. */
+  readonly unknown?: z.output<typeof unknownCells>;
+}
+
+const cellsOfColumn = z.object({ column: z.string(), instances: z.array(z.int().min(0)) });
+const filledCells = z.array(cellsOfColumn);
+const unknownCells = z.array(cellsOfColumn.extend({ value: z.string() }));
+
+/** A cell of a file. `column` has the Model's name, or else is the number of the input. */
+export interface CellPlace {
+  readonly row: number;
+  readonly column: string;
 }
 
 export interface ReceiptReader<T> {
@@ -62,7 +75,7 @@ export interface Verified {
 }
 
 /** The predictions for a file, or for a part of it. */
-export interface Answer extends Omit<Predictions, 'predictions' | 'truncated'> {
+export interface Answer extends Omit<Predictions, 'predictions' | 'truncated' | 'filled' | 'unknown'> {
   readonly validator: string;
   /** Null for rows that `data.missing` drops, and for unreadable images. */
   readonly predictions: readonly (readonly number[] | null)[];
@@ -72,6 +85,10 @@ export interface Answer extends Omit<Predictions, 'predictions' | 'truncated'> {
   readonly files?: readonly string[];
   /** The columns that are copied to the output, and their cells in each row. */
   readonly kept?: { readonly names: readonly string[]; readonly cells: readonly (readonly string[])[] };
+  /** The empty cells that were filled in, in the order of the rows. */
+  readonly filled?: readonly CellPlace[] | undefined;
+  /** The values that the model does not know. */
+  readonly unknown?: readonly (CellPlace & { readonly value: string })[] | undefined;
   /** What was inferred about the file. */
   readonly notes?: readonly string[];
   readonly verified?: Verified;
@@ -100,7 +117,6 @@ export function readInstances(text: string, file: string): readonly Instance[] {
   }
   const [first] = parsed.data;
   parsed.data.forEach((one, i) => {
-    checkKnown(one, `${file}: row ${i + 1}`);
     checkRange(one, `${file}: row ${i + 1}`);
     if (!isList(one) || first === undefined || !isList(first) || one.length === first.length) return;
     throw usageError(
@@ -112,16 +128,6 @@ export function readInstances(text: string, file: string): readonly Instance[] {
 }
 
 const isList = (one: Instance): one is readonly Cell[] => Array.isArray(one);
-
-/** Rejects null, which programs write for a missing number. */
-function checkKnown(one: Instance, where: string): void {
-  const at = Object.entries(one).find(([, value]) => value === null)?.[0];
-  if (at === undefined) return;
-  throw usageError(
-    `${where} has null in column ${columnName(one, at)}.`,
-    'Write its value, or "" if the Model fills missing cells (data.missing: fill).',
-  );
-}
 
 /** Infinity cannot be sent: it would become null, which is a missing value. */
 function checkRange(one: Instance, where: string): void {
@@ -142,28 +148,24 @@ export function correctionOf(record: Pick<UnlabelledRecord, 'row' | 'file'> | un
   return `Correct row ${record.row}${file === '-' ? '' : ` of ${file}`}.`;
 }
 
-const answerWithNulls = z.object({ predictions: z.array(z.array(z.number().nullable())) });
-
-/** Index of the first instance that has null among its predictions. Validators up to 0.2.0 answer so if an instance overflows. */
-export function overflowIn(value: unknown): number | undefined {
-  const found = answerWithNulls.safeParse(value).data?.predictions.findIndex((outputs) => outputs.includes(null));
-  return found === -1 ? undefined : found;
-}
-
 const answer = z.object({
   predictions: z.array(z.union([z.array(z.number()), z.number().transform((one) => [one])])),
   classes: z.array(z.string()).max(65_536).optional(),
   version: answeringVersion.optional(),
+  filled: filledCells.optional(),
+  unknown: unknownCells.optional(),
 });
 
 /** The predictions in an answer, or undefined if it is not one. */
 export function readPredictions(value: unknown): Predictions | undefined {
   const parsed = answer.safeParse(value);
   if (!parsed.success) return undefined;
-  const { predictions, classes, version } = parsed.data;
+  const { predictions, classes, version, filled, unknown } = parsed.data;
   return {
     predictions,
     ...(version && { version }),
+    ...(filled && { filled }),
+    ...(unknown && { unknown }),
     ...(classes === undefined ? {} : { classes: classes.map((name) => printable(name)) }),
   };
 }

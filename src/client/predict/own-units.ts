@@ -1,6 +1,6 @@
 /** Gives the predictions of a regression the unit that its owner's labels have. Pure. */
 import type { MappedColumn } from '../../api/index.ts';
-import { DataError, type MappedLabelOptions, mappedLabelOf } from '../../ml/data/index.ts';
+import { DataError, inUnitOfSite, type MappedLabelOptions, mappedLabelOf } from '../../ml/data/index.ts';
 import type { OwnMapping } from '../cluster/own-mapping.ts';
 import { usageError } from '../errors.ts';
 import { printable } from '../pod/exchange.ts';
@@ -24,7 +24,5 @@ export const inOwnUnit = (answer: Answer, factor: string | undefined): Answer =>
     ? answer
     : {
         ...answer,
-        predictions: answer.predictions.map((outputs) =>
-          outputs?.length === 1 ? outputs.map((value) => value / Number(factor)) : outputs,
-        ),
+        predictions: answer.predictions.map((outputs) => outputs && inUnitOfSite(outputs, Number(factor))),
       };

@@ -82,6 +82,15 @@ const describeAt = (asking: Asking, pod: string, wanted: string | undefined): Pr
     describeVersion(podOf(asking, pod), asking.model.metadata.name, wanted, asking.signal, isPretrained(asking)),
   );
 
+/** One entry for each cell, with the number of its row in the file. */
+const inRows = <Cells extends { readonly instances: readonly number[] }>(
+  all: readonly Cells[],
+  asked: readonly InputRecord[],
+) =>
+  all
+    .flatMap(({ instances, ...cell }) => instances.map((at) => ({ row: asked[at]?.row ?? 0, ...cell })))
+    .sort((a, b) => a.row - b.row);
+
 export class PinnedVersion<Receipt = unknown> {
   readonly description: Description;
   /** Those of all accepted answers. */
@@ -92,7 +101,7 @@ export class PinnedVersion<Receipt = unknown> {
   /** Undefined for weights in training, which differ between validators. */
   readonly #age: number | 'base' | undefined;
   #validator: string;
-  #last: Omit<Predictions, 'predictions'>;
+  #last: Pick<Predictions, 'version' | 'classes'>;
   /** Number of instances that were answered. */
   #answered = 0;
   /** How many of them were texts that were cut. */
@@ -144,7 +153,8 @@ export class PinnedVersion<Receipt = unknown> {
    */
   async predict(batch: readonly InputRecord[]): Promise<Answer> {
     const asked = batch.filter(({ instance }) => instance !== undefined);
-    const answered = asked.length === 0 ? [] : await this.#askAny(asked);
+    const reply = asked.length === 0 ? undefined : await this.#askAny(asked);
+    const { predictions: answered = [], filled, unknown } = reply ?? {};
     this.#answered += asked.length;
     const files = batch.flatMap(({ file }) => file ?? []);
     const names = batch[0]?.kept?.names;
@@ -156,16 +166,18 @@ export class PinnedVersion<Receipt = unknown> {
       rows: batch.map(({ row }) => row),
       ...(files.length > 0 && { files }),
       ...(names && { kept: { names, cells: batch.map(({ kept }) => kept?.cells ?? []) } }),
+      ...(filled && { filled: inRows(filled, asked) }),
+      ...(unknown && { unknown: inRows(unknown, asked) }),
       validator: this.#validator,
       isRegression: task === 'regression',
       ...(isPretrained(this.#options) && { isBase: cidOf(version) !== undefined && version?.age === 0 }),
     };
   }
 
-  async #askAny(records: readonly InputRecord[]): Promise<Predictions['predictions']> {
+  async #askAny(records: readonly InputRecord[]): Promise<Predictions> {
     const failed = this.#validator;
     const first = await this.#ask(failed, records);
-    if (!('refusal' in first)) return first.predictions;
+    if (!('refusal' in first)) return first;
     const refusals = new Map([[failed, first.refusal]]);
     // Before the first answer nothing is lost by starting again. The same validator comes last: its failure may have passed.
     const mayGoOn = this.#answered > 0 && this.#age !== undefined;
@@ -182,7 +194,7 @@ export class PinnedVersion<Receipt = unknown> {
           `${pod} went on with the same version after a failure of ${withSource(failed, first.refusal)}.`,
         );
       this.#validator = pod;
-      return reply.predictions;
+      return reply;
     }
     const reasons = [...refusals].map(([pod, refusal]) => withSource(pod, refusal));
     throw new VersionUnavailable(this.#options, first, reasons);
@@ -209,7 +221,7 @@ export class PinnedVersion<Receipt = unknown> {
       if (reply.blames === 'request') throw this.#rejected(reply, records);
       return { refusal: reply.refusal, blames: 'validator' };
     }
-    const { predictions, truncated = 0, ...about } = reply;
+    const { predictions, truncated = 0, filled: _, unknown: __, ...about } = reply;
     if (cidOf(reply.version) !== cidOf(this.description.version))
       return { refusal: 'another version has answered', blames: 'version' };
     if (predictions.length !== records.length)

@@ -1,6 +1,7 @@
 /** Has the validators of a model predict a file, with one version: the next validator is asked if one cannot answer. */
 
-import type { UnlabelledOptions } from '../../ml/data/index.ts';
+import { specOf } from '../../api/index.ts';
+import { hasRules, rowMappingOf, type UnlabelledOptions } from '../../ml/data/index.ts';
 import { mappingNote, type OwnMapping } from '../cluster/own-mapping.ts';
 import { failed, usageError, withSource } from '../errors.ts';
 import { printable } from '../pod/exchange.ts';
@@ -12,6 +13,7 @@ import { inOwnUnit, ownLabelOf } from './own-units.ts';
 import { type Asking, PinnedVersion, VersionUnavailable } from './pinned-version.ts';
 import { type RawSource, rawRecords } from './raw-inputs.ts';
 import { type NextPods, podsToAsk } from './restart.ts';
+import { type UnknownPolicy, UnknownValues } from './unknown-values.ts';
 
 /** A file is started again on the same validator once, if another version begins to answer. */
 const ATTEMPTS = 2;
@@ -23,6 +25,8 @@ export interface PredictOptions {
   readonly sheet?: string;
   /** That of a CSV file. It replaces `data.dialect.decimal`. */
   readonly decimal?: 'point' | 'comma';
+  /** Whether a row is predicted although a closed column has a value that the model does not know. */
+  readonly allowUnknown?: boolean;
 }
 
 /** What to ask, and how. */
@@ -31,6 +35,8 @@ export interface Question extends Asking, Pick<UnlabelledOptions, 'keep' | 'labe
   readonly options: PredictOptions;
   /** With it, tables and predicted quantities are those of the owner. */
   readonly own?: OwnMapping | undefined;
+  /** Whether the predictions are compared with labels, and not used. */
+  readonly isScored?: boolean;
   /** Without it, a pod that is being replaced is not waited for. */
   readonly nextPods?: NextPods;
 }
@@ -118,11 +124,12 @@ async function startAt<Receipt>(
             ),
           ];
     const records = recordsFor(question, version.description, (note) => notes.push(note));
+    const unknown = new UnknownValues(inputs?.schema, unknownPolicyOf(question), file);
     let last: Answer | undefined;
     try {
       for await (const batch of batchesOf(records, version.maxRows)) {
         checkKept(question, batch);
-        last = inOwnUnit(await version.predict(batch), factor);
+        last = inOwnUnit(unknown.judged(await version.predict(batch)), factor);
         await receiver.add(last, batch);
       }
     } catch (error) {
@@ -134,10 +141,20 @@ async function startAt<Receipt>(
     }
     if (last === undefined) throw usageError(`${file === '-' ? 'The input' : file} has no rows or images.`);
     return {
-      last: { ...last, notes: [...notes, ...version.notes, ...version.truncationNotes].map(printable) },
+      last: {
+        ...last,
+        notes: [...notes, ...unknown.notes, ...version.notes, ...version.truncationNotes].map(printable),
+      },
       version,
     };
   }
+}
+
+/** Scores include such rows: leaving them out would flatter the model, and refusing the file would hide what they cost. */
+function unknownPolicyOf({ model, options, isScored }: Question): UnknownPolicy {
+  if (options.allowUnknown === true) return 'allow';
+  if (model.spec.data?.missing === 'drop') return 'drop';
+  return isScored === true ? 'allow' : 'refuse';
 }
 
 function recordsFor(
@@ -146,10 +163,11 @@ function recordsFor(
   onNote: (note: string) => void,
 ): AsyncIterable<InputRecord> {
   const { model, input, options, keep, own } = question;
-  const { label, ignore, missing, missingValues, dialect, classLabels } = model.spec.data ?? {};
+  const { label, ignore, missing, missingValues, dialect, classLabels } = specOf(model).data ?? {};
   const ownLabel = own?.label === label ? undefined : own?.label;
   const labelled = question.labelled && { ...question.labelled, column: question.labelled.column ?? ownLabel };
-  const written = { label, dialect, ...(own && { label: own.label, dialect: own.dialect, mapping: own.mapping }) };
+  const mapping = hasRules(own?.mapping) ? own?.mapping : undefined;
+  const written = { label, dialect, ...(own && { label: own.label, dialect: own.dialect, mapping }) };
   const reading = {
     ...written,
     ...(options.decimal && { dialect: { ...written.dialect, decimal: options.decimal } }),
@@ -162,9 +180,10 @@ function recordsFor(
     labelled,
     onNote: (note: string) => onNote(withDecimalFlag(note)),
   };
-  return raw === undefined
-    ? recordsOf(tableOf(question), inputs, reading)
-    : rawRecords(input, { ...reading, ...raw, columns: options.column });
+  const ofRequests = own && rowMappingOf({ ...own, dialect: reading.dialect }, model.spec.data);
+  return inputs !== undefined
+    ? recordsOf(tableOf(question), inputs, reading, ofRequests)
+    : rawRecords(input, { ...reading, modality: 'text', ...raw, columns: options.column }, ofRequests);
 }
 
 /** The file for a model that is not pretrained. @throws CommandError */

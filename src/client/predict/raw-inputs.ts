@@ -2,8 +2,13 @@
 import { createReadStream } from 'node:fs';
 import { decodeText, isRecord } from '../../lib/base/index.ts';
 import {
+  BadInputError,
   type DataBytes,
   DataError,
+  type Instance,
+  instanceRecords,
+  notData,
+  type RowMapping,
   smallerPhoto,
   type UnlabelledExample,
   type UnlabelledExampleOptions,
@@ -31,7 +36,11 @@ export interface RawOptions extends UnlabelledExampleOptions {
 }
 
 /** Each text as a string, and each image as `{b64}`. A file without columns has a text on each line. @throws CommandError */
-export async function* rawRecords(source: RawSource, options: RawOptions): AsyncGenerator<InputRecord> {
+export async function* rawRecords(
+  source: RawSource,
+  options: RawOptions,
+  ofRequests?: RowMapping,
+): AsyncGenerator<InputRecord> {
   const { modality, columns } = options;
   if (modality === 'image' && ('texts' in source || columns !== undefined))
     throw usageError(
@@ -40,15 +49,23 @@ export async function* rawRecords(source: RawSource, options: RawOptions): Async
     );
   if ('texts' in source) return yield* source.texts.map((instance, i) => ({ row: i + 1, instance }));
   const given = columns === undefined ? requestIn(source) : undefined;
-  if (given !== undefined) return yield* given.map((instance, i) => ({ row: i + 1, instance }));
   const name = source.name === '-' ? 'the input' : source.name;
   const text = columns ?? (/\.txt$/i.test(name) ? undefined : options.text);
-  if (modality === 'text' && text === undefined) return yield* lineRecords(source.bytes, name);
+  if (given === undefined && modality === 'text' && text === undefined) return yield* lineRecords(source.bytes, name);
   try {
+    if (given !== undefined) {
+      const schema = { columns: (options.text ?? []).map((name) => ({ name, kind: 'text' }) as const) };
+      return yield* instanceRecords(
+        given as readonly Instance[],
+        notData(name),
+        { schema, onNote: options.onNote },
+        ofRequests,
+      );
+    }
     for await (const example of unlabelledExamples(source.bytes, name, { ...options, text }))
       yield await recordOf(example);
   } catch (error) {
-    if (!(error instanceof DataError)) throw error;
+    if (!(error instanceof DataError || error instanceof BadInputError)) throw error;
     throw usageError(columns === undefined ? error.message : error.message.replaceAll('data.text', '--column'));
   }
 }

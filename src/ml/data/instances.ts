@@ -1,7 +1,7 @@
 import type { ModelData } from '../../api/index.ts';
 import { isRecord } from '../../lib/base/index.ts';
 import { BadInputError } from './errors.ts';
-import { expectedValue, featuresIn, widthOf, writeCell, writeFill } from './features.ts';
+import { expectedValue, featuresIn, widthOf, writeCell, writeFill, writeUnknown } from './features.ts';
 import { folded } from './names.ts';
 import { notData } from './safe-text.ts';
 import type { SourceColumn, TableSchema } from './schema.ts';
@@ -30,7 +30,7 @@ export interface InstanceShape {
 }
 
 /**
- * Converts the records of a `predict` call into rows of features.
+ * Converts the records of a `predict` call into rows of features. `readRows` has refused the unknown values that are not allowed.
  * @throws BadInputError that says which record is wrong and what is expected
  */
 export function featuresOf(instances: readonly Instance[], shape: InstanceShape): Float32Array {
@@ -50,14 +50,19 @@ export function featuresOf(instances: readonly Instance[], shape: InstanceShape)
     ({ kind, origin, fill, missingValues }) =>
       kind === 'number' && origin === undefined && fill === undefined && missingValues === undefined,
   );
+  const areNumbers = isPlain || featuresIn(source) !== columns;
+  // Requests have numbers without the sign of their unit.
+  const bare = areNumbers ? [] : source.map((column) => (column.unit === undefined ? column : withoutUnit(column)));
   instances.forEach((instance: unknown, i) => {
     const into = features.subarray(i * columns, (i + 1) * columns);
     const values = isRecord(instance) ? valuesByName(instance, i, shape) : instance;
-    if (isPlain || featuresIn(source) !== columns) writeNumbers(values, i, shape, into);
-    else writeValues(values, i, shape, source, into);
+    if (areNumbers) writeNumbers(values, i, shape, into);
+    else writeValues(values, i, shape, bare, into);
   });
   return features;
 }
+
+const withoutUnit = ({ unit: _, ...column }: SourceColumn): SourceColumn => column;
 
 /** The message for an instance that overflows when it is scaled, or in a layer of the model. */
 export const overflowMessage = (i: number, { model }: InstanceShape): string =>
@@ -85,11 +90,15 @@ export function withoutUnused(
 }
 
 /** The values of a record in the order of the table's features. The record may also have a label, which is ignored. */
-function valuesByName(
-  instance: Readonly<Record<string, unknown>>,
+export function valuesByName<Value>(
+  instance: Readonly<Record<string, Value>>,
   i: number,
-  { model, schema }: InstanceShape,
-): unknown[] {
+  { model, schema }: Pick<InstanceShape, 'model' | 'schema'>,
+): Value[] {
+  const columns = schema?.columns ?? [];
+  const hasAllExactly = columns.every(({ name }) => name !== undefined && Object.hasOwn(instance, name));
+  if (columns.length > 0 && hasAllExactly && Object.keys(instance).length === columns.length)
+    return columns.map(({ name = '' }) => instance[name] as Value);
   const names = schema?.columns.flatMap(({ name }) => name ?? []) ?? [];
   if (names.length === 0) {
     throw new BadInputError(
@@ -99,7 +108,7 @@ function valuesByName(
   const given = new Map(Object.entries(instance).map(([name, value]) => [folded(name), { name, value }]));
   const values = names.map((name) => {
     const exact = Object.hasOwn(instance, name);
-    const found = exact ? { value: instance[name] } : given.get(folded(name));
+    const found = exact ? { value: instance[name] as Value } : given.get(folded(name));
     if (found === undefined)
       throw new BadInputError(`Instance ${i} has no value for "${name}"; model ${model} takes ${preview(names)}.`);
     given.delete(folded(name));
@@ -149,13 +158,14 @@ function writeValues(
     throw new BadInputError(`Instance ${i} has ${found}; model ${model} takes ${columns.length} values.`);
   }
   let at = 0;
-  columns.forEach(({ unit: _, ...column }, c) => {
+  columns.forEach((column, c) => {
     const value: unknown = instance[c];
     const cell = value === null ? '' : String(value).trim();
     // Numbers must not be sent as strings, except for an empty string, which is a missing value.
     const hasValidType = typeof value !== 'object' && (typeof value === 'number' || column.kind !== 'number');
     const problem = hasValidType || isMissing(cell) ? writeCell(cell, column, 'point', into, at) : 'invalid';
-    if (problem !== undefined && !writeFill(problem, column, into, at)) {
+    if (problem === 'invalid' && column.kind === 'category' && hasValidType) writeUnknown(column, into, at);
+    else if (problem !== undefined && !writeFill(problem, column, into, at)) {
       const where = column.name === undefined ? `at position ${c}` : `for "${column.name}"`;
       if (typeof value === 'number' && !Number.isFinite(Math.fround(value))) {
         throw new BadInputError(

@@ -2,13 +2,9 @@
 import { z } from 'zod';
 import type { ModelSpec } from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
-import { isExtended, takesMissing } from './features.ts';
+import { isExtended, isOpen, takesMissing } from './features.ts';
 import { plainText } from './names.ts';
 import type { SourceColumn, TableSchema } from './schema.ts';
-
-/** Whether values that the model does not know are usual in a column. In a closed one, they are mistakes. */
-export const isOpen = (column: SourceColumn): boolean =>
-  column.kind === 'text' || column.codes !== undefined || column.open === true;
 
 /** What a spec says about which names are public. */
 export type PublicNames = Partial<Pick<ModelSpec, 'data' | 'learning'>>;
@@ -46,6 +42,7 @@ export const shownSchemaShape: z.ZodType<TableSchema> = z.object({
     )
     .max(1_000_000),
   label: text.exactOptional(),
+  ignored: texts.exactOptional(),
   labelAt: z.int().min(0).exactOptional(),
   labelUnit: text.exactOptional(),
   classes: texts.min(1).exactOptional(),
@@ -54,7 +51,7 @@ export const shownSchemaShape: z.ZodType<TableSchema> = z.object({
 
 /** Fields are listed one by one, so that a new one is not shown by accident. A median or an origin can be the value of one row. */
 export function shownSchema(schema: TableSchema, spec: PublicNames): TableSchema {
-  const { label, labelAt, labelUnit, classes, image } = schema;
+  const { ignored, label, labelAt, labelUnit, classes, image } = schema;
   const columns = schema.columns.map((column): SourceColumn => {
     const { name, kind, unit, dates, missingValues, empty = 'neutral' } = column;
     return {
@@ -66,5 +63,5 @@ export function shownSchema(schema: TableSchema, spec: PublicNames): TableSchema
       ...(takesMissing(column) && { empty }),
     };
   });
-  return { columns, ...defined({ label, labelAt, labelUnit, classes, image }) };
+  return { columns, ...defined({ ignored, label, labelAt, labelUnit, classes, image }) };
 }

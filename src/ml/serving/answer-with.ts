@@ -30,7 +30,7 @@ export async function answerWith(
     if ('open' in servable) return await pretrainedAnswer(servable, model, call, { ...pretrained, clock });
     return verb === 'metadata'
       ? metadataAnswer(model.name, servable)
-      : await predictAnswer(servable, call.body, model.spec.data);
+      : await predictAnswer(servable, call, { name: model.name, spec: model.spec, unused: model.spec.data });
   } catch (error) {
     if (error instanceof BadInputError) return { ...refusalOf(error), served: labelOf(version) };
     if (error instanceof OverloadedError) return errorAnswer(429, error.message);

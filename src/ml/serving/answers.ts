@@ -1,7 +1,7 @@
-import type { UnusedColumnsSpec } from '../data/index.ts';
+import { inUnitOfSite, type PublicNames, readRows, type UnusedColumnsSpec } from '../data/index.ts';
 import type { ModelDescription } from '../learning/index.ts';
-import { instancesIn } from './request-body.ts';
-import type { Answer, LayersServable, VersionName } from './types.ts';
+import { instancesIn, type PredictRequest } from './request-body.ts';
+import type { Answer, Call, LayersServable, VersionName } from './types.ts';
 
 /** The bodies of responses, in the formats of TensorFlow Serving's REST API. */
 
@@ -16,18 +16,45 @@ export const versionedAnswer = (version: VersionName, fields: object): Answer =>
   served: labelOf(version),
 });
 
-/**
- * @param data not for signed answers: others repeat those without the spec, and would refuse the columns that it leaves out
- * @throws BadInputError, and what `predict` throws
- */
+export interface PredictOptions {
+  /** Name of the Model. Only refusals depend on it, and on `spec`. */
+  readonly name: string;
+  readonly spec?: PublicNames | undefined;
+  /** Not for signed answers: others repeat those without the spec, and would refuse the columns that it leaves out. */
+  readonly unused?: UnusedColumnsSpec | undefined;
+}
+
+/** @throws BadInputError, and what `predict` throws */
 export async function predictAnswer(
-  { version, description, predict }: LayersServable,
-  body: string,
-  data?: UnusedColumnsSpec,
+  { version, description: { shape, schema }, predict }: LayersServable,
+  { body, readsCells }: Pick<Call, 'body' | 'readsCells'>,
+  { name, spec = {}, unused }: PredictOptions,
 ): Promise<Answer> {
-  const { instances, resultField } = instancesIn(body, description, data);
-  const predictions = await predict(instances);
-  return versionedAnswer(version, { [resultField]: predictions, classes: description.schema?.classes });
+  const request = instancesIn(body, { shape, schema, readsCells }, unused);
+  const { instances, filled, unknown, isAsSent } = readRows(request.instances, {
+    model: name,
+    schema: readsCells === false ? undefined : schema,
+    allowsUnknown: request.allowsUnknown,
+    spec,
+  });
+  const answer = predictionsAnswer(version, request, await predict(instances), {
+    classes: schema?.classes,
+    ...(filled.length > 0 && { filled }),
+    ...(unknown.length > 0 && { unknown }),
+  });
+  return isAsSent ? answer : { ...answer, hasReadCells: true };
+}
+
+/** The answer to `:predict`. With a mapping, it says so, and quantities have the unit of the site. */
+export function predictionsAnswer(
+  version: VersionName,
+  { resultField, mapped }: Pick<PredictRequest, 'resultField' | 'mapped'>,
+  predictions: readonly (readonly number[])[],
+  fields: object,
+): Answer {
+  if (mapped === undefined) return versionedAnswer(version, { [resultField]: predictions, ...fields });
+  const converted = predictions.map((outputs) => inUnitOfSite(outputs, mapped.labelFactor));
+  return { ...versionedAnswer(version, { [resultField]: converted, ...fields, mapped: true }), hasReadCells: true };
 }
 
 /** @param unavailable why the model cannot answer */

@@ -1,15 +1,27 @@
 import { z } from 'zod';
 import { errorMessage, isRecord } from '../../lib/base/index.ts';
-import { BadInputError, type Instance, MAX_INSTANCES, type UnusedColumnsSpec, withoutUnused } from '../data/index.ts';
-import type { ModelDescription } from '../learning/index.ts';
+import {
+  BadInputError,
+  type Instance,
+  MAX_INSTANCES,
+  MappedRows,
+  RowMapping,
+  type TableSchema,
+  type UnusedColumnsSpec,
+  withoutUnused,
+} from '../data/index.ts';
 import { flattened } from './tensors.ts';
+import type { Call } from './types.ts';
 
 const ROW = '[number, ...]';
+const MAX_CELL_LENGTH = 10_000;
 
 const Request = z.object({
   signature_name: z.string().max(128).optional(),
   instances: z.unknown().optional(),
   inputs: z.unknown().optional(),
+  allow_unknown: z.unknown().optional(),
+  mapping: z.unknown().optional(),
 });
 const Batch = z.array(z.unknown()).min(1).max(MAX_INSTANCES);
 /** JSON such as 1e999 is read as Infinity. The model refuses it, with a message that names the instance and the column. */
@@ -20,15 +32,23 @@ function valuesWith(text: z.ZodString) {
   const cell = z.union([number, text, z.boolean(), z.null()]);
   return z.union([z.array(cell), z.record(z.string().max(10_000), cell)]);
 }
-const Values = valuesWith(z.string().max(10_000));
+const Values = valuesWith(z.string().max(MAX_CELL_LENGTH));
 /** Free text is limited only by the size of the request. */
 const ValuesWithText = valuesWith(z.string());
 
 /** The content of a request for predictions. */
-export interface PredictRequest {
-  readonly instances: readonly Instance[];
+export interface PredictRequest<Row = Instance> {
+  /** In the terms of the Model. */
+  readonly instances: readonly Row[];
   /** The field of the response that has the predictions. */
   readonly resultField: 'predictions' | 'outputs';
+  readonly allowsUnknown: boolean;
+  /** Present if a mapping was applied. */
+  readonly mapped: MappedRows | undefined;
+}
+
+export interface RequestOptions extends Pick<Call, 'readsCells'> {
+  readonly schema?: TableSchema | undefined;
 }
 
 /**
@@ -37,38 +57,73 @@ export interface PredictRequest {
  */
 export function instancesIn(
   body: string,
-  { shape, schema }: Pick<ModelDescription, 'shape' | 'schema'>,
+  options: RequestOptions & { readonly shape?: readonly number[] | undefined },
   data?: UnusedColumnsSpec,
 ): PredictRequest {
+  const { shape, schema } = options;
   const columns = schema?.columns ?? [];
-  const { batch, resultField } = batchIn(body, (name) => columns.some((column) => column.name === name), ROW);
+  const request = batchIn(body, options, ROW, (instance, i) =>
+    flattened(typeof instance === 'object' && instance !== null ? instance : [instance], i, shape),
+  );
   const values = columns.some(({ kind }) => kind === 'text') ? ValuesWithText : Values;
   const used = withoutUnused(data, schema);
   return {
-    resultField,
-    instances: batch.map((instance, i) => {
-      const row = flattened(typeof instance === 'object' && instance !== null ? instance : [instance], i, shape);
-      // The usual case needs no schema, which would take longer than the prediction.
+    ...request,
+    instances: request.instances.map((row, i) => {
+      // The usual cases need no schema, which would take longer than the prediction.
       if (Array.isArray(row) && row.every((value) => typeof value === 'number')) return row;
-      return checked<Instance>(columns.length > 0 ? values : Numbers, used(row), `instance ${i}`, ROW);
+      if (columns.length === 0) return checked<Instance>(Numbers, row, `instance ${i}`, ROW);
+      const cells = used(row);
+      return hasShortCells(cells) ? cells : checked<Instance>(values, cells, `instance ${i}`, ROW);
     }),
   };
 }
 
+const hasShortCells = (row: unknown): row is Instance =>
+  typeof row === 'object' &&
+  row !== null &&
+  Object.values(row).every((cell) =>
+    typeof cell === 'string' ? cell.length <= MAX_CELL_LENGTH : typeof cell !== 'object' || cell === null,
+  );
+
 /**
- * The instances of a request in either format, not checked yet.
+ * The instances of a request in either format, mapped but not checked yet.
  * @param example of an instance, for messages
+ * @param rowOf makes a row of an instance, before the mapping
  * @throws BadInputError
  */
 export function batchIn(
   body: string,
-  isColumn: (name: string) => boolean,
+  { schema = { columns: [] }, readsCells = true }: RequestOptions,
   example: string,
-): Pick<PredictRequest, 'resultField'> & { readonly batch: readonly unknown[] } {
-  const { instances, inputs } = checked(Request, parseJson(body, example), 'the body', example);
-  return instances === undefined && inputs !== undefined
-    ? { resultField: 'outputs', batch: checked(Batch, rowsOf(inputs, isColumn), 'inputs', example) }
-    : { resultField: 'predictions', batch: checked(Batch, instances, 'instances', example) };
+  rowOf: (instance: unknown, i: number) => unknown = (instance) => instance,
+): PredictRequest<unknown> {
+  const fields = checked(Request, parseJson(body, example), 'the body', example);
+  const { instances, inputs } = fields;
+  const { allow_unknown: allowsUnknown = false, mapping } = readsCells ? fields : {};
+  if (typeof allowsUnknown !== 'boolean') throw new BadInputError('"allow_unknown" must be true or false.');
+  const rules = mapping === undefined ? undefined : rulesIn(mapping);
+  const isColumn = (name: string): boolean =>
+    schema.columns.some((column) => column.name === name) || rules?.columns?.some(({ from }) => from === name) === true;
+  const isColumnar = instances === undefined && inputs !== undefined;
+  const batch = isColumnar
+    ? checked(Batch, rowsOf(inputs, isColumn), 'inputs', example)
+    : checked(Batch, instances, 'instances', example);
+  const mapped = rules && new MappedRows(rules, schema);
+  return {
+    resultField: isColumnar ? 'outputs' : 'predictions',
+    instances: batch.map(mapped === undefined ? rowOf : (instance, i) => mapped.of(rowOf(instance, i), i)),
+    allowsUnknown,
+    mapped,
+  };
+}
+
+function rulesIn(mapping: unknown): RowMapping {
+  const { data, error } = RowMapping.safeParse(mapping);
+  if (data !== undefined) return data;
+  throw new BadInputError(
+    `"mapping" must be as the metadata give it: ${error.issues[0]?.message.slice(0, 200)}. For the names and units of the Model, add ?mapping=none to the address.`,
+  );
 }
 
 /** Converts `inputs` to instances. It is one tensor, with or without a name, or a list of values for each column. */

@@ -8,6 +8,7 @@ import { bodyText } from './body-text.ts';
 import { admitOrigin } from './browsers.ts';
 import type { Drain } from './drain.ts';
 import { shownMetadata } from './shown-metadata.ts';
+import { inSiteTerms, termsOf, unclearTerms } from './site-terms.ts';
 import type { Answer, Call } from './types.ts';
 import { openAiModelOf } from './verbs.ts';
 import { splitName } from './version-names.ts';
@@ -28,7 +29,13 @@ export interface RoutesOptions {
 }
 
 /** `call` is the last part of the path of a POST: `digits:predict` or `1200:predict`. */
-type Request = FastifyRequest<{ Params: { name?: string; version?: string; call?: string } }>;
+type Request = FastifyRequest<{
+  Params: { name?: string; version?: string; call?: string };
+  Querystring: { mapping?: unknown };
+}>;
+
+const mappingChoiceOf = ({ query: { mapping } }: Request): string | undefined =>
+  mapping === undefined ? undefined : String(mapping);
 
 export const noSuchModel = (name: string): string =>
   `This validator has no model "${name}". GET /status lists its models.`;
@@ -73,7 +80,12 @@ export function servePredictions(server: FastifyInstance, options: RoutesOptions
       const signal = signalFor(admitted, reply);
       const { version } = targetOf(request);
       const needsReceipt = asksForReceipt(request);
-      return send(reply, await answer(admitted, { verb: 'predict', version, body, needsReceipt, signal }));
+      const call = inSiteTerms(
+        admitted,
+        { verb: 'predict', version, body, needsReceipt, signal },
+        mappingChoiceOf(request),
+      );
+      return send(reply, 'status' in call ? call : await answer(admitted, call));
     },
     onResponse: (request: Request, reply: FastifyReply, done: () => void): void => {
       // Model names from clients must not create new time series.
@@ -88,9 +100,11 @@ export function servePredictions(server: FastifyInstance, options: RoutesOptions
     const { name, version } = inPath === undefined ? splitName(id) : { name: id, version: inPath };
     const model = find(name);
     if (model === undefined) return send(reply, errorAnswer(404, noSuchModel(name)));
+    const terms = termsOf(model, mappingChoiceOf(request));
+    if (terms.kind === 'no-such-validator') return send(reply, unclearTerms(name, terms));
     const given = await answer(model, { verb, version, body: '', signal: signalFor(model, reply) });
     if (given.status !== 200) return send(reply, given);
-    if (verb === 'metadata') return send(reply, { ...given, body: shownMetadata(given.body, model.spec) });
+    if (verb === 'metadata') return send(reply, { ...given, body: shownMetadata(given.body, model.spec, terms) });
     if (model.spec.architecture.pretrained === undefined) return send(reply, given);
     return send(reply, { ...given, body: JSON.stringify({ ...JSON.parse(given.body), ...openAiModelOf(id) }) });
   };

@@ -109,6 +109,10 @@ export interface Call {
   readonly needsReceipt?: boolean | undefined;
   /** To repeat a signed answer. Neither clients nor peers can set it. Default: the current one. */
   readonly tokenization?: Tokenization | undefined;
+  /** False to repeat a signed answer for which the cells went to the model as they were sent. Only this validator can set it. */
+  readonly readsCells?: boolean | undefined;
+  /** Whether the body has a mapping, which a neighbour must not overlook. */
+  readonly isMapped?: boolean | undefined;
   /** Aborted when nobody waits for the answer any more. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -127,4 +131,8 @@ export interface Answer extends Repeatable {
   readonly warning?: string | undefined;
   /** How many texts were cut, if any were. It is not in the body, which earlier releases compute again to check a receipt. */
   readonly truncated?: number | undefined;
+  /** Set if cells were mapped, respelled or named in the body, so that a receipt needs the arithmetic that does so. */
+  readonly hasReadCells?: boolean | undefined;
+  /** Set if it is from a neighbour that is not upgraded yet, and takes every row in the terms of the Model. */
+  readonly ignoresMappings?: boolean | undefined;
 }

@@ -48,9 +48,21 @@ export type SignedReceipt = z.infer<typeof signedReceiptSchema>;
  */
 export const arithmeticOf = (tokenization: Tokenization): number => ARITHMETIC + tokenization - 1;
 
-/** The tokenization with which an answer is repeated; undefined if this release does not have its arithmetic. */
-export const tokenizationOf = ({ arithmetic }: Pick<Receipt, 'arithmetic'>): Tokenization | undefined =>
-  ([1, 2, 3] as const).find((one) => arithmeticOf(one) === arithmetic);
+/** The `arithmetic` of an answer for which cells were mapped, respelled or named. It has the last tokenization. */
+export const READING_ARITHMETIC = arithmeticOf(3) + 1;
+
+/** What differs between the arithmetics of receipts. */
+export interface Repetition {
+  readonly tokenization: Tokenization;
+  readonly readsCells: boolean;
+}
+
+/** How an answer is repeated; undefined if this release does not have its arithmetic. */
+export function repetitionOf({ arithmetic }: Pick<Receipt, 'arithmetic'>): Repetition | undefined {
+  if (arithmetic === READING_ARITHMETIC) return { tokenization: 3, readsCells: true };
+  const tokenization = ([1, 2, 3] as const).find((one) => arithmeticOf(one) === arithmetic);
+  return tokenization && { tokenization, readsCells: false };
+}
 
 /** The digest of the body of a request or response. Texts count as UTF-8. */
 export const bodyDigest = (body: string | Uint8Array): string => createHash('sha256').update(body).digest('hex');

@@ -7,6 +7,7 @@ import {
   Lead,
   MAX_HISTORY,
   MAX_WORKERS,
+  OwnReading,
   PretrainedPin,
   readSpec,
   requiredAfter,
@@ -155,6 +156,10 @@ export const modelsSchema = z
       history: history.exactOptional(),
       apiKeyDigest: keyDigest.exactOptional(),
       previousApiKeyDigest: keyDigest.exactOptional(),
+      nodeReadings: z
+        .array(OwnReading.extend({ nodes: z.array(nameText).readonly() }))
+        .readonly()
+        .exactOptional(),
       configMapCid: cidText.exactOptional(),
       voting: votingEntries.exactOptional(),
       earlierVoting: z.array(earlierVoting).max(MAX_EARLIER_VOTING).readonly().exactOptional(),

@@ -5,6 +5,7 @@ import {
   type LayerRange,
   type Lead,
   type ModelSpec,
+  type OwnReading,
   type PretrainedPin,
   type TrainingSpec,
   trains,
@@ -94,6 +95,11 @@ export interface CharterModel {
   readonly apiKeyDigest?: string;
   /** That of a second key, during a rotation. Releases before 0.4.0 ignore it. */
   readonly previousApiKeyDigest?: string;
+  /**
+   * How the ValidatorNodes with a file of their own write it, those that are alike together. With it and `data.ownFiles`, every pod knows
+   * the mapping of its site. Absent if no validator has a mapping or a dialect.
+   */
+  readonly nodeReadings?: readonly (OwnReading & { readonly nodes: readonly string[] })[];
   /** CID of its files in `data.source.configMap`, as an upload. Present while a pod does not mount them. */
   readonly configMapCid?: string;
   /** Present while `certified` names a version that nobody has, only so that no key votes twice for a height. See after-loss.ts. */

@@ -23,6 +23,7 @@ import { FACTOR_SECONDS, type RecordedFactors, withFactors } from './factors.ts'
 import { withHistories } from './histories.ts';
 import { certifiedOf, lossOf, startingAgain } from './lost-versions.ts';
 import { type MemberWorld, membersOf, type NetworkNode } from './members.ts';
+import { nodeReadingsOf } from './node-readings.ts';
 import { type CharterContent, type FixedVoting, fixedVotingOf } from './part.ts';
 import { trainedRowsOf } from './trained-rows.ts';
 import { planVoting, type RecordedVoting, type VoterStates, type VotingPlan } from './voting-sets.ts';
@@ -163,7 +164,12 @@ export function charterContent(world: NetworkWorld): CharterContent {
     members,
     models: models.map((model) => {
       const entry = charterModel(model, members, world.apiKeyDigests?.get(model.metadata.uid ?? ''));
-      return { ...entry, ...lossOf(model, recordedModels), ...trainedRowsOf(model, entry, validators, recordedModels) };
+      return {
+        ...entry,
+        ...nodeReadingsOf(entry.spec, world.nodes),
+        ...lossOf(model, recordedModels),
+        ...trainedRowsOf(model, entry, validators, recordedModels),
+      };
     }),
     placements: placementsOf({ ...world, models }, peers),
   };

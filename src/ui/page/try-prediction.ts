@@ -3,7 +3,7 @@ import type { ModelMetadata } from '../page-state.ts';
 import { type Ask, messageOf } from './ask.ts';
 import { el } from './dom.ts';
 import { fieldsOf } from './fields.ts';
-import { count, measure } from './format.ts';
+import { count, measure, share } from './format.ts';
 import { tableOf } from './table.ts';
 
 const MAX_CLASSES = 5;
@@ -12,46 +12,110 @@ const MAX_DIMENSIONS = 8;
 interface Prediction {
   readonly predictions: readonly [readonly number[]];
   readonly classes?: readonly string[];
-  readonly version?: { readonly training?: true };
+  readonly version: { readonly cid?: string; readonly age: number };
+  readonly filled?: readonly { readonly column: string }[];
+  readonly unknown?: readonly { readonly column: string; readonly value: string }[];
 }
 
-export function makePrediction(ask: Ask, metadata: ModelMetadata): HTMLElement {
+/** The metadata of a site whose rows may have other names and units than the Model. */
+export interface SiteMetadata extends ModelMetadata {
+  readonly mapping?: { readonly columns?: readonly { readonly name: string; readonly from?: string }[] };
+  /** The validators to choose from, if their mappings differ. */
+  readonly mappings?: readonly string[];
+}
+
+export interface Form {
+  readonly element: HTMLElement;
+  /** Called when another version is served. */
+  served?(cid: string | undefined): void;
+}
+
+interface Shown {
+  readonly element: HTMLElement;
+  /** Of the version that has answered. */
+  readonly cid?: string | undefined;
+}
+
+/** @param mapping the validator whose mapping applies, if one was chosen */
+export function makePrediction(ask: Ask, metadata: SiteMetadata, mapping: string | undefined): Form {
   const isEmbedding = metadata.task === 'embedding';
   const fields = fieldsOf(metadata);
   const button = el('button', {}, isEmbedding ? 'Embed' : 'Predict');
   const result = el('div', { class: 'result', role: 'status' });
-  const form = el('form', {}, el('div', { class: 'fields' }, ...fields.elements), button, result);
+  const hint = metadata.mapping?.columns && el('p', { class: 'hint' }, 'Names and units are those of your own data.');
+  const form = el('form', {}, hint, el('div', { class: 'fields' }, ...fields.elements), button, result);
+  let shown: Shown | undefined;
+  /** An answer counts only if nothing was typed while it was on its way. */
+  let edits = 0;
+  const show = (next: Shown | undefined): void => {
+    shown = next;
+    result.replaceChildren(...(next === undefined ? [] : [next.element]));
+  };
+  const answer = async (): Promise<Shown> =>
+    isEmbedding
+      ? { element: await embed(ask, fields.read()) }
+      : predict(ask, { instances: [fields.read()], mapping }, metadata);
+  form.addEventListener('input', () => {
+    edits++;
+    show(undefined);
+  });
   form.addEventListener('submit', async (event) => {
     event.preventDefault();
     if (button.ariaDisabled === 'true') return;
     // A button that is disabled outright would lose the focus.
     button.ariaDisabled = 'true';
-    const answer = isEmbedding ? embed(ask, fields.read()) : predict(ask, fields.read(), metadata);
-    result.replaceChildren(await answer.catch((error: unknown) => el('p', { role: 'alert' }, messageOf(error))));
+    const asked = edits;
+    const given = await answer().catch((error: unknown) => ({ element: el('p', { role: 'alert' }, refusalOf(error)) }));
+    if (asked === edits) show(given);
     button.ariaDisabled = null;
   });
-  return form;
+  return {
+    element: form,
+    served(cid) {
+      if (shown === undefined || (shown.cid !== undefined && shown.cid === cid)) return;
+      show({ element: el('p', { class: 'hint' }, 'Another version answers now. Ask again.') });
+    },
+  };
 }
 
-async function predict(ask: Ask, instance: unknown, metadata: ModelMetadata): Promise<HTMLElement> {
-  const answer = await ask('predict', { input: { instances: [instance] } });
-  const prediction: Prediction = await answer.json();
-  const note =
-    prediction.version?.training === true
+/** Validators speak of instances, and of a field that only programs can send. */
+const refusalOf = (error: unknown): string =>
+  messageOf(error)
+    .replace(/^Instance 0 /, 'The row ')
+    .replace(/ To have it answered all the same,.*$/, '');
+
+async function predict(ask: Ask, input: object, metadata: SiteMetadata): Promise<Shown> {
+  const prediction: Prediction = await (await ask('predict', { input })).json();
+  const { version, filled = [], unknown = [] } = prediction;
+  const fieldOf = (column: string): string =>
+    metadata.mapping?.columns?.find(({ name }) => name === column)?.from ?? column;
+  const notes = [
+    ...(filled.length === 0
+      ? []
+      : [`Left empty, and filled in: ${filled.map(({ column }) => fieldOf(column)).join(', ')}.`]),
+    ...unknown.map(({ column, value }) => `The model does not know "${value}" in ${fieldOf(column)}.`),
+  ];
+  const source =
+    version.cid === undefined
       ? 'This answer is from the weights in training, not from a certified version.'
-      : '';
-  return el('div', {}, figureOf(prediction, metadata), el('p', { class: 'hint' }, note));
+      : `Version ${count(version.age)} answered.`;
+  const lines = notes.map((note) => el('p', {}, el('strong', {}, note)));
+  return {
+    element: el('div', {}, ...lines, figureOf(prediction, metadata), el('p', { class: 'hint' }, source)),
+    cid: version.cid,
+  };
 }
 
+/** With the digits of `murmur predict`. */
 function figureOf({ predictions: [values], classes }: Prediction, { schema }: ModelMetadata): HTMLElement {
   if (values.length === 1) {
-    const value = `${Number(values[0]?.toPrecision(6))} ${schema?.labelUnit ?? ''}`;
+    const value = `${measure(values[0])} ${schema?.labelUnit ?? ''}`;
     return el('p', {}, `${schema?.label ?? 'Prediction'}: `, el('strong', {}, value.trim()));
   }
   const likely = [...values.entries()].sort((a, b) => b[1] - a[1]).slice(0, MAX_CLASSES);
   return tableOf(
     [schema?.label ?? 'Class', 'Probability'],
-    likely.map(([label, probability]) => [classes?.[label] ?? String(label), probability.toFixed(3)]),
+    likely.map(([label, probability]) => [classes?.[label] ?? String(label), share(probability)]),
   );
 }
 

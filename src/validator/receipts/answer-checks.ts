@@ -5,8 +5,8 @@ import { type Call, type Forwarder, type ModelServer, signsAlways, type VersionS
 import {
   type ForgedAnswer,
   MAX_RECEIPT_INPUT_BYTES,
+  repetitionOf,
   type SignedReceipt,
-  tokenizationOf,
 } from '../../network/audit/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { World } from '../world.ts';
@@ -99,11 +99,11 @@ export class AnswerChecks {
     if (own === undefined) return 'skipped';
     const theirs = await this.#receiptOf(peer, model, call, signal);
     if (typeof theirs === 'string') return theirs;
-    const tokenization = tokenizationOf(theirs.receipt);
+    const repetition = repetitionOf(theirs.receipt);
     // Nobody could prove such a receipt wrong, so it is worth as much as none.
-    if (tokenization === undefined) return 'missing';
+    if (repetition === undefined) return 'missing';
     const isAlike = theirs.receipt.arithmetic === own.receipt.arithmetic;
-    const right = isAlike ? own : (await server.answerAlone(uid, { ...call, tokenization, signal }))?.receipt;
+    const right = isAlike ? own : (await server.answerAlone(uid, { ...call, ...repetition, signal }))?.receipt;
     if (right === undefined) return 'skipped';
     if (theirs.receipt.output === right.receipt.output) return 'right';
     await accuse({ v: 1, reason: 'ForgedAnswer', receipt: theirs, input });

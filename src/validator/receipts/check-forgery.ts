@@ -5,7 +5,7 @@ import {
   type Check,
   type ForgedAnswer,
   MAX_RECEIPT_INPUT_BYTES,
-  tokenizationOf,
+  repetitionOf,
   verifyReceipt,
 } from '../../network/audit/index.ts';
 
@@ -20,10 +20,10 @@ export const forgeryCheck =
   async ({ receipt: signed, input }, signal) => {
     if (input.byteLength > MAX_RECEIPT_INPUT_BYTES || !verifyReceipt(signed, { input })) return 'refuted';
     const { model, version: cid, verb, output } = signed.receipt;
-    const tokenization = tokenizationOf(signed.receipt);
-    if (tokenization === undefined || !isUtf8(input)) return 'undecided';
+    const repetition = repetitionOf(signed.receipt);
+    if (repetition === undefined || !isUtf8(input)) return 'undecided';
     const body = Buffer.from(input).toString();
-    const own = await server.answerAlone(model, { verb, cid, body, needsReceipt: true, tokenization, signal });
+    const own = await server.answerAlone(model, { verb, cid, body, needsReceipt: true, ...repetition, signal });
     // The own receipt shows that both copies have answered this very question.
     const repeated = own?.receipt?.receipt;
     if (own === undefined || repeated?.version !== cid || repeated.input !== signed.receipt.input) return 'undecided';

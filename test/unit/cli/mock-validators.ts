@@ -2,7 +2,7 @@
 import { Model } from '../../../src/api/index.ts';
 import { unproxied } from '../../../src/client/pod/exchange.ts';
 import type { TransportRequest } from '../../../src/lib/kube/index.ts';
-import type { Cell, TableSchema } from '../../../src/ml/data/index.ts';
+import { type Cell, readRows, type TableSchema } from '../../../src/ml/data/index.ts';
 import { model } from './fleet/objects.ts';
 
 export interface MockVersion {
@@ -22,9 +22,13 @@ export class MockValidators {
   /** Called before each of these requests, with its number from 1 on. */
   before: (request: number) => void = () => undefined;
 
-  constructor(versions: Readonly<Record<number, MockVersion>>, spec: object = {}) {
+  constructor(
+    versions: Readonly<Record<number, MockVersion>>,
+    { data, ...spec }: { readonly data?: object; readonly [field: string]: unknown } = {},
+  ) {
     this.versions = new Map(Object.entries(versions).map(([age, version]) => [Number(age), version]));
-    this.model = { ...model(), spec: { ...Model.parse(model()).spec, ...spec } };
+    const { spec: usual } = Model.parse(model());
+    this.model = { ...model(), spec: { ...usual, ...spec, data: { ...usual.data!, ...data } } };
   }
 
   readonly connection = {
@@ -56,6 +60,9 @@ export class MockValidators {
     if (body === undefined) return [200, { version, columns: described.schema?.columns.length, ...described }];
     const { instances } = JSON.parse(String(body)) as { instances: Cell[][] };
     const classes = described.schema?.classes ?? described.classes;
-    return [200, { version, classes, predictions: instances.map((instance) => predict(instance)) }];
+    const options = { model: 'm', schema: described.schema, allowsUnknown: true, spec: {} };
+    const { instances: rows, filled, unknown } = readRows(instances, options);
+    const named = { ...(filled.length > 0 && { filled }), ...(unknown.length > 0 && { unknown }) };
+    return [200, { version, classes, ...named, predictions: rows.map((row) => predict(row as Cell[])) }];
   }
 }

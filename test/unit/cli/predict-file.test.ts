@@ -57,7 +57,7 @@ describe('a file to predict', () => {
     const stand = new Stand().serve('best', [100, 200], 100);
     let batches = 0;
     const before = (url: string): undefined => {
-      if (url.endsWith(':predict') && ++batches === 2) stand.selected = 200;
+      if (url.includes(':predict') && ++batches === 2) stand.selected = 200;
     };
     const answer = await predicted(stand, LONG, { before });
     expect([batches, valuesOf(answer), answer.rows?.length, answer.rows?.at(-1)]).toEqual([3, [100], 2100, 2101]);
@@ -70,16 +70,15 @@ describe('a file to predict', () => {
     await stand.ask({ version: '200' });
     let batches = 0;
     const before = (url: string): undefined => {
-      if (url.endsWith(':predict') && ++batches === 2) stand.serve('best', [200], 200);
+      if (url.includes(':predict') && ++batches === 2) stand.serve('best', [200], 200);
     };
     const answer = await predicted(stand, LONG, { before });
     expect([valuesOf(answer), answer.version]).toMatchObject([[200], { cid: cidOf(200) }]);
   });
 
   it.each(['100', cidOf(100)])('is answered by the version %s, if that is asked for', async (version) => {
-    const before: Before = (url) => (url.includes('/certificate?') ? [200, { certificate: { age: 100 } }] : undefined);
     expect(
-      valuesOf(await predicted(new Stand().serve('best', [100, 200], 200), '[1]', { before, options: { version } })),
+      valuesOf(await predicted(new Stand().serve('best', [100, 200], 200), '[1]', { options: { version } })),
     ).toEqual([100]);
   });
 
@@ -106,33 +105,6 @@ describe('a file to predict', () => {
       message: expect.stringContaining('Instance 1025 has'),
       fix: 'Correct row 1027.',
       kind: 'misused',
-    });
-  });
-
-  describe('with a validator of release 0.2.0', () => {
-    const released =
-      (certificate: readonly [number, object]): Before =>
-      (url) => {
-        if (url.endsWith('/metadata')) return [404, { error: 'Not found' }];
-        if (url.endsWith(':predict')) return [200, { predictions: [[0.25, 0.75]] }];
-        return url.endsWith('/certificate') ? certificate : undefined;
-      };
-
-    it('is read by the input beside its certificate', async () => {
-      const input = { columns: 1, schema: { columns: [{ name: 'size', kind: 'number' }] } };
-      const before = released([200, { certificate: { age: 100 }, input }]);
-      expect(await predicted(new Stand(), 'id,size\n7,1\n', { before })).toMatchObject({
-        predictions: [[0.25, 0.75]],
-        rows: [2],
-      });
-    });
-
-    it('can be JSON before the first certificate', async () => {
-      const before = released([404, {}]);
-      expect(valuesOf(await predicted(new Stand(), '[{"size": 1}]', { before }))).toEqual([0.25, 0.75]);
-      await expect(predicted(new Stand(), 'size\n1\n', { before })).rejects.toThrow(
-        'before its first certified version',
-      );
     });
   });
 });

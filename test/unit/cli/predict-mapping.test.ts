@@ -77,14 +77,15 @@ describe('predict', () => {
     expect(await kept(['weight'])).toMatchObject({ names: ['lbs'], cells: [['100']] });
   });
 
-  it.each(['{"instances": [{"weight": 50, "sex": "male", "chol": 1}]}', '[50, "male", 1]'])(
-    'takes the request %s only with --no-mapping',
-    async (request) => {
-      await expect((await asking(request, flags)).predict()).rejects.toMatchObject({
-        fix: expect.stringContaining('--no-mapping'),
-      });
-    },
+  it.each(['{"instances": [{"lbs": 100, "sex": "M"}]}', '[100, "M"]'])(
+    'reads the request %s as the HTTP API does',
+    async (request) => expect((await (await asking(request, flags)).predict()).predictions).toEqual([[6000]]),
   );
+
+  it('refuses a request in the names of the Model, and names the flag for it', async () => {
+    const { predict } = await asking('{"instances": [{"weight": 50, "sex": "male"}]}', flags);
+    await expect(predict()).rejects.toMatchObject({ fix: expect.stringContaining('--no-mapping') });
+  });
 
   it('has the units of the Model with --no-mapping', async () => {
     const { predict } = await asking('[50, "male", 1]', flags, undefined, { mapping: false });
@@ -98,6 +99,11 @@ describe('evaluate', () => {
     const { metrics, importance } = await evaluate({ importance: true });
     expect(metrics.mae?.value).toBeCloseTo(500);
     expect(importance?.columns.find(({ name }) => name === 'chol')?.changes.rmse?.value).toBeCloseTo(0);
+  });
+
+  it('scores rows with an unknown category, and says so', async () => {
+    const { rows, notes } = await (await asking('lbs,sex,y\n100,M,6\n80,X,4\n', FLAGS)).evaluate();
+    expect([rows, notes.join()]).toEqual([2, expect.stringContaining('does not know in 1 of 2 rows, such as "X"')]);
   });
 
   it('maps labels wherever they are', async () => {

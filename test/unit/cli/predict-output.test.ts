@@ -15,6 +15,7 @@ import { MockValidators, type MockVersion } from './mock-validators.ts';
 interface Given extends Omit<PrinterOptions, 'model'> {
   readonly keep?: readonly string[] | 'all';
   readonly io?: Partial<Io>;
+  readonly allowUnknown?: boolean;
 }
 
 async function printed(fleet: MockValidators, file: string | Uint8Array, { keep, io: own, ...options }: Given = {}) {
@@ -24,7 +25,7 @@ async function printed(fleet: MockValidators, file: string | Uint8Array, { keep,
     ...fleet,
     input: await openInput('-', io),
     keep: keep && { columns: keep, flag: '--keep' },
-    options: {},
+    options,
     apiKey: undefined,
     signal: io.signal,
   };
@@ -84,7 +85,7 @@ describe('kept columns', () => {
   it('are read from formats that skip unused columns', async () => {
     const [header = '', first = ''] = Buffer.from(fixture('birds.csv')).toString().split(/\r?\n/);
     const [name = '', other = ''] = [header.split(',')[0], header.split(',').at(-1)];
-    const fleet = loans({}, { columns: [{ name, kind: 'category', categories: ['x'], fill: 'x' }] });
+    const fleet = loans({}, { columns: [{ name, kind: 'category', categories: ['x'], open: true }] });
     const { out } = await printed(fleet, fixture('snappy.parquet'), { keep: [other], output: 'json' });
     expect(JSON.parse(out).kept[0]).toEqual({ [other]: first.split(',').at(-1) });
   });
@@ -114,22 +115,59 @@ describe('kept columns', () => {
 });
 
 describe('cells that the model cannot take', () => {
-  const file = 'amount,collateral\n1,car\n2,boat\nNA,\n4,ship\n';
+  const file = 'amount,collateral\n1,car\n2,boat\nNA,car\n4,ship\n5,\n';
 
-  it('get a note with column, example and count, also beside JSON', async () => {
-    const { out, err } = await printed(loans(), file, { output: 'json' });
-    const notes = [
-      'Column collateral has a category that the model does not know in 2 of 4 rows, such as "boat" in row 3. Such cells are read as "car".',
-      'Column amount has a missing value in 1 of 4 rows, such as "NA" in row 4. Such cells are read as 12.5.',
-      'Column collateral has a missing value in 1 of 4 rows, such as the empty cell in row 4. Such cells are read as "car".',
-    ];
-    expect([JSON.parse(out).notes, err]).toEqual([notes, `${notes.join('\n')}\n`]);
+  it('stop the command if they are unknown, with the row and the known values', async () => {
+    expect(await printed(loans(), file)).toMatchObject({
+      out: '',
+      error: 'Row 3 of the input has "boat" in column collateral, which must be one of car, house.',
+    });
   });
 
-  it.each(['[[1, "car"], [2, "boat"]]', '{"instances": [[1, "CAR"], {"Collateral": "boat", "amount": 2}]}'])(
+  it('get a note with column, example and count, and JSON names each', async () => {
+    const { out, err } = await printed(loans(), file, { output: 'json', allowUnknown: true });
+    const filledIn = 'Such cells are read as the value that training has filled in.';
+    const notes = [
+      `Column amount has a missing value in 1 of 5 rows, such as "NA" in row 4. ${filledIn}`,
+      `Column collateral has a missing value in 1 of 5 rows, such as the empty cell in row 6. ${filledIn}`,
+      `Column collateral has a category that the model does not know in 2 of 5 rows, such as "boat" in row 3. ${filledIn}`,
+    ];
+    expect(err).toBe(`${notes.join('\n')}\n`);
+    expect(JSON.parse(out)).toMatchObject({
+      notes,
+      filled: [
+        { row: 4, column: 'amount' },
+        { row: 6, column: 'collateral' },
+      ],
+      unknown: [
+        { row: 3, column: 'collateral', value: 'boat' },
+        { row: 5, column: 'collateral', value: 'ship' },
+      ],
+    });
+  });
+
+  it('are named in the JSON of a long file', async () => {
+    const long = `amount,collateral\n${'1,car\n'.repeat(12_000)}2,boat\n`;
+    const { out } = await printed(loans(), long, { output: 'json', allowUnknown: true });
+    expect(JSON.parse(out).unknown).toEqual([{ row: 12_002, column: 'collateral', value: 'boat' }]);
+  });
+
+  it('need no flag in an open column', async () => {
+    const columns = schema.columns.map((column) => ({ ...column, open: true }));
+    expect((await printed(loans({}, { ...schema, columns }), file)).err).toContain('none of the known categories');
+  });
+
+  it('leave a row without any value unanswered', async () => {
+    const { out, err } = await printed(loans(), 'id,amount,collateral\na,1,car\nb,NA,\n', { output: 'json' });
+    expect(JSON.parse(out).predictions[1]).toBeNull();
+    expect(err).toContain('Rows without any value get no prediction: 1, such as row 3.');
+  });
+
+  it.each(['[[1, "car"], [2, "boat"]]', '{"instances": [[null, "CAR"], {"Collateral": "boat", "amount": 2}]}'])(
     'get a note in the instances %s',
     async (instances) => {
-      expect((await printed(loans(), instances)).err).toContain('know in 1 of 2 rows, such as "boat" in row 2.');
+      const { err } = await printed(loans(), instances, { allowUnknown: true });
+      expect(err).toContain('know in 1 of 2 rows, such as "boat" in row 2.');
     },
   );
 
@@ -137,7 +175,7 @@ describe('cells that the model cannot take', () => {
     const columns = schema.columns.map(({ fill: _, ...column }) => column);
     const { err } = await printed(loans({ data: { missing: 'drop' } }, { ...schema, columns }), file);
     expect(err).toContain('"boat" in row 3. Such rows get no prediction.');
-    expect(err).toContain('No prediction for 3 rows of 4');
+    expect(err).toContain('No prediction for 4 rows of 5');
   });
 
   it('include a row that sums up the table', async () => {

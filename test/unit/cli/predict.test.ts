@@ -36,8 +36,6 @@ describe('rows to ask about', () => {
     ['no JSON', 'seven', 'f is not JSON'],
     ['no rows', '{"rows": 1}', 'holds no rows of numbers'],
     ['words', '"seven"', 'holds no rows of numbers'],
-    ['rows without a value', '[[1, 2], [3, 4], [5, null]]', 'row 3 has null in column 2'],
-    ['objects without a value', '[{"a": 1, "b": null}]', 'row 1 has null in column "b"'],
     ['too large for JSON to send', '[[1, 2], [3, -1e999]]', 'row 2 has a number in column 2 that is outside the range'],
     ['nothing', '{"instances": []}', 'holds no rows of numbers'],
     ['ragged rows', '[[1, 2], [3]]', 'row 2 has 1 numbers, row 1 has 2'],
@@ -125,8 +123,8 @@ describe('one validator, asked through the API server', () => {
     expect(reply).toEqual({ predictions: [[0.1, 0.9]] });
     expect(seen).toMatchObject({
       method: 'POST',
-      path: '/api/v1/namespaces/default/pods/flock-0:8080/proxy/v1/models/digits:predict',
-      body: '{"instances":[[1]]}',
+      path: '/api/v1/namespaces/default/pods/flock-0:8080/proxy/v1/models/digits:predict?mapping=none',
+      body: '{"instances":[[1]],"allow_unknown":true}',
     });
   });
 
@@ -136,13 +134,6 @@ describe('one validator, asked through the API server', () => {
       400,
       '{"error": "64 numbers are wanted"}',
       '64 numbers are wanted',
-      'request',
-    ],
-    [
-      'null for a row that overflows, as older validators answer, blames the request',
-      200,
-      '{"predictions": [[0.5, 0.5], [null, null]]}',
-      'Instance 1 has values so large that model digits overflows float32.',
       'request',
     ],
     ['a model still being loaded lets the next be asked', 503, '{"error": "loading"}', '503 loading', 'validator'],

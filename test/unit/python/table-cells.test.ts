@@ -1,13 +1,16 @@
 // Records the features that `murmur predict` gives to cells. python/tests/tables/ checks that the Python package gives the same.
 import { expect, it } from 'vitest';
+
 import {
   DataError,
   featuresIn,
   featuresOf,
+  readRows,
   type SourceColumn,
   safe,
   unlabelledRecords,
 } from '../../../src/ml/data/index.ts';
+
 import { wordsOf } from '../../../src/ml/data/words/split-words.ts';
 
 const EMPTY = ['', 'NA', '?', 'None', '#DIV/0!'];
@@ -29,7 +32,7 @@ const NUMBERS = [
 ];
 const AMOUNTS = ['$5', '-$1,200.50', '5 $', '5', '5 %', '€5', ''];
 const TRUTHS = ['Yes', 'FALSE', '1', '0', '2', ...EMPTY];
-const NAMES = ['car', 'CAR', 'Ko\u0308ln', 'car\u200b', '7', '7.0', '007', 'boat', 'ab', 'Ab', ...EMPTY];
+const NAMES = ['car', 'CAR', 'Ko\u0308ln', 'car\u200b', '7', '7.0', '7,0', '007', 'boat', 'ab', 'Ab', ...EMPTY];
 const DATES = [
   ...['2024-02-29', '2023-02-29', '2024/1/7 0:05', '2024-03-31T23:30:00-05:00', '2024-01-01 00:30:15.25+0530'],
   ...['2024-01-31 24:00', '2024-06-01 12:00 UTC', '1969-12-31 23:00 GMT+0100', '2024-01-31 10:00 +0100 CET'],
@@ -84,6 +87,8 @@ const CASES: readonly (readonly [SourceColumn, readonly string[]])[] = [
   [{ name: 'category', kind: 'category', categories: ['NA', ...KNOWN] }, NAMES],
   [{ name: 'filled category', kind: 'category', categories: KNOWN, fill: 'car' }, NAMES],
   [{ name: 'category with gaps', kind: 'category', categories: KNOWN, fill: null, empty: 'feature' }, NAMES],
+  [{ name: 'open category', kind: 'category', categories: KNOWN, fill: 'car', open: true }, NAMES],
+  [{ name: 'no common category', kind: 'category', categories: [], fill: null, empty: 'feature', open: true }, NAMES],
   [{ name: 'code', kind: 'category', codes: KNOWN, effects, fill: null }, NAMES],
   [{ name: 'code with gaps', kind: 'category', codes: KNOWN, effects, fill: null, empty: 'feature' }, NAMES],
   [{ name: 'numeric code', kind: 'category', codes: NUMERIC_CODES, effects: [[1, 2, 3, 4]], fill: null }, NEAR_CODES],
@@ -96,7 +101,9 @@ const CASES: readonly (readonly [SourceColumn, readonly string[]])[] = [
 
 /** Null if the cell is refused. */
 async function featuresOfCell(column: SourceColumn, cell: string): Promise<readonly number[] | null> {
-  const inputs = { columns: featuresIn([column]), schema: { columns: [column] } };
+  // A row needs one value.
+  const schema = { columns: [column, { name: 'other', kind: 'number' }] } as const;
+  const inputs = { columns: featuresIn(schema.columns), schema };
   const file = Buffer.from(`${column.name},other\n"${cell}",0.5\n`);
   const options = {
     ...inputs,
@@ -105,7 +112,8 @@ async function featuresOfCell(column: SourceColumn, cell: string): Promise<reado
   } as const;
   try {
     const [record] = await Array.fromAsync(unlabelledRecords(file, safe`rows.csv`, options));
-    return [...featuresOf([record!.instance!], { ...inputs, model: 'model', vocabulary: undefined })];
+    const { instances } = readRows([record!.instance!], { model: 'model', schema, allowsUnknown: true, spec: {} });
+    return [...featuresOf(instances, { ...inputs, model: 'model', vocabulary: undefined })].slice(0, -1);
   } catch (error) {
     if (error instanceof DataError) return null;
     throw error;

@@ -79,6 +79,11 @@ export class ColumnCells {
     return factor === undefined ? this.#spelled(cell) : this.#multiplied(cell, Number(factor));
   }
 
+  /** Whether `--unknown` or `--map` names the cell. */
+  hasRuleFor(cell: string): boolean {
+    return this.#ruleFor(cell) !== undefined;
+  }
+
   #checkedEmpty(cell: string): string {
     if (isMissing(cell) || isNullWord(cell) || isListed(cell, this.#options.missingValues)) return '';
     const { name } = this.#column;

@@ -16,6 +16,10 @@ export interface MappedLabelOptions {
   readonly text?: readonly string[] | undefined;
 }
 
+/** The outputs for one row. A single one is a quantity. @param factor from the site's unit of the label to that of the Model */
+export const inUnitOfSite = (outputs: readonly number[], factor: number | undefined): readonly number[] =>
+  factor !== undefined && outputs.length === 1 ? outputs.map((value) => value / factor) : outputs;
+
 /** The columns that the model takes. */
 export const inputNamesOf = ({ text, schema }: MappedLabelOptions): readonly string[] =>
   text ?? schema?.columns.flatMap(({ name }) => name ?? []) ?? [];

@@ -175,7 +175,8 @@ function expectedOf(name: string, { schema, categories, task }: MappingOptions):
   if (schema === undefined) return ignoring(categories)(name) ? { kind: 'category' } : undefined;
   const names = schema.columns.map((one) => one.name ?? '');
   const column = schema.columns[indexOfColumn(names, name)];
-  if (column?.codes !== undefined) return { kind: 'text' };
+  // Codes, and categories whose names only the validator has.
+  if (column?.kind === 'category' && column.categories === undefined) return { kind: 'text' };
   if (column !== undefined || folded(name) !== folded(schema.label ?? '')) return column;
   if (schema.classes !== undefined) return { kind: 'category', categories: schema.classes };
   return task === 'regression' ? { kind: 'number', ...(schema.labelUnit && { unit: schema.labelUnit }) } : undefined;

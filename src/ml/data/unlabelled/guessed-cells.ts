@@ -1,5 +1,5 @@
 /** Counts the cells of a file to predict that the model cannot take as they are, and writes notes on them. Pure. */
-import { isExtended, isReplaced } from '../features.ts';
+import { takesMissing } from '../features.ts';
 import type { SourceColumn } from '../schema.ts';
 import { quotedCell } from '../text/control-characters.ts';
 
@@ -15,6 +15,8 @@ export interface GuessedCell {
   readonly row: number;
   /** How the model reads the column. */
   readonly source: SourceColumn;
+  /** Whether its row gets no prediction. */
+  readonly isDropped: boolean;
 }
 
 interface Counted {
@@ -51,28 +53,19 @@ export class GuessedCells {
 
 const PROBLEMS = { missing: 'a missing value', unknown: 'a category that the model does not know' } as const;
 
-function noteOn({ first: { kind, column, cell, row, source }, count }: Counted, rows: number): string {
+function noteOn({ first: { kind, column, cell, row, source, isDropped }, count }: Counted, rows: number): string {
   const example = cell === '' ? `the empty cell in row ${row}` : `${quotedCell(cell)} in row ${row}`;
-  const result = isReplaced(kind === 'missing' ? kind : 'invalid', source)
-    ? `Such cells are read as ${isExtended(source) ? neutralOf(kind, source) : fillOf(source)}.`
-    : 'Such rows get no prediction.';
+  const result = isDropped ? 'Such rows get no prediction.' : `Such cells are read as ${readingOf(kind, source)}.`;
   const problem = kind === 'unknown' && source.kind === 'text' ? 'no word that the model knows' : PROBLEMS[kind];
   return `Column ${column} has ${problem} in ${count} of ${rows} rows, such as ${example}. ${result}`;
 }
 
-/** What the extended encoding makes of a cell. */
-function neutralOf(kind: GuessedCell['kind'], source: SourceColumn): string {
-  const { empty, mean } = source;
-  if (kind === 'missing' && empty === 'feature') return 'empty, which is a value of its own';
+/** What the model makes of a cell. Only validators know the values that they fill in. */
+function readingOf(kind: GuessedCell['kind'], source: SourceColumn): string {
+  if (kind === 'missing' && source.empty === 'feature') return 'empty, which is a value of its own';
   if (source.kind === 'text') return 'a text without words';
-  if (mean === undefined) return 'none of the known categories';
-  return source.kind === 'boolean' ? 'neither true nor false' : `the mean, ${fillOf({ ...source, fill: mean })}`;
-}
-
-/** The imputed value as a user would write it. */
-function fillOf({ kind, fill }: GuessedCell['source']): string {
-  if (typeof fill !== 'number') return fill === '' ? 'empty' : quotedCell(String(fill));
-  if (kind === 'date') return new Date(Math.round(fill) * 1000).toISOString();
-  if (kind === 'boolean' && (fill === 0 || fill === 1)) return String(fill === 1);
-  return String(Number(fill.toPrecision(7)));
+  const isFilled = source.fill !== null && takesMissing(source) && !(kind === 'unknown' && source.open === true);
+  if (isFilled) return 'the value that training has filled in';
+  if (source.kind === 'category') return 'none of the known categories';
+  return source.kind === 'boolean' ? 'neither true nor false' : 'the mean of the training rows';
 }

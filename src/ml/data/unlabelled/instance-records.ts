@@ -1,20 +1,24 @@
-/** The instances of a request in JSON as records. They are sent as they are, and the validator checks them. Pure. */
+/** The instances of a request in JSON as records. They get the site's mapping, and the validator checks them. Pure. */
 import { isRecord } from '../../../lib/base/index.ts';
-import { isReplaced, widthOf, writeCell } from '../features.ts';
+import { takesMissing } from '../features.ts';
 import type { Instance } from '../instances.ts';
+import { MappedRows, type RowMapping } from '../mapping/mapped-rows.ts';
 import { folded } from '../names.ts';
+
+import { isEmptyCell } from '../read-rows.ts';
 import type { SafeText } from '../safe-text.ts';
-import type { SourceColumn } from '../schema.ts';
+
 import { nameOfColumn } from '../text/column-names.ts';
 import { GuessedCells } from './guessed-cells.ts';
 import { keptColumns } from './kept-cells.ts';
 import type { UnlabelledOptions, UnlabelledRecord } from './model-inputs.ts';
 
-/** Notes say which cells the validator will fill. @throws DataError if a column to keep does not exist */
+/** Notes say which cells the validator will fill. @throws DataError if a column to keep does not exist; BadInputError */
 export function* instanceRecords(
   instances: readonly Instance[],
   file: SafeText,
   { schema, keep, onNote }: Pick<UnlabelledOptions, 'schema' | 'keep' | 'onNote'>,
+  mapping?: RowMapping,
 ): Generator<UnlabelledRecord> {
   const columns = schema?.columns ?? [];
   const modelNames = columns.map(({ name = '' }) => name);
@@ -22,17 +26,24 @@ export function* instanceRecords(
   const names = isRecord(first) ? Object.keys(first) : modelNames;
   const width = Object.keys(first).length;
   const kept = keptColumns(keep, { file, names: names.some(Boolean) ? names : undefined, width });
-  const buffer = new Float32Array(columns.reduce((most, column) => Math.max(most, widthOf(column)), 1));
+  const mapped = mapping && schema && new MappedRows(mapping, schema);
   const guessed = new GuessedCells();
-  const mayBeFilled = columns.some(({ fill }) => fill !== undefined);
-  for (const [i, instance] of instances.entries()) {
-    const row = i + 1;
+  const mayBeFilled = columns.some(takesMissing);
+  for (const [i, given] of instances.entries()) {
+    const [row, instance] = [i + 1, (mapped?.of(given, i) ?? given) as Instance];
     for (const [at, cell] of (mayBeFilled ? cellsOf(instance, modelNames) : []).entries()) {
       const source = columns[at];
-      const kind = source && guessOf(cell.trim(), source, buffer);
-      if (source && kind) guessed.add({ kind, column: nameOfColumn({ names: modelNames }, at), cell, row, source });
+      if (source && takesMissing(source) && isEmptyCell(cell.trim(), source))
+        guessed.add({
+          kind: 'missing',
+          column: nameOfColumn({ names: modelNames }, at),
+          cell,
+          row,
+          source,
+          isDropped: false,
+        });
     }
-    yield { row, instance, ...(keep && kept.of(cellsOf(instance, names))) };
+    yield { row, instance, ...(keep && kept.of(cellsOf(given, names))) };
   }
   for (const note of guessed.notes(instances.length)) onNote(note);
 }
@@ -45,12 +56,4 @@ function cellsOf(instance: Instance, names: readonly string[]): readonly string[
       ? instance[name]
       : Object.entries(instance).find(([key]) => folded(key) === folded(name))?.[1];
   return names.map((name) => String(valueFor(name) ?? ''));
-}
-
-/** Why a validator fills a cell; undefined if it takes or refuses it. */
-function guessOf(cell: string, column: SourceColumn, buffer: Float32Array): 'missing' | 'unknown' | undefined {
-  if (column.fill === undefined) return undefined;
-  const problem = writeCell(cell, column, 'point', buffer, 0);
-  if (problem === undefined || !isReplaced(problem, column)) return undefined;
-  return problem === 'invalid' ? 'unknown' : problem;
 }

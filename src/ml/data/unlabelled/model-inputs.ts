@@ -43,7 +43,7 @@ export interface UnlabelledRecord {
   readonly row: number;
   /** For an image: its path. */
   readonly file?: string;
-  /** Absent if a cell is missing and `data.missing` is `drop`, or if the image is unreadable. */
+  /** Absent if a cell is missing and `data.missing` is `drop`, if the row has no value at all, or if the image is unreadable. */
   readonly instance: Instance | undefined;
   readonly kept?: KeptCells;
   readonly label?: LabelCell;

@@ -2,10 +2,13 @@
 
 import { isoWithOffset } from '../calendar.ts';
 import { DataError } from '../errors.ts';
-import { cellValue, expectedValue, isExtended, isReplaced, widthOf, writeCell } from '../features.ts';
+import { cellValue, expectedValue, isExtended, takesMissing } from '../features.ts';
 import type { Cell } from '../instances.ts';
 import { folded, listed } from '../names.ts';
+
+import { isEmptyCell } from '../read-rows.ts';
 import { fromData, type SafeText, safe } from '../safe-text.ts';
+
 import type { SourceColumn } from '../schema.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import type { TableRecord } from '../text/cells.ts';
@@ -14,7 +17,7 @@ import { usualWidth, withoutComments } from '../text/dialect.ts';
 import { type HeaderOptions, type HeaderSplit, splitHeader } from '../text/header.ts';
 import { withoutRepeatedHeader } from '../text/repeated-header.ts';
 import { totalNotes } from '../text/row-problems.ts';
-import { type DateOrder, type Decimal, dateOf, needsOrder, orderOf, plainNumber } from '../text/values.ts';
+import { type DateOrder, type Decimal, mayBeCategory, needsOrder, orderOf } from '../text/values.ts';
 import { declaredTimeUnits, inTimeUnits, timeUnitNotes } from '../typed/time-units.ts';
 import { type IsIgnored, ignoring, shownName } from '../typed/typed-table.ts';
 import { GuessedCells } from './guessed-cells.ts';
@@ -24,8 +27,8 @@ import { type UnlabelledOptions, type UnlabelledRecord, valuesIn } from './model
 
 const NUMBER: SourceColumn = { kind: 'number' };
 
-/** Of an unknown category, only so much is sent, since a cell can be long. */
-const MAX_UNKNOWN_LENGTH = 1024;
+/** Validators take no longer category. */
+const MAX_CATEGORY_LENGTH = 10_000;
 
 const namesOf = ({ schema }: UnlabelledOptions): readonly string[] =>
   schema?.columns.flatMap(({ name }) => name ?? []) ?? [];
@@ -71,7 +74,6 @@ export async function* tableRecords(stored: CellTable, options: UnlabelledOption
   const labelAt = labelPlace({ file, names: header.names, width, below: header.below, ...found }, options);
   if (named !== undefined) noteUnused(header.names ?? [], [...places, ...kept.places, labelAt ?? -1], options);
   const columns = places.map((_, i) => options.schema?.columns[i] ?? NUMBER);
-  const buffer = new Float32Array(columns.reduce((most, column) => Math.max(most, widthOf(column)), 1));
   const needed = places.reduce((most, at) => Math.max(most, at + 1), 0);
   for (const note of [...header.notes, ...timeUnitNotes(table)]) options.onNote(note);
   const shownColumns = places.map((at) => shownName(header.names?.[at] || String(at + 1)));
@@ -79,7 +81,12 @@ export async function* tableRecords(stored: CellTable, options: UnlabelledOption
     (_, i) => columns[i]?.kind === 'date' && !(options.dialect?.dates ?? columns[i].dates),
   );
   const shownOrders = await ordersShown(table, header, unordered);
+  const dated = columns.map((column, i) => {
+    const dates = options.dialect?.dates ?? column.dates ?? shownOrders.get(places[i] ?? 0);
+    return dates === undefined ? column : { ...column, dates };
+  });
   const guessed = new GuessedCells();
+  const blank = { count: 0, first: 0 };
   let rows = 0;
   let last: TableRecord | undefined;
   for await (const records of table.records()) {
@@ -92,39 +99,34 @@ export async function* tableRecords(stored: CellTable, options: UnlabelledOption
       if (cells.length < needed || cells.length < width - 1 || cells.slice(width).some(Boolean)) {
         throw wrong(`has ${cells.length} columns, but the table has ${width}. Fix or remove the row.`);
       }
-      let isDropped = false;
-      const instance = columns.map((column, i): Cell => {
-        const at = places[i] ?? 0;
-        const cell = spelledAsCategory(cells[at] ?? '', column);
-        // Only the validator has these names.
-        if (column.kind === 'text' || (column.kind === 'category' && column.categories === undefined)) return cell;
-        const dates = options.dialect?.dates ?? column.dates ?? shownOrders.get(at);
-        const problem = writeCell(
-          cell,
-          dates === column.dates ? column : { ...column, ...(dates && { dates }) },
-          dialect.decimal,
-          buffer,
-          0,
-        );
-        const found = (): string =>
-          `has ${cell === '' ? 'an empty cell' : `"${shownName(cell)}"`} in column ${shownColumns[i]}`;
-        if (problem === undefined) {
-          if (column.kind !== 'date' || dates !== undefined || !needsOrder(cell) || orderOf(cell) !== undefined) {
-            return plainValue(cell, column, dialect.decimal, dates);
-          }
-          throw wrong(`${found()}, in which the day or the month can come first. Write dates such as 2024-01-31.`);
+      const missing: number[] = [];
+      const found = (i: number): string => {
+        const cell = cells[places[i] ?? 0] ?? '';
+        return `has ${cell === '' ? 'an empty cell' : `"${shownName(cell)}"`} in column ${shownColumns[i]}`;
+      };
+      const invalid = (i: number) =>
+        wrong(`${found(i)}, which must be ${expectedValue(columns[i] ?? NUMBER)}. Fix or remove the row.`);
+      const instance = dated.map((column, i): Cell => {
+        const cell = cells[places[i] ?? 0] ?? '';
+        if (isMissingIn(cell, column, options)) {
+          if (!takesMissing(column) && options.missing !== 'drop') throw invalid(i);
+          missing.push(i);
+          return '';
         }
-        // As in training, an unknown category is allowed where a missing value is.
-        const isAbsent = problem === 'missing' || column.kind === 'category';
-        if (!isAbsent || (!isReplaced(problem, column) && options.missing !== 'drop')) {
-          throw wrong(`${found()}, which must be ${expectedValue(column)}. Fix or remove the row.`);
-        }
-        const kind = problem === 'missing' ? problem : 'unknown';
-        guessed.add({ kind, column: shownColumns[i] ?? '', cell, row, source: column });
-        isDropped ||= !isReplaced(problem, column);
-        // The extended encoding tells an unknown category from an empty cell.
-        return kind === 'unknown' && isExtended(column) ? cell.slice(0, MAX_UNKNOWN_LENGTH) : '';
+        if (column.kind === 'date' && column.dates === undefined && needsOrder(cell) && orderOf(cell) === undefined)
+          throw wrong(`${found(i)}, in which the day or the month can come first. Write dates such as 2024-01-31.`);
+        const value = plainValue(cell, column, dialect.decimal);
+        if (value === undefined) throw invalid(i);
+        return value;
       });
+      const isBlank = missing.length === columns.length;
+      if (isBlank && blank.count++ === 0) blank.first = row;
+      let isDropped = isBlank;
+      for (const i of isBlank ? [] : missing) {
+        const [source = NUMBER, column = '', cell = ''] = [columns[i], shownColumns[i], cells[places[i] ?? 0]];
+        guessed.add({ kind: 'missing', column, cell, row, source, isDropped: !takesMissing(source) });
+        isDropped ||= !takesMissing(source);
+      }
       rows++;
       last = record;
       const label = labelAt !== undefined && { label: { text: cells[labelAt] ?? '', decimal: dialect.decimal } };
@@ -132,6 +134,8 @@ export async function* tableRecords(stored: CellTable, options: UnlabelledOption
     }
   }
   for (const note of table.notes) options.onNote(note.replace('set data.dialect.sheet', 'add --sheet'));
+  if (blank.count > 0)
+    options.onNote(`Rows without any value get no prediction: ${blank.count}, such as row ${blank.first}.`);
   for (const note of [...guessed.notes(rows), ...totalNotes(last)]) options.onNote(note);
 }
 
@@ -243,17 +247,19 @@ function ignoredIn(
   return arePlaces ? ignore.map((name) => columnFor(name, 'data.ignore', columns)) : undefined;
 }
 
-/** The category 1.0 of a CSV file is 1 in other formats. */
-function spelledAsCategory(cell: string, { categories }: SourceColumn): string {
-  const value = categories === undefined || categories.includes(cell) ? Number.NaN : plainNumber(cell);
-  return Number.isNaN(value) ? cell : (categories?.find((name) => plainNumber(name) === value) ?? cell);
+/** With `data.missingValues`, NA can be a category. If the names are not shown, only the validator knows. */
+function isMissingIn(cell: string, column: SourceColumn, { missingValues }: UnlabelledOptions): boolean {
+  if (!isEmptyCell(cell, column)) return false;
+  const areHidden = column.kind === 'category' && column.categories === undefined;
+  return !(areHidden && missingValues !== undefined && !missingValues.includes(cell) && mayBeCategory(cell));
 }
 
-/** A valid cell in a form that does not depend on the dialect of its file. */
-function plainValue(cell: string, column: SourceColumn, decimal: Decimal, dates: DateOrder | undefined): Cell {
-  if (column.kind === 'category' || column.kind === 'text') return cell;
-  if (column.kind === 'date' && isExtended(column)) return isoWithOffset(cell, dates);
-  if (column.kind === 'date') return new Date(Math.round(dateOf(cell, dates) * 1000)).toISOString();
+/** A cell in a form that does not depend on the dialect of its file; undefined if it is not of the column's kind. */
+function plainValue(cell: string, column: SourceColumn, decimal: Decimal): Cell | undefined {
+  if (column.kind === 'text') return cell;
+  if (column.kind === 'category') return cell.slice(0, MAX_CATEGORY_LENGTH);
   const value = cellValue(cell, column, decimal);
-  return column.kind === 'boolean' ? value === 1 : value;
+  if (!Number.isFinite(Math.fround(value))) return undefined;
+  if (column.kind !== 'date') return column.kind === 'boolean' ? value === 1 : value;
+  return isExtended(column) ? isoWithOffset(cell, column.dates) : new Date(Math.round(value * 1000)).toISOString();
 }

@@ -94,7 +94,7 @@ async function* textsIn(
   const kept = keptInTable(keep, table, { file, names, width });
   const labelAt = labelPlace({ file, names, width, below: header.below, inputs: places }, options);
   const column = places.map((at) => nameOfColumn({ names }, at)).join(' + ');
-  const source = { kind: 'category', ...(missing === 'fill' && { fill: '' }) } as const;
+  const source = { kind: 'text' } as const;
   const guessed = new GuessedCells();
   let rows = 0;
   let last: TableRecord | undefined;
@@ -111,7 +111,14 @@ async function* textsIn(
       const input = joinedText(record, places, missingValues);
       if (input === '') {
         if (missing !== 'fill' && missing !== 'drop') throw wrong('has no text');
-        guessed.add({ kind: 'missing', column, cell: cells[places[0] ?? 0] ?? '', row, source });
+        guessed.add({
+          kind: 'missing',
+          column,
+          cell: cells[places[0] ?? 0] ?? '',
+          row,
+          source,
+          isDropped: missing === 'drop',
+        });
       }
       rows++;
       last = record;

@@ -32,10 +32,23 @@ export function* wordsOf(text: string): Generator<string> {
 
 const indexes = new WeakMap<readonly string[], ReadonlyMap<string, number>>();
 
-/** The indexes of the words of a text that a vocabulary has, each once, in the order of the text. */
-export function knownWordsOf(text: string, vocabulary: readonly string[]): readonly number[] {
+function indexOf(vocabulary: readonly string[]): ReadonlyMap<string, number> {
   const index = indexes.get(vocabulary) ?? new Map(vocabulary.map((word, at) => [word, at]));
   indexes.set(vocabulary, index);
+  return index;
+}
+
+export function hasKnownWord(text: string, vocabulary: readonly string[]): boolean {
+  const index = indexOf(vocabulary);
+  // Most texts begin with one, and need not be split twice.
+  if (index.has(/^[a-z0-9]{1,40}(?= |$)/i.exec(text)?.[0].toLowerCase() ?? '')) return true;
+  for (const word of wordsOf(text)) if (index.has(word)) return true;
+  return false;
+}
+
+/** The indexes of the words of a text that a vocabulary has, each once, in the order of the text. */
+export function knownWordsOf(text: string, vocabulary: readonly string[]): readonly number[] {
+  const index = indexOf(vocabulary);
   const found = new Set<number>();
   for (const word of wordsOf(text)) {
     const at = index.get(word);

@@ -2,7 +2,7 @@ import type { Clock } from '../../../lib/base/index.ts';
 import type { CharterModel } from '../../../network/membership/index.ts';
 import { BadInputError } from '../../data/index.ts';
 import { InferenceUnavailableError, OverloadedError } from '../../inference/index.ts';
-import { errorAnswer, signatureOf, tensorInfo, versionedAnswer } from '../answers.ts';
+import { errorAnswer, predictionsAnswer, signatureOf, tensorInfo, versionedAnswer } from '../answers.ts';
 import { completionAnswer } from '../openai/completions.ts';
 import { embeddingsAnswer } from '../openai/embeddings.ts';
 import { MAX_INPUTS, modelNameIn, ParameterError } from '../openai/requests.ts';
@@ -60,11 +60,10 @@ export async function pretrainedAnswer(
 async function predictAnswer(answering: Answering): Promise<Answer> {
   const { name, call, version, description, info, predictor, usage } = answering;
   const text = description?.text;
-  const { batch, resultField } = batchIn(
-    call.body,
-    (column) => text?.includes(column) === true,
-    info.modality === 'text' ? '"text"' : '{"b64": "..."}',
-  );
+  const schema = { ...description?.schema, columns: (text ?? []).map((name) => ({ name, kind: 'text' }) as const) };
+  const example = info.modality === 'text' ? '"text"' : '{"b64": "..."}';
+  const request = batchIn(call.body, { schema, readsCells: call.readsCells }, example);
+  const { instances: batch } = request;
   const most = Math.min(MAX_INPUTS, Math.floor(MAX_OUTPUTS / unitsOf(answering)));
   if (batch.length > most)
     throw new BadInputError(`${batch.length} instances are too many for model ${name}: send at most ${most}.`);
@@ -72,7 +71,7 @@ async function predictAnswer(answering: Answering): Promise<Answer> {
   const { values, width, tokens, tokenization, truncated } = await predictor.encode(inputs, call);
   usage.tokens(name, tokens, 0);
   const predictions = inputs.map((_, row) => [...values.subarray(row * width, (row + 1) * width)]);
-  const answer = versionedAnswer(version, { [resultField]: predictions, classes: classesOf(answering) });
+  const answer = predictionsAnswer(version, request, predictions, { classes: classesOf(answering) });
   return { ...answer, tokenization, ...(truncated !== undefined && { truncated }) };
 }
 

@@ -2,13 +2,14 @@ import type { Clock } from '../../../lib/base/index.ts';
 import {
   arithmeticOf,
   bodyDigest,
+  READING_ARITHMETIC,
   type Receipt,
   type ReceiptVerb,
   type SignedReceipt,
 } from '../../../network/audit/index.ts';
 import type { CharterModel } from '../../../network/membership/index.ts';
 import { InferenceUnavailableError, OverloadedError } from '../../inference/index.ts';
-import { labelOf, predictAnswer } from '../answers.ts';
+import { labelOf, type PredictOptions, predictAnswer } from '../answers.ts';
 import { modelNameIn } from '../openai/requests.ts';
 import { pretrainedAnswer } from '../pretrained/pretrained-answer.ts';
 import type { Usage } from '../pretrained/types.ts';
@@ -32,9 +33,17 @@ const UNCOUNTED: Usage = { tokens: () => undefined, firstToken: () => undefined 
 export async function repeatableAnswer(
   servable: SingleServable,
   call: SignedCall,
-  { name, clock, usage = UNCOUNTED }: { readonly name: string; readonly clock: Clock; readonly usage?: Usage },
+  {
+    name,
+    spec,
+    clock,
+    usage = UNCOUNTED,
+  }: Omit<PredictOptions, 'unused'> & { readonly clock: Clock; readonly usage?: Usage },
 ): Promise<Answer & Pick<Receipt, 'arithmetic'>> {
-  if (!('open' in servable)) return { ...(await predictAnswer(servable, call.body)), arithmetic: arithmeticOf(1) };
+  if (!('open' in servable)) {
+    const answer = await predictAnswer(servable, call, { name, spec });
+    return { ...answer, arithmetic: answer.hasReadCells ? READING_ARITHMETIC : arithmeticOf(1) };
+  }
   // OpenAI's answers repeat the name. Owners of a joint network may have different ones.
   const model = { name: call.verb === 'predict' ? name : modelNameIn(call.body), spec: {} };
   const counted: Usage = {
@@ -46,7 +55,7 @@ export async function repeatableAnswer(
   const { tokenization = 1, ...answer } = await pretrainedAnswer(servable, model, signed, options);
   // Release 0.3.0 cannot check a stream, whichever tokenization it names.
   const named = answer.events === undefined || tokenization > 1 ? tokenization : (call.tokenization ?? 2);
-  return { ...answer, arithmetic: arithmeticOf(named) };
+  return { ...answer, arithmetic: answer.hasReadCells ? READING_ARITHMETIC : arithmeticOf(named) };
 }
 
 /**
@@ -55,13 +64,13 @@ export async function repeatableAnswer(
  */
 export async function signedAnswer(
   { version, copies, onMismatch }: TwinServable,
-  { uid, name }: CharterModel,
+  { uid, name, spec }: CharterModel,
   call: SignedCall,
   { sign, usage, clock }: { readonly sign: Sign; readonly usage: Usage; readonly clock: Clock },
 ): Promise<Answer> {
   const input = bodyDigest(call.body);
   // One after the other: if there is memory for one base only, the second takes the place of the first.
-  const { arithmetic, ...first } = await repeatableAnswer(copies[0], call, { name, clock, usage });
+  const { arithmetic, ...first } = await repeatableAnswer(copies[0], call, { name, spec, clock, usage });
   if (first.status !== 200) return first;
   const confirm = async (body: string): Promise<SignedReceipt> => {
     const second = await repeatableAnswer(copies[1], call, { name, clock });

@@ -1,6 +1,6 @@
-import type { Clock, Log, Tokenization } from '../../../lib/base/index.ts';
+import type { Clock, Log } from '../../../lib/base/index.ts';
 import type { NamedTensor } from '../../../lib/codec/index.ts';
-import type { Receipt } from '../../../network/audit/index.ts';
+import type { Receipt, Repetition } from '../../../network/audit/index.ts';
 import { type Manifest, updatesOf } from '../../../network/chunks/index.ts';
 import { BadInputError } from '../../data/index.ts';
 import { type BaseUse, ModelCache, PretrainedCache, type TrainedWeights } from '../../inference/index.ts';
@@ -51,14 +51,14 @@ export class Repeater implements AsyncDisposable {
   }
 
   /** The body or transcript of the right answer. @throws BadInputError if no validator would sign one, and what the predictor throws */
-  async answer(body: string, signal: AbortSignal, tokenization?: Tokenization): Promise<string> {
+  async answer(body: string, signal: AbortSignal, repetition?: Repetition): Promise<string> {
     const { model, verb } = this.#asked;
     const servable = this.#loaded?.servable;
     if (servable === undefined) throw new TypeError('no weights are loaded');
     if ('open' in servable) checkRepeatable({ verb, body });
     const answer = await repeatableAnswer(
       servable,
-      { verb, body, signal, tokenization },
+      { verb, body, signal, ...repetition },
       { name: model, clock: this.#clock },
     );
     if (answer.status !== 200) throw new BadInputError(`The version gives no answer: ${answer.body}`);

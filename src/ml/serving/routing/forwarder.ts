@@ -184,9 +184,10 @@ export class Forwarder {
     return answer?.status === 200 && isCompletion(call) && call.needsReceipt !== true ? uncollected(answer) : answer;
   }
 
-  /** Undefined if the answer is of another version than the call's `cid`, or lacks a valid receipt. */
+  /** Undefined if the answer is of another version than the call's `cid`, overlooks its mapping, or lacks a valid receipt. */
   #checked(peer: string, uid: string, call: Call, { receipt, ...answer }: Answer): Answer | undefined {
     if (answer.status === 429) return answer;
+    if (call.isMapped === true && answer.ignoresMappings === true) return undefined;
     if (call.cid !== undefined && answer.served !== call.cid) return undefined;
     if (answer.status !== 200) return answer;
     const isSigned = (signed: SignedReceipt, output: string): boolean => {

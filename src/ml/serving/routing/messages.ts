@@ -47,6 +47,7 @@ const replySchema = z.object({
   // Not a status of `answer`, which older validators would take for a malformed reply.
   busy: z.boolean().optional(),
   isStream: z.boolean().optional(),
+  appliesMappings: z.literal(true).optional(),
 });
 const CALL = { what: 'a forwarded request', maxBytes: MAX_MESSAGE_BYTES };
 const REPLY = { what: 'the answer to a forwarded request', maxBytes: MAX_MESSAGE_BYTES };
@@ -114,14 +115,18 @@ export function encodeReply(given: Answer | undefined): Uint8Array {
   if (given?.status === 429) return encoded({ busy: true });
   // No refusal, which would count against the reputation of a validator that is only loading.
   if (given === undefined || Buffer.byteLength(given.body) >= MAX_MESSAGE_BYTES - 1024) return encoded({});
-  const { events, ...answer } = given;
-  return encoded(events === undefined ? { answer } : { answer: { ...answer, body: '{}' }, isStream: true });
+  const { events, hasReadCells: _, ...answer } = given;
+  return encoded(
+    events === undefined ? { answer, appliesMappings: true } : { answer: { ...answer, body: '{}' }, isStream: true },
+  );
 }
 
 /** @param events those that follow the reply, if it announces a stream @throws MalformedError */
 export function decodeReply(bytes: Uint8Array, events?: AsyncIterable<object>): Answer | undefined {
-  const { answer, busy, isStream } = decodeChecked(bytes, replySchema, REPLY);
+  const { answer, busy, isStream, appliesMappings } = decodeChecked(bytes, replySchema, REPLY);
   if (busy === true) return ALL_BUSY;
+  if (answer !== undefined && appliesMappings !== true && isStream !== true)
+    return { ...answer, ignoresMappings: true };
   return isStream === true && answer?.status === 200 ? events && { ...answer, body: '', events } : answer;
 }
 

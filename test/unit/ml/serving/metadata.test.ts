@@ -22,7 +22,10 @@ const COLUMNS: readonly SourceColumn[] = [
 const MARKERS = /MRN|syphilis|Elm|Oak|777/;
 
 function validator(stand = new Stand()) {
-  stand.training = { ...stand.training, learner: learnerOf({ columns: 9, schema: { columns: COLUMNS } }) };
+  stand.training = {
+    ...stand.training,
+    learner: learnerOf({ columns: 9, schema: { columns: COLUMNS, ignored: ['id'] } }),
+  };
   const http = createHttp({
     metrics: new Registry(),
     refresh: () => undefined,
@@ -40,6 +43,7 @@ describe('the metadata', () => {
   it('say how to write a row, and have no code, word, effect, median or unchecked category', async () => {
     const answer = await validator().inject('/v1/models/digits/metadata');
     expect(answer.body).not.toMatch(MARKERS);
+    expect(answer.json().schema.ignored).toEqual(['id']);
     expect(answer.json().schema.columns).toEqual([
       { name: 'patient', kind: 'category', open: true, ...extended },
       { name: 'note', kind: 'text', open: true, ...extended },

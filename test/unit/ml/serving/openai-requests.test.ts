@@ -194,7 +194,9 @@ describe('the readers of requests', () => {
         [
           {},
           (body: string) =>
-            batchIn(body, (column) => column === 'text', '').batch.map((one, i) => rawInputOf(one, i, kind)),
+            batchIn(body, { schema: { columns: [{ name: 'text', kind: 'text' }] } }, '').instances.map((one, i) =>
+              rawInputOf(one, i, kind),
+            ),
         ] as const,
     ),
   ];

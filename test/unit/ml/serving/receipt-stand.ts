@@ -1,5 +1,6 @@
 import { silent, systemClock } from '../../../../src/lib/base/index.ts';
 import { encode, type NamedTensor } from '../../../../src/lib/codec/index.ts';
+import type { Instance } from '../../../../src/ml/data/index.ts';
 import type { ModelCache } from '../../../../src/ml/inference/index.ts';
 import type { ModelDescription } from '../../../../src/ml/learning/index.ts';
 import {
@@ -64,6 +65,8 @@ export class SigningStand {
   arithmetic: number | undefined;
   /** Changes what it sends to a neighbour. */
   meddle: (reply: Uint8Array) => Uint8Array = (reply) => reply;
+  /** Replaces what the weights predict. */
+  predict: ((rows: readonly Instance[]) => number[][]) | undefined;
   /** The weights that are loaded. A test may flip their bits. */
   readonly loaded = new Set<Float32Array>();
   readonly peerId: string;
@@ -149,7 +152,8 @@ export class SigningStand {
       get isLoaded() {
         return loaded.has(data);
       },
-      predict: async (rows, options) => rows.map(() => [data[0]! + (options?.isExact ? 0 : 0.5)]),
+      predict: async (rows, options) =>
+        this.predict?.(rows) ?? rows.map(() => [data[0]! + (options?.isExact ? 0 : 0.5)]),
       unload: () => void loaded.delete(data),
     };
   }

@@ -15,7 +15,7 @@ import { type Case, pull, type Running, started, train } from '../../ml/learning
 const ROOT = join(import.meta.dirname, '../../../..');
 const ANSWERS = `
 import json, murmuration
-model = murmuration.TableModel("loans")
+model = murmuration.TableModel("loans", allow_unknown=True)
 answer = model.predict_proba if model.classes else lambda rows: [[value] for value in model.predict(rows)]
 print(json.dumps([[list(row) for row in answer(rows)] for rows in ("new.csv", json.load(open("new.json")))]))`;
 

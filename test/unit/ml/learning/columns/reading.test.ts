@@ -5,12 +5,11 @@ import {
   allRows,
   featuresOf,
   fitCodes,
+  type Instance,
   keysOf,
   readTable,
-  safe,
   type TableSpec,
   tableSchema,
-  unlabelledRecords,
 } from '../../../../../src/ml/data/index.ts';
 import { keyColumnsOf } from '../../../../../src/ml/data/row-keys.ts';
 import { homeWith, train } from '../../../cli/train/files.ts';
@@ -65,23 +64,13 @@ describe('the extended encoding', () => {
     }
   });
 
-  it('predicts from the features that it trains on, and says what an unknown category becomes', async () => {
+  it('predicts from the features that it trains on, and gives an unknown category none', async () => {
     const table = await read(MIXED);
     const { columns, schema } = table;
-    const notes: string[] = [];
-    const file = fileOf([...MIXED, { ...MIXED[1], pool: 'olympic' }]);
-    const options = { columns, schema, onNote: (note: string) => notes.push(note) };
-    const records = await Array.fromAsync(unlabelledRecords(file, safe`new.csv`, options));
-    const features = featuresOf(
-      records.map(({ instance }) => instance!),
-      { model: 'm', vocabulary: undefined, columns, schema },
-    );
+    const rows = [...MIXED, { ...MIXED[1], pool: 'olympic' }];
+    const features = featuresOf(rows as Instance[], { model: 'm', vocabulary: undefined, columns, schema });
     expect(features.slice(0, 3 * columns)).toEqual(table.read(allRows(table)));
     expect(features.slice(3 * columns).join(' ')).toBe('3 0 0 0 0 0 0 0 4 1 4 0');
-    expect(notes.filter((note) => note.includes('pool')).map((note) => note.split('. ')[1])).toEqual([
-      'Such cells are read as none of the known categories.',
-      'Such cells are read as empty, which is a value of its own.',
-    ]);
   });
 });
 

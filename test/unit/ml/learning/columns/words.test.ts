@@ -8,11 +8,10 @@ import {
   DEFAULT_DATA_LIMITS,
   featuresOf,
   fitCodes,
+  readRows,
   readTable,
-  safe,
   type TableSpec,
   tableSchema,
-  unlabelledRecords,
 } from '../../../../../src/ml/data/index.ts';
 import { wordsOf } from '../../../../../src/ml/data/words/split-words.ts';
 import { instancesIn } from '../../../../../src/ml/serving/request-body.ts';
@@ -99,14 +98,12 @@ it('tells rows apart by their text, but not by its letter case or line breaks', 
   expect([keys![0] === keys![1], keys![0] === keys![2]]).toEqual([true, false]);
 });
 
-it('counts the texts to predict in which no word is known', async () => {
-  const { columns, schema } = fitted(await read(ROWS));
-  const notes: string[] = [];
-  const file = fileOf(['great', 'unheard of'].map((comment) => ({ comment, amount: 1 })));
-  await Array.fromAsync(
-    unlabelledRecords(file, safe`new.csv`, { columns, schema, onNote: (note) => notes.push(note) }),
-  );
-  expect(notes.join()).toContain('Column comment has no word that the model knows in 1 of 2 rows');
+it('names the texts to predict in which no word is known', async () => {
+  const { schema } = fitted(await read(ROWS));
+  const rows = [schema!.columns[0]!.words![0]!, 'unheard of'].map((comment) => ({ comment, amount: 1 }));
+  expect(readRows(rows, { model: 'm', schema, allowsUnknown: false, spec: {} }).unknown).toEqual([
+    { column: 'comment', value: 'unheard of', instances: [1] },
+  ]);
 });
 
 it('takes a long text in a request', async () => {
