@@ -17,7 +17,7 @@ export const hasHistory = (): boolean =>
 
 /** Unpacks the last release, which then runs with the packages of this checkout. Returns its folder `src`. */
 export async function unpack(into: string): Promise<string> {
-  const parts = ['src', 'data', 'crds', 'charts', 'manifests', 'python', 'package.json'];
+  const parts = ['src', 'data', 'crds', 'charts', 'manifests', 'python', 'Dockerfile', 'package.json'];
   const archive = execFileSync('git', ['archive', PREVIOUS_COMMIT, ...parts], { cwd: ROOT, maxBuffer: 2 ** 28 });
   await mkdir(into, { recursive: true });
   execFileSync('tar', ['-x', '-C', into], { input: archive });
