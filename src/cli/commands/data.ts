@@ -17,6 +17,7 @@ import {
   readConversations,
   readExamples,
   readTable,
+  refuseEmptyColumns,
   reviewTable,
   safe,
   splitNotes,
@@ -322,12 +323,13 @@ async function reviewed(table: Table, flags: DataFlags, spec: TableSpec, io: Io)
   try {
     if (spec.splitWay !== undefined && rowsOf(table).splitBy === undefined) throw onlyForTables(flags);
     if (spec.text === undefined && !table.schema?.columns.length) return table;
-    const notes = await withFile({ ...flags, spec }, io, (...opened) =>
-      reviewTable(...opened, {
+    const notes = await withFile({ ...flags, spec }, io, async (...opened) => {
+      refuseEmptyColumns(rowsOf(table), fromData(opened[1]));
+      return reviewTable(...opened, {
         ...table,
         notes: [...splitNotes(rowsOf(table), { rows: table.rows }), ...(table.notes ?? [])],
-      }),
-    );
+      });
+    });
     return { ...table, notes: notes.map((note) => fromData(note)) };
   } catch (error) {
     table.close();

@@ -42,6 +42,7 @@ export type { Inspection } from './inspect/inspection.ts';
 export { needsHeaderField, reviewTable } from './inspect/review-table.ts';
 export { ORDER_NOTE } from './inspect/row-order.ts';
 export { splitNotes } from './inspect/split-notes.ts';
+export { refuseEmptyColumns } from './inspect/unfit-columns.ts';
 export {
   type Cell,
   featuresOf,

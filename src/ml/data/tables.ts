@@ -10,7 +10,7 @@ import type { DataFile } from './files/data-file.ts';
 import { DEFAULT_DATA_LIMITS } from './files/limits.ts';
 import { type FoundReading, searchRulesOf, withFound } from './groups/with-found.ts';
 import { readImages } from './images/images.ts';
-import { refuseLeaks } from './inspect/leaks.ts';
+import { refuseEmptyColumns, refuseLeaks } from './inspect/unfit-columns.ts';
 import { withEnoughRows } from './own/min-rows.ts';
 import { readOwnCells } from './own/read-own-cells.ts';
 import { readFile } from './read-file.ts';
@@ -84,8 +84,10 @@ export async function prepareData(init: DataInit, context: ReadContext): Promise
   const first = await firstReading(init, spec, context);
   const shared = { ...(await readTable(init.data, name, first.spec, context)), ...first.found };
   try {
-    if (init.split === 'none' && data.split.findGroups === true && data.schema === undefined)
+    if (init.split === 'none' && data.split.findGroups === true && data.schema === undefined) {
+      refuseEmptyColumns(shared, notData(name));
       refuseLeaks(shared, notData(name), data);
+    }
     if (data.columnEncoding === 'extended' && shared.schema?.columns.some(isExtended) !== true) {
       throw new DataError(
         'DataMalformed',

@@ -30,8 +30,10 @@ describe('murmur data', () => {
   it.each<[string, string, Columns]>([
     ['group', 'patient', PATIENTS],
     ['time', 'day', PRICES],
-  ])('--schema advises --%s, which gives a Model with that split', async (flag, column, columns) => {
-    expect((await shown(columns, { schema: true })).err).toContain(`set --${flag} to ${column}.`);
+  ])('--schema leaves the %s to each site, unless a flag names it', async (flag, column, columns) => {
+    const found = await shown(columns, { schema: true });
+    expect(found.err).toContain(`as with --${flag} ${column}.`);
+    expect(found.out).not.toMatch(/split:|patient/);
     const { out, err } = await shown(columns, { schema: true, [flag]: column });
     expect(TrainingSpec.parse(parse(out)).data.split).toMatchObject({ [flag]: column });
     expect(out).not.toContain('P12');

@@ -12,6 +12,8 @@ const SAVE = 'Save it as XLSX or CSV.';
 const UNPACK = 'Unpack it, or pack it with gzip or zip.';
 const withPandas = (reader: string): string =>
   `Convert it to Parquet or CSV, for example with pandas: ${reader}(...).to_parquet(...).`;
+// Without an encoding, pandas gives bytes in place of texts.
+const SAS = withPandas('read_sas').replace('(...)', '(..., encoding="latin1")');
 
 /** Magic bytes of binary formats, as latin1. */
 const BINARY: readonly (readonly [string | RegExp, string, string])[] = [
@@ -31,7 +33,12 @@ const BINARY: readonly (readonly [string | RegExp, string, string])[] = [
   ['\x80\x04', 'a Python pickle', withPandas('read_pickle')],
   ['\x80\x05', 'a Python pickle', withPandas('read_pickle')],
   [/^RD[XA][23]\n/, 'an R data file', 'Save its table with write.csv.'],
-  ['$FL2', 'an SPSS file', withPandas('read_spss')],
+  [/^\$FL[23]/, 'an SPSS file', withPandas('read_spss')],
+  // Up to Stata 12, a file starts with the number of its format, the byte order and the file type.
+  ...['q\x02', 'r\x02', 's\x02', 'q\x01', 'r\x01', 's\x01'].map(
+    (start) => [`${start}\x01\0`, 'a Stata file', withPandas('read_stata')] as const,
+  ),
+  [`${'\0'.repeat(12)}\xc2\xea\x81\x60`, 'a SAS file', SAS],
   [
     /^(\x89PNG|\xff\xd8\xff|RIFF.{4}WEBP)/s,
     'a single image',
@@ -45,6 +52,8 @@ const BINARY: readonly (readonly [string | RegExp, string, string])[] = [
 ];
 
 const TEXT: readonly (readonly [RegExp, string, string])[] = [
+  [/^<stata_dta>/, 'a Stata file', withPandas('read_stata')],
+  [/^HEADER RECORD\*{7}LIB/, 'a SAS transport file', SAS],
   [/^%PDF-/, 'a PDF file', 'Save its table as CSV.'],
   [/^version https:\/\/git-lfs\./, 'only a pointer to a file in Git LFS', 'Get the file itself with git lfs pull.'],
   [/^<(!doctype html|html)/i, 'a web page', 'Download the file itself: the address may need a login.'],

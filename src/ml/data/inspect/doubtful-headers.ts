@@ -6,10 +6,10 @@ import { listed } from '../names.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import type { TableRecord } from '../text/cells.ts';
 import { escapeInvisible } from '../text/control-characters.ts';
-import type { CsvOptions } from '../text/csv.ts';
+import type { DialectSpec } from '../text/dialect.ts';
 import { isSameName } from '../text/header.ts';
 import { LIKELY_NAME } from '../text/label-column.ts';
-import { expectedNames, type Layout } from '../text/layout.ts';
+import { type ColumnOptions, expectedNames, type Layout } from '../text/layout.ts';
 import { headerIn } from '../text/repeated-header.ts';
 import { isPlace } from '../text/text-columns.ts';
 import { kindOf } from '../text/values.ts';
@@ -19,6 +19,7 @@ const TEXT_NAME =
 /** Names of columns rarely have this many words. */
 const SENTENCE_WORDS = 4;
 const MAX_NAME_LENGTH = 100;
+const ROWS_PER_HEADER = 5;
 
 const isUsualName = (cell: string): boolean => LIKELY_NAME.test(cell) || TEXT_NAME.test(cell);
 
@@ -31,7 +32,10 @@ const hasOnlyWords = ({ cells }: TableRecord, { dialect }: CellTable): boolean =
 export const HEADER_NOTE = 'The first row is read as a header. If it is a record, set data.dialect.header to absent.';
 
 /** Whether the first row is a header although the readers take it for a record, as `text,spam` above the classes ham and spam. */
-export function hasOverlookedHeader(table: CellTable, given: CsvOptions): boolean {
+export function hasOverlookedHeader(
+  table: CellTable,
+  given: ColumnOptions & { readonly dialect?: DialectSpec | undefined },
+): boolean {
   if (given.dialect?.header !== undefined) return false;
   const { names, below } = headerIn(table, { classes: given.classes, names: expectedNames(given) });
   const [first] = below;
@@ -39,11 +43,19 @@ export function hasOverlookedHeader(table: CellTable, given: CsvOptions): boolea
   const { label = 'last' } = given;
   if (!isPlace(label) && first.cells.some((cell) => isSameName(label, cell))) return true;
   const others = below.filter(({ cells }) => !first.cells.every((cell, at) => isSameName(cell, cells[at])));
-  return first.cells.some((cell, at) => isUsualName(cell) && !others.some(({ cells }) => isSameName(cell, cells[at])));
+  const isAlone = (at: number): boolean => !others.some(({ cells }) => isSameName(first.cells[at] ?? '', cells[at]));
+  // Files that were appended to each other. A rare class would hardly be in the first row, and always with the same cells.
+  const copies = below.length - others.length;
+  if (copies > 1 && others.length >= ROWS_PER_HEADER * copies && isAlone(first.cells.length - 1)) return true;
+  return first.cells.some((cell, at) => isUsualName(cell) && isAlone(at));
 }
 
 /** Says how the first row of a table of words is read, if the spec leaves that open and its names do not show it. */
-export function firstRowNotes(table: CellTable, layout: Layout, { dialect }: CsvOptions): readonly string[] {
+export function firstRowNotes(
+  table: CellTable,
+  layout: Layout,
+  { dialect }: { readonly dialect?: DialectSpec | undefined },
+): readonly string[] {
   const { names, above, sample } = layout;
   const [first] = sample;
   if (table.hasNames || dialect?.header !== undefined || first === undefined || !hasOnlyWords(first, table)) return [];

@@ -7,6 +7,8 @@ import { classNames } from '../names.ts';
 import type { CellTable } from '../text/cell-table.ts';
 import { indexOfColumn } from '../text/column-names.ts';
 import { type CsvOptions, noRows, openedTable, readCells } from '../text/csv.ts';
+import { namesBelowMerged } from '../text/header.ts';
+import { isBlank } from '../text/row-writer.ts';
 import { isPlace } from '../text/text-columns.ts';
 import { countClassRows, LabelCounts } from './class-rows.ts';
 import { columnsIn, guessLabel } from './column-roles.ts';
@@ -18,6 +20,7 @@ import { notesBesideReview, RowReview } from './review-table.ts';
 import { orderNotes } from './row-order.ts';
 import { sampleTable } from './sample-table.ts';
 import { splitNotes } from './split-notes.ts';
+import { refuseEmptyColumns } from './unfit-columns.ts';
 import { besideTextNotes } from './unused-columns.ts';
 
 /** @throws DataError */
@@ -97,6 +100,7 @@ async function inspectRows(
     : countClassRows(read.labels, read.classes);
   let ofSplit: readonly string[];
   try {
+    if (!isSettled && !('digests' in read)) refuseEmptyColumns(read, table.name);
     ofSplit = splitNotes('digests' in read ? read.digests : read, { ...options, rows });
   } finally {
     read.close();
@@ -146,7 +150,12 @@ function stillIgnored(
 }
 
 async function labelOf(table: CellTable, given: CsvOptions, context: ReadContext): Promise<string> {
-  const opened = openedTable(table, { ...given, label: 'last' }, context);
+  // A label that is named below merged cells makes that row the header.
+  const last = namesBelowMerged(
+    table.head.filter((record) => !isBlank(record)),
+    { dialect: table.dialect, header: given.dialect?.header },
+  )?.at(-1);
+  const opened = openedTable(table, { ...given, label: last || 'last' }, context);
   const { layout } = opened;
   if (layout.sample.length === 0) throw await noRows(opened);
   const others =

@@ -6,6 +6,7 @@ import { DataError, NoRowsError } from '../errors.ts';
 import { featuresIn, needsEffects } from '../features.ts';
 import { acceptingRare } from '../few-rows/unlisted-values.ts';
 import type { ByteSource } from '../files/byte-source.ts';
+import { hasOverlookedHeader } from '../inspect/doubtful-headers.ts';
 import { type LabelOptions, labelReader } from '../label-reader.ts';
 import { Problems } from '../problems.ts';
 import { concat, notData, type SafeText, safe } from '../safe-text.ts';
@@ -50,6 +51,8 @@ export interface CsvOptions extends LabelOptions {
   readonly keep?: readonly string[] | undefined;
   /** How rows are held out; absent: by their content. */
   readonly splitWay?: SplitWay | undefined;
+  /** `findGroups` is true for all new Models. */
+  readonly split?: Pick<ModelData['split'], 'findGroups'> | undefined;
   /** See TableSpec for these three. */
   readonly isWayFound?: boolean | undefined;
   readonly groupColumn?: string | undefined;
@@ -179,13 +182,16 @@ export function openedTable(table: CellTable, wanted: CsvOptions, context: ReadC
   const { schema, text, missingValues, timeUnits = declaredTimeUnits(schema) } = wanted;
   const unlisted = ({ head }: CellTable) => head.map((record) => withoutListed(record, missingValues));
   const classes = wanted.task === 'regression' ? undefined : wanted.classes;
-  const expected = { header: wanted.dialect?.header, classes, names: expectedNames({ schema, text }) };
+  // Stored Models keep a header that they have taken for a record.
+  const isOverlooked = wanted.split?.findGroups === true && !table.hasNames && hasOverlookedHeader(table, wanted);
+  const stated = isOverlooked ? 'present' : wanted.dialect?.header;
+  const expected = { header: stated, classes, label: wanted.label, names: expectedNames({ schema, text }) };
   const source = withoutRepeatedHeader(
     inTimeUnits(table, timeUnits),
     headerIn({ ...table, head: unlisted(table) }, expected),
   );
   const records = unlisted(source);
-  const header = source.hasNames ? 'present' : wanted.dialect?.header;
+  const header = source.hasNames ? 'present' : stated;
   const found = layoutOf(records, dialect, file, {
     ...wanted,
     header,

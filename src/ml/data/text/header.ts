@@ -16,6 +16,8 @@ export interface HeaderOptions {
   readonly header?: 'present' | 'absent' | undefined;
   /** The column names to expect, if they are known. */
   readonly names?: readonly string[] | undefined;
+  /** As the spec names it. */
+  readonly label?: string | undefined;
   readonly classes?: number | undefined;
 }
 
@@ -34,6 +36,15 @@ export function splitHeader(records: readonly TableRecord[], width: number, opti
   const notes: SafeText[] = [];
   let at = 0;
   while (at < records.length - 1 && isAboveHeader(records.slice(at, at + MAX_COMPARED_RECORDS), width, options)) at++;
+  const merged = namesBelowMerged(records.slice(at), options);
+  if (merged !== undefined && isNamedOnlyBy(merged, records[at]?.cells ?? [], options)) {
+    const [top, names, ...below] = records.slice(at) as [TableRecord, TableRecord, ...TableRecord[]];
+    const found = splitHeader([{ ...names, cells: merged }, ...below], width, { ...options, header: 'present' });
+    return {
+      ...found,
+      notes: [safe`${rowsUpTo(records[0], top)} above the table ${at === 0 ? 'is' : 'are'} left out.`, ...found.notes],
+    };
+  }
   const last = records[at - 1];
   if (last !== undefined)
     notes.push(safe`${rowsUpTo(records[0], last)} above the table ${at === 1 ? 'is' : 'are'} left out.`);
@@ -80,6 +91,34 @@ function isGroups([groups, names, ...below]: readonly TableRecord[], { dialect }
     names.cells.every((name) => name.length > 2) &&
     names.cells.some((_, i) => isNameAbove('text', kindBelow(below, i, dialect.decimal)))
   );
+}
+
+/**
+ * The names in the second record, if the first can have merged cells. Unlike for `isGroups`, they may repeat, be short, or stand in the
+ * first record. Units look the same, so something else must decide.
+ */
+export function namesBelowMerged(
+  [groups, names, ...below]: readonly TableRecord[],
+  { dialect, header }: HeaderOptions,
+): readonly string[] | undefined {
+  if (header === 'absent' || groups === undefined || names === undefined || below.length === 0) return undefined;
+  const isName = (cell: string) => cell === '' || kindOf(cell, dialect.decimal) === 'text';
+  const isMerged = names.cells.some((cell, at) => at > 0 && cell !== '' && (groups.cells[at] ?? '') === '');
+  if (!isMerged || ![...groups.cells, ...names.cells].every(isName)) return undefined;
+  const compared = below.slice(0, MAX_COMPARED_RECORDS);
+  if (names.cells.some((cell, at) => cell !== '' && compared.some(({ cells }) => cells[at] === cell))) return undefined;
+  return names.cells.map((cell, at) => cell || (groups.cells[at] ?? ''));
+}
+
+/** Whether the spec or the schema fits these names and not the others. Stored Models with the other ones keep their reading. */
+function isNamedOnlyBy(
+  names: readonly string[],
+  others: readonly string[],
+  { label = '', names: known }: HeaderOptions,
+): boolean {
+  if (known !== undefined) return isNamed(names, known) && !isNamed(others, known);
+  const hasLabel = (cells: readonly string[]): boolean => cells.some((cell) => isSameName(label, cell));
+  return !/^(first|last|)$/i.test(label) && hasLabel(names) && !hasLabel(others);
 }
 
 /** Whether a record is a title or a comment: text above the header, usually in one cell. */

@@ -84,7 +84,13 @@ export function layoutOf(
   const { schema, header, classes } = options;
   const filled = records.filter(({ cells }) => cells.some((cell) => cell !== ''));
   const usual = usualWidth(withoutComments(filled, ({ cells }) => cells[0] ?? ''));
-  const found = splitHeader(filled, usual, { dialect, header, classes, names: expectedNames(options) });
+  const found = splitHeader(filled, usual, {
+    dialect,
+    header,
+    classes,
+    label: options.label,
+    names: expectedNames(options),
+  });
   const { below, above } = found;
   const isNumbered = hasRowNames(found.names, below);
   const full = isNumbered ? ['', ...(found.names ?? [])] : (found.names ?? namesBeside(options, below, file));

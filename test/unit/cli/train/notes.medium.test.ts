@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { data } from '../../../../src/cli/commands/data.ts';
 import { type InspectFlags, inspectFile } from '../../../../src/cli/train/inspect.ts';
 import { seeded } from '../../../../src/lib/base/index.ts';
+import { readTable } from '../../../../src/ml/data/index.ts';
 import { severalLabelsIn } from '../../../../src/ml/data/several-labels.ts';
 import { zip } from '../../ml/data/data-files.ts';
 import { AGE, CHURN, type Columns, csv, homeWith } from './files.ts';
@@ -185,6 +186,21 @@ describe('a header in a table of words', () => {
     expect(found.classes).toHaveLength(2);
   });
 
+  it.each([
+    ['a value is called like its column', 'smoker,colour,fruit', 'smoker,red,apple\nno,blue,plum\nno,red,plum\n'],
+    ['one column follows from the other', 'colour,fruit', 'red,apple\nblue,plum\n'],
+  ])('that stands twice is no class if %s', async (_, header, rows) => {
+    const content = `${header}\n${rows.repeat(4)}`.repeat(2);
+    expect((await inspect(content, { keep: ['colour'] })).classes).toEqual(['apple', 'plum']);
+    const classesWith = async (findGroups: boolean) => {
+      const spec = { format: 'auto', split: { findGroups } } as const;
+      return (await readTable(Buffer.from(content), 'rows.csv', spec)).schema?.classes;
+    };
+    expect(await classesWith(true)).toEqual(['apple', 'plum']);
+    // The reading of a stored Model.
+    expect(await classesWith(false)).toEqual(['apple', 'fruit', 'plum']);
+  });
+
   it('is no class for murmur data either, and the Model says so', async () => {
     const io = await homeWith({
       'rows.csv': `soil,water,outcome\n${'clay,much,grows\nsand,little,wilts\n'.repeat(2)}`.repeat(2),
@@ -232,4 +248,61 @@ it('escapes the names of unused columns', async () => {
   const io = await homeWith({ 'rows.jsonl': jsonl({ text, 'a\u001b[2J': oneOf(1, 2), label: oneOf('a', 'b') }) });
   await data({ file: 'rows.jsonl', text: ['text'] }, io);
   expect(io.written.out()).toContain('Not used: a\\u001b[2J.');
+});
+
+describe('a header below merged cells', () => {
+  const rows = csv({
+    ...AGE,
+    a: (row) => row % 7,
+    b: (row) => row % 11,
+    c: (row) => row % 13,
+    y: oneOf('better', 'worse'),
+  });
+  const below = (header: string): Buffer => Buffer.from(rows.replace(/.*/, header));
+  const file = below('age,Baseline,,Month 6,\n,BP,weight,BP,outcome');
+  const namesIn = async (spec: object) =>
+    (await readTable(file, 'rows.csv', { format: 'auto', ...spec })).schema?.columns.map(({ name }) => name);
+
+  it.each([{}, { label: 'outcome' }])(
+    'is found with %j, although names repeat, are short, or stand above',
+    async (flags) => {
+      expect(await inspect(file, flags)).toMatchObject({
+        rows: 60,
+        columns: ['age', 'BP', 'weight', 'BP.1'],
+        data: { label: 'outcome' },
+      });
+    },
+  );
+
+  it('is found in a later file of that Model', async () => {
+    const { schema } = await readTable(file, 'rows.csv', { format: 'auto', label: 'outcome' });
+    expect(await namesIn({ schema })).toEqual(['age', 'BP', 'weight', 'BP.1']);
+  });
+
+  it('stays a row of units for a Model that has read it so', async () => {
+    expect(await namesIn({ label: '5' })).toEqual(['age', 'Baseline', undefined, 'Month 6']);
+  });
+});
+
+it('stops at columns that have values only in rows without a label, until they are ignored', async () => {
+  const isVisit = (row: number): boolean => row % 3 > 0;
+  const content = csv({
+    age: (row) => (isVisit(row) ? '' : 40 + row),
+    pulse: (row) => (isVisit(row) ? 60 + (row % 17) : ''),
+    label: (row) => (isVisit(row) ? row % 2 : ''),
+  });
+  await expect(inspect(content)).rejects.toThrow(/empty in every row with a label: age\..* --ignore/);
+  expect((await inspect(content, { ignore: ['age'] })).columns).toEqual(['pulse']);
+});
+
+it.each([
+  ['<stata_dta><header><release>118</release>\0', 'a Stata file.*read_stata'],
+  ['r\x02\x01\0\x03\0', 'a Stata file.*read_stata'],
+  [`${'\0'.repeat(12)}\xc2\xea\x81\x60\xb3\x14\x11\xcf`, 'a SAS file.*read_sas'],
+  [
+    'HEADER RECORD*******LIBRARY HEADER RECORD!!!!!!!000000000000000000000000000000  ',
+    'a SAS transport file.*read_sas',
+  ],
+])('says how to convert a file that starts with %j', async (start, advice) => {
+  await expect(inspect(Buffer.from(start.repeat(20), 'latin1'))).rejects.toThrow(new RegExp(advice));
 });

@@ -1,7 +1,7 @@
-/** Stops a new Model whose table gives the label away, as `murmur train` does. */
+/** Stops a new Model with a column that gives the label away, or that has its values only in rows without a label. */
 import type { Dataset } from '../dataset.ts';
 import { DataError } from '../errors.ts';
-import { startsOf } from '../features.ts';
+import { startsOf, widthOf } from '../features.ts';
 import { listedInFull } from '../names.ts';
 import { notData, type SafeText, safe } from '../safe-text.ts';
 import type { SourceColumn } from '../schema.ts';
@@ -52,4 +52,25 @@ function columnOf(table: Dataset, index: number, rows: Int32Array): SampledColum
     for (let at = start; at < features.length; at += table.columns) cells.push(String(valueIn(features, at, column)));
   }
   return new SampledColumn(column.name ?? '', cells, 'point');
+}
+
+/** Exports of REDCap have what is asked once, such as the age, in one row, and each visit with its label in another. @throws DataError */
+export function refuseEmptyColumns(table: Dataset, file: SafeText): void {
+  const columns = table.schema?.columns ?? [];
+  const starts = startsOf(columns);
+  // The last feature of such a column says whether a cell is empty.
+  let empty = columns.flatMap((column, i) =>
+    column.empty === 'feature'
+      ? { name: column.name ?? String(i + 1), at: (starts[i] as number) + widthOf(column) - 1 }
+      : [],
+  );
+  for (let row = 0; row < table.rows && empty.length > 0; row++) {
+    const features = table.read(Int32Array.of(row));
+    empty = empty.filter(({ at }) => features[at] === 1);
+  }
+  if (empty.length === 0) return;
+  throw new DataError(
+    'DataMalformed',
+    safe`These columns of ${file} are empty in every row with a label: ${notData(listedInFull(empty.map(({ name }) => name)))}. Their values are in other rows, as in an export of REDCap with repeating instruments. Copy them to the rows with labels, or add the columns to data.ignore.`,
+  );
 }
