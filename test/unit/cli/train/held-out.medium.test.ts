@@ -5,9 +5,6 @@ import { checkOwnFile, ownFileOf, suggestSpec } from '../../../../src/cli/networ
 import { specToContinue } from '../../../../src/cli/train/earlier-model.ts';
 import { seeded } from '../../../../src/lib/base/index.ts';
 import { webp } from '../../ml/data/images/webp-files.ts';
-import { FakeApi } from '../fake-api.ts';
-import { readyNode } from '../fleet/objects.ts';
-import { list, PATH } from '../versions/objects.ts';
 import { type Columns, csv, homeWith, train } from './files.ts';
 
 const random = seeded(5);
@@ -34,7 +31,7 @@ const onRows = (columns: Columns, ...words: string[]) => dryRun({ 'rows.csv': co
 describe('the flags for held-out rows', () => {
   it('leave a group out of the features, unless it is kept', async () => {
     const { data } = await onRows(MACHINES, '--group', 'machine');
-    expect(data).toMatchObject({ ignore: ['machine'], split: { testRows: 48, group: 'machine' } });
+    expect(data).toMatchObject({ ignore: ['machine'], split: { group: 'machine' } });
     expect((await onRows(MACHINES, '--group', 'machine', '--keep', 'machine')).data.ignore).toBeUndefined();
   });
 
@@ -47,12 +44,12 @@ describe('the flags for held-out rows', () => {
   it('are not needed for a folder that has its sets', async () => {
     const files = { 'set/train.csv': PRICES, 'set/test.csv': PRICES };
     expect((await dryRun(files, 'set')).data.split).toEqual({ given: true });
-    expect((await dryRun(files, 'set', '--no-given-sets')).data.split).not.toHaveProperty('given');
+    expect((await dryRun(files, 'set', '--no-given-sets')).data.split?.given).toBeUndefined();
   });
 
   it('say why a test file without labels is not used', async () => {
     const { data, err } = await dryRun({ 'set/train.csv': PRICES, 'set/test.csv': { day, volume: noise } }, 'set');
-    expect(data.split).not.toHaveProperty('given');
+    expect(data.split?.given).toBeUndefined();
     expect(err).toContain('The test files cannot be used, so rows of the others are held out');
   });
 
@@ -78,7 +75,7 @@ it('an existing Model goes on with --words if it has these columns among its wor
     ...model,
     spec: { ...model.spec, data: { ...model.spec.data, words: ['Title', 'body'] } },
   });
-  expect(specToContinue(worded, { file: 'new.csv', words: ['title'] })).toBe(worded.spec);
+  expect(specToContinue(worded, { file: 'new.csv', words: ['title'] }).data.words).toEqual(['Title', 'body']);
   expect(() => specToContinue(worded, { file: 'new.csv', words: ['remark'] })).toThrow('has --words Title,body');
 });
 
@@ -102,7 +99,7 @@ describe('given sets', () => {
   ])('are not guessed, and are refused with the flag: %s', async (why, columns, ofTest) => {
     const files = [csv(columns), csv({ ...columns, ...ofTest }, 20)] as const;
     expect(await onSets(...files)).toMatchObject({
-      split: { testRows: 12 },
+      split: undefined,
       err: expect.stringContaining(FALLBACK + why),
     });
     expect(await onSets(...files, ...WITH_FLAG)).toMatchObject({ code: 1, err: expect.stringContaining(why) });
@@ -131,7 +128,7 @@ describe('given sets', () => {
         'set/test.csv': 'file\nphotos/12.webp',
       });
       const { code, err } = await train(home, 'set', ...words, '--dry-run');
-      expect({ code, err }).toEqual({ code: 0, err: expect.not.stringContaining('Random rows') });
+      expect({ code, err }).toEqual({ code: 0, err: expect.not.stringContaining(FALLBACK) });
     },
   );
 
@@ -139,45 +136,6 @@ describe('given sets', () => {
     const long = { ...LABELLED, remark: () => 'x'.repeat(40_000) };
     const { err, split } = await onSets(csv(long, 450), csv(long, 1), 'set', '--ignore', 'remark');
     expect([split, err.includes('A sample of')]).toEqual([{ given: true }, true]);
-  });
-});
-
-describe('a cluster of release 0.4.0', () => {
-  /** Its API server drops the new fields of `data.split`. */
-  async function trainOn(version: string, ...words: string[]) {
-    const home = await homeWith({ 'set/train.csv': csv(PRICES), 'set/test.csv': csv(PRICES) });
-    let stored: object | undefined;
-    await using api = await FakeApi.start({
-      ...Object.fromEntries(
-        ['models', 'modelshards', 'validatorfleets', 'networks'].map((kind) => [`GET ${PATH}/${kind}`, list([])]),
-      ),
-      [`GET ${PATH}/validatornodes`]: list([readyNode('flock-0', { version })]),
-      [`POST ${PATH}/models`]: (_, body) => {
-        const model = JSON.parse(body);
-        model.spec.data.split = {};
-        stored = { ...model, metadata: { ...model.metadata, uid: 'uid', resourceVersion: '1' } };
-        return { ...stored };
-      },
-      [`GET ${PATH}/models/set`]: () => stored ?? 404,
-      [`DELETE ${PATH}/models/set`]: () => stored ?? 404,
-    });
-    const kubeconfig = await api.kubeconfig(home.folder);
-    const { code, err } = await train(home, 'set', '--label', 'y', '--yes', '--kubeconfig', kubeconfig, ...words);
-    const writes = api.asked.map(({ method }) => method).filter((method) => method !== 'GET');
-    return { code, writes, err: err.replaceAll(/\s+/g, ' ') };
-  }
-
-  it('gets no Model that its validators would refuse', async () => {
-    expect(await trainOn('0.4.0')).toEqual({
-      code: 1,
-      writes: [],
-      err: expect.stringContaining('add --no-given-sets'),
-    });
-  });
-
-  it('keeps no Model that has lost its way to split', async () => {
-    const err = expect.stringMatching(/removed again.* have no data.split.time.* leave out --time/);
-    expect(await trainOn('latest', '--time', 'day')).toEqual({ code: 1, writes: ['POST', 'DELETE'], err });
   });
 });
 

@@ -42,7 +42,7 @@ const specOf = ({ text = 'pulse', learning, data, spec, summed, hasCommonRounds 
   spec ?? {
     architecture: { preset: 'tabular' },
     data: {
-      ...{ partition: 'own', label: 'outcome' },
+      ...{ partition: 'own', label: 'outcome', split: { findGroups: false } },
       schema: {
         columns: [
           { name: text, offset: '70', factor: '0.1' },
@@ -55,7 +55,7 @@ const specOf = ({ text = 'pulse', learning, data, spec, summed, hasCommonRounds 
     learning: {
       localSteps: STEPS,
       earlyStopping: { patience: 1500 },
-      ...(hasCommonRounds && { commonRounds: {} }),
+      ...(hasCommonRounds ? { commonRounds: {} } : { strategy: 'gossip' }),
       ...(summed && { secureSum: true }),
       ...learning,
     },

@@ -76,7 +76,7 @@ describe('the results in a report', () => {
     ['a site has an older release', ofSouth({ version: undefined }), 'older release (0.5.0 or earlier)'],
     ['a site is silent', { result: (one, at) => (at === 0 ? one : undefined) }, 'has told no results'],
     ['a site tells nonsense', ofSouth({ metrics: { accuracy: 1e15 } }), 'from at least two sites'],
-    ['rows are held out by group', { data: { split: { group: 'patient' } } }, 'are not independent'],
+    ['rows are held out by group', { data: { split: { group: 'patient', findGroups: false } } }, 'are not independent'],
     ['rows are secret', { ...withoutRows, learning: { weighByRows: false } }, 'intervals would reveal them'],
     [
       'rounds are not common',
