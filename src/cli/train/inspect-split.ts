@@ -39,16 +39,22 @@ interface OpenFile {
 export async function inspectSplit(file: OpenFile, options: Options, context: ReadContext): Promise<Found> {
   const { data, name, flags, earlier } = file;
   if (earlier?.data.split.findGroups === true) {
-    const { spec } = await withFound(data, name, options.spec, context, searchRulesOf(earlier, undefined));
+    // Its validators leave out the patients that they find. Times change no column.
+    const rules = { ...searchRulesOf(earlier, undefined), ways: ['group'] } as const;
+    const { spec } = await withFound(data, name, options.spec, context, rules);
     return inspectStated(file, { ...options, spec }, context);
   }
   const first = await inspectStated(file, options, context);
   if (earlier !== undefined || flags.findGroups === false || (first.kind !== 'table' && first.kind !== 'texts'))
     return first;
   // Whether a column is left out, a category or a text is guessed anew once the patients are known.
-  const { label, dialect, classLabels } = first.data;
+  const { label, text, dialect, classLabels } = first.data;
   const ignore = ignoredWithGroup(options.spec, flags.group);
-  const stated = { ...options.spec, ...defined({ label, dialect, classLabels, ignore }), splitWay: first.splitWay };
+  const stated = {
+    ...options.spec,
+    ...defined({ label, text, dialect, classLabels, ignore }),
+    splitWay: first.splitWay,
+  };
   const { spec, isWayFound, notes } = await foundIn(data, name, stated, context);
   if (!isWayFound && spec.ignore === ignore) return { ...first, notes: notes(first.notes) };
   const { splitWay, keep } = spec;

@@ -90,7 +90,8 @@ function hasGroups(evidence: GroupEvidence): boolean {
   if (!hasNames(column))
     return (size < MANY_ROWS && fixed >= 2) || (size < 2 * FEW_ROWS && label >= SOME && (marks >= 2 || hasVisits));
   if (!hasCodes(column)) return size < 2 * FEW_ROWS && (fixed >= 2 || (marks >= 2 && label >= STRONG));
-  const signs = marks + Number(hasVisits);
+  // That the model does not take it is a sign too. Beside texts, no other column may show what the rows of a patient share.
+  const signs = marks + Number(hasVisits) + Number(!column.isUsed);
   if (size < FEW_ROWS) return signs >= 2 || fixed >= 1 || label >= (signs > 0 ? SOME : STRONG);
   if (size < MANY_ROWS) return fixed >= 2 || (signs >= 3 && fixed >= 1) || (signs >= 1 && label >= SOME);
   return marks >= 2 && label >= STRONG;

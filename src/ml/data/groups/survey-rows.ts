@@ -30,6 +30,8 @@ interface Column {
   readonly at: number;
   readonly kind: Kind;
   readonly sense: Sense;
+  /** Whether the model would take it. */
+  readonly isUsed: boolean;
   /** Whether it has dates whose day and month cannot be told apart. */
   readonly isAmbiguous: boolean;
   readonly numberOf: (cell: string) => number;
@@ -118,7 +120,7 @@ function examined({ width, labelAt, names }: Layout): readonly number[] {
 function columnOf(at: number, cells: readonly string[], { source, layout, wanted }: Opened): Column {
   // In a spec, `last` is always a position.
   const name = layout.names?.[at]?.replace(/^last$/, '') || String(at + 1);
-  const named = { name, at, sense: senseOf(name), isAmbiguous: false };
+  const named = { name, at, sense: senseOf(name), isUsed: layout.features.includes(at), isAmbiguous: false };
   const present = cells.filter((cell) => !isNullWord(cell));
   const areMost = (isOne: (cell: string) => boolean): boolean => present.filter(isOne).length > 0.9 * present.length;
   const quantity = (cell: string): number => quantityOf(cell, source.dialect.decimal);

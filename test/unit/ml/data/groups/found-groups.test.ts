@@ -78,9 +78,13 @@ describe('repeated patients', () => {
   });
 
   it('are found beside texts', async () => {
-    const rows = numbered.map(({ lfd = '', ill = '' }, at) => ({ 患者: lfd, note: `Visit ${at} went well`, ill }));
+    const rows = visitsOf({ column: 'lfd', patients: 30, visits: [12, 12] }).map(({ lfd = '', ill = '' }, at) => ({
+      lfd,
+      note: `Visit ${at} went well`,
+      ill,
+    }));
     const others = { architecture: { pretrained: { hub: 'some/encoder' } } };
-    expect((await read(rows, { data: { text: ['note'] }, others })).onBothSides('患者')).toEqual([]);
+    expect((await read(rows, { data: { text: ['note'] }, others })).onBothSides('lfd')).toEqual([]);
   });
 
   it('lose their names too, and a row without a number is kept', async () => {
