@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { commandsIn } from '../commands.ts';
 import { anchorOf } from '../markdown.ts';
 import { miniSearch } from '../search.ts';
 import { sidebarsOf } from '../sidebar.ts';
@@ -15,10 +16,15 @@ function likeGitHub(md) {
     rules[name] = (...all) => render(...all).replaceAll('{{', '&#123;&#123;');
   }
   const { fence } = rules;
-  rules.fence = (tokens, at, ...rest) =>
-    tokens[at].info === 'mermaid'
-      ? `<MermaidDiagram source="${encodeURIComponent(tokens[at].content)}" />`
-      : fence(tokens, at, ...rest);
+  rules.fence = (tokens, at, ...rest) => {
+    const { info, content } = tokens[at];
+    if (info === 'mermaid') return `<MermaidDiagram source="${encodeURIComponent(content)}" />`;
+    const [html, commands] = [fence(tokens, at, ...rest), commandsIn(content)];
+    if (commands === undefined) return html;
+    // The button copies all text of the block but that of this class.
+    const copied = `<span hidden v-pre>${md.utils.escapeHtml(commands)}</span>`;
+    return html.replace('<code', () => `${copied}<code class="vp-copy-ignore"`);
+  };
 }
 
 export default {

@@ -84,6 +84,23 @@ it('shows a manifest that a page links to', async () => {
   expect(await browser.value(`document.querySelector('main pre').innerText`)).toContain('kind: Model');
 });
 
+it('copies commands without their prompt and their output', async () => {
+  await open('guides/ui.html');
+  const copied = await browser.value(`new Promise((resolve) => {
+    navigator.clipboard.writeText = async (text) => resolve(text);
+    document.querySelector('button.copy').click();
+  })`);
+  expect(copied).toBe('murmur ui --namespace default');
+});
+
+it('draws a diagram at its full size, within the column', async () => {
+  await open('how-it-works.html');
+  await browser.until(`document.querySelector('.diagram svg')`);
+  expect(await browser.value(`document.querySelector('.diagram svg').getScreenCTM().a`)).toBeCloseTo(1);
+  const spare = `((box) => box.clientWidth - box.scrollWidth)(document.querySelector('.diagram'))`;
+  expect(await browser.value(spare)).toBe(0);
+});
+
 it('draws a diagram and searches, without an error and without another host', async () => {
   await open('how-it-works.html');
   await browser.until(`document.querySelector('.diagram svg')?.textContent.includes('operator')`);

@@ -20,7 +20,12 @@ const MermaidDiagram = {
     const [id, svg] = [useId(), ref('')];
     async function draw() {
       await loadMermaid();
-      window.mermaid.initialize({ startOnLoad: false, theme: isDark.value ? 'dark' : 'neutral' });
+      window.mermaid.initialize({
+        startOnLoad: false,
+        theme: isDark.value ? 'dark' : 'neutral',
+        // A diagram that is too wide scrolls. Shrunk to fit, its labels could not be read.
+        flowchart: { useMaxWidth: false },
+      });
       svg.value = (await window.mermaid.render(`${id}-${isDark.value}`, decodeURIComponent(props.source))).svg;
     }
     onMounted(() => watch(isDark, draw, { immediate: true }));

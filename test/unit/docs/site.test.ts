@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
+import { commandsIn } from '../../../site/commands.ts';
 import { faultsOf } from '../../../site/faults.ts';
 import { anchorOf } from '../../../site/markdown.ts';
 import { pagesOf } from '../../../site/pages.ts';
@@ -17,6 +18,13 @@ function repositoryWith(files: Readonly<Record<string, string>>): string {
   }
   return root;
 }
+
+it('copies the commands of a transcript whole, and any other block as it is', () => {
+  expect(commandsIn('$ murmur up \\\n    --name a\nDone for $ 5.\n$ murmur status\n')).toBe(
+    'murmur up \\\n    --name a\nmurmur status',
+  );
+  expect(commandsIn('kind: Model\n')).toBeUndefined();
+});
 
 describe('the sidebar', () => {
   const files = {
