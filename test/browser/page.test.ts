@@ -1,5 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { API_VERSION } from '../../src/api/index.ts';
 import { connect as connectTo } from '../../src/client/cluster/connection.ts';
 import { loadKubeConfig } from '../../src/client/cluster/find-kubeconfig.ts';
 import { ProxyForbidden } from '../../src/client/pod/exchange.ts';
@@ -9,7 +10,7 @@ import { apiServer, type TestApi } from '../apiserver/harness.ts';
 import { patient } from '../time-limits.ts';
 import { badExportStatus, condition, HOSTILE_FILE } from '../unit/cli/fleet/objects.ts';
 import { Browser, type Screen } from './browser.ts';
-import { makeUp } from './made-up-fleet.ts';
+import { creatorIn, makeUp } from './made-up-fleet.ts';
 
 /** Would run if anything took it for markup. */
 const markup = '<img src=x onerror="window.broken=1"><script>window.broken=1</script>';
@@ -41,6 +42,7 @@ async function serve(
     random: Math.random,
     signal: stop.signal,
     port: 0,
+    ...(readCurves && { intervals: { stateMs: 100, checkMs: 4000, curvesMs: 200 } }),
   });
   closing.push(page.close, close);
   return page;
@@ -109,6 +111,15 @@ describe('the page, with 1000 validators', () => {
     await browser.press('Tab');
     await browser.press('Enter');
     expect(await browser.value("document.querySelector('.details h3').textContent")).toBe('All validators');
+    expect(await browser.value('document.activeElement.role')).toBe('slider');
+  });
+
+  it('takes the focus from the list to the details, and back', async () => {
+    await browser.value("document.querySelector('.list tbody button').focus()");
+    await browser.press('Enter');
+    expect(await browser.value('document.activeElement.textContent')).toBe('Show all');
+    await browser.press('Enter');
+    expect(await browser.value('document.activeElement.textContent')).toBe('flock-500');
   });
 
   it('names every control for screen readers', async () => {
@@ -128,6 +139,72 @@ describe('the page, with 1000 validators', () => {
     expect(await browser.value('getComputedStyle(document.body).backgroundColor')).not.toBe(light);
     expect(await browser.value('document.documentElement.scrollWidth')).toBe(360);
   });
+});
+
+const titleIs = (title: string) => browser.until(`document.querySelector('h1').textContent === '${title}'`);
+const patchStatus = (namespace: string, status: object) =>
+  api.call(
+    'PATCH',
+    `/apis/${API_VERSION}/namespaces/${namespace}/models/digits/status`,
+    { status },
+    'application/merge-patch+json',
+  );
+
+it('says that the operator is away and how old the figures are, until it is back', async () => {
+  const namespace = await api.namespace('page');
+  const heartbeatOf = (age: number) => ({ time: new Date(Date.now() - age).toISOString(), intervalSeconds: 15 });
+  await makeUp(api, namespace, { validators: 2, status: { heartbeat: heartbeatOf(7_200_000) } });
+  await browser.open((await serve(namespace)).url, desk);
+  await titleIs('The operator is away.');
+  expect(await browser.value('document.body.innerText')).toMatch(/Out of date.*the state of 2 h ago/s);
+  await patchStatus(namespace, { heartbeat: heartbeatOf(0) });
+  await titleIs('digits has reached its target.');
+});
+
+it('notices a connection that has stalled, and makes another', async () => {
+  const namespace = await api.namespace('page');
+  await makeUp(api, namespace, { validators: 2 });
+  // The page's timers are collected, so that the test can let them run out.
+  const source = `window.timers = new Map(); let last = 0;
+    window.setTimeout = (run) => (timers.set(++last, run), last); window.clearTimeout = (id) => timers.delete(id);`;
+  const { identifier } = await browser.call('Page.addScriptToEvaluateOnNewDocument', { source });
+  await browser.open((await serve(namespace)).url, desk);
+  await titleIs('digits has reached its target.');
+  await browser.call('Page.removeScriptToEvaluateOnNewDocument', { identifier });
+  const first = await browser.value<number>('[...timers.keys()][0]');
+  await browser.until(`!timers.has(${first})`);
+  const runOut = `[...timers.values()].forEach((run) => run()), document.querySelector('h1').textContent`;
+  expect(await browser.value(runOut)).toBe('Not connected.');
+  await titleIs('digits has reached its target.');
+});
+
+it('gives a new Model nothing of a deleted one of the same name', async () => {
+  const namespace = await api.namespace('page');
+  await makeUp(api, namespace, { validators: 2 });
+  await browser.open((await serve(namespace, undefined, async () => [])).url, desk);
+  await browser.until("document.querySelector('.chart .hint')?.textContent === 'No measurements yet.'");
+  await patchStatus(namespace, { accuracy: '0.96' });
+  await browser.until("document.querySelector('.chart .mean')");
+  await api.call('DELETE', `/apis/${API_VERSION}/namespaces/${namespace}/models/digits`);
+  const spec = { data: { source: { builtin: 'digits' }, classes: 10 } };
+  await creatorIn(api, namespace)('models', 'digits', 'Model', spec, { loss: '2.3' });
+  await browser.until("document.querySelector('.chart .hint')?.textContent === 'No measurements yet.'");
+  await patchStatus(namespace, { loss: '2.2' });
+  await browser.until("document.querySelector('.choice [value=loss]').checkVisibility()");
+  expect(await browser.value("document.querySelector('.chart .mean')")).toBeNull();
+});
+
+it('names the Model of the figures of validators, shows the sites of code, and opens at a linked card', async () => {
+  const namespace = await api.namespace('page');
+  await makeUp(api, namespace, { validators: 2 });
+  const sites = [{ name: 'flock-0', rows: 1200, metrics: { dice: '0.8123' } }];
+  const status = { observedGeneration: 1, code: { round: 3, sites } };
+  await creatorIn(api, namespace)('models', 'scans', 'Model', { code: { runtime: 'local' } }, status);
+  await browser.open(`${(await serve(namespace)).url}#card-of-scans`, desk);
+  await browser.until("Math.abs(document.querySelector('#card-of-scans').getBoundingClientRect().top) < 100");
+  const textOf = (selector: string) => browser.value<string>(`document.querySelector('${selector}').innerText`);
+  expect(await textOf('#card-of-scans .sites')).toMatch(/Rows\s+dice\s+flock-0\s+1\s200\s+0\.812/);
+  expect(await textOf('.list')).toMatch(/Model\s+Accuracy.*flock-0\s+ready\s+digits/s);
 });
 
 it('follows what happens in the cluster', async () => {

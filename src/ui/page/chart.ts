@@ -10,7 +10,7 @@ import { metricNames, metricTitle, metricValue } from './metrics.ts';
 
 export interface Chart {
   readonly element: HTMLElement;
-  show(curves: ModelCurves, model: MarkedVersions & Pick<ShownModel, 'classes' | 'state'>): void;
+  show(curves: ModelCurves, model: MarkedVersions & Pick<ShownModel, 'classes' | 'state' | 'updates'>): void;
 }
 
 const height = 220;
@@ -134,7 +134,7 @@ export function makeChart(model: string, first: MetricName): Chart {
       classes = shown.classes;
       for (const { option, title } of options) setText(title, titleOf(option, classes));
       showVersions({ ...(servedVersion && { servedVersion }), ...(heldBack && { heldBack }) });
-      showWhyEmpty(shown.state.phase === 'Asleep' || shown.state.phase === 'ScaledToZero' ? noPods : noMeasurements);
+      showWhyEmpty(shown.updates > 0 && !['Training', 'Trained'].includes(shown.state.phase) ? noPods : noMeasurements);
       showCurves(next);
     },
   };

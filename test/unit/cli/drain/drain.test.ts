@@ -21,7 +21,11 @@ const noPlace = condition('Drained', 'False', 'UnderReplicated', 0, 'There are t
 const base = '/apis/murmuration.dev/v1alpha1';
 
 /** The namespace `default` with three validators on two machines, and an operator that says this of a cordoned one. */
-async function drain(words: readonly string[], says: readonly ReturnType<typeof condition>[]) {
+async function drain(
+  words: readonly string[],
+  says: readonly ReturnType<typeof condition>[],
+  fleets: readonly object[] = [],
+) {
   const nodes = new Map<string, ValidatorNode>();
   for (const [name, nodeName] of [
     ['flock-0', 'worker-1'],
@@ -54,7 +58,7 @@ async function drain(words: readonly string[], says: readonly ReturnType<typeof 
   await using api = await FakeApi.start({
     [`GET ${base}/validatornodes`]: list,
     [`GET ${base}/namespaces/default/validatornodes`]: list,
-    [`GET ${base}/namespaces/default/validatorfleets`]: () => ({ items: [] }),
+    [`GET ${base}/namespaces/default/validatorfleets`]: () => ({ items: fleets }),
     ...Object.fromEntries(patches),
   });
   const io = fakeIo({ folder, env: { HOME: folder } });
@@ -64,6 +68,13 @@ async function drain(words: readonly string[], says: readonly ReturnType<typeof 
 }
 
 describe('murmur drain', () => {
+  it('says once that the operator is away, and not only when its time is up', async () => {
+    const heartbeat = { time: '2000-01-01T00:00:00Z', intervalSeconds: 15 };
+    const fleets = [{ kind: 'ValidatorFleet', metadata: { name: 'flock' }, status: { heartbeat } }];
+    const { err } = await drain(['flock-2'], [waits, waits, waits, done], fleets);
+    expect(err.match(/Still waiting. OperatorAway/g)).toHaveLength(1);
+  });
+
   it('waits until others hold the chunks of a validator, and says how to undo it', async () => {
     const end = await drain(['flock-2'], [waits, waits, done]);
     expect(end).toMatchObject({ code: 0, cordoned: ['flock-2'] });
