@@ -22,6 +22,7 @@ export {
 export { Unaudited, unauditedBySpec, WorkStatus, whyUnaudited } from './model/audit.ts';
 export { AwaitedVoter, awaitedVotersText, MAX_AWAITED_VOTERS } from './model/awaited-voters.ts';
 export { BackupReport, backupFolderOf, MAX_BACKUP_MESSAGE, SavedVersion } from './model/backup.ts';
+export { isCalibrated } from './model/calibration.ts';
 export type { ClassWeights } from './model/class-weights.ts';
 export * from './model/classes.ts';
 export { DEFAULT_CODE_TIMEOUT_SECONDS, MAX_LEFT_OUT, type ModelCode } from './model/code.ts';

@@ -3,6 +3,7 @@ import {
   bestRoundLines,
   commonRoundsText,
   hasSecureSum,
+  isCalibrated,
   type Model,
   type ModelSpec,
   maxShareOf,
@@ -19,11 +20,13 @@ export function reviewRows(spec: ModelSpec, owners: number): Readonly<Record<str
   if (commonRounds === undefined) return {};
   const percent = (share: number): string => `${Number((100 * share).toFixed(1))} %`;
   const byRows = weighsByRows(spec);
+  const calibrates = isCalibrated(spec);
   if (hasSecureSum(spec)) {
     const sums = [
       'changes',
       ...(byRows ? ['numbers of rows'] : []),
       'losses',
+      ...(calibrates ? ['temperatures'] : []),
       ...(spec.code === undefined ? ['test results'] : []),
     ];
     return {
@@ -32,7 +35,7 @@ export function reviewRows(spec: ModelSpec, owners: number): Readonly<Record<str
       'others see': `only sums over all owners: of ${new Intl.ListFormat('en').format(sums)}. Of you alone: your votes, when you train or get new rows, whether you have rows and a loss, and whether a result has doubled that`,
     };
   }
-  const losses = `your losses on ${privacy === undefined ? 'your' : 'the public'} validation rows`;
+  const losses = `your losses on ${privacy === undefined ? 'your' : 'the public'} validation rows${calibrates ? ', with the temperature that suits them' : ''}`;
   return {
     rounds: 'common: all owners get the same model. Each needs release 0.6.0 or later',
     share: byRows

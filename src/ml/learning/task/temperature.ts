@@ -13,13 +13,16 @@ export interface ScoredRow {
   readonly weight: number;
 }
 
-/** The factor for all logits, 1 / temperature, that minimises the weighted cross-entropy of the rows. It is positive. */
-export function fitScale(rows: readonly ScoredRow[]): number {
+/**
+ * The factor for all logits, 1 / temperature, that minimises the weighted cross-entropy of the rows. It is positive.
+ * @param sites how many will average their factors. They share the prior, so that the mean is near the factor of all their rows
+ */
+export function fitScale(rows: readonly ScoredRow[], sites = 1): number {
   let [low, high] = [0, MAX_SCALE];
   // The loss is convex in the scale, so its slope has at most one zero.
   for (let i = 0; i < BISECTIONS; i++) {
     const scale = (low + high) / 2;
-    const slope = rows.reduce((sum, row) => sum + slopeOf(row, scale), PRIOR_PRECISION * (scale - 1));
+    const slope = rows.reduce((sum, row) => sum + slopeOf(row, scale), (PRIOR_PRECISION / sites) * (scale - 1));
     if (slope > 0) high = scale;
     else low = scale;
   }

@@ -5,7 +5,7 @@ import type { Trainee } from '../exchange/trainee.ts';
 import type { Layout } from '../model/weight-layout.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
 import type { Evaluation, ModelInit, TrainingSlot } from '../types.ts';
-import { calibrationOf, validationLossOf } from './calibrate.ts';
+import { calibrationOf, scaleFitOf, validationLossOf } from './calibrate.ts';
 import { BestWeights, type Calibrate } from './core/best-weights.ts';
 import type { Exchange, StepPolicy, Trainable } from './core/trainable.ts';
 import { type EngineRows, engineRowsOf } from './engine-rows.ts';
@@ -34,6 +34,7 @@ export class BuiltInModel implements Trainable {
   readonly compiled: Compiled;
   readonly evaluator: Evaluator;
   readonly calibrate: Calibrate | undefined;
+  readonly fitScale: Trainable['fitScale'];
   readonly tables: Tables;
   readonly rows: EngineRows;
   readonly trainingRows: TrainingRows;
@@ -65,6 +66,7 @@ export class BuiltInModel implements Trainable {
     this.rows = engineRowsOf(prepared);
     const { reference, validation, sampleOf, trainingRows } = this.rows;
     this.calibrate = calibrationOf(prepared, validation);
+    this.fitScale = scaleFitOf(prepared, validation);
     this.#validationLoss = validationLossOf(prepared);
     this.validation =
       validation &&

@@ -1,10 +1,11 @@
-import { hasCommonRounds, isOverconfident, isTabular } from '../../../api/index.ts';
+import { hasCommonRounds, hasOwnProbe, isCalibrated, isOverconfident, isTabular } from '../../../api/index.ts';
 import type { Sample } from '../../data/index.ts';
 import type { Slot } from '../model/weight-layout.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
 import { Tally } from '../task/tally.ts';
 import { fitScale, type ScoredRow } from '../task/temperature.ts';
 import type { Calibrate } from './core/best-weights.ts';
+import type { Trainable } from './core/trainable.ts';
 import { Evaluator } from './evaluator.ts';
 import type { Prepared } from './prepared.ts';
 
@@ -12,13 +13,11 @@ import type { Prepared } from './prepared.ts';
  * For a classification with the preset tabular or with `learning.privacy`: fits a temperature to the validation rows, which are public
  * with privacy. It becomes part of the last layer, so voting, serving and exports need not know of it.
  */
-export function calibrationOf({ options, compiled }: Prepared, validation: Sample | undefined): Calibrate | undefined {
+export function calibrationOf(prepared: Prepared, validation: Sample | undefined): Calibrate | undefined {
+  const { options, compiled } = prepared;
   const { spec } = options.model;
-  const isWanted = isTabular(spec)
-    ? spec.task !== 'regression'
-    : isOverconfident(spec) && spec.architecture.pretrained?.lora === undefined;
-  const offset = lastLayerOf(compiled)?.offset;
-  if (!isWanted || offset === undefined || validation === undefined) return undefined;
+  const offset = calibratedLayerOf(prepared)?.offset;
+  if (offset === undefined || validation === undefined) return undefined;
   const evaluator = new Evaluator(compiled);
   return (weights) => {
     const { scale, loss } = atBestScale(compiled, weights, validation);
@@ -29,9 +28,21 @@ export function calibrationOf({ options, compiled }: Prepared, validation: Sampl
   };
 }
 
+/** For the same models in common rounds: the factor for the last two tensors that suits the validation rows. See Learner.fitScale. */
+export function scaleFitOf(prepared: Prepared, validation: Sample | undefined): Trainable['fitScale'] {
+  const { options, compiled } = prepared;
+  if (calibratedLayerOf(prepared) === undefined || validation === undefined) return undefined;
+  // Sites that have the same rows know no more together than each of them.
+  const hasOwnRows = hasOwnProbe(options.model.spec.data);
+  return (weights, sites) => fitScale(scoredRows(compiled, weights, validation), hasOwnRows ? sites : 1);
+}
+
+const calibratedLayerOf = ({ options, compiled }: Prepared): Slot | undefined =>
+  isCalibrated(options.model.spec) ? lastLayerOf(compiled) : undefined;
+
 /**
- * The loss by which weights compete for the best version. Results of common rounds cannot be calibrated, since all members must have the
- * same bits. So private ones get the loss that they would have after a calibration.
+ * The loss by which weights compete for the best version. Common rounds calibrate a result only once it has become the best. So a
+ * private one, which is far too sure, competes with the loss that it will have then.
  */
 export function validationLossOf({ options, compiled }: Prepared): (weights: Float32Array, rows: Sample) => number {
   const { spec } = options.model;
@@ -52,16 +63,21 @@ function lastLayerOf({ layout: { slots }, task }: Compiled): Slot | undefined {
 
 const scaled = (values: Float32Array, scale: number): Float32Array => values.map((value) => scale * value);
 
+function scoredRows(compiled: Compiled, weights: Float32Array, sample: Sample): readonly ScoredRow[] {
+  const rows: ScoredRow[] = [];
+  new Evaluator(compiled).visit(weights, sample, {
+    add: (logits, label) => rows.push({ logits: logits.slice(), label, weight: compiled.task.weight(label) }),
+  });
+  return rows;
+}
+
 /** The factor for the logits that suits these rows best, and the loss with it. */
 function atBestScale(
   compiled: Compiled,
   weights: Float32Array,
   sample: Sample,
 ): { readonly scale: number; readonly loss: number } {
-  const rows: ScoredRow[] = [];
-  new Evaluator(compiled).visit(weights, sample, {
-    add: (logits, label) => rows.push({ logits: logits.slice(), label, weight: compiled.task.weight(label) }),
-  });
+  const rows = scoredRows(compiled, weights, sample);
   const scale = fitScale(rows);
   const tally = new Tally(compiled.task);
   for (const { logits, label } of rows) tally.add(scaled(logits, scale), label);

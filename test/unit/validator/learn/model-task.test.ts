@@ -46,6 +46,7 @@ function fakeLearner(init: LearnerInit, size: number, done: string[]): Learner {
     audit: undefined,
     analyze: async () => ({ rows: 0, metrics: {}, baseline: { metrics: {} } }),
     untrainedLoss: async () => 1,
+    fitScale: async () => undefined,
     renewOptimizer: async () => undefined,
     trainAlone: async () => 'none',
     validationRow: async () => undefined,

@@ -95,6 +95,10 @@ export class Core implements Handlers<typeof coreOperations> {
     return part === undefined ? this.#model.validation?.lossOf(weights) : this.#model.validatePart?.(weights, part);
   }
 
+  fitScale(snapshot: Snapshot, sites: number): number | undefined {
+    return this.#model.fitScale?.(this.weightsOf(snapshot), sites);
+  }
+
   score(snapshot?: Snapshot): Evaluation {
     return this.#model.score(this.weightsOf(snapshot));
   }

@@ -43,6 +43,14 @@ export const coreOperations = {
     movesFirstArgument: true,
     keepsWeights: true,
   }),
+  /**
+   * The factor for the last two tensors of other weights that calibrates them on the validation rows; undefined for a model that is not
+   * calibrated. @param sites how many will average their factors
+   */
+  fitScale: operation<(snapshot: Snapshot, sites: number) => number | undefined>({
+    movesFirstArgument: true,
+    keepsWeights: true,
+  }),
   /** Loss and accuracy of other weights, or of the local ones, on the reference set. The local model does not change. */
   score: operation<(snapshot?: Snapshot) => Evaluation>({ movesFirstArgument: true, keepsWeights: true }),
 

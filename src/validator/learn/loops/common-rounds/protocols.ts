@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { MAX_ROUND_VOTERS } from '../../../../api/index.ts';
 import { bytesUpTo } from '../../../../lib/codec/index.ts';
 import { uidText } from '../../../../network/membership/index.ts';
 import { bytesCodec, cborCodec, declareProtocol, only, versioned } from '../../../../network/protocol/index.ts';
@@ -10,8 +11,11 @@ import { amount, digest } from './rules/state.ts';
 const callers = only(['validator', 'seat'], 'only validators take part in rounds');
 const v = z.literal(1);
 
-/** What the sender trains, and with whom. */
-const heading = z.object({ spec: digest, tensors: digest, group: digest });
+/** What the sender trains, and with whom. For `calibrating`, see Calibrating.marks. */
+const heading = z.object({
+  ...{ spec: digest, tensors: digest, group: digest },
+  calibrating: z.string().max(MAX_ROUND_VOTERS).exactOptional(),
+});
 export type Heading = z.output<typeof heading>;
 
 const mail = z.object({ v, model: uidText, heading: heading.exactOptional(), letter: letterSchema.exactOptional() });

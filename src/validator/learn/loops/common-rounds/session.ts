@@ -2,6 +2,7 @@ import type { CommonRoundsStatus } from '../../../../api/index.ts';
 import type { StoredFile } from '../../../../lib/disk/index.ts';
 import { CodeFailedError, type Snapshot } from '../../../../ml/learning/index.ts';
 import { Wakeup } from '../../../wakeup.ts';
+import { Calibrating } from './agreement/calibrating.ts';
 import { isFollower, voterOf } from './agreement/group.ts';
 import type { Letter } from './agreement/links.ts';
 import { Member, type MemberOptions } from './agreement/member.ts';
@@ -22,7 +23,7 @@ const WATCH_MS = 500;
 
 export interface SessionOptions
   extends Omit<MemberOptions, 'exchange' | 'onSettled' | 'onAttempt'>,
-    Omit<TrainerOptions, 'member' | 'site' | 'store'> {
+    Omit<TrainerOptions, 'member' | 'site' | 'store' | 'calibrates'> {
   readonly site: Site;
   readonly heading: Heading;
   /** False if the members divide one file. */
@@ -45,22 +46,25 @@ export class Session implements CommonRounds {
   readonly #member: Member;
   readonly #trainer: Trainer;
   readonly #wakeup: Wakeup;
+  readonly #calibrating: Calibrating;
   /** Voters that have the same spec, and other tensors. */
   readonly #misfits = new Set<string>();
   /** It stays fixed, or a member that never gets to train would keep the others from stopping. */
   #arrivalAge: number | undefined;
 
   constructor(options: SessionOptions, record: MemberRecord) {
-    const { heading, send } = options;
+    const { group, keys, send } = options;
     let before = record.state;
     this.#options = options;
     this.shapes = options.shapes;
+    this.#calibrating = new Calibrating(group, keys.self);
     this.#wakeup = new Wakeup(options.rest);
     this.#member = new Member(
       {
         ...options,
         rowsAge: () => this.#ownRowsAge(),
-        exchange: async (peer, letter, signal) => this.#letterIn(peer, await send(peer, { heading, letter }, signal)),
+        exchange: async (peer, letter, signal) =>
+          this.#letterIn(peer, await send(peer, { heading: this.#heading, letter }, signal)),
         onAttempt: () => this.#trainer.wakeup.wake(),
         onSettled: ({ state }) => {
           options.onSettled(state, before);
@@ -71,7 +75,11 @@ export class Session implements CommonRounds {
       },
       record,
     );
-    this.#trainer = new Trainer({ ...options, member: this.#member });
+    this.#trainer = new Trainer({
+      ...options,
+      member: this.#member,
+      calibrates: () => this.#calibrating.isAgreed((peer) => this.#member.isPresent(peer)),
+    });
   }
 
   get status(): CommonRoundsStatus {
@@ -113,7 +121,7 @@ export class Session implements CommonRounds {
   answer(peer: string, mail: Mail): Mail {
     const received = this.#letterIn(peer, mail);
     const letter = received && this.#member.answer(peer, received);
-    return { heading: this.#options.heading, ...(letter && { letter }) };
+    return { heading: this.#heading, ...(letter && { letter }) };
   }
 
   answerCollector(peer: string, wanted: Wanted, signal: AbortSignal): Promise<Uint8Array | undefined> {
@@ -198,12 +206,18 @@ export class Session implements CommonRounds {
     return this.#arrivalAge ?? result.age;
   }
 
+  get #heading(): Heading {
+    return { ...this.#options.heading, calibrating: this.#calibrating.marks };
+  }
+
   #letterIn(peer: string, { heading: theirs, letter }: Mail): Letter | undefined {
     const { heading: ours, group } = this.#options;
     // Among owners, each checks its tensors against the agreement.
     const isMisfit = theirs?.spec === ours.spec && theirs.tensors !== ours.tensors && group.ownSeats.length === 0;
     if (isMisfit && voterOf(group, peer) !== undefined) this.#misfits.add(peer);
     else if (theirs !== undefined) this.#misfits.delete(peer);
-    return theirs?.group === ours.group ? letter : undefined;
+    if (theirs?.group !== ours.group) return undefined;
+    this.#calibrating.hear(peer, theirs.calibrating);
+    return letter;
   }
 }

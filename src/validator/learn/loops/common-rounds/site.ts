@@ -1,6 +1,7 @@
 import { dropOldest, free } from '../../../../lib/base/index.ts';
 import type { PartitionSlot } from '../../../../ml/data/index.ts';
 import type { Learner, Snapshot, Updated } from '../../../../ml/learning/index.ts';
+import { roundScale } from './rules/calibration.ts';
 import { isHarmful } from './rules/defence.ts';
 import type { Losses } from './rules/figures.ts';
 import type { Contribution } from './rules/parts.ts';
@@ -25,7 +26,7 @@ export type SiteLearner = Pick<
   | 'trainedWeights'
   | 'saveTrained'
 > &
-  Partial<Pick<Learner, 'renewOptimizer' | 'untrainedLoss' | 'analyze' | 'trainAlone'>>;
+  Partial<Pick<Learner, 'renewOptimizer' | 'untrainedLoss' | 'analyze' | 'trainAlone' | 'fitScale'>>;
 
 export interface SiteOptions {
   readonly learner: SiteLearner;
@@ -41,10 +42,14 @@ export interface SiteOptions {
   readonly onMeasured?: (result: Result, loss: number) => void;
 }
 
+const keyOf = ({ digest }: Result, isOfHarm: boolean): string => `${digest} ${isOfHarm}`;
+
 /** The own rows in common rounds: trains and measures stored weights with the learner. Each method rejects if that fails. */
 export class Site {
   readonly #options: SiteOptions;
   readonly #losses = new Map<string, number>();
+  /** The result that was last compared with the best. */
+  #compared: { readonly age: number; readonly loss: number } | undefined;
 
   constructor(options: SiteOptions) {
     this.#options = options;
@@ -68,13 +73,22 @@ export class Site {
     return isEmpty ? {} : { weights: await this.#storeTrained(), ...(rows !== undefined && { rows }) };
   }
 
-  async measure({ result, contest, best }: State): Promise<Losses> {
+  /** @param withScale also fits the factor that calibrates the result, if the model has one */
+  async measure({ result, contest, best, members }: State, withScale = false): Promise<Losses> {
+    // Best weights keep the loss that they had before their calibration. Otherwise a better result could lose against them.
+    if (best !== undefined && best.age === this.#compared?.age)
+      this.#losses.set(keyOf(best, false), this.#compared.loss);
     const { digest } = contest ?? best ?? result;
     const isOfHarm = contest !== undefined && this.#options.ranksOnly;
     const rival = await this.#lossOf({ ...result, digest, age: (contest ? result : (best ?? result)).age }, isOfHarm);
     const loss = await this.#lossOf(result, isOfHarm);
-    if (contest === undefined) this.#options.onMeasured?.(result, loss);
-    return { rival, result: loss };
+    if (contest !== undefined) return { rival, result: loss };
+    this.#compared = { age: result.age, loss };
+    this.#options.onMeasured?.(result, loss);
+    const { learner } = this.#options;
+    const fit = async (weights: Snapshot) => learner.fitScale?.(weights, Math.max(1, members.length));
+    const scale = withScale && learner.code === undefined ? await this.lend(result, fit) : undefined;
+    return { rival, result: loss, ...(scale !== undefined && { scale: roundScale(scale) }) };
   }
 
   /** With masks: whether the last result does harm on the own rows. */
@@ -118,7 +132,7 @@ export class Site {
   /** @param isOfHarm asks for the plain loss, on the reference set */
   async #lossOf(result: Result, isOfHarm: boolean): Promise<number> {
     const { learner, part } = this.#options;
-    const key = `${result.digest} ${isOfHarm}`;
+    const key = keyOf(result, isOfHarm);
     const measure = async (weights: Snapshot): Promise<number | undefined> =>
       isOfHarm ? (await learner.score(weights)).loss : learner.validate(weights, part);
     const loss = this.#losses.get(key) ?? (await this.lend(result, measure)) ?? Number.NaN;

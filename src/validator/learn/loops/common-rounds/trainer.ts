@@ -36,6 +36,8 @@ export interface TrainerOptions extends Pick<World, 'sleep' | 'monotonic'> {
   readonly isPaused: () => boolean;
   /** Whether the privacy budget has no step left. */
   readonly isSpent: () => boolean;
+  /** Whether the others take a factor for calibration with the losses. */
+  readonly calibrates: () => boolean;
   /** Of the newest version, or 0. */
   readonly certifiedHeight: () => number;
   /** Lets the code count its rounds from this age. */
@@ -78,7 +80,7 @@ export class Trainer {
 
   /** @returns when to look again, unless the round ends */
   async #work(state: State, signal: AbortSignal): Promise<number> {
-    const { member, site, rules, isPaused, isSpent } = this.#options;
+    const { member, site, rules, isPaused, isSpent, calibrates } = this.#options;
     const { attempt } = member;
     const isEnd = hasEnded(state, rules, member.rowsAge);
     if (attempt !== undefined && attempt !== this.#attempt) await this.#beginAgain(attempt);
@@ -93,7 +95,7 @@ export class Trainer {
     if (canTrain && isPaused()) return RECHECK_AT_REST_MS;
     const harm = (await site.isHarmed(state)) && ({ isHarmed: true } as const);
     const trained = canTrain ? await this.#train(state, signal) : undefined;
-    give({ ...(trained ?? { losses: await site.measure(state) }), ...harm });
+    give({ ...(trained ?? { losses: await site.measure(state, calibrates()) }), ...harm });
     return RECHECK_AT_REST_MS;
   }
 
@@ -115,9 +117,9 @@ export class Trainer {
 
   /** Undefined if the code turns out to have nothing left. */
   async #train(state: State, signal: AbortSignal): Promise<Contribution | undefined> {
-    const { site, rules, monotonic, sleep, waitMilliseconds, isAdaptive, onTrained } = this.#options;
+    const { site, rules, monotonic, sleep, waitMilliseconds, isAdaptive, onTrained, calibrates } = this.#options;
     const began = monotonic();
-    const figures = isCompared(state, rules) && { losses: await site.measure(state) };
+    const figures = isCompared(state, rules) && { losses: await site.measure(state, calibrates()) };
     this.#hasTrained = true;
     const trained = await site.train();
     if (trained.weights === undefined) return undefined;

@@ -161,7 +161,7 @@ export class Member {
     const { group, keys, monotonic } = this.#options;
     const { since } = this.#own ?? this.#attempt;
     if (this.#own === undefined && this.attempt !== undefined) return undefined;
-    const isPresent = (peer: string): boolean => this.#presence.isPresent(peer, monotonic());
+    const isPresent = (peer: string): boolean => this.isPresent(peer);
     const voters = group.voters.map(({ peerId }) => peerId);
     const absent = voters.filter((peer) => !isPresent(peer));
     // A seat that stops in the middle of a sum holds up the votes of others too, who are not to blame.
@@ -173,6 +173,10 @@ export class Member {
       : [];
     const peers = (reasons.find((some) => some.length > 0) ?? absent).filter((peer) => peer !== keys.self);
     return { since, peers, lacksQuorum: !haveQuorum(group, isPresent) };
+  }
+
+  isPresent(peer: string): boolean {
+    return this.#presence.isPresent(peer, this.#options.monotonic());
   }
 
   /** It is dropped if the round after that state is over, or the attempt for which it was begun. */
@@ -272,7 +276,7 @@ export class Member {
     const { group, keys, rules, monotonic, isConvicted, askCollector, onCollectorsFailed, overdueMs } = this.#options;
     const options = {
       ...{ ...this.#downloads, group, rules, self: keys.self, notary: this.notary, last: this.decision?.state },
-      ...{ askCollector, onCollectorsFailed, overdueMs, coin: this.#coin },
+      ...{ askCollector, onCollectorsFailed, overdueMs, shapes: this.#options.shapes, coin: this.#coin },
       awaits: (peer: string, since: number) => !isConvicted(peer) && this.#presence.awaits(peer, since, monotonic()),
       onDelivered: (peer: string) => this.#presence.delivered(peer),
       onChange: () => this.#wakeup.wake(),

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { MAX_ROUND_VOTERS } from '../../../../../api/index.ts';
 import { bytesUpTo, decodeChecked, encode, unlessMalformed } from '../../../../../lib/codec/index.ts';
+import { MAX_SCALE } from '../rules/calibration.ts';
 import { MAX_ROWS } from '../rules/parts.ts';
 import { amount, digest, idOf, loss, stateSchema } from '../rules/state.ts';
 import { TOTAL_NAMES, totalsSchema } from '../rules/test-totals.ts';
@@ -54,7 +55,9 @@ const noteSchema = z.discriminatedUnion('kind', [
     start: stateSchema.exactOptional(),
     weights: digest.exactOptional(),
     rows: z.int().min(0).max(MAX_ROWS).exactOptional(),
-    losses: z.object({ result: loss, rival: loss }).exactOptional(),
+    losses: z
+      .object({ result: loss, rival: loss, scale: z.number().positive().max(MAX_SCALE).exactOptional() })
+      .exactOptional(),
     rowsAge: amount.exactOptional(),
     /** Present if the author can be a collector: the digest of its coin, and the length of its change. See collection.ts. */
     coin: digest.exactOptional(),
@@ -78,7 +81,7 @@ const noteSchema = z.discriminatedUnion('kind', [
     start: stateSchema.exactOptional(),
     after: digest.exactOptional(),
     rowsAge: amount.exactOptional(),
-    ...{ trains: flag, hasRows: flag, measures: flag, isHarmed: flag },
+    ...{ trains: flag, hasRows: flag, measures: flag, calibrates: flag, isHarmed: flag },
     tests: z.array(z.enum(TOTAL_NAMES)).max(TOTAL_NAMES.length).exactOptional(),
   }),
   /** These four are explained in voting.ts. */

@@ -1,10 +1,11 @@
 import { nextState, openingState } from '../rules/next-state.ts';
-import { type Contribution, type Part, pool, type Term } from '../rules/parts.ts';
+import { type Average, type Contribution, type Part, pool, type Term } from '../rules/parts.ts';
 import { digestsOf, idOf, type RunRules, type State } from '../rules/state.ts';
 import { addTotals } from '../rules/test-totals.ts';
 import { addChanges, distanceOf } from '../weights/arithmetic.ts';
 import { type DownloadsOptions, obtain } from '../weights/downloads.ts';
 import { serverStep } from '../weights/server-step.ts';
+import { type Shapes, scaleLastLayer } from '../weights/tensors.ts';
 import { type Group, voterOf } from './group.ts';
 import type { Signed } from './notes.ts';
 
@@ -16,6 +17,7 @@ export interface OffersOptions extends DownloadsOptions {
   readonly group: Group;
   readonly self: string;
   readonly rules: RunRules;
+  readonly shapes: Shapes;
   /** The result of the last round; undefined in round 0. */
   readonly last: State | undefined;
   /** Runs work in the background, until the round ends or the returned function is called. */
@@ -126,12 +128,14 @@ export class Offers {
     add?: (terms: readonly Term[]) => Promise<string>,
   ): Promise<State | undefined> {
     const { last, rules, store } = this.#options;
-    if (last !== undefined)
-      return nextState(last, offers, rules, async (terms) => {
+    if (last !== undefined) {
+      const step: Average = async (terms) => {
         const [base, { moments }] = [last.result.digest, last];
         const average = await (add?.(terms) ?? addChanges(store, base, terms));
         return rules.server ? serverStep(store, rules.server, { base, average, moments }) : { digest: average };
-      });
+      };
+      return nextState(last, offers, rules, step, (digest, factor) => scaleLastLayer(this.#options, digest, factor));
+    }
     const starts = offers.flatMap(({ name, start, length }) => (start && length === 0 ? { name, state: start } : []));
     return openingState(starts, rules);
   }
@@ -146,7 +150,10 @@ export class Offers {
     return {
       ...(terms.length > 0 && { weights: await addChanges(store, last.result.digest, terms) }),
       ...(rows !== undefined && { rows }),
-      ...(losses && { losses }),
+      // Only the seat knows whether all voters take a factor.
+      ...(losses && {
+        losses: own.losses?.scale === undefined ? { result: losses.result, rival: losses.rival } : losses,
+      }),
       ...(all.some(({ isHarmed }) => isHarmed) && { isHarmed: true }),
       ...(all.some(({ totals }) => totals) && { totals: addTotals(all.map(({ totals }) => totals)) }),
     };

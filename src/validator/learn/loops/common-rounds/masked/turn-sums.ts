@@ -1,11 +1,13 @@
 /** Turns the own work into the vectors of a turn, and their totals into figures and weights. */
 import { MAX_ROUND_VOTERS } from '../../../../../api/index.ts';
+import type { ScaleLast } from '../rules/calibration.ts';
 import type { Declared, Summing, SumsOfTurn } from '../rules/masked-state.ts';
 import { type Contribution, MAX_ROWS } from '../rules/parts.ts';
 import { type RunRules, type State, type Stepped, withinLimits } from '../rules/state.ts';
 import { type TestTotals, type TotalName, totalsFrom } from '../rules/test-totals.ts';
 import { serverStep } from '../weights/server-step.ts';
 import type { WeightStore } from '../weights/store.ts';
+import { type Shapes, scaleLastLayer } from '../weights/tensors.ts';
 import { type Change, scaleOf } from './change.ts';
 import { TurnError } from './masks.ts';
 import { decodeWide, encodeWide, NARROW, numberOf, WIDE } from './rings.ts';
@@ -29,6 +31,7 @@ export interface TurnSumsOptions {
   readonly sums: Sums;
   readonly work: Work;
   readonly store: WeightStore;
+  readonly shapes: Shapes;
   readonly rules: RunRules;
   /** Undefined in round 0. */
   readonly last: State | undefined;
@@ -45,17 +48,21 @@ export class TurnSums implements SumsOfTurn<Seat> {
   }
 
   async figures(summing: Summing<Seat>): ReturnType<SumsOfTurn<Seat>['figures']> {
-    const { counted, byRows, withLosses, withBounds } = summing;
+    const { counted, byRows, withLosses, withScale, withBounds } = summing;
     const { self, work } = this.#options;
     const seat = counted.find(({ author }) => author === self);
     const share = 1 / counted.filter(({ name }) => name === seat?.name).length;
-    const losses = withLosses ? [work.losses?.result ?? 0, work.losses?.rival ?? 0] : [];
+    const own = work.losses ?? { result: 0, rival: 0 };
+    const losses = withLosses ? [own.result, own.rival, ...(withScale ? [own.scale ?? 0] : [])] : [];
     const weight = seat === undefined ? 0 : byRows ? (work.rows ?? 0) : share;
     const all = await this.#addSmall(weight, losses, withBounds);
     this.#warnOfGaps(counted);
-    const [result, rival] = all.means.map(withinLimits);
-    return { weight: all.weight, ...(result !== undefined && rival !== undefined && { losses: { result, rival } }) };
+    const [result, rival, scale] = all.means.map(withinLimits);
+    if (result === undefined || rival === undefined) return { weight: all.weight };
+    return { weight: all.weight, losses: { result, rival, ...(scale !== undefined && { scale }) } };
   }
+
+  readonly scaleLast: ScaleLast = (digest, factor) => scaleLastLayer(this.#options, digest, factor);
 
   async average(): Promise<Stepped> {
     const { store, rules, last } = this.#options;

@@ -14,7 +14,6 @@ import { digestsOf, type State, stateSchema } from '../rules/state.ts';
 import { namesIn } from '../rules/test-totals.ts';
 import { distanceOf } from '../weights/arithmetic.ts';
 import { obtain } from '../weights/downloads.ts';
-import type { Shapes } from '../weights/tensors.ts';
 import { Change } from './change.ts';
 import { TurnError, TurnKey } from './masks.ts';
 import { Sums, type SumsOptions } from './sums.ts';
@@ -23,7 +22,6 @@ import { TurnSums, type Work } from './turn-sums.ts';
 export interface TurnOptions
   extends Omit<RoundOptions, 'coin' | 'overdueMs' | 'onCollectorsFailed' | 'awaits'>,
     Pick<SumsOptions, 'monotonic' | 'absentMs'> {
-  readonly shapes: Shapes;
   /** Where this member would begin, and whether its weights have never been settled. Only round 0 uses it. */
   readonly start: { readonly state: State; readonly isOwn: boolean };
   readonly warn: (sentence: string) => void;
@@ -147,6 +145,7 @@ export class Turn {
       ...(trains && { trains }),
       ...(rows ? { hasRows: true } : {}),
       ...(losses && isMeasured(losses) && { measures: true }),
+      ...(losses?.scale !== undefined && { calibrates: true }),
       ...(isHarmed && { isHarmed }),
       ...(totals && { tests: namesIn(totals) }),
     };

@@ -17,6 +17,8 @@ export interface Losses {
   readonly result: number;
   /** Of the plain average in a contest, and otherwise of the best weights. */
   readonly rival: number;
+  /** The factor for the logits of the result that suits these rows. See calibration.ts. */
+  readonly scale?: number;
 }
 
 export interface Figures extends Losses, Weighed {
@@ -29,7 +31,7 @@ export const isMeasured = ({ result, rival }: Losses): boolean => result < MAX_L
 const gainOf = ({ result, rival }: Losses): number => rival - result;
 
 /** The mean by shares, in which the largest value counts at most `lead` times the next one. */
-function boundedMean(figures: readonly Figures[], value: (one: Figures) => number, lead: number): number {
+export function boundedMean(figures: readonly Figures[], value: (one: Figures) => number, lead: number): number {
   const sizes = figures.map((one) => Math.abs(value(one))).sort((a, b) => b - a);
   const bound = figures.length < MIN_FOR_MAJORITY ? Number.POSITIVE_INFINITY : lead * (sizes[1] ?? 0);
   return meanOf(figures, (one) => Math.max(-bound, Math.min(bound, value(one))));

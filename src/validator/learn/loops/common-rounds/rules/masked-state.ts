@@ -4,6 +4,7 @@
  * No seat can change how much another counts, since two sums with other shares can be solved for the changes of two owners.
  */
 import { MAX_HARMFUL_ROUNDS } from '../../../../../api/index.ts';
+import { calibrated, type ScaleLast } from './calibration.ts';
 import type { Figures, Losses } from './figures.ts';
 import { closed, compared, resumed } from './next-state.ts';
 import {
@@ -28,6 +29,7 @@ export interface Declared {
   readonly trains?: true;
   readonly hasRows?: true;
   readonly measures?: true;
+  readonly calibrates?: true;
   readonly isHarmed?: true;
   /** Present once the run has ended. */
   readonly tests?: readonly TotalName[];
@@ -40,6 +42,8 @@ export interface Summing<Seat extends Declared> {
   /** Otherwise each owner counts the same. */
   readonly byRows: boolean;
   readonly withLosses: boolean;
+  /** It counts only with the losses. */
+  readonly withScale: boolean;
   readonly withBounds: boolean;
 }
 
@@ -49,6 +53,7 @@ export interface SumsOfTurn<Seat extends Declared> {
   figures(summing: Summing<Seat>): Promise<{ readonly weight: number; readonly losses?: Losses }>;
   /** The average of the changes, or what the server optimizer makes of it. */
   average(): Promise<Stepped>;
+  readonly scaleLast: ScaleLast;
   totals(names: readonly TotalName[]): Promise<TestTotals>;
   /** Tells why a sum is left out. */
   warn(sentence: string): void;
@@ -93,7 +98,8 @@ export async function nextMaskedState<Seat extends Declared>(
     const { losses } = summing.withLosses && rowless.length === 0 ? await sums.figures(summing) : {};
     // Undone rounds have an age, but their weights are still the first.
     const isUntrained = last.best === undefined && last.result.members.length === 0;
-    return isUntrained ? { ...passed, isOver: true } : closed(passed, figuresOf(losses), rules);
+    if (isUntrained) return { ...passed, isOver: true };
+    return calibrated(last, closed(passed, figuresOf(losses), rules), figuresOf(losses), sums.scaleLast);
   }
   const rowless = rowlessOf(seats.filter(({ trains }) => trains));
   if (rowless.length > 0)
@@ -129,7 +135,7 @@ async function averaged<Seat extends Declared>(
   const { age, ...earlier } = last.result;
   const before = { ...earlier, ...(last.moments && { moments: last.moments }) };
   return {
-    ...judged,
+    ...(await calibrated(last, judged, figuresOf(losses), sums.scaleLast)),
     result: { digest, age: age + rules.steps, members: state.members.map(({ name }) => name) },
     ...(moments && { moments }),
     summed: { ...summed, before, ...(summing.byRows && { rows: Math.round(weight) }) },
@@ -144,6 +150,7 @@ const summingOf = <Seat extends Declared>(counted: readonly Seat[], withBounds: 
   counted,
   byRows: counted.every(({ hasRows }) => hasRows),
   withLosses: counted.every(({ measures }) => measures),
+  withScale: counted.every(({ calibrates }) => calibrates),
   withBounds,
 });
 

@@ -1,5 +1,6 @@
 /** The result of a round. It depends only on the last state and on the parts, so all members get the same. */
 import { MAX_LOSS, MAX_ROUND_VOTERS } from '../../../../../api/index.ts';
+import { calibrated, type ScaleLast } from './calibration.ts';
 import { keepsPlain, shorteningOf } from './defence.ts';
 import { commonLoss, type Figures, isBetter, isMeasured } from './figures.ts';
 import { type Average, type Part, type Pooled, pool } from './parts.ts';
@@ -59,13 +60,17 @@ export async function nextState(
   parts: readonly Part[],
   rules: RunRules,
   average: Average,
+  scaleLast: ScaleLast = async (digest) => digest,
 ): Promise<State> {
   const members = [...Map.groupBy(parts, ({ name }) => name)].map(([name, own]) => ({ name, ...pool(own) }));
   const state = { ...last, round: last.round + 1 };
   if (state.contest !== undefined) return afterContest(state, figuresOf(state, members), rules);
   const trained = members.filter(({ terms }) => terms.length > 0);
   const areTooFew = trained.length <= Math.min(rules.distrusted, members.length / 2);
-  if (areTooFew || isClosing(state, rules)) return closed(state, figuresOf(state, members), rules);
+  if (areTooFew || isClosing(state, rules)) {
+    const figures = figuresOf(state, members);
+    return calibrated(last, closed(state, figures, rules), figures, scaleLast);
+  }
 
   const trainers = trainersOf(trained, rules);
   const rowsAge = latestRowsAge(
@@ -74,8 +79,9 @@ export async function nextState(
     [state, ...parts].map((one) => one.rowsAge ?? 0),
   );
   const counted = { ...state, rowsAge, members: participationAfter(state, members, trainers) };
+  const figures = figuresOf(counted, members);
   const judged = isCompared(last, rules)
-    ? compared(counted, figuresOf(counted, members), rules, reachesHeight(last, rules))
+    ? await calibrated(last, compared(counted, figures, rules, reachesHeight(last, rules)), figures, scaleLast)
     : counted;
   return resumed(last, counted, rules) ?? averaged(judged, trainers, rules, average);
 }

@@ -1,4 +1,5 @@
 /** What validators bring to a round, and how those of one member add up. Pure. */
+import { roundScale } from './calibration.ts';
 import type { Losses } from './figures.ts';
 import { meanOf, sharesByRows, sum } from './shares.ts';
 import { type Stepped, withinLimits } from './state.ts';
@@ -53,13 +54,16 @@ function byRows<T extends Part>(parts: readonly T[]): readonly (T & { readonly s
 export function pool(parts: readonly Part[]): Pooled {
   const trained = byRows(parts.filter(({ weights, length }) => weights !== undefined && Number.isFinite(length)));
   const measured = byRows(parts.filter(({ losses }) => losses !== undefined));
-  const lossOf = (which: keyof Losses): number => withinLimits(meanOf(measured, ({ losses }) => losses?.[which] ?? 0));
+  const lossOf = (which: 'result' | 'rival'): number =>
+    withinLimits(meanOf(measured, ({ losses }) => losses?.[which] ?? 0));
+  const fitted = byRows(parts.filter(({ losses }) => losses?.scale !== undefined));
+  const scale = fitted.length > 0 && { scale: roundScale(meanOf(fitted, ({ losses }) => losses?.scale ?? 1)) };
   const rows = trained.flatMap((part) => part.rows ?? []);
   return {
     terms: trained.map(({ weights = '', share }) => ({ digest: weights, factor: share })),
     length: sum(trained.map(({ share, length }) => share * length)),
     rows: rows.length === 0 ? undefined : Math.min(MAX_ROWS, sum(rows)),
-    losses: measured.length === 0 ? undefined : { result: lossOf('result'), rival: lossOf('rival') },
+    losses: measured.length === 0 ? undefined : { result: lossOf('result'), rival: lossOf('rival'), ...scale },
     isRefused: parts.some(({ length }) => !Number.isFinite(length)),
   };
 }
