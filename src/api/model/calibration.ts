@@ -1,6 +1,6 @@
+import { isTabular } from './architecture.ts';
 import type { ModelSpec } from './model.ts';
 import { isOverconfident } from './privacy.ts';
-import { isTabular } from './tabular.ts';
 
 /** Whether the best weights get a temperature, if they end with a layer `Dense`. See ADR 65. */
 export const isCalibrated = (spec: Pick<ModelSpec, 'task' | 'code' | 'architecture' | 'learning'>): boolean =>

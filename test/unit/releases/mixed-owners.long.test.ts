@@ -8,11 +8,12 @@ import { hasHistory, previousValidator } from './sources.ts';
 const LEARNING = { waitMilliseconds: 200, localSteps: 40 };
 
 test.runIf(hasHistory()).each([
-  { way: 'by gossip', learning: LEARNING },
-  { way: 'in common rounds', learning: { ...LEARNING, commonRounds: {} } },
-])('a joint network keeps training $way while its owners upgrade one by one', async ({ learning }) => {
+  { way: 'by gossip', learning: LEARNING, preset: 'logistic' },
+  // This preset is calibrated, with a figure that the earlier release would refuse.
+  { way: 'in common rounds', learning: { ...LEARNING, commonRounds: {} }, preset: 'tabular' },
+])('a joint network keeps training $way while its owners upgrade one by one', async ({ learning, preset }) => {
   const old = await previousValidator(await folder());
-  await using consortium = new Consortium(agreedModel({ ...WARDS, learning }));
+  await using consortium = new Consortium(agreedModel({ ...WARDS, architecture: { preset }, learning }));
   const owners = [
     await consortium.owner('a', 'dials', [patients(1, 400)]),
     await consortium.owner('b', 'exposed', [patients(2, 400)]),
