@@ -1,9 +1,10 @@
 /** Fleets, validators and private Models are deleted with default settings. What had no other copy is there afterwards, and nothing else. */
-import { readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { PersistentVolumeClaim, Secret } from '../../src/lib/kube/index.ts';
 import { type Model, ValidatorNode } from '../../src/operator/kinds.ts';
+import { numpyPython } from '../code/python.ts';
 import { patient } from '../time-limits.ts';
 import { condition, eventually, Home } from './cluster.ts';
 import { adviceOf, loansCsv, lossSteps, object } from './losses.ts';
@@ -94,6 +95,32 @@ describe('a Model whose fleet is deleted', { timeout: patient(600_000) }, () => 
     await areLeft();
     await shell('kubectl delete mdl loans');
   });
+});
+
+test('the outputs of code outlast a replaced validator and a smaller fleet', {
+  timeout: patient(600_000),
+}, async () => {
+  const script = [
+    'import numpy as np, murmuration',
+    'train = lambda w, round: murmuration.Trained({"w": (w["w"] + 1) / 2}, rows=100)',
+    'murmuration.serve({"w": np.zeros(4)}, train, lambda w: {"loss": float(((w["w"] - 1) ** 2).sum())}, rounds=2)',
+    '(murmuration.outputs() / "result.txt").write_text("a week of work")',
+  ];
+  await mkdir(join(home.folder, 'code'));
+  await writeFile(join(home.folder, 'code/train.py'), script.join('\n'));
+  await shell(`murmur train code/train.py --name mine --python "${await numpyPython()}"`);
+  await shell(`kubectl patch mdl mine --type merge -p '{"spec":{"shards":{"replicas":1}}}'`);
+  await shell('kubectl delete vn trainers-0 && kubectl scale vf trainers --replicas=1');
+  await modelWhere('mine', 'to name the kept files', ({ status }) =>
+    status?.warnings?.some((one) => /of trainers-1 are on kept volumes.*scale that fleet up/.test(one)),
+  );
+  await shell('kubectl scale vf trainers --replicas=2');
+  await eventually('both files to be pulled', 120, async () => {
+    const files = await shell('rm -rf mine; murmur pull mine >/dev/null 2>&1; ls mine/outputs/*/result.txt');
+    return files.trim().split('\n').length === 2;
+  });
+  await shell('kubectl delete vf trainers --cascade=foreground && kubectl delete mdl mine');
+  await areLeft();
 });
 
 describe('a private Model', { timeout: patient(600_000) }, () => {

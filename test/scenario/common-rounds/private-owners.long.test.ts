@@ -4,7 +4,7 @@ import { gunzipSync } from 'node:zlib';
 import { expect, onTestFinished, test } from 'vitest';
 import { Pod } from '../../../src/lib/kube/index.ts';
 import { DIGITS } from '../../unit/ml/learning/fleet.ts';
-import { freePort, Home } from '../cluster.ts';
+import { eventually, freePort, Home } from '../cluster.ts';
 import { lossSteps, object } from '../losses.ts';
 
 const STEPS = 400;
@@ -60,4 +60,17 @@ test('network train ends with one private version, although an owner loses steps
     spentSteps: STEPS,
   });
   await run(south, 'network verify @report.html');
+
+  // Nobody else has a copy once south is gone. North's objects are pruned, and applied again.
+  await south.done('cluster', '--stop');
+  const { shell, modelWhere } = lossSteps(() => north);
+  const key = () => shell(`kubectl get vn flock-0 -o jsonpath='{.status.stake.publicKey}'`);
+  const before = await key();
+  await shell(`kubectl get net,vf -o yaml | grep -vE '^ +(uid|resourceVersion):' > pruned.yaml`);
+  await shell('kubectl delete net,mdl --all');
+  await eventually('the seat to drop the model', 60, async () => (await north.status('flock-0')).models.length === 0);
+  await shell('kubectl delete vf --all --cascade=foreground && kubectl apply -f pruned.yaml');
+  const { status } = await modelWhere('digits', 'to be served', (one) => one.status?.servedVersion);
+  expect([await key(), status?.privacy?.spentSteps]).toEqual([before, STEPS]);
+  await run(north, `pull digits --version ${ofNorth.version.cid} --out @again`);
 });
