@@ -128,9 +128,13 @@ test('the model survives the deletion of all validators at once while they run',
   await expectAllReplaced(await Promise.all(FLOCK.map(deleteValidator)));
 });
 
-test('the deletion of a sleeping fleet ends', async () => {
+test('the deletion of a sleeping fleet ends, and its volumes go with the Model', async () => {
   await fleetIs('Asleep');
   await home.client.delete(ValidatorFleet, { namespace, name: 'flock' });
   for (const name of FLOCK) await nodeWhere(name, 'to be gone', (node) => node === undefined);
-  expect((await home.client.list(PersistentVolumeClaim, { namespace })).items).toEqual([]);
+  const volumes = async () => (await home.client.list(PersistentVolumeClaim, { namespace })).items.length;
+  expect(await volumes()).toBe(FLOCK.length);
+  for (const { metadata } of (await home.client.list(Model, { namespace })).items)
+    await home.client.delete(Model, { namespace, name: metadata.name });
+  await eventually('the volumes to go', 60, async () => (await volumes()) === 0);
 });
