@@ -39,12 +39,6 @@ export function epsilonOfRuns(
   return Math.max(0, Math.min(...ORDERS.map((order, i) => epsilonOf(rdpAt(i), order, delta))));
 }
 
-/** Returns epsilon as a function of the number of steps. That function is cheap. */
-export function accountantOf(mechanism: Mechanism): (steps: number) => number {
-  const cost = costOf(mechanism);
-  return (steps) => epsilonOfRuns([{ cost, steps }], mechanism.delta);
-}
-
 /** The least noise multiplier with which the steps cost at most `epsilon`. @throws RangeError if there is none */
 export function noiseMultiplierFor(
   { epsilon, steps }: { readonly epsilon: number; readonly steps: number },

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { accountantOf, noiseMultiplierFor } from '../../../../../src/ml/learning/privacy/accountant.ts';
+import { noiseMultiplierFor } from '../../../../../src/ml/learning/privacy/accountant.ts';
 import { composedEpsilon } from '../../../../../src/ml/learning/privacy/budget.ts';
 
 describe('the accountant', () => {
@@ -18,7 +18,7 @@ describe('the accountant', () => {
   ])(
     'agrees with dp-accounting 0.6.0 at rate %d, noise %d and %d steps',
     (samplingRate, noiseMultiplier, steps, delta, epsilon) => {
-      expect(accountantOf({ samplingRate, noiseMultiplier, delta })(steps) / epsilon).toBeCloseTo(1, 4);
+      expect(composedEpsilon([{ samplingRate, noiseMultiplier, steps }], delta) / epsilon).toBeCloseTo(1, 4);
     },
   );
 
@@ -57,7 +57,9 @@ describe('the accountant', () => {
   it.each([0.1, 3])('finds the least noise that costs at most epsilon %d', (epsilon) => {
     const sampling = { samplingRate: 0.02, delta: 1e-5 };
     const noiseMultiplier = noiseMultiplierFor({ epsilon, steps: 1000 }, sampling);
-    expect(accountantOf({ ...sampling, noiseMultiplier })(1000)).toBeLessThanOrEqual(epsilon);
-    expect(accountantOf({ ...sampling, noiseMultiplier: noiseMultiplier - 0.001 })(1000)).toBeGreaterThan(epsilon);
+    const costWith = (noise: number) =>
+      composedEpsilon([{ ...sampling, noiseMultiplier: noise, steps: 1000 }], sampling.delta);
+    expect(costWith(noiseMultiplier)).toBeLessThanOrEqual(epsilon);
+    expect(costWith(noiseMultiplier - 0.001)).toBeGreaterThan(epsilon);
   });
 });
