@@ -18,6 +18,7 @@ beforeAll(async () => {
   await writeFile(join(home.folder, 'loans.csv'), loansCsv());
   await writeFile(join(home.folder, 'ask.csv'), 'income,debt\n0.9,0.1\n');
   await home.done('up', '--cluster', 'embedded', '--no-manifest');
+  await shell(`kubectl create configmap rows --from-file=data.csv=${join(process.cwd(), 'data/digits.csv.gz')}`);
 }, patient(300_000));
 afterAll(() => home.remove());
 
@@ -148,7 +149,6 @@ describe('a private Model', { timeout: patient(600_000) }, () => {
       join(home.folder, 'all.json'),
       object('Model', 'mail', spec) + object('ValidatorFleet', 'tern', fleet),
     );
-    await shell(`kubectl create configmap rows --from-file=data.csv=${join(process.cwd(), 'data/digits.csv.gz')}`);
     await shell('kubectl apply -f all.json');
     const first = await isDone('mail');
     expect(first.status?.privacy).toMatchObject({ spentSteps: 100, spentByRows: first.status?.privacy?.spentEpsilon });
@@ -188,6 +188,28 @@ describe('a private Model', { timeout: patient(600_000) }, () => {
     await home.apply(object('Model', 'mail', spec));
     await hasReason('mail', 'Ready', 'PrivacyBudgetExceeded');
   });
+});
+
+test('down --cluster current asks once, and leaves only the ledger of a private Model', {
+  timeout: patient(300_000),
+}, async () => {
+  const spec = {
+    data: { source: { builtin: 'digits' }, partition: 'own' },
+    learning: { privacy: { epsilon: '3', steps: 100, otherRows: 'post' } },
+  };
+  const fleet = { replicas: 1, template: { spec: { data: { configMap: 'rows' } } } };
+  await writeFile(
+    join(home.folder, 'post.yaml'),
+    `${object('Model', 'post', spec)}\n---\n${object('ValidatorFleet', 'tern', fleet)}`,
+  );
+  await shell('kubectl apply -f post.yaml');
+  await modelWhere('post', 'to have a version', ({ status }) => status?.version);
+  const down = 'murmur down --cluster current --manifest post.yaml';
+  await expect(shell(down)).rejects.toThrow('the Model post');
+  await shell(`${down} --yes`);
+  await areLeft();
+  expect(await shell('kubectl get configmap murmuration-privacy-ledger -o yaml')).toContain('"model":"post"');
+  await home.done('up', '--no-manifest');
 });
 
 test('a namespace with a Model and its fleet can still be deleted', { timeout: patient(300_000) }, async () => {

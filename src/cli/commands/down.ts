@@ -1,10 +1,11 @@
 import { existsSync } from 'node:fs';
+import { LABELS } from '../../api/index.ts';
 import { type Connection, connect, useConnection, withConnection } from '../../client/cluster/connection.ts';
 import { kubeconfigOf, loadKubeConfig, namespaceOf, systemNamespace } from '../../client/cluster/find-kubeconfig.ts';
 import { isCheckout } from '../../client/folders.ts';
 import { plural } from '../../client/numbers.ts';
 import { savedObjects } from '../../embedded/index.ts';
-import { type AnyKind, type Client, type KubeObject, NotFound } from '../../lib/kube/index.ts';
+import { type AnyKind, type Client, ConfigMap, type KubeObject, NotFound } from '../../lib/kube/index.ts';
 import { clusterExists, clusterPaths } from '../cluster/embedded-paths.ts';
 import { removeFiles, stopProcess } from '../cluster/embedded-process.ts';
 import type { Io } from '../io.ts';
@@ -13,7 +14,7 @@ import { chainFolder, removeChain } from '../trial-chain/chain-process.ts';
 import { hasKind, hasTracesOfKind } from '../up/choose-cluster.ts';
 import { removeRelease } from '../up/helm-release.ts';
 import { confirmLosses, lossesOf, unknownLosses } from '../up/losses.ts';
-import { deleteManifest, findObjects, readManifest } from '../up/manifest.ts';
+import { deleteManifest, findObjects, type ManifestObject, readManifest } from '../up/manifest.ts';
 import { removeOperator } from '../up/operator-pod.ts';
 import { type ToolOptions, tryTool } from '../up/run-program.ts';
 import {
@@ -145,9 +146,10 @@ function uninstallSteps(
         const objects = await readManifest(settings.manifest);
         const config = await loadKubeConfig(flags, io);
         return useConnection(connect(config, namespaceOf(config, flags), signal), async (connection) => {
-          const removed = await deleteManifest(
+          const records = await recordsOf(connection, objects);
+          const deleted = await deleteManifest(
             connection.client,
-            objects,
+            [...records, ...objects],
             connection.namespace,
             { ...io, signal },
             report.say,
@@ -160,11 +162,33 @@ function uninstallSteps(
             flags,
             toolOptions(io, signal, report.say),
           );
-          return `${removed} of ${objects.length} objects of the manifest removed, ${had}; kept: CRDs, namespace ${systemNamespace} with the authority key`;
+          return `${deleted - records.length} of ${objects.length} objects of the manifest removed, ${had}; kept: CRDs, namespace ${systemNamespace} with the authority key`;
         });
       },
     },
   ];
+}
+
+/** The ConfigMaps for which validators would keep their volumes after these Models are gone. */
+async function recordsOf(
+  { client, namespace }: Connection,
+  objects: readonly ManifestObject[],
+): Promise<readonly ManifestObject[]> {
+  const lists = objects
+    .filter(({ kind }) => kind === 'Model')
+    .map(({ metadata }) =>
+      client.list(ConfigMap, {
+        namespace: metadata.namespace ?? namespace,
+        selector: { labels: { [LABELS.keptModel]: metadata.name } },
+      }),
+    );
+  return (await Promise.all(lists)).flatMap(({ items }) =>
+    items.map(({ metadata }) => ({
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
+      metadata: { name: metadata.name, namespace: metadata.namespace },
+    })),
+  );
 }
 
 /** Removes the operator. @returns a phrase for the step's line */

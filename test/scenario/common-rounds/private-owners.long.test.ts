@@ -52,6 +52,7 @@ test('network train ends with one private version, although an owner loses steps
     const [full, shorter] = status!.commonRounds!.members;
     expect(shorter!.rounds).toBeLessThan(full!.rounds);
   }
+  await lossSteps(() => south).modelWhere('digits', 'to show its lost steps', (one) => one.status?.privacy?.lostSteps);
   await run(north, 'network report --out @report.html');
   const { measured } = JSON.parse(await readFile(path('report.json'), 'utf8'));
   expect(measured.models[0].privacy).toEqual({

@@ -1,5 +1,5 @@
 /** Reads what the plans of kept volumes depend on. */
-import { LABELS, nodeName } from '../../../api/index.ts';
+import { isServer, LABELS, nodeName } from '../../../api/index.ts';
 import {
   controllerOf,
   type Existing,
@@ -71,7 +71,7 @@ export function awaitedVolume(
   const { namespace = '' } = node.metadata;
   const { network } = node.spec;
   const kept = lookup.keptVolumesOf(stores, namespace, network);
-  if (kept.length === 0 || hasRun(node)) return undefined;
+  if (kept.length === 0 || hasRun(node) || isServer(node)) return undefined;
   const models = lookup.modelsOf(stores, namespace, network);
   return kept.find((volume) => {
     const keeper = stores.of(ValidatorNode).get({ namespace, name: keeperOf(volume) });
