@@ -2829,9 +2829,6 @@ spec:
                 - rule: "!has(self.code) || !(has(self.data) && has(self.data.split) && has(self.data.split.validationRows))"
                   message: "data.split.validationRows cannot be used with code, which has its own model and rows: remove it."
                   fieldPath: .data.split.validationRows
-                - rule: "!has(self.code) || !(has(self.data) && has(self.data.minRows))"
-                  message: "data.minRows cannot be used with code, which has its own model and rows: remove it."
-                  fieldPath: .data.minRows
                 - rule: "!has(self.code) || !(has(self.learning) && has(self.learning.epochs))"
                   message: "learning.epochs cannot be used with code: remove it, and set code.rounds."
                   fieldPath: .learning.epochs
@@ -4340,7 +4337,7 @@ spec:
                           minLength: 1
                           maxLength: 253
                     classes:
-                      description: "Number of classes. Labels are names, or numbers from 0 to classes - 1. Default: counted in the data."
+                      description: "Number of classes. Labels are names, or numbers from 0 to classes - 1. If it is set, versions name all classes. Default: counted in the data, and those of fewer than ten people become one class, (other)."
                       type: integer
                       minimum: 2
                       maximum: 65536
@@ -4507,7 +4504,7 @@ spec:
                       x-kubernetes-list-map-keys:
                         - node
                     minRows:
-                      description: "For partition: own. A validator whose own data have fewer usable rows does not train on them. Default: no minimum."
+                      description: "For partition: own. A validator whose own data have fewer usable rows does not train on them, and code that tells of fewer is stopped. Default: none in one fleet. An agreement between owners gets 30, or more with learning.privacy."
                       type: integer
                       minimum: 1
                       maximum: 1000000000

@@ -56,6 +56,11 @@ def private(
     check_single_process()
     terms = _terms()
     steps = PrivateSteps(model, optimizer, terms, dataset, loss_reduction, batch_first)
+    if len(dataset) < terms.get("minRows", 0):
+        raise CodeError(
+            f"data.minRows is {terms['minRows']:.0f}, but this site has fewer rows, and its noise could ruin the model "
+            "of all. Add rows, or agree on a lower minimum."
+        )
     if steps.sampling_rate * len(dataset) < _ROWS_PER_NOISE * terms["noiseMultiplier"]:
         warn(_TOO_NOISY)
     _loaders.append(PrivateLoader(dataset, steps, collate_fn, bool(public_evaluation)))

@@ -91,6 +91,11 @@ def test_a_site_with_few_rows_for_the_noise_is_warned(
     assert any("mostly noise" in one for one in started.fields.get("warnings", [])) == is_warned
 
 
+def test_a_site_below_the_minimum_of_rows_does_not_start(validator: ScriptedValidator) -> None:
+    started = begin(validator, script(), privacy={**TERMS, "minRows": 1000})
+    assert (started.weights, "data.minRows is 1000" in started.fields["error"]) == ({}, True)
+
+
 def test_undeclared_evaluations_and_the_texts_of_errors_stay_in_the_pod(validator: ScriptedValidator) -> None:
     undeclared = script(after="int('a private cell')").replace(", public_evaluation=True", "")
     started = begin(validator, undeclared, privacy=TERMS)

@@ -162,7 +162,6 @@ export const codeRules: readonly Rule[] = [
         'data.missing',
       ],
       ...['data.missingValues', 'data.dialect', 'data.classes', 'data.scale', 'data.split.validationRows'],
-      'data.minRows',
     ],
     WITH_CODE,
     ', which has its own model and rows: remove it.',

@@ -276,7 +276,10 @@ const fields = z.object({
   dialect: dialect.optional().describe('The format of a table, if it cannot be detected from its first lines.'),
   classes: integer(2, 65_536)
     .optional()
-    .describe('Number of classes. Labels are names, or numbers from 0 to classes - 1. Default: counted in the data.'),
+    .describe(
+      'Number of classes. Labels are names, or numbers from 0 to classes - 1. If it is set, versions name all classes. ' +
+        'Default: counted in the data, and those of fewer than ten people become one class, (other).',
+    ),
   scale: withRules(decimal('data.scale', '16'), [
     {
       cel: `!self.matches(r'^0([.]0*)?$')`,
@@ -307,7 +310,8 @@ const fields = z.object({
   minRows: integer(1, 1_000_000_000)
     .optional()
     .describe(
-      'For partition: own. A validator whose own data have fewer usable rows does not train on them. Default: no minimum.',
+      'For partition: own. A validator whose own data have fewer usable rows does not train on them, and code that tells of fewer is stopped. ' +
+        'Default: none in one fleet. An agreement between owners gets 30, or more with learning.privacy.',
     ),
   schema: dataSchema
     .optional()

@@ -148,7 +148,10 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'data.ownFiles.mapping.columns': local('0.6.0', { fields: ['name', 'from', 'unknown', 'factor', 'absent'] }),
   'data.ownFiles.mapping.columns.values': local('0.6.0', { fields: ['from', 'to'] }),
   // It decides only who trains.
-  'data.minRows': agreed('0.6.0', { views: [] }),
+  'data.minRows': agreed('0.6.0', {
+    views: [],
+    newValues: { '0.7.0': (_, spec) => fieldAt(spec, 'code') !== undefined },
+  }),
   'data.schema': agreed('0.3.0', { fields: ['classes'] }),
   'data.schema.columns': agreed('0.3.0', {
     fields: ['name', 'kind', 'categories', 'unit', 'fill', 'offset', 'factor'],

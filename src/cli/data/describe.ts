@@ -109,18 +109,20 @@ export function specFor(
   { split: _, task: ____, ...spec }: TableSpec & { readonly split?: unknown },
   { name, size }: { readonly name: string; readonly size: number },
 ): object {
-  const { schema: __, classes: ___, format, label, splitWay, ...rest } = spec;
+  const { schema: __, classes: stated, format, label, splitWay, ...rest } = spec;
   const isSmall = size <= MAX_CONFIGMAP_BYTES && /^[-._A-Za-z0-9]+$/.test(name);
   const source = isSmall
     ? { configMap: { name: objectName(name), key: name } }
     : { claim: { claimName: objectName(name), path: storedName(name) } };
   const named = label ?? table.schema?.label;
   const split = splitFieldsOf(splitWay);
+  // A stated number would put the names of rare classes into versions.
+  const mayBeRare = (table.schema?.classes?.length ?? 0) > 2 && (stated ?? table.schema?.image) === undefined;
   return {
     source,
     ...(format === 'auto' ? {} : { format }),
     ...(named === undefined ? {} : { label: named }),
-    ...(table.classes === 0 ? {} : { classes: table.classes }),
+    ...(table.classes === 0 || mayBeRare ? {} : { classes: table.classes }),
     ...Object.fromEntries(Object.entries(rest).filter(([, value]) => value !== undefined)),
     ...(Object.keys(split).length > 0 && { split }),
   };

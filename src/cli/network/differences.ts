@@ -28,6 +28,10 @@ export function specDifferences(old: AgreedModel['spec'], now: AgreedModel['spec
   return lines.length > 0 ? lines : differences(old, now);
 }
 
+/** The minimum of rows follows from other fields, or was added when a Model was proposed. */
+const distance = (one: AgreedModel['spec'], other: AgreedModel['spec']): number =>
+  differences(one, other).filter((line) => !line.startsWith('data.minRows ')).length;
+
 /** The Models that differ in the fewest fields come first, and of those the later ones. */
 export const nearestFirst = ({ spec }: AgreedModel, others: readonly AgreedModel[]): AgreedModel[] =>
-  others.toReversed().sort((a, b) => differences(a.spec, spec).length - differences(b.spec, spec).length);
+  others.toReversed().sort((a, b) => distance(a.spec, spec) - distance(b.spec, spec));

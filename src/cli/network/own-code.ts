@@ -37,7 +37,7 @@ export type OwnCodeFlags = Omit<CodeFlags, 'scriptArguments'>;
 /** The Model that owners can agree on. It has nothing of the code but its tensors. @throws CommandError */
 export async function modelOfCode(
   source: CodeSource,
-  given: OwnCodeFlags & { readonly name?: string },
+  given: OwnCodeFlags & { readonly name?: string; readonly minRows?: number },
   io: Io,
 ): Promise<ManifestObject> {
   const flags = withScoreAsBest(given);
@@ -52,6 +52,7 @@ export async function modelOfCode(
     metadata: { name: flags.name ?? codeNameOf(source) },
     spec: {
       code: defined({ rounds, best: flags.best, tensors }),
+      ...(given.minRows !== undefined && { data: { partition: 'own', minRows: given.minRows } }),
       ...(Object.keys(learning).length > 0 && { learning }),
     },
   };

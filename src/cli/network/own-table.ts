@@ -5,7 +5,6 @@ import {
   hasSecureSum,
   isJudgedLocally,
   type OwnReading,
-  type Privacy,
   splitWayOf,
   TrainingSpec,
 } from '../../api/index.ts';
@@ -32,7 +31,6 @@ import {
   tableSpecOf,
   withFound,
 } from '../../ml/data/index.ts';
-import { budgetOf } from '../../ml/learning/index.ts';
 import { type AgreedModel, printable } from '../../network/joint/index.ts';
 import { type MappingFlags, mappingOf } from '../data/mapping.ts';
 import { type ReadingFlags, specOf, withFile } from '../data/read-file.ts';
@@ -40,6 +38,7 @@ import { suggestionFor } from '../data/suggestion.ts';
 import type { Io } from '../io.ts';
 import { heldOutText, splitFieldsOf } from '../train/held-out.ts';
 import { type InspectFlags, inspectFile, taskText } from '../train/inspect.ts';
+import { fewestPrivateRows } from './study/min-rows.ts';
 
 /** An owner's file, and how it is written. */
 export type OwnFileFlags = Pick<ReadingFlags, 'file' | 'label' | 'dialect'> & MappingFlags;
@@ -57,15 +56,6 @@ export function ownFileOf(flags: OwnFileFlags, earlier: OwnReading = {}): OwnFil
   });
   const dialect = (given ?? earlier.dialect) && { ...earlier.dialect, ...given };
   return { file: flags.file, reading: defined({ label, dialect, mapping: mappingOf(flags, earlier.mapping) }) };
-}
-
-/** Rows for each unit of noise in the mean of a run's steps. That gives about ten rows in a step with the defaults and an epsilon of 3. */
-const ROWS_PER_NOISE = 250;
-
-/** The noise multiplier grows with the sampling rate, so the rows in a step alone do not tell whether a site has enough. */
-function fewestPrivateRows(privacy: Privacy): number {
-  const noise = budgetOf(privacy).noiseMultiplier / Number(privacy.samplingRate) / Math.sqrt(privacy.steps);
-  return Number((ROWS_PER_NOISE * noise).toPrecision(2));
 }
 
 type SuggestFlags = InspectFlags & { readonly minRows?: number; readonly isReserved?: boolean };

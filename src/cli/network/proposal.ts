@@ -28,6 +28,7 @@ import {
 } from '../../network/joint/index.ts';
 import type { ManifestObject } from '../up/manifest.ts';
 import { changesOf } from './review.ts';
+import { withMinRows } from './study/min-rows.ts';
 
 export interface Wishes {
   /** Owners to add. One with the name or the authority of a present owner replaces it. */
@@ -162,7 +163,8 @@ export function modelOf(
   if (problems.length > 0) {
     throw usageError(`Model ${name} cannot be in an agreement:\n  ${problems.join('\n  ')}`, 'Correct its manifest.');
   }
-  const { spec, removed } = agreedSpecOf(manifest.spec, 'agreement', manifest.metadata);
+  const { spec: complete, removed } = agreedSpecOf(manifest.spec, 'agreement', manifest.metadata);
+  const spec = withMinRows(complete, earlier?.spec);
   const local = removed.filter((field) => field !== 'network');
   const written = WrittenSpec.parse(given.spec);
   const warnings = specWarnings(written, completeSpec(written, 'agreement')).map((one) => `Model ${name}: ${one}`);

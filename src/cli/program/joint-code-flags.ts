@@ -17,6 +17,7 @@ const OF_OWNERS = [
   '--model',
   '--no-common-rounds',
   '--secure-sum',
+  '--min-rows',
 ];
 
 /** Adds the flags that each owner sets for itself. Call it last, since it begins a group in the help. */
@@ -33,7 +34,15 @@ export const withOwnCode = (command: Command): Command =>
 
 /** Adds those, and the flags that go into the agreement. */
 export const withAgreedCode = (command: Command): Command =>
-  withPrivacy(withBest(withOwnCode(command.option('--no-common-rounds', 'each owner merges and chooses alone'))))
+  withPrivacy(
+    withBest(
+      withOwnCode(
+        command
+          .option('--no-common-rounds', 'each owner merges and chooses alone')
+          .option('--min-rows <count>', 'rows that each owner needs (default: 30, or more with privacy)', readCount),
+      ),
+    ),
+  )
     .option('--rounds <count>', 'rounds that all owners train (default: as many as the code asks for)', readCount)
     .option('--local-steps <count>', 'steps of the optimizer in one round of a script', readCount);
 

@@ -1,6 +1,6 @@
 /** `murmur network invite`, `accept`, `train` and `experiment`: a study of owners with a file or code each. */
 import { type Command, Option } from 'commander';
-import { readCount, readDuration, readNames, withCluster, withExamples, withOutput } from '../flags.ts';
+import { readDuration, readNames, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { givenTimeoutOf } from './code-flags.ts';
 import { checkFlagsFitPath, withAgreedCode, withOwnCode } from './joint-code-flags.ts';
@@ -84,8 +84,7 @@ function addInvitation(network: Command, io: Io): void {
     .addOption(
       new Option('--task <task>', 'what is learned (default: guessed)').choices(['classification', 'regression']),
     )
-    .option('--keep <columns>', 'columns to use although they look like identifiers or give the label away', readNames)
-    .option('--min-rows <count>', 'rows that the file of each owner needs (default: no minimum)', readCount);
+    .option('--keep <columns>', 'columns to use although they look like identifiers or give the label away', readNames);
   withExamples(withAgreedCode(withSecureSum(withMapping(inCluster(invite)))), [
     [
       'murmur network invite a.csv --label sepsis --owner a --partners b,c --expose LoadBalancer',

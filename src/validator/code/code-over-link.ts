@@ -77,7 +77,8 @@ export function codeOverLink(
         ...{ rounds, loss, ignoreStrategy, bestMetric: code.best?.metric, commonRounds: isCommon },
         ...(hasSecureSum(spec) && { secureSum: true }),
         ...{ nodeConfig: nodeConfigOf(code, site?.name), maxOutputBytes: site && MAX_OUTPUT_BYTES },
-        privacy: privacy && noiseTermsOf(privacy),
+        // Private code tells no number of rows, so it compares that itself.
+        privacy: privacy && { ...noiseTermsOf(privacy), ...defined({ minRows: spec.data.minRows }) },
       };
       const answer = await ask({ fields: { do: 'start', ...slot, ...settings, ...choices }, place });
       const { result } = answer;

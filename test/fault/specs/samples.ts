@@ -128,6 +128,10 @@ const SCHEMA: Readonly<Record<string, Sample>> = {
   'columns.0.name': { valid: ['weight'], nonsense: [''], alongside: withSchema },
   'columns.0.kind': { valid: ['date'], nonsense: ['category'], alongside: withSchema },
   'columns.0.categories': { valid: [['young', 'old']], nonsense: [[], ['']], alongside: withSchema },
+  'columns.0.open': {
+    valid: [true],
+    alongside: { ...withSchema, 'data.schema.columns.0.categories': ['young', 'old'] },
+  },
   'columns.0.unit': { valid: ['%'], nonsense: [''], alongside: withSchema },
   'columns.0.fill': { valid: ['40'], nonsense: [''], alongside: { ...withSchema, 'data.missing': 'fill' } },
   'columns.0.offset': { ...signed, alongside: withSchema },

@@ -29,7 +29,11 @@ const train = (owner: string) => run(owner, `train @${owner}/regions.py --name r
 const write = (kind: string, name: string, spec: object) =>
   writeFile(path(`${name}.yaml`), JSON.stringify({ apiVersion: API_VERSION, kind, metadata: { name }, spec }));
 const writeModel = (rounds: number, learning: object = { commonRounds: {} }) =>
-  write('Model', 'regions', { code: { rounds, tensors: { shapes: { w: [3, 3] } } }, learning });
+  write('Model', 'regions', {
+    code: { rounds, tensors: { shapes: { w: [3, 3] } } },
+    data: { partition: 'own', minRows: 5 },
+    learning,
+  });
 
 async function seat(owner: string, flags = ''): Promise<void> {
   await run(owner, 'up --cluster embedded --manifest @flock.yaml');

@@ -73,6 +73,14 @@ describe('murmur data --schema', () => {
 });
 
 describe('murmur data', () => {
+  it('states the number of named classes only if asked, since rare ones would keep their names', async () => {
+    const table = `x,kind\n${'1,cat\n2,dog\n3,eel\n'.repeat(10)}`;
+    expect([(await json(table, {})).data.classes, (await json(table, { classes: 3 })).data.classes]).toEqual([
+      undefined,
+      3,
+    ]);
+  });
+
   it('shows columns, classes and first rows as JSON', async () => {
     expect(await json(PETS)).toMatchObject({
       rows: 2,

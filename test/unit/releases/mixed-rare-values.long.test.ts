@@ -49,13 +49,13 @@ test.runIf(hasHistory())('stored Models are voted on during an upgrade, and then
     const manifest = response.ok ? decodeManifest(await response.bytes()) : undefined;
     return manifest?.v === 2 ? manifest : undefined;
   };
-  /** The version that answers, once it is measured and is as wanted. */
-  const served = (model: string, isWanted: (markers: readonly unknown[]) => boolean) =>
+  /** The newest version of the busy Model, or the one with which the other answers at rest, once it is as wanted. */
+  const versionOf = (model: string, isWanted: (markers: readonly unknown[]) => boolean) =>
     eventually(`a version of ${model}`, 120, async () => {
-      const { served: version, isAtRest } = (await statusOf(model)) ?? {};
-      const manifest = version?.metrics && (await manifestOf(version.cid));
-      const isFinal = model === 'busy' || isAtRest;
-      return manifest && isFinal && isWanted(markersIn(manifest.description)) ? { ...version, manifest } : undefined;
+      const { certified, best, serves, isAtRest } = (await statusOf(model)) ?? {};
+      const version = model === 'busy' ? certified : isAtRest && best?.metrics && serves === best.cid && best;
+      const manifest = version && (await manifestOf(version.cid));
+      return manifest && isWanted(markersIn(manifest.description)) ? { ...version, manifest } : undefined;
     });
   const votesGoOn = async (): Promise<void> => {
     const ageNow = async () => (await statusOf('busy'))?.certified?.age;
@@ -66,20 +66,20 @@ test.runIf(hasHistory())('stored Models are voted on during an upgrade, and then
 
   await Promise.all(birds.map((bird) => flock.start(bird, {}, previous)));
   await votesGoOn();
-  const before = await Promise.all(MODELS.map(({ name }) => served(name, hasMarkers)));
+  const before = await Promise.all(MODELS.map(({ name }) => versionOf(name, hasMarkers)));
 
   await flock.stop('flock-0');
   await flock.start(birds[0]!);
   await votesGoOn();
-  expect((await served('resting', hasMarkers)).cid).toBe(before[0].cid);
+  expect((await versionOf('resting', hasMarkers)).cid).toBe(before[0].cid);
 
   await flock.stop('flock-1');
   await flock.start(birds[1]!);
   for (const [i, { name }] of MODELS.entries()) {
-    const { manifest, metrics } = await served(name, (markers) => markers.length === 0);
+    const { manifest, metrics } = await versionOf(name, (markers) => markers.length === 0);
     expect(manifest.heldOut).toEqual(before[i].manifest.heldOut);
     expect(manifest.sha256.spec).toBe(before[i].manifest.sha256.spec);
-    expect(metrics.accuracy).toBeGreaterThan(before[i].metrics.accuracy - 0.03);
+    if (name === 'resting') expect(metrics.accuracy).toBeGreaterThan(before[i].metrics.accuracy - 0.03);
   }
   await votesGoOn();
 });

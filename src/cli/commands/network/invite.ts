@@ -1,12 +1,11 @@
 /** The first steps of a study: one owner invites, and the others accept. See docs/adr/0066 and 0140. */
 import { randomUUID } from 'node:crypto';
-import { hasCommonRounds, ModelSpec } from '../../../api/index.ts';
 import type { Connection } from '../../../client/cluster/connection.ts';
 import { usageError } from '../../../client/errors.ts';
 import { given, quoted } from '../../../client/repeated-flags.ts';
 import { deepEqual } from '../../../lib/base/index.ts';
 import type { Profile } from '../../../ml/data/index.ts';
-import { type AgreedModel, type Card, fromAgreed, isSummed, printable } from '../../../network/joint/index.ts';
+import { type AgreedModel, type Card, isSummed, printable } from '../../../network/joint/index.ts';
 import { checkSumFlag, withRoundsFlags } from '../../common-rounds/choice.ts';
 import type { Io } from '../../io.ts';
 import { checkedCosts, progressText } from '../../network/approval.ts';
@@ -71,10 +70,7 @@ export async function networkInvite(flags: InviteFlags, io: Io): Promise<void> {
   // A Model that was made from the code fits it.
   const checked =
     made.spec.code === undefined || flags.model !== undefined ? await checkOwn(made, own, flags, [], io) : NO_TABLE;
-  // The one other owner of a Model without common rounds may run release 0.5.0, which refuses further fields.
-  const isReadable = partners !== undefined || hasCommonRounds(ModelSpec.parse(fromAgreed(made.spec)));
-  const obstacle = isReadable ? undefined : 'an owner on release 0.5.0 could not read the invitation';
-  const profile = sharedProfile(made, checked.profile, { ...flags, obstacle });
+  const profile = sharedProfile(made, checked.profile, flags);
   await withSeat(made, { ...flags, isStarted }, io, async (connection, card) => {
     const earlier = noteOf(await readNetwork(connection, name), 'invitation')?.model;
     const invitation: Invitation = {

@@ -57,7 +57,7 @@ export function widened(model: AgreedModel, all: readonly Additions[]): AgreedMo
 function commonModel(invitation: Invitation, additions: readonly Additions[], profiles: OwnerProfiles): AgreedModel {
   const model = widened(invitation.model, additions);
   const schema = schemaOf(model);
-  // An owner on release 0.5.0 or one that shares nothing leaves only the inviter's profile, from which the scaling comes already.
+  // If the other owners share nothing, that leaves only the inviter's profile, from which the scaling comes already.
   if (schema === undefined || invitation.poolsScaling !== true || profiles.length < 2) return model;
   const all = profiles.map(({ profile }) => profile);
   const pooled = withPooledScaling(schema, all, isTabular(TrainingSpec.parse(model.spec)));

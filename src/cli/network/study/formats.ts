@@ -24,7 +24,6 @@ export const answerFile = (name: string, owner: string): string => `${name}-${ow
 
 const names = z.array(z.string().min(1).max(253));
 
-/** Release 0.5.0 reads one that has only a card and a model. */
 export const invitationSchema = z.strictObject({
   card: cardSchema,
   model: agreedModelSchema,

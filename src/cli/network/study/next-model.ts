@@ -21,6 +21,7 @@ import {
 } from '../../../network/joint/index.ts';
 import type { ManifestObject } from '../../up/manifest.ts';
 import { manifestOf, modelObject } from './common-model.ts';
+import { chosenMinRows, MIN_ROWS_FIELD } from './min-rows.ts';
 
 type Json = AgreedModel['spec'];
 
@@ -57,7 +58,8 @@ export function nextModel(current: Agreement, { set, fresh, name, from }: Experi
   const agreed = manifestOf(base);
   // A Model that starts again need not keep the split of one that was signed with other defaults.
   const start = fresh === true ? modelObject(name ?? freeName(base.name, names), withoutOldSplit(agreed)) : agreed;
-  const spec = [...(set ?? [])].reduce((one, [path, text]) => withSetting(one, path, text), start.spec as Json);
+  const chosen = withValue(start.spec as Json, MIN_ROWS_FIELD, chosenMinRows(base.spec));
+  const spec = [...(set ?? [])].reduce((one, [path, text]) => withSetting(one, path, text), chosen);
   const manifest = { ...start, spec };
   const problems = manifestProblems(manifest);
   if (problems.length > 0)

@@ -16,7 +16,7 @@ export const isReserved = (hasSecureSum: boolean, { statistics }: StatisticsFlag
 
 interface SharingOptions extends StatisticsFlags {
   /** Why the other owners could not use it, as a clause. */
-  readonly obstacle: string | undefined;
+  readonly obstacle?: string | undefined;
 }
 
 /** The profile, if it is to leave. No statistic of private rows does. @throws CommandError if --statistics can have no effect */

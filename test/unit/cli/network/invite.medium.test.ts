@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
-import { requiredAfter, withValue } from '../../../../src/api/index.ts';
+import { withValue } from '../../../../src/api/index.ts';
 import { a, b } from '../../network/joint/owners.ts';
 import { OwnerCluster } from './owner-cluster.ts';
 
@@ -174,11 +174,4 @@ it('offers common rounds, and shows the largest share and what the others see', 
   expect((await theirs.murmur(ACCEPT, 'yes')).err).toMatch(
     /at most 70 % for one.*others see .*number of rows.*losses/s,
   );
-});
-
-it('offers nothing that release 0.5.0 refuses with --no-common-rounds', async () => {
-  await theirs.murmur('invite a.csv --name ward --owner b --yes --no-common-rounds --out older.json');
-  const older = JSON.parse(await read('older.json'));
-  expect(requiredAfter('0.5.0', older.model.spec)).toEqual([]);
-  expect(Object.keys(older)).toEqual(['card', 'model']);
 });

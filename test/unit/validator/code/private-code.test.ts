@@ -11,9 +11,9 @@ const SLOT = { index: 0, of: 1 };
 const BUDGET = 1000;
 
 /** Code that answers `start` with this confirmation, and tells all that it can. */
-function setUp(privacy: Result['privacy'], { code = {}, learning = {} } = {}) {
+function setUp(privacy: Result['privacy'], { code = {}, learning = {}, data = {} } = {}) {
   const spec = TrainingSpec.parse({
-    data: { partition: 'own' },
+    data: { partition: 'own', ...data },
     code: { runtime: 'local', ...code },
     learning: { commonRounds: {}, privacy: { epsilon: '3' }, ...learning },
   });
@@ -62,6 +62,15 @@ describe('code of a Model with privacy', () => {
     expect(await waiting).toMatchObject({ isFinished: false });
     expect(await train()).toMatchObject({ isFinished: true, isIdle: true });
     expect(tasks.map(({ steps }) => steps)).toEqual([50, 20, 10]);
+  });
+
+  it('is told the minimum of rows, and is stopped if it tells of fewer', async () => {
+    const [enough, few] = [7, 8].map((minRows) => setUp(TERMS, { data: { minRows } }));
+    for (const one of [enough, few]) one!.lease(0, 50);
+    await enough!.linked.start(SLOT);
+    expect(enough!.tasks).toMatchObject([{ privacy: { minRows: 7 } }]);
+    await enough!.train();
+    await expect(few!.train()).rejects.toThrow('data.minRows is 8, but the code has told of fewer rows');
   });
 
   it('gets no step that the status does not show yet', async () => {

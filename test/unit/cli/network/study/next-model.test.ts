@@ -8,7 +8,11 @@ import { a, b, first } from '../../../network/joint/owners.ts';
 
 const { spec } = agreedSpecOf({
   architecture: { preset: 'tabular' },
-  data: { partition: 'own', schema: { columns: [{ name: 'age', bins: ['20', '80'] }], classes: ['no', 'yes'] } },
+  data: {
+    partition: 'own',
+    minRows: 30,
+    schema: { columns: [{ name: 'age', bins: ['20', '80'] }], classes: ['no', 'yes'] },
+  },
   learning: { commonRounds: {} },
 });
 const withModels = (...names: readonly string[]): Agreement => ({
@@ -29,6 +33,15 @@ it('changes only the learning rate of the optimizer that is in effect, and goes 
 
 it('gives effect to a value that equals the general default', () => {
   expect([next({}), next({ 'learning.batchSize': '32' })].map(({ learning }) => learning.batchSize)).toEqual([128, 32]);
+});
+
+it('gives a Model without a minimum of rows the default, and keeps a chosen one', () => {
+  const minimumOf = ({ spec: agreed }: { spec: object }) => ModelSpec.parse(agreed).data?.minRows;
+  const { name, uid, spec: lower } = next({ 'data.minRows': '5' });
+  const current = { ...withModels(), models: [{ name, uid, spec: lower }] };
+  expect(
+    [next({ 'data.minRows': 'null' }), next({}, {}, current), next({}, { fresh: true }, current)].map(minimumOf),
+  ).toEqual([30, 5, 5]);
 });
 
 it('starts a further Model with a free name if asked', () => {

@@ -4,6 +4,8 @@ import { expect, it, onTestFinished } from 'vitest';
 import { API_VERSION, withValue } from '../../../../../src/api/index.ts';
 import type { JointNetwork } from '../../../../../src/cli/network/joint-network.ts';
 import { mailedFiles } from '../../../../../src/cli/network/study/mailed.ts';
+import { markedVisits, markersIn } from '../../../ml/data/marked-visits.ts';
+import { fileOf } from '../../../ml/learning/columns/tables.ts';
 import { a, b, c, SPEC } from '../../../network/joint/owners.ts';
 import { OwnerCluster } from '../owner-cluster.ts';
 import { patients, scratchIo } from './patients.ts';
@@ -94,29 +96,57 @@ it('starts without a partner that does not answer, as its message says', async (
   expect((await inviter.murmur('train ward-b-answer.json a.csv --yes')).err).toContain('waits for b.');
 });
 
-it('warns a site with too few rows for the privacy budget, until the advice is followed', async () => {
+it('refuses a site with too few rows for the privacy budget, and warns it if the Model has a lower minimum', async () => {
   const { inviter, third, write } = await answered();
   const schema = { columns: [{ name: 'age', offset: '58', factor: '0.08' }], classes: ['no', 'yes'] };
-  const data = { partition: 'own', label: 'ill', schema, source: { builtin: 'spambase' } };
-  const invite = async (privacy: object, partners = 'b,c') => {
+  const invite = async (privacy: object, minRows?: number) => {
+    const data = { partition: 'own', label: 'ill', schema, source: { builtin: 'spambase' }, minRows };
     const spec = { data, learning: { privacy } };
     await write('m.yaml', JSON.stringify({ apiVersion: API_VERSION, kind: 'Model', metadata: { name: 'ward' }, spec }));
-    const { code, err } = await inviter.murmur(`${INVITE.replace('a.csv', 'b.csv')} ${partners} --model m.yaml`);
+    const { code, err } = await inviter.murmur(`${INVITE.replace('a.csv', 'b.csv')} b,c --model m.yaml`);
     expect([code, /mostly noise/.test(err)], err).toEqual([0, false]);
   };
-  const warningFor = async (file: string) => {
+  const accepting = async (file: string) => {
     const { code, err } = await third.murmur(`accept ward-invitation.json ${file} --owner c --yes`);
-    expect(code, err).toBe(0);
-    return /fewer than about (\d+) rows is mostly noise/.exec(err)?.[1];
+    return [code, /data.minRows is \d+|about \d+ rows is mostly noise/.exec(err)?.[0]];
   };
   await invite({ epsilon: '3' });
-  expect([await warningFor('c.csv'), await warningFor('b.csv')]).toEqual(['480', undefined]);
+  expect(await accepting('c.csv')).toEqual([1, 'data.minRows is 480']);
+  expect(await accepting('b.csv')).toEqual([0, undefined]);
   // A step now has 50 of the 200 rows, and nearly as much noise.
-  await invite({ epsilon: '3', samplingRate: '0.25' });
-  expect(await warningFor('c.csv')).toBe('380');
+  await invite({ epsilon: '3', samplingRate: '0.25' }, 100);
+  expect(await accepting('c.csv')).toEqual([0, 'about 380 rows is mostly noise']);
   await invite({ epsilon: '8', samplingRate: '0.25' });
-  expect(await warningFor('c.csv')).toBeUndefined();
-  await invite({ epsilon: '3' }, 'b');
+  expect(await accepting('c.csv')).toEqual([0, undefined]);
+});
+
+it('refuses a site with a handful of rows', async () => {
+  const { third, write } = await answered();
+  await write('c.csv', patients(29, 3));
+  const { code, err } = await third.murmur('accept ward-invitation.json c.csv --owner c --yes');
+  expect([code, err]).toEqual([1, expect.stringContaining('data.minRows is 30, but only 29 rows')]);
+});
+
+it('has nothing of one patient in its invitation, answers and agreement', async () => {
+  const { inviter, second, read, write } = await answered();
+  await write('a.csv', String(fileOf(markedVisits())));
+  await write(
+    'b.csv',
+    String(fileOf(markedVisits(200)))
+      .replaceAll('zzward', 'zzward2')
+      .replace('patient', 'case'),
+  );
+  const ends = [
+    await inviter.murmur(`${INVITE.replace('ill', 'diagnosis')} b --ignore remark`),
+    await second.murmur('accept ward-invitation.json b.csv --owner b --yes --no-mapping'),
+    await inviter.murmur('train ward-b-answer.json a.csv --yes'),
+  ];
+  expect(ends.map(({ err }) => err).at(-1), ends.map(({ err }) => err).join()).toContain('waits for b.');
+  for (const name of ['invitation', 'b-answer', 'agreement']) {
+    const { model, profile, categories, agreements, profiles } = JSON.parse(await read(`ward-${name}.json`));
+    const told = [model?.spec, profile, categories, agreements?.[0].agreement.models[0].spec, profiles];
+    expect([markersIn(told), JSON.stringify(told).includes('street')]).toEqual([[], false]);
+  }
 });
 
 it('signs nothing for answers that do not fit, and refuses other owners and too few rows', async () => {
@@ -167,7 +197,7 @@ it('tells only what the study needs with a secure sum, and says what that is', a
     invite: ' --secure-sum --min-rows 100',
     rare: 3,
   });
-  expect(invited.err).toMatch(/left out of the schema.*comes from your rows alone: .* about its mean/s);
+  expect(invited.err).toMatch(/count as "other": 1 of sex.*comes from your rows alone: .* about its mean/s);
   expect(ofThird.err).toMatch(/further categories of sex.*diverse.*add --statistics.*would have to collude/s);
   await inviter.murmur(`train ${ANSWERS} a.csv --yes`);
   for (const name of ['invitation', 'b-answer', 'c-answer', 'agreement'])
