@@ -41,9 +41,6 @@ export const PEER_ID = 'murmuration.dev/peer-id';
 /** Label on a validator's pod that no Service offers outside the cluster. The chart's NetworkPolicies open port 8080 of the others. */
 export const HTTP_INTERNAL = 'murmuration.dev/http-internal';
 
-/** Annotation on the Service of a Model: a copy of its `status.serving.defaultVersion`. */
-export const DEFAULT_VERSION = 'murmuration.dev/default-serving-version';
-
 /** Label by which Argo CD finds the objects of an application. It deletes those that have no owner and are not in Git. */
 export const INSTANCE = 'app.kubernetes.io/instance';
 

@@ -98,7 +98,6 @@ export {
   judgedRows,
   type PartitionSlot,
   partitionRows,
-  REFERENCE_ROWS,
   type Rows,
   referenceRows,
   type Scaling,

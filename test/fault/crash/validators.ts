@@ -35,6 +35,7 @@ export const saidBy = (
     accuracy: 0.96,
     divergence: 0.01,
     certified: { ...VERSION, voters: 4, at },
+    approves: VERSION.age,
   })),
   held: models.map(({ metadata }) => ({
     model: metadata.uid ?? '',

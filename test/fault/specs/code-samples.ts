@@ -47,7 +47,6 @@ const CODE: Readonly<Record<string, Sample>> = {
   'Model.code.tensors.shapes': { valid: [{ 'a.weight': [2, 3] }], nonsense: [{ a: [-1] }], alongside: withTensors },
   'Model.code.tensors.frozen': { valid: ['a'.repeat(64)], nonsense: ['', 'abc'], alongside: withTensors },
   'Model.code.imageDigest': { valid: [`sha256:${'a'.repeat(64)}`], nonsense: ['a'.repeat(64)], alongside: withCode },
-  'Model.learning.earlyStopping.explicit': { valid: [['patience']], nonsense: [['minDelta']] },
   'ValidatorNode.runtimes': { valid: [[runtime], []], nonsense: [[{}], [runtime, runtime]] },
   'ValidatorNode.runtimes.0.name': { ...name, alongside: withRuntime },
   'ValidatorNode.runtimes.0.image': { ...image, alongside: withRuntime },

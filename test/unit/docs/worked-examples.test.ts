@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { type Accepts, TrainingSpec } from '../../../src/api/index.ts';
+import { type Accepts, completeSpec, TrainingSpec, WrittenSpec } from '../../../src/api/index.ts';
 import type { ChainJob } from '../../../src/market/chain/index.ts';
 import { draftOf, Ledger, quote, type Sheet } from '../../../src/market/settlement/index.ts';
 import { fairParts, levelledParts } from '../../../src/market/settlement/shares.ts';
@@ -222,7 +222,7 @@ it('docs/guides/learning.md has the share of a received model', () => {
 });
 
 it.each([200, 1000, 10_000])('docs/guides/own-data.md has the split of a file of %i rows', async (rows) => {
-  const spec = TrainingSpec.parse({ data: WARD_DATA, serving: { version: 'best' } });
+  const spec = TrainingSpec.parse(completeSpec(WrittenSpec.parse({ data: WARD_DATA })));
   const table = await readTable(Buffer.from(patients(1, rows)), 'rows', tableSpecOf(spec.data, undefined));
   const model = { uid: 'uid-1', name: 'wards', spec, probeSeed: 7 };
   const { test, validation, train } = heldOutRows(table, { model, split: 'position' });

@@ -22,12 +22,12 @@ const modelWith = (spec: object, status: object = {}): Model =>
   Model.parse({ ...convergedModel(), metadata, spec: { data, ...spec }, status: { observedGeneration: 2, ...status } });
 
 /** A cluster of somebody else, in which no validator runs. @param states of the Model, one for each look at it */
-async function clusterWith(states: Model[], isInterrupted = false) {
+async function clusterWith(states: Model[], isInterrupted = false, stored = modelWith({})) {
   const io = await homeWith({ 'rows.csv': csv(CHURN) });
   const list = (items: readonly object[]) => ({ metadata: { resourceVersion: '1' }, items });
   const write = () => {
     if (isInterrupted) io.stop.abort();
-    return modelWith({});
+    return stored;
   };
   const api = await FakeApi.start({
     [`GET ${PATH}/models`]: () => list(states.length > 1 ? states.splice(0, 1) : states),
@@ -56,10 +56,16 @@ describe('murmur train', () => {
     expect(writes()).toEqual([]);
   });
 
+  it('takes a Model back whose defaults an earlier release has filled in', async () => {
+    const { run, writes } = await clusterWith([], false, modelWith({ learning: { fanout: 1 } }));
+    expect((await run('--yes')).err).toContain('runs an earlier release');
+    expect(writes().map(({ method }) => method)).toEqual(['POST', 'DELETE']);
+  });
+
   it.each([
-    [[], { gate: {} }],
-    [['--no-gate'], undefined],
-  ])('gives a new Model a gate, unless it is told not to: %j', async (words, serving) => {
+    [[], undefined],
+    [['--no-gate'], { gate: { enabled: false } }],
+  ])('leaves a new Model its gate, unless it is told not to: %j', async (words, serving) => {
     const { run, writes } = await clusterWith([], true);
     await run('--yes', ...words);
     expect(JSON.parse(writes()[0]!.body).spec.serving).toEqual(serving);

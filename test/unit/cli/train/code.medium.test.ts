@@ -134,7 +134,6 @@ describe('murmur train with code, before anything is sent', () => {
       spec: {
         code: { runtime: 'local', upload: { file: 'train.py' }, rounds: 3, config: { a: '1', b: 'x=y' } },
         learning: { localSteps: 7 },
-        serving: { gate: {} },
       },
     });
     expect(parse(out).spec.code.command.join(' ')).toMatch(
@@ -146,7 +145,7 @@ describe('murmur train with code, before anything is sent', () => {
     const words = ['--no-gate', '--dry-run', '--', '--rounds', '$(HOME)'];
     const { spec } = parse((await train(await homeWithCode(), 'spirals/train.py', ...words)).out);
     expect(spec.code.command.slice(-3)).toEqual(['train.py', '--rounds', '$$(HOME)']);
-    expect([spec.code.rounds, spec.serving]).toEqual([undefined, undefined]);
+    expect([spec.code.rounds, spec.serving]).toEqual([undefined, { gate: { enabled: false } }]);
   });
 
   it('says what of a Flower app has no effect', async () => {
@@ -363,7 +362,7 @@ describe('murmur train with code, on a cluster with images', () => {
     const { spec, ...model } = modelWith({ ...trained, bestVersion: best, conditions: [ready, ended] });
     const { io } = await clusterWith([completed]);
     const run = { settings: {}, source: script, cluster: { flags: {}, isNew: false }, earlier: undefined };
-    const learning = { ...spec.learning, ...(commonRounds && { commonRounds }) };
+    const learning = { ...spec.learning, strategy: 'gossip' as const, ...(commonRounds && { commonRounds }) };
     printCodeResult(run, { ...model, spec: { ...spec, learning } }, io);
     expect(io.written.out()).toContain(`The best version is ${age}, certified after round ${age}`);
     expect(io.written.out().includes('weights of an earlier round')).toBe(isSaid);
@@ -438,19 +437,15 @@ describe('murmur train with common rounds', () => {
   const waiting = (more: object) =>
     modelWith({ ...trained, commonRounds: { round: 15, members: [], waitingFor: ['south'], ...more } });
 
-  it('writes the field only for a new Model, and not with --no-common-rounds', async () => {
+  it('chooses gossip only with --no-common-rounds', async () => {
     const learningOf = async (models: Model[], ...words: string[]) => {
       const cluster = await clusterWith(models, runtimes);
       await cluster.run('--yes', ...words);
       return cluster.writes()[0].spec.learning;
     };
-    expect(await learningOf([])).toEqual({ commonRounds: {} });
-    expect(await learningOf([], '--no-common-rounds')).toBeUndefined();
+    expect(await learningOf([])).toBeUndefined();
+    expect(await learningOf([], '--no-common-rounds')).toEqual({ strategy: 'gossip' });
     expect(await learningOf([completed])).toBeUndefined();
-  });
-
-  it('says so if the CRDs drop the field', async () => {
-    expect((await (await clusterWith([], runtimes)).run('--yes')).err).toContain('have no common rounds');
   });
 
   it('refuses --no-common-rounds for a Model that has them', async () => {

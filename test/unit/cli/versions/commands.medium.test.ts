@@ -188,7 +188,10 @@ describe('murmur promote', () => {
         spec: { serving: { version: 'best', gate: { promoted: 2400 } } },
       },
     ],
-    [{ served: GOOD, serving: { version: '700' } }, { spec: { serving: { version: 'best' } } }],
+    [
+      { served: GOOD, serving: { version: '700' } },
+      { spec: { serving: { version: 'best', gate: { promoted: 2400 } } } },
+    ],
   ])('removes pin %#', async (stage, patch) => {
     expect(parse((await murmurAt(stage, 'promote rows --dry-run')).out)).toEqual(patch);
   });

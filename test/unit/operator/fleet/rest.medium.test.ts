@@ -49,7 +49,7 @@ class Scene extends Cluster {
     const status = {
       observedGeneration: model.metadata.generation,
       conditions: [{ type: 'Ready', status: 'True' }],
-      serving: { policy: 'best', defaultVersion: 'best' },
+      serving: { policy: 'best' },
       version,
       bestVersion: version,
       servedVersion: version,

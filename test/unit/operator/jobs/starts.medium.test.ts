@@ -5,6 +5,7 @@ import { type ChainCharter, type CharterModel, MAX_STUCK_JOBS } from '../../../.
 import type { JobsPlan } from '../../../../src/operator/jobs/plan.ts';
 import type { RecordedStarts } from '../../../../src/operator/jobs/starts.ts';
 import type { Model } from '../../../../src/operator/kinds.ts';
+import { effectiveSpec } from '../../../../src/operator/objects/effective-spec.ts';
 import { bonded, job, plan, viewOf } from './fixtures.ts';
 
 const view = viewOf([]);
@@ -104,7 +105,7 @@ it('a job whose time runs out during an outage of the chain stays in training, a
   const models = before.models as Existing<Model>[];
   const recorded = {
     chain: { ...charterWith(before.starts).chain, work: before.work },
-    models: models.map(({ spec }) => ({ uid: before.work[0]!.model, spec }) as CharterModel),
+    models: models.map((model) => ({ uid: before.work[0]!.model, spec: effectiveSpec(model) }) as CharterModel),
   };
 
   const during = plan({ view: undefined, models, recorded, nowSeconds: 3600 });

@@ -122,10 +122,10 @@ describe('murmur train', () => {
     expect(await dataOf(rows)).toMatchObject({ columnEncoding: 'extended', missing: 'fill', ignore: ['order'] });
   });
 
-  it('writes a Model that release 0.4.0 can read with --column-encoding basic', async () => {
+  it('leaves codes out with --column-encoding basic', async () => {
     const data = await dataOf(rows, '--column-encoding', 'basic');
     expect(data.ignore).toEqual(['order', 'sku']);
-    expect(data).not.toHaveProperty('columnEncoding');
+    expect(data.columnEncoding).toBe('basic');
   });
 
   it('keeps the rows with empty cells if others have no label', async () => {
