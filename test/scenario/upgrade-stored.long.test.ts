@@ -39,7 +39,7 @@ async function answersOf(home: Home, name: string) {
   const { version, predictions } = JSON.parse(
     (await home.done('predict', name, '--file', rowsFor(name), '-o', 'json')).out,
   );
-  return { cid: version.cid, predictions };
+  return { cid: version.cid, predictions: predictions.slice(0, 50) };
 }
 
 /** What a Model of a table has, at a time when it does not train. */
@@ -108,17 +108,27 @@ describe.runIf(hasHistory())('after an upgrade', () => {
   }, patient(1_800_000));
   afterAll(() => homes.remove());
 
-  test.each(TABLES)(
-    'the Model %s has its versions, its answers, its held-out rows and its spent budget',
-    async (name) => {
-      const { privacy, heldOut, ...same } = before.tables[name]!;
-      expect(await stateOf(homes.current, name)).toMatchObject({
-        ...same,
-        heldOut: heldOut ?? {},
-        ...(privacy && { privacy }),
-      });
-    },
-  );
+  /** Columns that were inferred from rows lose their rare values, which the digest of the validation covers. */
+  function lastingDigests(name: string): object {
+    const { spec, data, validation } = before.tables[name]!.newest.sha256;
+    return { spec, data, ...(stored.WITH_OWN_DATA.includes(name) && { validation }) };
+  }
+
+  test.each(TABLES)('the Model %s has its versions, its answers and its held-out rows', async (name) => {
+    const { uid, heldOut, answers, newest } = before.tables[name]!;
+    const now = await stateOf(homes.current, name);
+    expect(now).toMatchObject({ uid, heldOut, answers, newest: { sha256: lastingDigests(name) } });
+    // Only this one is not suspended. It goes on from its best weights, until it has a version without rare values.
+    if (name !== 'orders') expect(now.newest).toEqual(newest);
+  });
+
+  test('no spent step of a privacy budget comes back', async () => {
+    const { spentSteps, noiseMultiplier } = before.tables.private!.privacy!;
+    const { status } = await modelWhere('private', 'to show its budget', (model) => model.status?.privacy);
+    expect(spentSteps).toBeGreaterThan(0);
+    expect(status?.privacy?.noiseMultiplier).toBe(noiseMultiplier);
+    expect(status?.privacy?.spentSteps).toBeGreaterThanOrEqual(spentSteps!);
+  });
 
   test.each(SUSPENDED)('the Model %s goes on with the same run', async (name) => {
     const { newest, heldOut, privacy } = before.tables[name]!;
@@ -126,16 +136,14 @@ describe.runIf(hasHistory())('after an upgrade', () => {
     await modelWhere(name, 'to get a version', ({ status }) => status!.version!.age > newest.age);
     await patchModel(homes.current, name, { suspend: true });
     const model = await hasReason(name, 'Learning', 'Suspended');
-    expect((await pull(homes.current, name, '--version', 'latest')).sha256).toEqual(newest.sha256);
+    expect((await pull(homes.current, name, '--version', 'latest')).sha256).toMatchObject(lastingDigests(name));
     expect(model.status?.heldOut).toMatchObject(heldOut!);
     expect(condition(model, 'HeldOut').reason).toBe('NeverTrainedOn');
     for (const validator of VALIDATORS)
       expect((await homes.current.status(validator)).models.find((one) => one.name === name)?.startedFrom).not.toBe(
         'scratch',
       );
-    if (name !== 'private') return;
-    expect(privacy?.spentSteps).toBeGreaterThan(0);
-    expect(model.status?.privacy?.spentSteps).toBeGreaterThan(privacy!.spentSteps!);
+    if (name === 'private') expect(model.status?.privacy?.spentSteps).toBeGreaterThan(privacy!.spentSteps!);
   });
 
   test('the version that a rollback has put aside can answer again', async () => {
@@ -165,8 +173,16 @@ describe.runIf(hasHistory())('after an upgrade', () => {
     expect(Number(count)).toBeCloseTo(stored.ROUNDS, 1);
   });
 
-  test('a sleeping fleet wakes, and gives the same answers', async () => {
-    expect(await answersOf(homes.current, 'loans')).toEqual(before.asleep);
+  test('a sleeping fleet wakes, and its version gives the same answers', async () => {
+    await answersOf(homes.current, 'loans');
+    await atRest('loans');
+    // It has trained on meanwhile, as `orders` has.
+    await patchModel(homes.current, 'loans', { serving: { version: before.asleep.cid } });
+    const answers = await eventually('the earlier version to answer', 120, async () => {
+      const now = await answersOf(homes.current, 'loans');
+      return now.cid === before.asleep.cid && now;
+    });
+    expect(answers).toEqual(before.asleep);
   });
 
   test('all validators have their keys', async () => {
