@@ -55,7 +55,8 @@ class TableModel:
         """The content of mapping.json, if it is applied."""
         self._mapping = OwnMapping(self.mapping, self._schema["columns"])
         dates = {"dates": self._mapping.dialect["dates"]} if "dates" in self._mapping.dialect else {}
-        self._columns = [Column(fields | dates) for fields in self._schema["columns"]]
+        stated = _stated_in(self._folder)
+        self._columns = [Column(stated | fields | dates) for fields in self._schema["columns"]]
         if sum(column.width for column in self._columns) != self._schema["features"]:
             raise ValueError(f"{path} has an encoding that this release does not know. Upgrade the package.")
         self._numbers = Numbers(decimal, [at for at, column in enumerate(self._columns) if column.kind == "number"])
@@ -106,6 +107,13 @@ class TableModel:
     @cached_property
     def _network(self) -> Network:
         return Network(self._folder)
+
+
+def _stated_in(folder: Path) -> dict[str, list[str]]:
+    """`data.missingValues` holds for every column, but schema.json has it only where such a value occurred."""
+    path = folder / "murmuration.json"
+    pulled = json.loads(path.read_text(encoding="utf-8")) if path.is_file() else {}
+    return {"missingValues": pulled.get("missingValues", [])}
 
 
 def _by_column(cells: list[dict[str, Any]]) -> list[list[dict[str, Any]]]:

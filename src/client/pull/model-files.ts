@@ -127,6 +127,7 @@ function metadataOf(pulled: PulledVersion): object {
       validators: signers,
     },
     input: { ...input.input, from: input.from, agreed: input.agreed, asked: input.asked },
+    missingValues: model.spec.data?.missingValues,
     pulledAt: new Date(now).toISOString(),
   };
 }

@@ -7,7 +7,7 @@ import { type Cell, type Instance, valuesByName } from './instances.ts';
 import { withoutZeros } from './mapping/column-cells.ts';
 import { listedInFull } from './names.ts';
 import type { SourceColumn, TableSchema } from './schema.ts';
-import { type PublicNames, shownCategories } from './shown-schema.ts';
+import { type PublicNames, shownCategories, withMissingValues } from './shown-schema.ts';
 import { isListed, isMissing, isNullWord, needsOrder, orderOf, plainNumber } from './text/values.ts';
 import { hasKnownWord } from './words/split-words.ts';
 
@@ -41,8 +41,9 @@ export interface ReadRowsOptions {
   readonly schema: TableSchema | undefined;
   /** Whether a closed column takes a value that it does not know. */
   readonly allowsUnknown: boolean;
-  /** Only refusals depend on it. */
   readonly spec: PublicNames;
+  /** Whether others must be able to repeat the answer without `spec`. Then only refusals depend on that. */
+  readonly isSigned?: boolean | undefined;
 }
 
 /** Whether a trimmed cell has no value. NA and the like are words of a text, and can be categories. */
@@ -56,7 +57,8 @@ export function isEmptyCell(cell: string, { kind, categories, codes, missingValu
 /** @throws BadInputError for a row without any value, an unknown value of a closed column, or a date that can be two days */
 export function readRows(given: readonly Instance[], options: ReadRowsOptions): ReadRows {
   const columns = options.schema?.columns ?? [];
-  if (columns.length === 0 || (columns.every(takesAnyNumber) && given.every(hasOnlyNumbers)))
+  const areNumbers = columns.every((column) => takesAnyNumber(withMissingValues(column, options.spec)));
+  if (columns.length === 0 || (areNumbers && given.every(hasOnlyNumbers)))
     return { instances: given, filled: [], unknown: [], isAsSent: true };
   const readers = columns.map((column, at) => new ColumnReader(column, column.name ?? String(at + 1), options));
   let isAsSent = true;
@@ -97,11 +99,13 @@ class ColumnReader {
   readonly filled: number[] = [];
   unknown: Map<string, number[]> | undefined;
   readonly #column: SourceColumn;
+  readonly #ofVersion: SourceColumn;
   readonly #options: ReadRowsOptions;
 
   constructor(column: SourceColumn, name: string, options: ReadRowsOptions) {
     this.name = name;
-    this.#column = column;
+    this.#column = withMissingValues(column, options.spec);
+    this.#ofVersion = column;
     this.#options = options;
   }
 
@@ -113,6 +117,8 @@ class ColumnReader {
     const cell = value === null ? '' : String(value).trim();
     if (isEmptyCell(cell, column)) {
       if (!takesMissing(column)) throw this.#refusal(i, cell, 'which cannot be empty in this model');
+      if (this.#options.isSigned === true && !isEmptyCell(cell, this.#ofVersion))
+        throw this.#refusal(i, cell, 'which only the spec lists as missing. For a signed answer, send null');
       this.filled.push(i);
       return null;
     }

@@ -49,11 +49,17 @@ export const shownSchemaShape: z.ZodType<TableSchema> = z.object({
   image: z.array(z.int().min(1).max(65_536)).min(2).max(3).exactOptional(),
 });
 
+/** Training takes `data.missingValues` as missing in every column, but a schema has them only where they occurred. */
+export function withMissingValues(column: SourceColumn, { data }: PublicNames): SourceColumn {
+  const missingValues = data?.missingValues ?? [];
+  return column.missingValues !== undefined || missingValues.length === 0 ? column : { ...column, missingValues };
+}
+
 /** Fields are listed one by one, so that a new one is not shown by accident. A median or an origin can be the value of one row. */
 export function shownSchema(schema: TableSchema, spec: PublicNames): TableSchema {
   const { ignored, label, labelAt, labelUnit, classes, image } = schema;
   const columns = schema.columns.map((column): SourceColumn => {
-    const { name, kind, unit, dates, missingValues, empty = 'neutral' } = column;
+    const { name, kind, unit, dates, missingValues, empty = 'neutral' } = withMissingValues(column, spec);
     return {
       ...defined({ name }),
       kind,

@@ -28,9 +28,7 @@ export async function answerWith(
       return await signedAnswer(selected, model, { ...call, verb }, { sign, usage: pretrained.usage, clock });
     const servable = 'copies' in selected ? selected.copies[0] : selected;
     if ('open' in servable) return await pretrainedAnswer(servable, model, call, { ...pretrained, clock });
-    return verb === 'metadata'
-      ? metadataAnswer(model.name, servable)
-      : await predictAnswer(servable, call, { name: model.name, spec: model.spec, unused: model.spec.data });
+    return verb === 'metadata' ? metadataAnswer(model.name, servable) : await predictAnswer(servable, call, model);
   } catch (error) {
     if (error instanceof BadInputError) return { ...refusalOf(error), served: labelOf(version) };
     if (error instanceof OverloadedError) return errorAnswer(429, error.message);

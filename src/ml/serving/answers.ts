@@ -1,4 +1,4 @@
-import { inUnitOfSite, type PublicNames, readRows, type UnusedColumnsSpec } from '../data/index.ts';
+import { inUnitOfSite, type PublicNames, readRows } from '../data/index.ts';
 import type { ModelDescription } from '../learning/index.ts';
 import { instancesIn, type PredictRequest } from './request-body.ts';
 import type { Answer, Call, LayersServable, VersionName } from './types.ts';
@@ -17,25 +17,26 @@ export const versionedAnswer = (version: VersionName, fields: object): Answer =>
 });
 
 export interface PredictOptions {
-  /** Name of the Model. Only refusals depend on it, and on `spec`. */
+  /** Name of the Model, for refusals. */
   readonly name: string;
   readonly spec?: PublicNames | undefined;
-  /** Not for signed answers: others repeat those without the spec, and would refuse the columns that it leaves out. */
-  readonly unused?: UnusedColumnsSpec | undefined;
+  /** Others repeat a signed answer without the spec. So what only the spec allows, such as an ignored column, is refused. */
+  readonly isSigned?: boolean;
 }
 
 /** @throws BadInputError, and what `predict` throws */
 export async function predictAnswer(
   { version, description: { shape, schema }, predict }: LayersServable,
   { body, readsCells }: Pick<Call, 'body' | 'readsCells'>,
-  { name, spec = {}, unused }: PredictOptions,
+  { name, spec = {}, isSigned }: PredictOptions,
 ): Promise<Answer> {
-  const request = instancesIn(body, { shape, schema, readsCells }, unused);
+  const request = instancesIn(body, { shape, schema, readsCells }, isSigned ? undefined : spec.data);
   const { instances, filled, unknown, isAsSent } = readRows(request.instances, {
     model: name,
     schema: readsCells === false ? undefined : schema,
     allowsUnknown: request.allowsUnknown,
     spec,
+    isSigned,
   });
   const answer = predictionsAnswer(version, request, await predict(instances), {
     classes: schema?.classes,

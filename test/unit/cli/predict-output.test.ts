@@ -48,7 +48,7 @@ const schema: TableSchema = {
   label: 'class',
   classes: ['fraud', 'ok'],
 };
-const loans = (spec: object = {}, own = schema) =>
+const loans = (spec = {}, own = schema) =>
   new MockValidators({ 1: { described: { schema: own, columns: 3 }, predict: () => [0.25, 0.75] } }, spec);
 
 describe('kept columns', () => {

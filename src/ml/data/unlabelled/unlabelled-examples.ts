@@ -37,7 +37,7 @@ export interface UnlabelledExample extends Pick<UnlabelledRecord, 'kept' | 'labe
   readonly row: number;
   /** For an image: its path. */
   readonly file?: string;
-  /** The text, or the bytes of a PNG, JPEG or WebP file. Absent if the image is unreadable, or `data.missing` drops the row. */
+  /** The text, or the bytes of a PNG, JPEG or WebP file. Absent if the image is unreadable, or the row has no text. */
   readonly input: string | Uint8Array | undefined;
 }
 
@@ -117,7 +117,7 @@ async function* textsIn(
           cell: cells[places[0] ?? 0] ?? '',
           row,
           source,
-          isDropped: missing === 'drop',
+          isDropped: true,
         });
       }
       rows++;
@@ -125,7 +125,7 @@ async function* textsIn(
       const label = labelAt !== undefined && { label: { text: cells[labelAt] ?? '', decimal: table.dialect.decimal } };
       yield {
         row,
-        input: input === '' && missing === 'drop' ? undefined : input,
+        input: input === '' ? undefined : input,
         ...kept.of(record.stored ?? cells),
         ...label,
       };

@@ -68,6 +68,9 @@ async function predictAnswer(answering: Answering): Promise<Answer> {
   if (batch.length > most)
     throw new BadInputError(`${batch.length} instances are too many for model ${name}: send at most ${most}.`);
   const inputs = batch.map((instance, index) => rawInputOf(instance, index, { modality: info.modality, text }));
+  const takesRows = text !== undefined && call.readsCells !== false;
+  const blank = takesRows ? inputs.findIndex((input) => typeof input === 'string' && input.trim() === '') : -1;
+  if (blank >= 0) throw new BadInputError(`Instance ${blank} has no text at all.`);
   const { values, width, tokens, tokenization, truncated } = await predictor.encode(inputs, call);
   usage.tokens(name, tokens, 0);
   const predictions = inputs.map((_, row) => [...values.subarray(row * width, (row + 1) * width)]);

@@ -38,10 +38,10 @@ export async function repeatableAnswer(
     spec,
     clock,
     usage = UNCOUNTED,
-  }: Omit<PredictOptions, 'unused'> & { readonly clock: Clock; readonly usage?: Usage },
+  }: Omit<PredictOptions, 'isSigned'> & { readonly clock: Clock; readonly usage?: Usage },
 ): Promise<Answer & Pick<Receipt, 'arithmetic'>> {
   if (!('open' in servable)) {
-    const answer = await predictAnswer(servable, call, { name, spec });
+    const answer = await predictAnswer(servable, call, { name, spec, isSigned: true });
     return { ...answer, arithmetic: answer.hasReadCells ? READING_ARITHMETIC : arithmeticOf(1) };
   }
   // OpenAI's answers repeat the name. Owners of a joint network may have different ones.

@@ -104,6 +104,15 @@ describe('empty cells', () => {
     expect(Object.keys(await ask([[80, 'yearly']]))).toEqual(['predictions', 'model_version', 'version']);
   });
 
+  it('include data.missingValues in a column that never had one, unless the answer is signed', async () => {
+    const { stand, ask, metadata } = validator();
+    const { spec } = stand.model;
+    stand.model = { ...stand.model, spec: { ...spec, data: { ...spec.data!, missingValues: ['-999'] } } };
+    expect((await ask([[-999, 'yearly']])).filled).toEqual([{ column: 'weight', instances: [0] }]);
+    expect((await metadata()).schema.columns[0].missingValues).toEqual(['-999']);
+    expect((await stand.ask({ body: '{"instances": [[-999, "yearly"]]}' })).body).toContain('send null');
+  });
+
   it('alone get no answer', async () => {
     expect((await validator().ask([{ weight: null, plan: '' }])).error).toContain('Instance 0 has no value at all');
   });

@@ -69,7 +69,7 @@ const site = fc.record({
   weightName: fc.constantFrom('weight', 'Weight', 'lbs'),
   weightFactor: fc.constantFrom(1, 0.5, 0.25),
   labelFactor: fc.constantFrom(1, 0.1),
-  noChol: fc.constantFrom('', 'NA', 'none', 'n.d.', 0, 'absent'),
+  noChol: fc.constantFrom('', 'NA', 'none', 'n.d.', 0, -999, 'absent'),
   smokers: fc.constantFrom('same', 'upper', 'letters', 'numbers'),
   hasZeros: fc.boolean(),
   decimal: fc.constantFrom(undefined, 'point', 'comma'),
@@ -146,7 +146,9 @@ const cellsIn = (all: readonly { column: string; instances: number[] }[]) =>
 
 it.each(['classification', 'regression'])('a row has one answer at every site, in every way: %s', async (task) => {
   const running = train(
-    await started(extended(trainingRows(task), task, { label: 'outcome', categories: ['stage'] })),
+    await started(
+      extended(trainingRows(task), task, { label: 'outcome', categories: ['stage'], missingValues: ['-999'] }),
+    ),
     60,
   );
   const { engine, spec, description } = running;
@@ -218,6 +220,7 @@ it.each(['classification', 'regression'])('a row has one answer at every site, i
     for (const file of [
       ...pulled,
       ...files,
+      { name: 'murmuration.json', content: JSON.stringify({ missingValues: spec.data.missingValues }) },
       { name: 'rows.csv', content: csv },
       { name: 'rows.json', content: JSON.stringify(sent) },
     ])
