@@ -28,7 +28,8 @@ beforeAll(async () => {
     // A model with random weights could draw an empty answer.
     return toValidator({ ...one, ...(one.body && { body: one.body.replace('"stream":true', '$&,"temperature":0') }) });
   };
-  lastAnswer = async () => (await json((await toValidator(sent.findLast(({ body }) => body)!)).body)) as never;
+  lastAnswer = async () =>
+    (await json((await toValidator({ ...sent.findLast(({ body }) => body)!, signal: stop.signal })).body)) as never;
   const stop = new AbortController();
   const config = await loadKubeConfig({ kubeconfig: api.kubeconfig }, { env: {}, folder: '/' });
   const { client } = stack.adopt(connect(config, namespace, stop.signal), ({ close }) => close());
@@ -84,7 +85,7 @@ it('shows the confusion matrix of the served version unasked, beside a baseline'
   const card = cardOf('birds');
   const rows = (await card.text('.matrix tbody')).replace(MARKUP, '');
   expect(rows.match(/\d+/g)?.reduce((sum, count) => sum + Number(count), 0)).toBe(300);
-  expect(await card.text('.panel p')).toMatch(
+  expect(await card.text('.evaluation .panel p')).toMatch(
     /^The served version has accuracy 0\.[789]\d+ on 300 test rows\. Always answering “starling” gives 0\.[45]/,
   );
   expect(await card.text('.mistakes')).toContain(MARKUP);
@@ -176,10 +177,10 @@ it.each([
 it('chats only with the typed API key, and stores it nowhere', async () => {
   const card = cardOf('llama');
   await card.click('.try summary');
-  await card.type('textarea', '<img>');
-  await browser.press('Enter');
   expect(await card.text('[role=alert]:not(:empty)')).toBe('Type the right API key of model llama.');
   await card.type('.key input', API_KEY);
+  await card.click('.try button');
+  await card.type('textarea', '<img>');
   await card.click('form button');
   const content = await card.use('[aria-busy=false] .assistant', 'textContent');
   expect(content).not.toBe('');
