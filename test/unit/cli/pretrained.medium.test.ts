@@ -11,6 +11,7 @@ import '../../../src/cli/commands/chat.ts';
 import '../../../src/cli/commands/data.ts';
 import '../../../src/cli/commands/embed.ts';
 import '../../../src/cli/commands/predict.ts';
+import { WrittenSpec } from '../../../src/api/index.ts';
 import { FakeCluster } from './pull/fake-cluster.ts';
 
 interface Asked {
@@ -23,11 +24,12 @@ interface Asked {
 const version = { cid: 'bafyreibase', age: 0 };
 const architecture = { pretrained: { hub: 'a/b' } };
 const serving = { apiKeySecretRef: { name: 'key', key: 'key' } };
+const source = { configMap: { name: 'rows', key: 'rows.csv' } };
 const specs = {
   minilm: { task: 'embedding', architecture, serving },
   smol: { task: 'generation', architecture },
-  tickets: { architecture, data: { text: ['subject', 'body'] } },
-  digits: { architecture: {}, data: {} },
+  tickets: { architecture, data: { source, text: ['subject', 'body'] } },
+  digits: { architecture: {}, data: { source } },
 };
 
 let cluster: FakeCluster;
@@ -60,7 +62,7 @@ beforeAll(async () => {
       Object.entries(specs).map(([name, spec]) => ({
         name,
         uid: name,
-        spec: { network: 'default', learning: {}, ...spec },
+        spec: WrittenSpec.parse(spec),
       })),
     charter: '',
     authority: '',
@@ -229,7 +231,7 @@ describe('--version', () => {
   it('base is asked by its name by predict, since version 0 would include an existing adapter', async () => {
     answer = (_request, response) => response.end(JSON.stringify({ predictions: [[1]], version }));
     await cluster.murmur('predict', 'tickets', '--text', 'one', '--version', 'base');
-    expect(asked.map(({ path }) => path)).toEqual(['/v1/models/tickets/versions/base:predict']);
+    expect(asked.map(({ path }) => path)).toEqual(['/v1/models/tickets/versions/base:predict?mapping=none']);
   });
 
   it('is refused if it can name no version', async () => {

@@ -66,8 +66,8 @@ async function murmur(command: string, momentAt: (seconds: number) => Moment) {
       list({ ...flock, spec: { ...flock.spec, ...moment().fleet }, status: { sleep } }),
     [`GET ${kinds}/modelshards`]: list(),
     [`GET ${served}`]: () => moment().proxy?.get ?? 404,
-    [`GET ${served}/digits`]: () => moment().proxy?.get ?? {},
-    [`POST ${served}/digits:predict`]: () => moment().proxy?.post ?? { predictions: [[0.25]] },
+    [`GET ${served}/digits/metadata`]: () => moment().proxy?.get ?? { version, columns: 1 },
+    [`POST ${served}/digits/versions/1000:predict`]: () => moment().proxy?.post ?? { version, predictions: [[0.25]] },
   });
   const code = await run(command.split(' '), {
     ...io,

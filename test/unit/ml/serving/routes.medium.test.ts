@@ -53,8 +53,11 @@ describe('serving, as TensorFlow Serving does', () => {
   );
 
   it.each([false, true])('names the instance and the position of 1e999; with named columns: %s', async (hasColumns) => {
+    const size = { name: 'size', kind: 'number' } as const;
     const shape = { model: 'digits', columns: 2, vocabulary: undefined };
-    const { predict } = http(hasColumns ? table : {}, { predict: async (rows) => [[...featuresOf(rows, shape)]] });
+    const { predict } = http(hasColumns ? { schema: { columns: [size, { ...size, name: 'age' }] } } : {}, {
+      predict: async (rows) => [[...featuresOf(rows, shape)]],
+    });
     const answer = await predict('{"instances": [[1, 2], [1e999, 2]]}');
     expect(answer.statusCode).toBe(400);
     expect(answer.json().error).toMatch(/^Instance 1 has a value at position 0 .* range of float32/);
@@ -104,7 +107,7 @@ describe('serving, as TensorFlow Serving does', () => {
     };
     const instances = [['red', 1, true], { colour: 'red', size: 1 }];
     const answer = await http(table, { predict }).predict({ instances });
-    expect(asked).toEqual(instances);
+    expect(asked).toEqual([instances[0], ['red', 1]]);
     expect(answer.json()).toEqual({
       predictions: [
         [0.25, 0.75],
@@ -218,8 +221,8 @@ describe('serving, as TensorFlow Serving does', () => {
 
 describe('the formats of requests', () => {
   const rows = [
-    { colour: 'red', size: 1 },
-    { colour: 'blue', size: 2 },
+    ['red', 1],
+    ['blue', 2],
   ];
   it.each([
     ['scalar instances', {}, { instances: [1, 2] }, [[1], [2]]],
@@ -229,7 +232,7 @@ describe('the formats of requests', () => {
     ['a tensor of images', { shape: [2, 1, 1] }, { inputs: [[[[1]], [[2]]]] }, [[1, 2]]],
     ['columns', table, { inputs: { colour: ['red', 'blue'], size: [1, 2] } }, rows],
     ['columns of the shape (batch, 1)', table, { inputs: { colour: [['red'], ['blue']], size: [[1], [2]] } }, rows],
-    ['scalar columns', table, { inputs: rows[0] }, [rows[0]]],
+    ['scalar columns', table, { inputs: { colour: 'red', size: 1 } }, [rows[0]]],
   ])('has %s', async (_what, input, payload, expected) => {
     const asked: unknown[] = [];
     const predict = async (instances: readonly unknown[]) => instances.map((one) => [asked.push(one)]);
