@@ -6,7 +6,7 @@ import numpy as np
 import pytest
 
 from murmuration import CodeError, load_weights
-from murmuration.errors import describe
+from murmuration.errors import describe_in_full
 from murmuration.metrics import evaluation_result
 from murmuration.tensors import decode, encode
 
@@ -69,6 +69,6 @@ def test_unusable_metrics_are_refused(reported: object, wanted: str | None, erro
 
 
 def test_an_error_is_one_short_line() -> None:
-    line = describe(ValueError("first\nsecond " + "\U0001f600" * 400))
+    line = describe_in_full(ValueError("first\nsecond " + "\U0001f600" * 400))
     assert line.startswith("ValueError: first second")
     assert len(line.encode("utf-16-le")) <= 800

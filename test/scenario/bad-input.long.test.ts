@@ -95,7 +95,7 @@ describe.concurrent('wrong input leads to a condition with a reason and a fix, a
     ['missing', 'DataUnreachable', /missing\.csv/, undefined],
     ['wrong-digest', 'DataDigestMismatch', /sha256/, '0'.repeat(64)],
     ['ragged', 'DataMalformed', /(row|line) 20[12]/i, undefined],
-    ['out-of-range', 'LabelOutOfRange', /12/, undefined],
+    ['out-of-range', 'LabelOutOfRange', /Row 301 .* has label \[hidden\]/, undefined],
   ])('a model whose data are %s: %s', async (name, reason, words, sha256) => {
     await home.apply(model(name, name === 'wrong-digest' ? 'good.csv' : `${name}.csv`, sha256));
     await refused(Model, name, reason, words);

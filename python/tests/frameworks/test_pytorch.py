@@ -81,7 +81,8 @@ def test_two_ranks_follow_one_session_and_stop_within_the_loop(validator: Script
     validator.python("-m", "torch.distributed.run", *launch, "-m", "murmuration", "run", str(counting(validator)))
     validator.start()
     assert validator.train(weight(10)).weights["weight"].item() == 12
-    assert validator.evaluate(weight(13)).fields["error"].endswith("unlucky")
+    assert validator.evaluate(weight(13)).fields["error"].endswith("Only the log of the code has its text.")
+    assert "unlucky" in validator.log
     assert validator.evaluate(weight(14)).fields == {"loss": 14}
     assert validator.stop() == 0
     assert len(validator.sessions) == 1
@@ -262,7 +263,8 @@ def test_a_child_process_cannot_join(validator: ScriptedValidator) -> None:
     (validator.folder / "train.py").write_text(WITH_WORKERS.replace('if __name__ == "__main__":', "if True:"))
     validator.run("train.py")
     validator.start(config={"by": "spawn"})
-    assert "DataLoader worker" in validator.train(weight(0)).fields["error"]
+    assert validator.train(weight(0)).fields["error"].startswith("RuntimeError at train.py")
+    assert "DataLoader worker" in validator.log
     assert "A child process cannot join the training" in validator.log
     assert len(validator.sessions) == 1
 
@@ -274,6 +276,7 @@ def test_the_error_of_a_later_rank_is_reported_and_ends_the_log(validator: Scrip
     # The launcher takes this task too, and leaves it to the first rank.
     validator.start()
     validator.offer({"do": "train", "round": 1, "index": 0, "of": 1}, weight(0))
-    assert validator.result().fields["error"].endswith("out of memory")
+    assert validator.result().fields["error"].startswith("AssertionError at train.py")
     assert validator.exit_code() == 1
+    assert "out of memory" in validator.log
     assert "ChildFailedError" not in validator.log

@@ -27,6 +27,7 @@ import { printResult } from '../train/print-result.ts';
 import { fleetOfDryRun } from '../train/printed-network.ts';
 import { readyToTrain } from '../train/resting-model.ts';
 import { awaitTraining, sendData } from '../train/send.ts';
+import { withCells } from '../train/show-cells.ts';
 import { detail } from '../train/steps.ts';
 import { applyManifest } from '../up/manifest.ts';
 
@@ -149,7 +150,11 @@ async function trainModel(settings: Settings, io: Io): Promise<void> {
         io,
       );
     const following = { timeout: settings.timeout, rollback: rollbackToEnd(earlier, written.model) };
-    const trained = await timed('training', awaitTraining(connection, written, following, io));
+    const trained = await timed('training', awaitTraining(connection, written, following, io)).catch(
+      async (error: unknown) => {
+        throw await withCells(error, written.model, settings.path, io);
+      },
+    );
     const evaluation = trained.evaluation ?? (await servedEvaluation(connection, trained.model, io));
     printResult(run, { ...trained, evaluation, seconds }, io);
   });

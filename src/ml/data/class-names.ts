@@ -3,7 +3,7 @@ import { Holders } from './few-rows/tally.ts';
 import { mapAdvice } from './mapping/advice.ts';
 import { classNames, folded, plainText, preview } from './names.ts';
 import { looksLikeQuantity, quantityOf } from './quantities.ts';
-import { concat, fromData, type SafeText, safe } from './safe-text.ts';
+import { concat, fromData, notData, type SafeText, safe } from './safe-text.ts';
 import { OTHER_CLASS } from './schema.ts';
 import { MAX_CLASSES } from './schema-shape.ts';
 import { SEVERAL_LABELS_ADVICE, severalLabelsIn } from './several-labels.ts';
@@ -43,9 +43,11 @@ export interface Classes {
   readonly notes: readonly SafeText[];
 }
 
-/** The note that a table with these classes gets. */
-export const numberingNote = (names: readonly string[]): SafeText =>
-  safe`Classes are numbered as follows: ${fromData(preview(names.map((name, i) => `${name} is ${i}`)))}.`;
+/** The note that a table with these classes gets. Of more than two, some can be too rare to keep their names. */
+export function numberingNote(names: readonly string[]): SafeText {
+  const note = `Classes are numbered as follows: ${preview(names.map((name, i) => `${name} is ${i}`))}.`;
+  return names.length <= 2 ? notData(note) : fromData(note, safe`Classes are numbered as the metadata list them.`);
+}
 
 /** With at least this many rows per class, numbers such as 2 and 4 are treated as labels, not as measurements. */
 const ROWS_PER_CLASS = 5;

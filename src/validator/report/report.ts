@@ -1,4 +1,5 @@
 import { classSummaryOf, REASONS, SPLIT_FORMAT } from '../../api/index.ts';
+import { HIDDEN } from '../../ml/data/index.ts';
 import { BASE_OWNER } from '../../ml/downloads/index.ts';
 import { reportedBackend } from '../../ml/learning/index.ts';
 import { type Holding, type Holdings, MANIFEST_FORMAT } from '../../network/chunks/index.ts';
@@ -12,6 +13,7 @@ import {
 } from '../../network/overlay/index.ts';
 import type { Certificate, ReputationBook } from '../../network/trust/index.ts';
 import { progressText } from '../learn/data/log-progress.ts';
+import { SHARED_DATA_COMMAND, seeHidden } from '../learn/data/shown-problem.ts';
 import { finiteOrNull } from '../learn/measuring/measurements.ts';
 import type { ModelTask } from '../learn/model-task.ts';
 import type { Bases } from '../pretrained/bases.ts';
@@ -263,14 +265,16 @@ function modelReport(
   };
 }
 
-/** Truncates notes to the limits of a report. The last one says how many are missing. */
+/** Truncates notes to the limits of a report. The last ones say how many are missing, and how to see what they hide. */
 function truncateNotes(notes: readonly string[]): readonly string[] {
   const short = notes.map((note) =>
     note.length > reportLimits.note ? `${note.slice(0, reportLimits.note - 1)}…` : note,
   );
-  if (short.length <= reportLimits.notes) return short;
-  const shown = short.slice(0, reportLimits.notes - 1);
-  return [...shown, `${short.length - shown.length} more are in the log of each validator.`];
+  const advice = notes.some((note) => note.includes(HIDDEN)) ? [seeHidden(SHARED_DATA_COMMAND)] : [];
+  const room = reportLimits.notes - advice.length;
+  if (short.length <= room) return [...short, ...advice];
+  const shown = short.slice(0, room - 1);
+  return [...shown, `${short.length - shown.length} more are in the log of each validator.`, ...advice];
 }
 
 function reputationReport({ reputation, members }: ReportOptions): readonly ReputationReport[] {
