@@ -83,15 +83,17 @@ export const PARTS: Readonly<Record<string, Part>> = {
     sources: ['src/validator/learn', 'src/validator/history', 'src/validator/privacy', 'src/validator/versions'],
   },
   data: {
-    about: 'file formats and their limits, buckets, uploads, and new exports',
+    about: 'file formats and their limits, buckets, uploads, new exports, and that no value of one person leaves',
     tests: [
       'unit/ml/{data,downloads}/**/*',
       'unit/client/upload/*',
       'unit/validator/uploads/*',
       'unit/validator/{new-export,own-data,own-export}.long',
       'scenario/{bad-input,bucket,later-data,long-life,tables/*}.long',
+      'scenario/markers/*',
     ],
     sources: [
+      ...['src/cli/support', 'src/validator/http', 'src/validator/report'],
       'src/ml/data',
       'src/ml/downloads',
       'src/client/upload',

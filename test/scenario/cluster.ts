@@ -103,9 +103,13 @@ export class Home {
   async done(...words: readonly string[]): Promise<End> {
     const end = await this.murmur(...words);
     if (end.code !== 0) throw new Error(`murmur ${words.join(' ')} ended with ${end.code}:\n${end.err}`);
-    if (words[0] === 'up' || (words[0] === 'train' && !words.includes('--dry-run')))
-      this.#client ??= Client.from(await loadKubeConfig({}, { env: this.env, folder: root }));
+    if (words[0] === 'up' || (words[0] === 'train' && !words.includes('--dry-run'))) await this.connect();
     return end;
+  }
+
+  /** Makes {@link client} available, once there is a cluster. */
+  async connect(): Promise<void> {
+    this.#client ??= Client.from(await loadKubeConfig({}, { env: this.env, folder: root }));
   }
 
   /** A client for the cluster with the default name. */

@@ -10,6 +10,7 @@ import {
   type RequestProtocol,
   type StreamedProtocol,
 } from '../../src/network/protocol/index.ts';
+import { WITH_AGREED_ROWS, WITH_ROWS, WITHOUT_ROWS } from '../scenario/markers/ways-out.ts';
 import { read, root, sources } from './imports.ts';
 import { HARMLESS_PROTOCOLS, HARMLESS_TOPICS } from './validator/common-rounds/ways-out/routes.ts';
 
@@ -197,6 +198,12 @@ describe('the declared protocols', () => {
   it('have a reason why they reveal no update of one owner, if the joint node offers them', () => {
     expect(joint.map(nameOf).toSorted()).toEqual(Object.keys(HARMLESS_PROTOCOLS).toSorted());
     expect(topics.toSorted()).toEqual(Object.keys(HARMLESS_TOPICS).toSorted());
+  });
+
+  it('are classified by whether they can carry rows, and seats get rows only by agreement', () => {
+    const classified = [...Object.keys(WITH_ROWS), ...WITH_AGREED_ROWS, ...WITHOUT_ROWS];
+    expect(classified.toSorted()).toEqual(declared.map(nameOf).toSorted());
+    expect(joint.map(nameOf).filter((name) => name in WITH_ROWS)).toEqual([]);
   });
 
   it('are all in the reference, with their callers', () => {

@@ -1,17 +1,9 @@
-import type { Libp2p, Stream, StreamMiddleware } from '@libp2p/interface';
-import type { AbstractStream } from '@libp2p/utils';
+import type { Libp2p } from '@libp2p/interface';
 import { vi } from 'vitest';
 import { StreamMessaging } from '../../../../../src/network/overlay/joint/stream-messaging.ts';
-import { routeOf } from './routes.ts';
+import { tapStreams } from './tap-streams.ts';
 
-interface Internals {
-  readonly components: { readonly registrar: { getMiddleware(protocol: string): StreamMiddleware[] } };
-}
-
-/**
- * Records each byte that the joint node of one seat receives, after decryption and through its restarts. It sits beside the traffic meter,
- * before every stream, so it needs no list of protocols and gets requests, replies, refusals and gossip alike.
- */
+/** Records each byte that the joint node of one seat receives, through its restarts. */
 export class Wiretap implements Disposable {
   /** Called with each piece as it arrives. */
   onReceived: ((route: string, from: string, bytes: number) => void) | undefined;
@@ -48,27 +40,13 @@ export class Wiretap implements Disposable {
 
   #tap(node: Libp2p): void {
     this.#node = node;
-    const { registrar } = (node as unknown as Internals).components;
-    const { getMiddleware } = registrar;
-    registrar.getMiddleware = (protocol) => [
-      (stream, connection, next) => {
-        this.#record(stream, routeOf(protocol), connection.remotePeer.toString());
-        next(stream, connection);
-      },
-      ...getMiddleware(protocol),
-    ];
-  }
-
-  #record(negotiated: Stream, route: string, from: string): void {
-    const stream = negotiated as AbstractStream;
-    const { readBuffer } = stream as unknown as { readBuffer: { subarray(): Uint8Array } };
-    const pieces = [Buffer.from(readBuffer.subarray())];
-    this.#streams.push({ route, pieces });
-    const onData = stream.onData.bind(stream);
-    stream.onData = (data) => {
-      pieces.push(Buffer.from(data.subarray()));
-      this.onReceived?.(route, from, data.byteLength);
-      onData(data);
-    };
+    tapStreams(node, (route, from) => {
+      const pieces: Buffer[] = [];
+      this.#streams.push({ route, pieces });
+      return (piece) => {
+        pieces.push(piece);
+        this.onReceived?.(route, from, piece.byteLength);
+      };
+    });
   }
 }
