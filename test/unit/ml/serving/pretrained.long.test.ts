@@ -82,7 +82,7 @@ describe('a trained classifier', () => {
     { name: 'bias', shape: [2], data: Float32Array.of(bias, 0) },
   ];
   /** An empty text gets no answer. */
-  const withText = <T>(all: readonly T[]) => all.filter((_, at) => BERT.texts[at] !== '');
+  const withText = <T>(all: readonly T[]) => all.filter((_, at) => BERT.texts![at] !== '');
   const expected = (bias: number, embeddings = BERT.embeddings) =>
     withText(embeddings).map(([a, b]) => softmax([a! + bias, b!]));
 
@@ -93,7 +93,7 @@ describe('a trained classifier', () => {
     stand.training = { age: 5, spec, learner };
     const { predict } = await stand.listen();
     expect((await predict([' '])).error).toBe('Instance 0 has no text at all.');
-    const early = await predict(withText(BERT.texts));
+    const early = await predict(withText(BERT.texts!));
     expect(early).toMatchObject({ version: { training: true, age: 5 }, classes: ['finch', 'raven'] });
     expect(differs(early.predictions, expected(5))).toBeLessThan(1e-4);
     for (const age of [1, 2]) stand.versions.set(age, { description: describeModel(spec, input), tensors: head(age) });
@@ -101,7 +101,7 @@ describe('a trained classifier', () => {
       ['', 2],
       ['/versions/1', 1],
     ] as const) {
-      const answer = await predict(withText(BERT.texts), path);
+      const answer = await predict(withText(BERT.texts!), path);
       expect(answer.headers.get('murmuration-version')).toBe(cidOf(age));
       expect(differs(answer.predictions, expected(age))).toBeLessThan(1e-4);
     }
@@ -125,7 +125,7 @@ describe('a trained classifier', () => {
     const stand = standOf(tinyModel('bert', { data, serving: best }, { lora }));
     const adapter = tensors.map((name, n) => sines(name, name.includes('lora_A') ? [2, 32] : [32, 2], n));
     stand.versions.set(1, { description: describeModel(stand.model.spec, input), tensors: [...head(0), ...adapter] });
-    const { predictions } = await (await stand.listen()).predict(withText(BERT.texts));
+    const { predictions } = await (await stand.listen()).predict(withText(BERT.texts!));
     expect(differs(predictions, expected(0, embeddings))).toBeLessThan(1e-4);
   });
 

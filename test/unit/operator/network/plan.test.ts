@@ -434,3 +434,19 @@ describe('servers and selectors', () => {
     expect([...sets.values()]).toMatchObject([{ voters: [{ stakeKey: content.members[2]?.stakeKey }] }]);
   });
 });
+
+it('tells all pods how the ValidatorNodes write their own files', () => {
+  const mapping = { columns: [{ name: 'weight', factor: '0.5' }] };
+  const withData = (name: string, data?: object) => {
+    const one = validator(name);
+    return { ...one, node: { ...one.node, spec: { ...one.node.spec, data } } } as typeof one;
+  };
+  const own = { ...model, spec: ModelSpec.parse({ data: LOAN_DATA }) };
+  const nodes = [
+    withData('b', { configMap: 'b', mapping }),
+    withData('a', { configMap: 'a', mapping }),
+    withData('server'),
+  ];
+  const readingsOf = (one: typeof model) => charterContent(world({ nodes, models: [one] })).models[0]?.nodeReadings;
+  expect([readingsOf(own), readingsOf(model)]).toEqual([[{ mapping, nodes: ['a', 'b'] }], undefined]);
+});
