@@ -475,6 +475,8 @@ const LISTED: Readonly<Record<string, Sample>> = {
   'Model.learning.privacy.epsilon': { valid: ['0.5', '8'], nonsense: ['0', '101', 'inf'], alongside: withPrivacy },
   'Model.learning.privacy.delta': { valid: ['0.000001'], nonsense: ['0', '0.5', '1e-5'], alongside: withPrivacy },
   'Model.learning.privacy.clip': { ...decimalText, alongside: withPrivacy },
+  'Model.learning.privacy.totalEpsilon': { valid: ['5'], nonsense: ['0', '1001', 'inf'], alongside: withPrivacy },
+  'Model.learning.privacy.otherRows': { valid: ['children'], nonsense: ['', 'Other People'], alongside: withPrivacy },
   'Model.learning.privacy.steps': { valid: [500], alongside: withPrivacy },
   'Model.learning.privacy.samplingRate': { valid: ['0.1', '1'], nonsense: ['0', '2', '1%'], alongside: withPrivacy },
   'Model.learning.audit': { valid: [{}], nonsense: [{ share: '0.5' }] },

@@ -94,7 +94,16 @@ it('invites to a private Model only if its public rows can be used', async () =>
   const source = { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/public.csv` };
   const invited = async (testRows: number, sha256 = createHash('sha256').update(rows).digest('hex')) => {
     const schema = { columns: [{ name: 'smoker', categories: ['never', 'daily'] }], classes: ['home', 'admitted'] };
-    const data = { partition: 'own', label: 'outcome', missing: 'drop', schema, source, sha256, split: { testRows } };
+    const data = {
+      partition: 'own',
+      label: 'outcome',
+      missing: 'drop',
+      minRows: 30,
+      schema,
+      source,
+      sha256,
+      split: { testRows },
+    };
     const spec = { architecture: { preset: 'mlp' }, data, learning: { privacy: { epsilon: '3' } } };
     const model = { apiVersion: 'murmuration.dev/v1alpha1', kind: 'Model', metadata: { name: 'ward' }, spec };
     await write('model.yaml', JSON.stringify(model));
