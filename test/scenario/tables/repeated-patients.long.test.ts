@@ -36,7 +36,7 @@ const applyModel = (name: string, split = '{}') =>
 apiVersion: murmuration.dev/v1alpha1
 kind: Model
 metadata: {name: ${name}}
-spec: {data: {source: {configMap: {name: rows}}, label: ill, split: ${split}}}`);
+spec: {network: trainers, data: {source: {configMap: {name: rows}}, label: ill, split: ${split}}}`);
 
 const heldOutOf = (name: string, isNew: (model: Model) => boolean = () => true) =>
   eventually(`${name} to hold out rows`, 120, async () => {
@@ -59,8 +59,8 @@ test('train reports a figure that holds for new patients', { timeout }, async ()
   const others = await saved('others.csv', { from: 1000, patients: 1000, visits: [2, 2] });
   const { metrics, groups } = JSON.parse((await home.done('evaluate', 'visits', others, '-o', 'json')).out);
   expect(groups).toBe(1000);
-  expect(metrics.accuracy).toBeGreaterThan(reported.intervals!.accuracy!.low);
-  expect(metrics.accuracy).toBeLessThan(reported.intervals!.accuracy!.high);
+  expect(metrics.accuracy.value).toBeGreaterThan(reported.intervals!.accuracy!.low);
+  expect(metrics.accuracy.value).toBeLessThan(reported.intervals!.accuracy!.high);
 });
 
 test('a Model in YAML finds the column, and takes rows that have it', { timeout }, async () => {
