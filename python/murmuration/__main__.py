@@ -17,7 +17,7 @@ from .log_relay import needs_relay, run_with_relay
 from .loop import Loop
 from .noise import protect_opacus
 from .script import end_after_training, known_settings, script_session
-from .seeding import seed_generators
+from .seeding import begin_in_secret
 from .session import Session
 from .torchrun import run_ranks
 
@@ -88,7 +88,7 @@ def _run_script(path: Path, arguments: Sequence[str], has_validator: bool) -> No
     session = script_session() if has_validator else None
     start = known_settings() if session is None else session.start
     if start is not None:
-        seed_generators(start.seed)
+        begin_in_secret(start.seed, _import_folders(path.resolve()))
         protect_opacus()
     sys.argv = [str(path), *arguments]
     sys.path[:0] = _import_folders(path.resolve())

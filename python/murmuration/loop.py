@@ -17,6 +17,7 @@ from .pulled import save_local
 from .ranks import Ranks, ranks_of_process
 from .resume import BEGINS_ANEW, REPEATS_EPOCHS, Resume
 from .script import ALONE, CHANGED, needs_restart, restart, script_session, settings
+from .seeding import end_of_building
 from .session import Session, Start, Task, read_state
 from .tensors import Weights
 
@@ -90,6 +91,7 @@ class Loop:
             log(ALONE)
             return
         Loop.joined = self
+        end_of_building()
         protect_opacus()
         if not self._joins_later:
             self._join()

@@ -7,6 +7,7 @@ from typing import Any, Protocol, runtime_checkable
 
 from .errors import log_error
 from .noise import Secret, protect_opacus, warning_of_seeds
+from .seeding import end_of_building
 from .session import Session, Start, read_state
 from .tensors import Weights
 
@@ -95,6 +96,7 @@ def _serve_until_change(session: Session, trainer: Trainer) -> None:
     lasting = trainer if isinstance(trainer, LastingTrainer) else None
     facts = {} if lasting is None else {**lasting.facts, **session.offer_to_finish()}
     session.set_first_weights(trainer.first_weights(), trainer.rounds, facts)
+    end_of_building()
     if lasting is not None:
         # An evaluation may need it, for example for a personal head.
         _restore(session, lasting, None)

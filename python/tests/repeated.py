@@ -61,3 +61,17 @@ def assert_drawn(both: tuple[Process, Process], same: str, secret: str) -> None:
     for name in secret.split():
         values = one[name] + other[name]
         assert len(set(values)) == len(values), name
+
+
+def shown_at_start(folder: Path, script: str, validator_name: str, owner: str) -> dict[str, str]:
+    """What a script shows up to its first weights, at one validator of one owner."""
+    (folder / "train.py").write_text(SHOW + script)
+    with contextlib.closing(ScriptedValidator(folder)) as validator:
+        (folder / "seed").write_text(owner)
+        validator.environment["MURMURATION_VALIDATOR"] = validator_name
+        validator.run("train.py")
+        started = validator.start()
+        assert started.weights, validator.log
+        assert validator.stop() == 0, validator.log
+    shown = dict(map(json.loads, re.findall(r"^shown (.*)", validator.log, re.MULTILINE)))
+    return {**shown, "first": str(started.weights), "frozen": str(started.fields.get("frozen"))}

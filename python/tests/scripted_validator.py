@@ -57,9 +57,11 @@ class ScriptedValidator:
         self._server = ThreadingHTTPServer(("127.0.0.1", 0), self._handler())
         threading.Thread(target=self._server.serve_forever, args=(0.01,), daemon=True).start()
         (folder / "token").write_text(f"{TOKEN}\n")
+        (folder / "seed").write_text("secret-of-the-owner")
         self.environment = {
             "MURMURATION_URL": f"http://127.0.0.1:{self._server.server_port}",
             "MURMURATION_TOKEN_FILE": str(folder / "token"),
+            "MURMURATION_VALIDATOR": "flock-0",
         }
 
     def run(self, path: Path | str, *arguments: str) -> None:

@@ -149,7 +149,8 @@ def test_a_script_that_is_started_directly_reports_its_error(validator: Scripted
     assert validator.exit_code() == 1
 
 
-def test_a_script_gets_its_arguments_its_modules_and_the_seed(validator: ScriptedValidator) -> None:
+def test_a_script_gets_its_arguments_its_modules_and_without_a_secret_the_seed(validator: ScriptedValidator) -> None:
+    (validator.folder / "seed").unlink()
     (validator.folder / "code").mkdir()
     (validator.folder / "code" / "sizes.py").write_text("import sys\nSIZE = int(sys.argv[2])")
     text = "import murmuration, numpy, sizes\nmurmuration.serve({'w': numpy.random.rand(sizes.SIZE)}, None, None)"

@@ -49,10 +49,16 @@ export const CODE_FILES = {
   upload: '/murmuration/code',
   python: '/murmuration/python',
   token: '/keys/code/token',
+  /** The secret from which the Python package seeds its generators. It looks for this name beside the token. */
+  seed: '/keys/code/seed',
 } as const;
 
 /** Environment variables of the containers of a training pod. */
-export const CODE_VARIABLES = { url: 'MURMURATION_URL', tokenFile: 'MURMURATION_TOKEN_FILE' } as const;
+export const CODE_VARIABLES = {
+  url: 'MURMURATION_URL',
+  tokenFile: 'MURMURATION_TOKEN_FILE',
+  validator: 'MURMURATION_VALIDATOR',
+} as const;
 
 /** Keys of the data of the Secrets that hold a validator's keys, and so the names of the mounted files. */
 export const KEY_FILE = { identity: 'identity.key', stake: 'stake.key' } as const;

@@ -15,6 +15,7 @@ from murmuration import outputs
 from murmuration.errors import CodeError
 from murmuration.noise import Secret, protect_flower
 from murmuration.protocol import Start, Trained
+from murmuration.seeding import begin_in_secret, end_of_building
 
 from .components import load_components
 from .ending import run_ending
@@ -41,14 +42,15 @@ class FlowerTrainer:
         self._context = _context(project, FIRST_NODE_ID + start.index, node_config)
 
         protect_flower()
-        seed_frameworks(start.seed)
+        begin_in_secret(start.seed, [project.folder])
         self._client_app, self._server_app = load_components(project, start.secure_sum)
-        # The imports may have brought further generators.
+        # The ServerApp has no rows of a site, and makes the first weights.
         seed_frameworks(start.seed)
         # It stays, since evaluate_fn and the configs of the rounds may name its folders.
         self._scratch = Scratch(project.folder)
         with working_in(self._scratch.folder):
             self._plan = rehearse(self._server_app, _context(project, SERVER_NODE_ID, {}), self._grid(), start)
+        end_of_building()
         self._secret = Secret()
         self._secret.reseed_all()
         self._evaluation_seed = secrets.randbits(32)
@@ -186,6 +188,8 @@ class FlowerTrainer:
         return RecordingGrid(self._context.node_id, max(self._start.of, 2), self._ask_for_weights)
 
     def _ask_for_weights(self, message: Message) -> Message:
+        # The ClientApp may load its rows now, and add noise to them.
+        begin_in_secret(self._start.seed, [self._project.folder])
         # The ClientApp may keep files, and so must not work in the ServerApp's temporary folder.
         with working_in(self._project.folder):
             reply = self._call(message, self._context)

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import numpy as np
 import pytest
-from repeated import assert_drawn, run_twice
+from repeated import assert_drawn, run_twice, shown_at_start
 from scripted_validator import PACKAGE_FOLDER, write_pulled
 
 import murmuration
@@ -49,11 +49,6 @@ GRADIENTS = {
 def test_a_loop_keeps_its_splits_and_has_secret_noise_despite_its_seeds(tmp_path: Path, way: str) -> None:
     both = run_twice(tmp_path, BEGINNING + LOOP.replace("GRADIENTS", GRADIENTS[way]))
     assert_drawn(both, same="first before after seeded", secret="python numpy torch")
-    # They are the splits of the Model's seed, so a run of release 0.5.0 keeps its held-out rows.
-    torch.manual_seed(7)
-    torch.nn.Linear(4, 1)
-    for name in ("before", "after"):
-        assert both[0].shown[name] == [str(torch.randperm(20)[:10].tolist())]
 
 
 ROWS = """
@@ -171,3 +166,37 @@ def test_a_model_of_opacus_loads_files_with_and_without_its_prefix(tmp_path: Pat
     plain = torch.nn.Linear(1, 1, bias=False)
     murmuration.load(opacus.GradSampleModule(plain), write_pulled(tmp_path, {name: np.full((1, 1), 7.0)}))
     assert plain.weight.item() == 7
+
+
+BUILDING = """
+import inspect, murmuration, numpy as np, torch, transformers
+from torch import nn
+show("noise", torch.randn(ROWS)[0])
+class Base(nn.Module):
+    def __init__(self):
+        super().__init__()
+        show("caller", inspect.stack()[1].function)
+class Net(Base):
+    def __init__(self):
+        super().__init__()
+        self.constants = torch.randn(2), np.random.normal()
+        self.base, self.head = nn.Linear(2, 2).requires_grad_(False), nn.Linear(2, 1)
+model = Net()
+model.apply(lambda one: one.bias.data.normal_() if isinstance(one, nn.Linear) else None)
+nn.init.orthogonal_(model.base.weight)
+sizes = dict(vocab_size=4, hidden_size=2, num_hidden_layers=1, num_attention_heads=1, intermediate_size=2)
+transformers.BertModel(transformers.BertConfig(**sizes)).save_pretrained("saved")
+show("new head", transformers.BertForSequenceClassification.from_pretrained("saved").classifier.weight)
+show("constants", model.constants), show("later noise", torch.randn(1))
+torch.manual_seed(3)
+show("seeded", nn.Linear(1, 1).weight.item())
+murmuration.join(model, torch.optim.SGD(model.head.parameters(), lr=0.1), evaluate=lambda: 1.0)
+"""
+
+
+def test_owners_build_the_same_model_between_their_secret_draws(tmp_path: Path) -> None:
+    owners = {"north": "5", "south": "9"}
+    one, other = (shown_at_start(tmp_path, BUILDING.replace("ROWS", rows), "a", name) for name, rows in owners.items())
+    assert {name for name in one if one[name] != other[name]} == {"noise", "later noise"}
+    torch.manual_seed(3)
+    assert (one["seeded"], one["caller"]) == (str(torch.nn.Linear(1, 1).weight.item()), "__init__")

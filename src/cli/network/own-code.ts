@@ -114,6 +114,8 @@ async function startHere(found: CodeSource, flags: OwnCodeFlags, io: Io, countsR
   const run: Parameters<typeof startOnce>[1] = async ({ url, token }, signal) => {
     const tokenFile = join(folder, 'token');
     await writeFile(tokenFile, token);
+    // With a secret, the code builds its model as it will in a pod.
+    await writeFile(join(folder, 'seed'), token);
     const connection = { [CODE_VARIABLES.url]: url, [CODE_VARIABLES.tokenFile]: tokenFile };
     const end = await tryTool([python, '-m', 'murmuration', 'run', source.entry], {
       folder: source.folder,

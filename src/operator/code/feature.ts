@@ -75,7 +75,9 @@ async function reconcileCode(
   const { stores, key } = context;
   // The garbage collector removes the pods and the Secret.
   const isEnding = model.metadata.deletionTimestamp !== undefined || lookup.isTerminating(stores, key.namespace);
-  const tokenRefusals = isEnding ? [] : await reconcileToken(context, model);
+  const authorityKey = deps.authority.current?.authorityKey;
+  const tokenRefusals =
+    isEnding || authorityKey === undefined ? [] : await reconcileToken(context, model, authorityKey);
   const nodes = lookup.nodesOf(stores, key.namespace, model.spec.network);
   const received = (node: string) => deps.reports.received(networkIdOf(model), node);
   const listening = deps.reports.isListening(networkIdOf(model));
@@ -87,7 +89,7 @@ async function reconcileCode(
     ...refusal,
     message: `${refusal.message} The spec of a training pod is runtime ${code.runtime} of its ValidatorNode.`,
   }));
-  const isWaiting = !world.isChartered && world.trainers.length > 0;
+  const isWaiting = authorityKey === undefined || (!world.isChartered && world.trainers.length > 0);
   return {
     ...codePart(world, reported),
     refusals: [...tokenRefusals, ...podRefusals],
@@ -95,14 +97,18 @@ async function reconcileCode(
   };
 }
 
-async function reconcileToken(context: ReconcileContext, model: Existing<Model>): Promise<readonly Refusal[]> {
+async function reconcileToken(
+  context: ReconcileContext,
+  model: Existing<Model>,
+  authorityKey: Uint8Array,
+): Promise<readonly Refusal[]> {
   const cached = tokenSecretOf(context.stores, model);
   if (cached === undefined) {
     // Foreign Secrets are not in the cache. One of ours is about to appear there.
     const found = await context.client.find(Secret, { ...context.key, name: tokenSecretName(model.metadata.name) });
     if (found !== undefined) return isManaged(found.metadata.labels ?? {}) ? [] : [tokenNameTaken(model)];
   }
-  const actions = planToken(model, cached, () => randomBytes(32).toString('hex'));
+  const actions = planToken(model, cached, () => randomBytes(32).toString('hex'), authorityKey);
   if (actions.length > 0) await checkUnchanged(context, Model, model);
   return perform(context, actions);
 }

@@ -121,6 +121,7 @@ function podSpec({ model, code, setting }: CodeWorld, { node }: Trainer, runtime
     ...(code.upload !== undefined && { workingDir: CODE_FILES.upload }),
     env: [
       ...connection,
+      { name: CODE_VARIABLES.validator, value: node.metadata.name },
       { name: 'PYTHONPATH', value: CODE_FILES.python },
       { name: 'PYTHONUNBUFFERED', value: '1' },
       { name: 'HOME', value: '/tmp' },

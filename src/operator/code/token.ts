@@ -1,5 +1,5 @@
-/** The token with which the training pods of a Model are admitted by its validators. */
-import { createHash } from 'node:crypto';
+/** The token with which the training pods of a Model are admitted by its validators, and their secret seed. */
+import { createHash, createHmac } from 'node:crypto';
 import { posix } from 'node:path';
 import { CODE_FILES, LABELS, REASONS } from '../../api/index.ts';
 import { controllerOf, type Existing, ownerReference, Secret } from '../../lib/kube/index.ts';
@@ -24,9 +24,15 @@ export function tokenDigestOf(model: Model, secret: Secret | undefined): string 
  * change Secrets.
  * @param secret the operator's Secret with that name
  * @param draw makes a random token
+ * @param authorityKey from which the seed follows, so that a new token does not change which rows the code holds out
  */
-export function planToken(model: Model, secret: Existing<Secret> | undefined, draw: () => string): readonly Action[] {
-  if (secret === undefined) return [{ do: 'create', kind: Secret, object: buildSecret(model, draw()) }];
+export function planToken(
+  model: Model,
+  secret: Existing<Secret> | undefined,
+  draw: () => string,
+  authorityKey: Uint8Array,
+): readonly Action[] {
+  if (secret === undefined) return [{ do: 'create', kind: Secret, object: buildSecret(model, draw(), authorityKey) }];
   const isSettled = tokenDigestOf(model, secret) !== undefined || secret.metadata.deletionTimestamp !== undefined;
   return isSettled ? [] : [deletion(Secret, secret)];
 }
@@ -37,8 +43,9 @@ export const tokenNameTaken = (model: Model): Refusal => ({
   message: `Secret ${tokenSecretName(model.metadata.name)} exists, but does not belong to this Model. Delete it, or create the Model with another name.`,
 });
 
-function buildSecret(model: Model, token: string): Secret {
-  const { name, namespace = '' } = model.metadata;
+function buildSecret(model: Model, token: string, authorityKey: Uint8Array): Secret {
+  const { name, namespace = '', uid } = model.metadata;
+  const seed = createHmac('sha256', authorityKey).update(`murmuration/code-seed/1\0${uid}`).digest('hex');
   return {
     apiVersion: 'v1',
     kind: 'Secret',
@@ -49,6 +56,6 @@ function buildSecret(model: Model, token: string): Secret {
       ownerReferences: [ownerReference(model)],
     },
     immutable: true,
-    data: { [KEY]: Buffer.from(token).toString('base64') },
+    data: { [KEY]: btoa(token), [posix.basename(CODE_FILES.seed)]: btoa(seed) },
   };
 }

@@ -146,13 +146,22 @@ describe('the plan', () => {
 });
 
 it('makes the token once, and anew for a later Model of the same name', () => {
-  const model = codeModel();
-  const [action] = planToken(model, undefined, () => 'token');
+  const [model, key] = [codeModel(), Uint8Array.of(1)];
+  const [action] = planToken(model, undefined, () => 'token', key);
   const secret = (action as { object: unknown }).object as Existing<Secret>;
   expect(tokenDigestOf(model, secret)).toBe(createHash('sha256').update('token').digest('hex'));
-  expect(planToken(model, secret, () => 'other')).toEqual([]);
+  expect(planToken(model, secret, () => 'other', key)).toEqual([]);
   const later = { ...model, metadata: { ...model.metadata, uid: 'uid-later' } };
-  expect(planToken(later, secret, () => 'other')).toMatchObject([{ do: 'delete' }]);
+  expect(planToken(later, secret, () => 'other', key)).toMatchObject([{ do: 'delete' }]);
+});
+
+it('gives the code a seed that survives a new token, and that other Models and other owners do not have', () => {
+  const seedOf = (uid: string, token: string, key: number) => {
+    const model = { ...codeModel(), metadata: { ...codeModel().metadata, uid } };
+    return (planToken(model, undefined, () => token, Uint8Array.of(key))[0] as { object: Secret }).object.data?.seed;
+  };
+  expect(seedOf('a', 'new', 1)).toBe(seedOf('a', 'old', 1));
+  expect(new Set([seedOf('a', 'old', 1), seedOf('b', 'old', 1), seedOf('a', 'old', 2)]).size).toBe(3);
 });
 
 describe('the environment of the code', () => {
