@@ -6,7 +6,9 @@ import { execFile } from 'node:child_process';
 import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { KubeConfig } from '@kubernetes/client-node';
 import { errorMessage } from '../../src/lib/base/index.ts';
+import { Client } from '../../src/lib/kube/index.ts';
 
 /** Node ports, which an embedded cluster opens on loopback only. */
 export const NODE_PORTS = { seat: 30401, http: 30080 } as const;
@@ -26,10 +28,21 @@ async function obey(command: Command): Promise<Event> {
     await promisify(execFile)(process.execPath, [MAIN, ...command.words]);
     return { event: 'done' };
   }
-  const request = command.body === undefined ? {} : { method: 'POST', body: JSON.stringify(command.body) };
+  if (command.body === undefined) return { event: 'answer', body: await askAsOwner(command.path) };
+  const request = { method: 'POST', body: JSON.stringify(command.body) };
   const response = await fetch(`http://127.0.0.1:${NODE_PORTS.http}${command.path}`, request).catch(() => undefined);
   const body: unknown = await response?.json();
   return { event: 'answer', body: response?.ok ? body : undefined };
+}
+
+/** The node port gives only predictions. */
+async function askAsOwner(path: string): Promise<unknown> {
+  const config = new KubeConfig();
+  config.loadFromDefault();
+  const client = Client.from(config, { attempts: 1 });
+  const answer = await client.raw(`/api/v1/namespaces/default/pods/flock-0:8080/proxy${path}`).catch(() => undefined);
+  await client.close();
+  return answer;
 }
 
 function expose(host: string): void {

@@ -3,6 +3,7 @@
 import contextlib
 import json
 import re
+import sys
 from collections.abc import Mapping
 from dataclasses import dataclass
 from pathlib import Path
@@ -63,12 +64,15 @@ def assert_drawn(both: tuple[Process, Process], same: str, secret: str) -> None:
         assert len(set(values)) == len(values), name
 
 
-def shown_at_start(folder: Path, script: str, validator_name: str, owner: str) -> dict[str, str]:
+def shown_at_start(
+    folder: Path, script: str, validator_name: str, owner: str, python: str = sys.executable
+) -> dict[str, str]:
     """What a script shows up to its first weights, at one validator of one owner."""
     (folder / "train.py").write_text(SHOW + script)
     with contextlib.closing(ScriptedValidator(folder)) as validator:
         (folder / "seed").write_text(owner)
-        validator.environment["MURMURATION_VALIDATOR"] = validator_name
+        validator.executable = python
+        validator.environment |= {"MURMURATION_VALIDATOR": validator_name, "KERAS_BACKEND": "jax"}
         validator.run("train.py")
         started = validator.start()
         assert started.weights, validator.log

@@ -130,6 +130,12 @@ export const flock = (): void => {
       );
     });
 
+    test('gives its status through a port forward only, and has the label that closes port 8080', async () => {
+      expect((await cluster.status('flock-0')).name).toBe('flock-0');
+      await expect(cluster.pod('flock-0', '/status')).rejects.toThrow('Forbidden');
+      expect((await cluster.get('pod', 'flock-0'))?.metadata.labels).toHaveProperty(['murmuration.dev/http-internal']);
+    });
+
     test('is not changed by a second make up', async () => {
       const before = await cluster.list('vn');
       const name = process.env.MURMURATION_E2E_CLUSTER!;

@@ -202,3 +202,17 @@ def test_telemetry_is_switched_off(app: Path, monkeypatch: pytest.MonkeyPatch) -
     monkeypatch.delenv("FLWR_TELEMETRY_ENABLED", raising=False)
     trainer_of(app)
     assert os.environ["FLWR_TELEMETRY_ENABLED"] == "0"
+
+
+def test_what_an_app_draws_when_it_is_imported_is_its_owners_secret(app: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("MURMURATION_TOKEN_FILE", str(app / "token"))
+    drawn, load = [], flower.trainer.load_components
+    monkeypatch.setattr(
+        flower.trainer, "load_components", lambda *given: drawn.append(np.random.rand()) or load(*given)
+    )
+    first = []
+    for owner in ("north", "south"):
+        (app / "seed").write_text(owner)
+        first.append(trainer_of(app).first_weights()["hidden.weight"])
+    assert drawn[0] != drawn[1]
+    assert np.array_equal(*first)

@@ -3,7 +3,7 @@ from pathlib import Path
 
 import numpy as np
 import pytest
-from repeated import assert_drawn, run_twice
+from repeated import assert_drawn, run_twice, shown_at_start
 from scripted_validator import ScriptedValidator, distance, with_and_without_restart, write_pulled
 
 pytestmark = pytest.mark.skipif("KERAS_PYTHON" not in os.environ, reason="KERAS_PYTHON names no Python with Keras")
@@ -115,3 +115,10 @@ def test_the_noise_of_layers_and_of_the_global_generator_is_secret(tmp_path: Pat
     both = run_twice(tmp_path, NOISY, python=os.environ["KERAS_PYTHON"], environment={"KERAS_BACKEND": "jax"})
     assert_drawn(both, same="first rows", secret="trained keras image")
     assert both[0].shown["image"] == both[0].shown["mask"]
+
+
+def test_owners_build_the_same_model_without_a_seed_and_draw_other_numbers(tmp_path: Path) -> None:
+    script = NOISY.replace("keras.utils.set_random_seed(1)", "")
+    one, other = (shown_at_start(tmp_path, script, "a", owner, os.environ["KERAS_PYTHON"]) for owner in "ns")
+    assert one["first"] == other["first"]
+    assert one["rows"] != other["rows"]

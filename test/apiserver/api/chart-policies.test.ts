@@ -1,4 +1,6 @@
 /** The NetworkPolicies of the chart, and what the operator does for them with the permissions that the chart gives it. */
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
 import { KubeConfig } from '@kubernetes/client-node';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { LABELS, PORTS } from '../../../src/api/index.ts';
@@ -43,6 +45,27 @@ describe.runIf(helm.found)('port 8080 of validators', () => {
     expect(await peersWith({ 'networkPolicy.validators.httpFrom': [inNamespace('shop')] })).toEqual({
       'murmuration-validators': [inNamespace('shop'), operator],
     });
+  });
+
+  test('admits the proxy of the API server if Helm is connected', async () => {
+    const slices = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';
+    // An API server on loopback makes none.
+    await api.call('POST', slices, {
+      metadata: { name: 'kubernetes' },
+      addressType: 'IPv4',
+      endpoints: [{ addresses: ['192.0.2.1'] }],
+    });
+    const [address] = (await api.call('GET', `${slices}/kubernetes`)).body.endpoints[0].addresses;
+    const flags = [
+      'template',
+      'charts/murmuration',
+      '--dry-run=server',
+      '--set=crds.install=false',
+      `--kubeconfig=${api.kubeconfig}`,
+    ];
+    const { stdout } = await promisify(execFile)(path, [...flags, '--show-only=templates/networkpolicy.yaml']);
+    // The operator's policy, and that of validators.
+    expect(stdout.split(`cidr: ${address}/32`)).toHaveLength(3);
   });
 
   test.each(['podMonitor', 'serviceMonitor'])('is not closed to a %s in silence', async (monitor) => {

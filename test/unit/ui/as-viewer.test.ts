@@ -1,37 +1,21 @@
-import type { RequestOptions } from 'node:https';
-import { expect, it } from 'vitest';
-import type { ClusterConfig, TransportRequest } from '../../../src/lib/kube/index.ts';
-import { asViewer, withoutCredentials } from '../../../src/ui/as-viewer.ts';
+import { KubeConfig } from '@kubernetes/client-node';
+import { expect, it, onTestFinished } from 'vitest';
+import { exchange } from '../../../src/client/pod/exchange.ts';
+import { HttpTransport } from '../../../src/lib/kube/index.ts';
+import { toValidators, withoutCredentials } from '../../../src/ui/as-viewer.ts';
+import { WalledCluster } from '../client/pod/walled-cluster.ts';
+import { StillClock } from '../lib/kube/clock.ts';
 
-it('of the credentials of this process, viewers get only what proves the identity of the server', async () => {
-  const operator: ClusterConfig = {
-    getCurrentCluster: () => ({ server: 'https://api' }),
-    getCurrentContext: () => 'in-cluster',
-    applyToHTTPSOptions: async (options) => {
-      const own = { headers: { Authorization: 'Bearer operator' }, cert: 'own', key: 'own', auth: 'own:own' };
-      Object.assign(options, own, { ca: 'ca', servername: 'api' });
-    },
-  };
-  const options: RequestOptions = {};
-  await withoutCredentials(operator).applyToHTTPSOptions(options);
-  expect(JSON.parse(JSON.stringify(options))).toEqual({ ca: 'ca', servername: 'api' });
-});
-
-it('each request is sent with the token of the viewer', async () => {
-  const sent: TransportRequest[] = [];
-  const transport = asViewer(
-    {
-      host: 'api',
-      request: async (request) => {
-        sent.push(request);
-        return { status: 200, retryAfter: undefined, body: (async function* () {})() };
-      },
-      refreshCredentials: () => undefined,
-      close: async () => undefined,
-    },
-    'mine',
-  );
-  const { signal } = new AbortController();
-  await transport.request({ method: 'GET', path: '/', headers: { accept: 'x' }, signal, streaming: false });
-  expect(sent[0]?.headers).toEqual({ accept: 'x', authorization: 'Bearer mine' });
+it("reaches a validator past a blocked pod proxy at once, with the viewer's token and not the operator's", async () => {
+  await using walled = await WalledCluster.start();
+  const config = new KubeConfig();
+  config.loadFromString(walled.kubeconfig.replace('"user":{}', '"user":{"token":"operator"}'));
+  const [cluster, clock, stop] = [withoutCredentials(config), new StillClock(), new AbortController()];
+  const shared = new HttpTransport({ config: cluster, clock });
+  onTestFinished(() => shared.close());
+  const transport = toValidators({ cluster, transport: shared, clock }, 'viewer', 'test', stop.signal);
+  const request = { path: '/status', accept: '*/*', maxBytes: 1000, signal: stop.signal };
+  const { status } = await exchange({ transport, namespace: 'test', pod: 'a' }, request);
+  stop.abort();
+  expect([status, walled.forwardedAs, walled.asked.proxy]).toEqual([200, 'Bearer viewer', 0]);
 });

@@ -18,6 +18,8 @@ export class WalledCluster implements AsyncDisposable {
   answer = (method: string, path: string, body: string): readonly [number, object] => [200, { method, path, body }];
   /** Requests to the pod proxy, and WebSockets for port forwards. */
   readonly asked = { proxy: 0, forward: 0 };
+  /** The header Authorization of the last port forward. */
+  forwardedAs: string | undefined;
   /** Requests that hang in the pod proxy now. */
   hanging = 0;
   readonly #api = createServer((request, response) => void this.#serve(request, response));
@@ -68,6 +70,7 @@ export class WalledCluster implements AsyncDisposable {
   /** As a kubelet: channel 0 carries the data, channel 1 errors, and each begins with the port. */
   #upgrade(request: IncomingMessage, socket: Socket, head: Buffer): void {
     this.asked.forward += 1;
+    this.forwardedAs = request.headers.authorization;
     const isAllowed = this.forward === 'works' && request.url?.endsWith('/portforward?ports=8080') === true;
     if (!isAllowed) return void socket.end('HTTP/1.1 403 Forbidden\r\n\r\n');
     const sockets = new WebSocketServer({ noServer: true, handleProtocols: () => 'v4.channel.k8s.io' });
