@@ -81,7 +81,7 @@ test('three unequal sites train with a secure sum, wait for one that is away, an
   const rows = own.reduce((sum, one) => sum + one.rows!, 0);
   const shareOf = (accuracy: (one: (typeof own)[number]) => number | undefined) =>
     expect.closeTo(own.reduce((sum, one) => sum + accuracy(one)! * one.rows!, 0) / rows, 4);
-  const together = { value: shareOf(({ metrics }) => metrics.accuracy), low: expect.toSatisfy((low) => low > 0.6) };
+  const together = { value: shareOf(({ metrics }) => metrics.accuracy) };
   const alone = { value: shareOf((one) => one.alone?.metrics.accuracy) };
   for (const report of reports) {
     expect(report).toMatchObject({

@@ -124,11 +124,11 @@ describe('the end of rounds with a secure sum', () => {
       },
     });
 
-  it('shows the rows and the figures of all, with the interval of the accuracy', () => {
+  it('shows the rows and the figures of all, without an interval, since the sum hides whether a site has groups', () => {
     const tested = { rows: 100, metrics: { accuracy: '0.8' }, alone: { accuracy: '0.75' } };
     expect(commonResultLines(modelWith({ rows: 640, tested })).slice(1)).toEqual([
       'All owners together have 640 training rows.',
-      'On the 100 test rows of all owners: accuracy 0.800 (0.711 to 0.866; alone 0.750)',
+      'On the 100 test rows of all owners: accuracy 0.800 (alone 0.750)',
     ]);
   });
 
