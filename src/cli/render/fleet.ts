@@ -120,9 +120,9 @@ function detailsText(model: ModelLine, width: number): readonly string[] {
       spentByRows = 0,
       lostSteps,
     } = model.privacy;
-    const lost = lostSteps === undefined ? '' : `, ${count(lostSteps)} of them lost in restarts`;
-    const used = `${count(spentSteps)} of ${plural(steps, 'step')}${lost}${declaredByCode ? ', as the code declares' : ''}`;
-    lines.push(`  privacy   epsilon ${spentEpsilon} of ${epsilon} at delta ${delta}  (${used})`);
+    const lost = lostSteps === undefined ? '' : `; restarts have cost ${count(lostSteps)} of them`;
+    const used = `${count(spentSteps)} of ${plural(steps, 'step')}${declaredByCode ? ', as the code declares' : ''}`;
+    lines.push(`  privacy   epsilon ${spentEpsilon} of ${epsilon} at delta ${delta}  (${used}${lost})`);
     if (spentByRows > spentEpsilon) lines.push(`            its rows have spent ${spentByRows} in all Models`);
   }
   const isWaiting = model.state.phase === 'Waiting' && pretrained?.download === undefined;
