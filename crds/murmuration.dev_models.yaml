@@ -3704,7 +3704,7 @@ spec:
                       type: string
                       maxLength: 32
                     lostSteps:
-                      description: Spent steps that were not taken, since validators were restarted.
+                      description: Spent steps that validators know they have lost in restarts.
                       type: integer
                       minimum: 0
                       format: int64

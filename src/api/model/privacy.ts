@@ -55,7 +55,7 @@ export const privacyStatus = z.object({
     .max(32)
     .optional()
     .describe('Epsilon that the rows have spent in all Models of the namespace, also in deleted ones.'),
-  lostSteps: z.int().min(0).optional().describe('Spent steps that were not taken, since validators were restarted.'),
+  lostSteps: z.int().min(0).optional().describe('Spent steps that validators know they have lost in restarts.'),
   noiseMultiplier: z.string().max(32).describe('Standard deviation of the noise, as a multiple of clip.'),
   declaredByCode: z
     .boolean()

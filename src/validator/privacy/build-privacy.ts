@@ -10,7 +10,8 @@ import { LostSteps } from './lost-steps.ts';
 import { privacyGate } from './privacy-gate.ts';
 import { StepLeases } from './step-leases.ts';
 
-export interface PrivacyComponents extends Pick<ValidatorContext, 'neighbours' | 'topology' | 'options' | 'world'> {
+export interface PrivacyComponents
+  extends Pick<ValidatorContext, 'charter' | 'neighbours' | 'topology' | 'options' | 'world'> {
   readonly tasks: Tasks;
   readonly versions: Pick<Versions, 'certifyLast'>;
 }
@@ -22,11 +23,16 @@ export interface Privacy extends Service {
 
 /** Trains models with `learning.privacy` on the steps that the operator leases, and reports how many are left. */
 export function buildPrivacy(components: PrivacyComponents): Privacy {
-  const { neighbours, topology, tasks, versions, options, world } = components;
+  const { charter, neighbours, topology, tasks, versions, options, world } = components;
   // Not from `world`: two processes with one holder would take the same steps.
   const leases = new StepLeases(() => randomBytes(16).toString('hex'));
   const lostSteps = new LostSteps(path.join(options.stateDir, 'models'), world.disk);
-  const count = () => lostSteps.save(leases.left);
+  const count = () =>
+    lostSteps.save(
+      (charter()?.models ?? []).flatMap(({ uid, privacy }) =>
+        privacy ? { uid, own: leases.of(uid).report, leases: privacy.leases } : [],
+      ),
+    );
   const gate = privacyGate({
     task: (uid) => tasks.get(uid),
     lease: (uid) => leases.of(uid),

@@ -82,11 +82,6 @@ export class StepLeases {
     return lease;
   }
 
-  /** The steps that are left, by uid. */
-  get left(): ReadonlyMap<string, number> {
-    return new Map([...this.#leases].map(([uid, { report }]) => [uid, report.left]));
-  }
-
   follow(models: readonly Pick<CharterModel, 'uid' | 'privacy'>[]): void {
     for (const uid of this.#leases.keys()) if (!models.some((model) => model.uid === uid)) this.#leases.delete(uid);
     for (const { uid, privacy } of models) if (privacy !== undefined) this.of(uid).follow(privacy);
