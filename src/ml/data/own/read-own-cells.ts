@@ -177,7 +177,7 @@ function categoryCheck(
       }
       // No schema can list rare values, so only frequent ones are a sign of another spelling, unless little else is there.
       const common = [...counts.values()].reduce((sum, count) => sum + (count < MIN_ROWS ? 0 : count), 0);
-      if (common <= cells * MAX_UNKNOWN_SHARE && (column.open === true || unknown <= cells * MAX_RARE_SHARE)) return {};
+      if (common <= cells * MAX_UNKNOWN_SHARE && (column.open === true || unknown < cells * MAX_RARE_SHARE)) return {};
       const frequent = [...counts]
         .sort((a, b) => b[1] - a[1])
         .slice(0, MAX_ADVISED)

@@ -65,7 +65,10 @@ describe('rows that repeat', () => {
   it.each([1, 2])('get the effect of their code if a code has %i different inputs', async (inputs) => {
     const { table, train, test, summary } = await split((_, round) => ({ shop: round % inputs }));
     expect(summary.hasRepeats).toBe(true);
-    const { shared } = fitCodes({ shared: table, scale: undefined }, { train, hasRepeats: summary.hasRepeats });
+    const { shared } = fitCodes(
+      { shared: table, scale: undefined },
+      { train, hasRepeats: summary.hasRepeats, isPublic: true },
+    );
     for (const rows of [train, test])
       expect(rows.filter((row) => shared.read(Int32Array.of(row))[0] === 0).length).toBeLessThan(0.02 * rows.length);
   });

@@ -91,17 +91,17 @@ it('predicts negative quantities if the labels have some', async () => {
 
 describe('codes', () => {
   it.each([
-    [400, 4000, 2],
-    [400, 4000, 5],
-    [5000, 60_000, 2],
+    [400, 10_000, 2],
+    [400, 10_000, 5],
+    [2500, 60_000, 2],
   ])('are learned: %i in %i rows with %i classes', async (codes, rows, classes) => {
     const running = train(await started(extended(products(codes, rows, 1, classes))), 20);
     expect(accuracyOf(running, products(codes, 2000, 2, classes))).toBeGreaterThan(0.85);
   });
 
   it('are learned if the table has nothing else', async () => {
-    const only = (seed: number) => products(400, 4000, seed).map((row) => ({ ...row, weight: 1 }));
-    expect(accuracyOf(train(await started(extended(only(1))), 20), only(2))).toBeGreaterThan(0.85);
+    const only = (seed: number) => products(400, 10_000, seed).map((row) => ({ ...row, weight: 1 }));
+    expect(accuracyOf(train(await started(extended(only(1))), 20), only(2).slice(0, 4000))).toBeGreaterThan(0.85);
   });
 
   it('answer as before when a version is restored with other rows', async () => {

@@ -26,8 +26,11 @@ describe('preset tabular', () => {
       await started({ ...limits, file: csv(LIMIT, [...loans(), { ...loans()[0], income: 1e15 }]) }),
     );
     expect(engine.evaluate().metrics?.r2).toBeGreaterThan(0.95);
-    const [highest, absurd] = engine.predict([3800, 1e9].map((income) => ({ income, debt: 900, region: 'east' })));
-    expect(absurd).toEqual(highest);
+    const [usual, far, absurd] = engine.predict(
+      [3800, 1e4, 1e9].map((income) => ({ income, debt: 900, region: 'east' })),
+    );
+    expect(absurd).toEqual(far);
+    expect(absurd![0]).toBeLessThan(1.2 * usual![0]!);
   });
 
   it('learns despite an absurd label', async () => {

@@ -55,7 +55,11 @@ describe('a model that is restored onto a newer export', () => {
   });
 
   it.each([
-    ['a new category', csv(HEADER, [...newer, { ...newer[0], region: 'west' }]), 'west'],
+    [
+      'a new category',
+      csv(HEADER, [...newer, ...newer.slice(0, 10).map((row) => ({ ...row, region: 'west' }))]),
+      'west',
+    ],
     ['a new class', csv(HEADER, [...newer, { ...newer[0], grade: 'superb' }]), 'superb'],
     ['a new column', csv(`stamp,${HEADER}`), 'stamp'],
     ['a missing column', csv('income,region,grade'), 'debt'],

@@ -75,7 +75,12 @@ describe('a declared schema', () => {
   const [age, ward] = WARD_DATA.schema.columns;
   const withColumns = (...columns: unknown[]) => ({ missing: 'fill', schema: { ...WARD_DATA.schema, columns } });
   it.each<[string, string, object, RegExp]>([
-    ['an unknown category', `${patients(1, 50)}30,east,ill\n`, { missing: undefined }, /"east" in column 2 \(ward\)/],
+    [
+      'an unknown category',
+      patients(1, 50) + '30,east,ill\n'.repeat(10),
+      { missing: undefined },
+      /"east" in column 2 \(ward\)/,
+    ],
     ['an unknown class', `${patients(1, 50)}30,north,gone\n`, {}, /has class "gone"/],
     ['a missing column', patients(1, 50, ['age', 'outcome']), {}, /no column "ward"/],
     [
