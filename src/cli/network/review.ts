@@ -155,6 +155,7 @@ export function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost |
         : `about ${bytes(PROCESS_BYTES + size.memory)} of memory in each validator${forTraining}; ${bytes(size.bytes)} of disk ${stored}`,
     training: `${plural(localSteps, 'step')} of ${batch} ${fullSpeed}every ${count(learning.waitMilliseconds)} ms`,
     reads: `your own rows${columns === undefined ? '' : `: ${columns.join(', ')}`}${data?.label === undefined ? '' : `; label ${data.label}`}`,
+    ...(data?.minRows !== undefined && { needs: `at least ${plural(data.minRows, 'row')} at each owner` }),
     ...(splitWay && { 'holds out': heldOutText(splitWay) }),
     privacy:
       privacy === undefined

@@ -121,7 +121,8 @@ it('refuses a site with too few rows for the privacy budget, and warns it if the
 });
 
 it('refuses a site with a handful of rows', async () => {
-  const { third, write } = await answered();
+  const { invited, third, write } = await answered();
+  expect(invited.err).toContain('at least 30 rows at each owner');
   await write('c.csv', patients(29, 3));
   const { code, err } = await third.murmur('accept ward-invitation.json c.csv --owner c --yes');
   expect([code, err]).toEqual([1, expect.stringContaining('data.minRows is 30, but only 29 rows')]);
