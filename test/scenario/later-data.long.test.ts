@@ -82,6 +82,10 @@ describe('a running fleet', () => {
     );
     await home.done('own-data', 'own', next, '--validator', 'tern-0', '--label', 'result');
     await fits('False');
+    const { message } = condition(await home.find(ValidatorNode, 'tern-0'), 'OwnDataFit');
+    expect(message).toContain('Column age has values around [hidden]');
+    const advised = /run murmur (.*) on your copy/.exec(message)![1]!.replace('FILE', next).split(' ');
+    expect((await home.done(...advised, '--validator', 'tern-0')).err).toMatch(/Column age has values around \d{4}/);
     expect(await uids()).toEqual(first);
   });
 
