@@ -161,8 +161,8 @@ describe.runIf(found.code === 0)('kubectl on the embedded cluster', () => {
   });
 
   test('get shows our columns, and supports all output formats', async () => {
-    expect(await kubectl('get', 'vf')).toMatch(/^NAME +DESIRED +READY .*AGE\nflock +\d /);
-    expect(await kubectl('get', 'vf', '-o', 'wide')).toMatch(/AGE +NETWORK/);
+    expect(await kubectl('get', 'vf')).toMatch(/^NAME +DESIRED +READY .*AGE +CHECKED\nflock +\d /);
+    expect(await kubectl('get', 'vf', '-o', 'wide')).toMatch(/CHECKED +NETWORK/);
     expect(await kubectl('get', 'vf', 'flock', '-o', 'yaml')).toMatch(
       /^apiVersion: murmuration\.dev\/v1alpha1\nkind: Val/,
     );

@@ -1,9 +1,12 @@
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
 import { test } from 'vitest';
 import { patients } from '../ml/learning/wards.ts';
-import { agreedModel, until, WARDS } from '../validator/common-rounds/members.ts';
+import { until, WARDS } from '../validator/common-rounds/members.ts';
 import { folder } from '../validator/fixtures.ts';
+import { digits } from '../validator/flock.ts';
 import { Consortium } from '../validator/joint/consortium.ts';
-import { hasHistory, previousValidator } from './sources.ts';
+import { hasHistory, unpack } from './sources.ts';
 
 const LEARNING = { waitMilliseconds: 200, localSteps: 40 };
 
@@ -12,8 +15,14 @@ test.runIf(hasHistory()).each([
   // This preset is calibrated, with a figure that the earlier release would refuse.
   { way: 'in common rounds', learning: { ...LEARNING, commonRounds: {} }, preset: 'tabular' },
 ])('a joint network keeps training $way while its owners upgrade one by one', async ({ learning, preset }) => {
-  const old = await previousValidator(await folder());
-  await using consortium = new Consortium(agreedModel({ ...WARDS, architecture: { preset }, learning }));
+  const sources = await unpack(await folder());
+  const oldModule = (name: string) => createRequire(import.meta.url)(join(sources, name, 'index.ts'));
+  const old = oldModule('validator').startValidator;
+  // The owners have agreed before the upgrade, so the spec has only what their release knew.
+  const { agreedSpecOf, withLocalFields } = oldModule('network/joint');
+  const agreed = agreedSpecOf({ ...WARDS, architecture: { preset }, learning }).spec;
+  const spec = oldModule('api').TrainingSpec.parse(withLocalFields(agreed, { serving: { version: 'best' } }));
+  await using consortium = new Consortium({ ...digits(), spec });
   const owners = [
     await consortium.owner('a', 'dials', [patients(1, 400)]),
     await consortium.owner('b', 'exposed', [patients(2, 400)]),
