@@ -45,9 +45,7 @@ it('each route of each server is classified', async () => {
 });
 
 it('no other file makes a server', () => {
-  const making = sources.filter((file) =>
-    /\b(Fastify|create(Secure)?Server|pageServer)\(/.test(read(file)),
-  );
+  const making = sources.filter((file) => /\b(Fastify|create(Secure)?Server|pageServer)\(/.test(read(file)));
   expect(making.toSorted()).toEqual([...Object.keys(SERVERS), ...Object.keys(OTHER_LISTENERS)].toSorted());
 });
 

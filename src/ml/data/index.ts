@@ -77,7 +77,7 @@ export { hasGivenSets } from './read-file.ts';
 export { expectedCategory, readRows } from './read-rows.ts';
 export { rowsWhere } from './row-arrays.ts';
 export { allRows, keyOfText, keysOf } from './row-keys.ts';
-export { concat, fromData, HIDDEN, hideData, joined, notData, type SafeText, safe } from './safe-text.ts';
+export { concat, fromData, HIDDEN, hideData, notData, type SafeText, safe } from './safe-text.ts';
 export { Batches, type Examples, Sample } from './sample.ts';
 export type { SourceColumn, TableSchema } from './schema.ts';
 export { OTHER_CLASS } from './schema.ts';
