@@ -351,7 +351,7 @@ export const REASONS = {
   CannotPay: 'CannotPay',
   /** The offer to enlisted workers is not in a finalized block yet. */
   OfferPending: 'OfferPending',
-  /** Training has stopped at a plateau, since learning.earlyStopping is set. */
+  /** Training has stopped at a plateau. See learning.earlyStopping. */
   EarlyStopped: 'EarlyStopped',
   /** Training has ended after learning.epochs, and its result is certified. */
   EpochsCompleted: 'EpochsCompleted',

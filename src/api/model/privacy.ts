@@ -108,7 +108,7 @@ export const privacyRules: readonly Rule[] = [
   refuse(
     '.learning.privacy',
     `has(self.code) && !${withCommonRounds()}`,
-    'learning.privacy needs learning.commonRounds with code: set it to {}.',
+    'learning.privacy needs learning.commonRounds with code: remove the fields that choose gossip, such as learning.strategy.',
   ),
   refuse(
     '.learning.weighByRows',

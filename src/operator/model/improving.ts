@@ -34,8 +34,8 @@ export const JOB_PAUSED =
 export const TARGET_REACHED = 'Training has stopped because the target is reached and learning.stopAtTarget is true.';
 
 export const EARLY_STOPPED =
-  'Training has stopped because it no longer improves the model and learning.earlyStopping is set. ' +
-  'To continue, raise its patience or remove it.';
+  'Training has stopped because it no longer improves the model. ' +
+  'To continue, raise learning.earlyStopping.patience, or set learning.earlyStopping.enabled to false.';
 
 const NOT_COMPARED = unknownCondition(
   'Improving',
