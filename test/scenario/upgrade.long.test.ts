@@ -204,10 +204,8 @@ test.runIf(hasHistory())(
     const downloads = hub.requests.length;
 
     await upgraded.done(...up);
-    // A validator can vote on a height just above its own age, and then goes on from that version. Its proposer cannot be behind.
-    const starts = await rolledOut(home, current.release);
-    expect(starts).toContain('checkpoint');
-    expect(starts).not.toContain('scratch');
+    // The bins of the table change, so the validators go on from the converted weights of their last version.
+    expect(await rolledOut(home, current.release)).not.toContain('scratch');
     await expectWorkerToContribute(home, current, previous, accepted);
     await expectNewVersionOnServer(home);
     expect(await lastingState(home)).toEqual(lasting);
