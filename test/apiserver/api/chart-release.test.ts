@@ -105,7 +105,7 @@ describe.runIf(helm.found)('a release of the chart', () => {
     // retry then meets a conflict, it does not try again for minutes.
     await run('kubectl get vf,vn,mdl,ms,net,stakekeyreservations --all-namespaces');
     const commands = await commandsOf('Uninstall');
-    expect(commands).toHaveLength(5);
+    expect(commands).toHaveLength(6);
     // No controller runs here that would finish the deletion of a namespace.
     for (const command of commands.filter((one) => !one.includes('delete namespace'))) await run(command);
     const { body } = await api.call('GET', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions');

@@ -111,6 +111,7 @@ describe('kubectl get', () => {
       Version: 'bafy',
       Replicated: '2/2',
       Age: expect.any(String),
+      Checked: null,
     });
   });
 });

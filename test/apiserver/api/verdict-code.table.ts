@@ -41,12 +41,7 @@ export const CODE_CASES: readonly Case[] = [
     before: { code: agreed },
   },
   withCode('and a target of any task', { learning: { target: { metric: 'rmse', value: '2' } } }),
-  withCode('and choices that equal defaults', {
-    learning: {
-      explicit: ['fanout'],
-      earlyStopping: { explicit: ['patience'] },
-    },
-  }),
+  withCode('and choices that equal defaults', { learning: { fanout: 1, earlyStopping: { patience: 3000 } } }),
   withCode('and clip: curvature', { learning: { clip: 'curvature' } }, 'whose rounds have their own checks'),
   withCode('and a gate', { serving: { gate: {} } }),
   withCode('and selected trainers', { learning: { validatorSelector: { pool: 'gpu' } } }),

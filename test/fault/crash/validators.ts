@@ -36,6 +36,7 @@ export const saidBy = (
     divergence: 0.01,
     certified: { ...VERSION, voters: 4, at },
     approves: VERSION.age,
+    generation: metadata.generation,
   })),
   held: models.map(({ metadata }) => ({
     model: metadata.uid ?? '',

@@ -20,12 +20,15 @@ const ARGUMENTS = [
 const DEEP = `${'['.repeat(12_000)}${']'.repeat(12_000)}`;
 const FIELDS = fieldsOf('Model');
 const data = { source: { builtin: 'digits' } };
-const DIGITS = agreedSpecOf({ data }).spec;
-const ADAPTERS = agreedSpecOf({
-  task: 'generation',
-  architecture: { pretrained: { hub: 'a/b', revision: 'a'.repeat(40), lora: { rank: 4 } } },
-  data: { source: { url: 'https://data.test/rows.jsonl' }, sha256: 'a'.repeat(64) },
-}).spec;
+const DIGITS = agreedSpecOf({ data }, 'job').spec;
+const ADAPTERS = agreedSpecOf(
+  {
+    task: 'generation',
+    architecture: { pretrained: { hub: 'a/b', revision: 'a'.repeat(40), lora: { rank: 4 } } },
+    data: { source: { url: 'https://data.test/rows.jsonl' }, sha256: 'a'.repeat(64) },
+  },
+  'job',
+).spec;
 
 export const upTo = <T>(most: number, random: Random, make: (at: number) => T): T[] =>
   Array.from({ length: Math.floor(random() * (most + 1)) }, (_, at) => make(at));

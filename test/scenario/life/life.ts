@@ -47,7 +47,13 @@ export class Life extends WatchedModel {
     const model = {
       architecture: { from },
       data: { source: { configMap: { name: 'rows' } }, label: 'label', split: { testRows: TEST_ROWS } },
-      learning: { localSteps: 40, batchSize, optimizer: { learningRate }, compression },
+      learning: {
+        localSteps: 40,
+        earlyStopping: { enabled: false },
+        batchSize,
+        optimizer: { learningRate },
+        compression,
+      },
       versions: { everyAge: 400, minimumVoters: 1 },
       shards: { replicas: 1 },
     };

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { completeSpec, ModelSpec, TrainingSpec } from '../../../../src/api/index.ts';
+import { completeSpec, TrainingSpec, WrittenSpec } from '../../../../src/api/index.ts';
 import type { Sender } from '../../../../src/ml/learning/index.ts';
 import {
   RoundMerger,
@@ -9,7 +9,9 @@ import { RowWeights } from '../../../../src/validator/learn/loops/row-weights.ts
 import { digits } from '../flock.ts';
 
 const LAST_AGE = 9;
-const spec = TrainingSpec.parse(completeSpec(ModelSpec.parse({ code: { runtime: 'local' } })));
+const spec = TrainingSpec.parse(
+  completeSpec(WrittenSpec.parse({ code: { runtime: 'local' }, learning: { strategy: 'gossip' } })),
+);
 
 /** A seat with 100 rows in a round of this age. The first letter of a peer is its owner. */
 function seatAt(age: number, provenAge = 0) {

@@ -50,6 +50,7 @@ describe('the training thread', () => {
       'analyze',
       'endRun',
       'evaluate',
+      'fitScale',
       'load',
       'merge',
       'mergeAgain',

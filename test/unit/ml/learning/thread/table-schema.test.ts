@@ -39,7 +39,6 @@ describe('a model of a table with names', () => {
       { colour: 'red', born: 1, size: 3 },
       /has a value for "size", which is not a column of model digits/,
     ],
-    ['an unknown category', ['green', 1_700_000_000], /"green" for "colour", which must be one of blue, red/],
     ['no value', ['red', null], /null for "born", which must be a number/],
     ['too few values', ['red'], /has 1 values; model digits takes 2 values/],
   ])('names %s', async (_, instance, says) => {

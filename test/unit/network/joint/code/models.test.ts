@@ -68,7 +68,7 @@ describe('a Model with code in an agreement', () => {
     const model = { uid: 'uid', name: 'app', spec: AGREED };
     const problems = (code: object) =>
       changeProblems(
-        { ...model, spec: agreedSpecOf({ code: { ...CODE, ...code } }).spec },
+        { ...model, spec: agreedSpecOf({ code: { ...CODE, ...code }, learning: { strategy: 'gossip' } }).spec },
         { v: 1, name: 'ward', number: 1, owners: [], models: [model] },
       );
     expect(problems({ rounds: 9 })).toEqual([]);
