@@ -1,4 +1,5 @@
 /** Decides whether a file is a new export for the Model that has its name. A Model is never replaced. Pure. */
+
 import {
   countsEpochsAnew,
   fieldAt,
@@ -12,6 +13,7 @@ import { type CommandError, usageError } from '../../client/errors.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import type { Description } from '../../client/predict/describe.ts';
 import { quoted } from '../../client/repeated-flags.ts';
+import { OTHER_CLASS } from '../../ml/data/index.ts';
 import { fitsFlags, heldOutText } from './held-out.ts';
 import type { FileInspection, InspectFlags } from './inspect.ts';
 import { type LoraFlags, loraFieldsOf, withLoraFlags } from './lora-flags.ts';
@@ -120,15 +122,11 @@ export function continuation(model: Model, found: FileInspection, served: Descri
   const classes = inputs?.schema?.classes ?? raw?.classes ?? found.classes;
   if (classes.length > 0 && !found.classes.some((name) => classes.includes(name)))
     throw nameTaken(model, printable(`has other classes, such as ${classes[0]}.`));
-  const hasOtherWidth =
-    found.kind === 'table' &&
-    architecture.preset !== 'tabular' &&
-    inputs !== undefined &&
-    inputs.columns !== found.shape?.[0];
-  if (hasOtherWidth) throw nameTaken(model, 'its weights do not fit the categories of the file.');
+  // Only validators know which classes of the file are too rare for a name of their own.
+  const added = classes.includes(OTHER_CLASS) ? [] : without(found.classes, classes);
   const changed = [
-    ...without(found.classes, classes).map((name) => `with the new class ${name}`),
-    ...without(classes, found.classes).map((name) => `without the class ${name}`),
+    ...added.map((name) => `with the new class ${name}`),
+    ...without(classes, [...found.classes, OTHER_CLASS]).map((name) => `without the class ${name}`),
   ];
   return ['goes on from its trained weights', ...changed.slice(0, SHOWN_NAMES)].join(', ');
 }

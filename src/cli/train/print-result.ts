@@ -1,7 +1,9 @@
 /** Prints the end of `train`: the figures of the last version, whether it answers, and what to do next. */
+
 import { heldOutWarnings, type Model, type ModelEvaluation } from '../../api/index.ts';
 import { isCheckout } from '../../client/folders.ts';
 import { given } from '../../client/repeated-flags.ts';
+import { isFewRowsNote } from '../../ml/data/index.ts';
 import { commonRoundsWarnings } from '../common-rounds/result.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
@@ -13,6 +15,7 @@ import type { Cluster } from './cluster.ts';
 import { doubtsOf } from './doubts.ts';
 import type { Trained } from './follow.ts';
 import { heldBackError, pinnedWarning } from './gate.ts';
+import { inFlags } from './inspect.ts';
 import type { Prepared } from './prepare.ts';
 import { refusalWarnings } from './refusals.ts';
 import { classesOf, nextCommands, resultText } from './result.ts';
@@ -48,6 +51,7 @@ export function printResult(run: Run, result: Result, io: Io): void {
   const murmur = murmurCommand(isCheckout(), io.env);
   const command = commandIn(cluster, settings, io);
   const warnings = [
+    ...(model.status?.data?.notes ?? []).filter(isFewRowsNote).map(inFlags),
     ...doubtsOf(evaluation, { model, found, command }),
     ...heldOutWarnings(model),
     ...refusalWarnings(model),

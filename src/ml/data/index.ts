@@ -16,7 +16,7 @@ export { type RawExampleSets, readExamples, readRawExamples } from './examples/r
 export { sampleTexts } from './examples/text-sample.ts';
 export type { RawExamples } from './examples/types.ts';
 export { featureNamesOf, featuresIn, isExtended, needsEffects, originsOf, startsOf, valueWidthOf } from './features.ts';
-export { MIN_ROWS } from './few-rows/tally.ts';
+export { isFewRowsNote, MIN_ROWS } from './few-rows/tally.ts';
 export { usualScaling, usualTargetScaling } from './few-rows/usual-scaling.ts';
 export { vetClasses } from './few-rows/vet-classes.ts';
 export { vetColumns } from './few-rows/vet-columns.ts';

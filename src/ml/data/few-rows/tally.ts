@@ -6,6 +6,9 @@ import type { Dataset } from '../dataset.ts';
 
 export const MIN_ROWS = 10;
 
+/** Whether a note about a table says what this rule has taken out of it. */
+export const isFewRowsNote = (note: string): boolean => note.includes('rows or groups could identify people');
+
 /** Whose rows these are. */
 export type Grouped = Pick<Dataset, 'splitBy' | 'groups'>;
 

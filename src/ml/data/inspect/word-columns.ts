@@ -1,7 +1,7 @@
 /** Chooses the columns whose words are used beside the other columns, and says what follows from that. Pure. See ADR 119. */
+import { MIN_ROWS } from '../few-rows/tally.ts';
 import { listedInFull } from '../names.ts';
 import { escapeInvisible } from '../text/control-characters.ts';
-import { MIN_WORD_ROWS } from '../words/word-survey.ts';
 import { namesOf, type SampledColumn, SENTENCE_WORDS } from './column-roles.ts';
 
 /** As many as `data.words` can name. */
@@ -44,7 +44,7 @@ export function wordNotes({ worded, leftOut, alone }: WordUse): readonly string[
   if (worded.length > 0)
     notes.push(
       `Used by their words, beside the other columns: ${listedInFull(namesOf(worded))}. ` +
-        `Whoever may pull a version sees the words that ${MIN_WORD_ROWS} or more rows have, also names.`,
+        `Whoever may pull a version sees the words that ${MIN_ROWS} or more rows or groups have, also names.`,
     );
   if (leftOut.length > 0 && worded.length + leftOut.length <= MAX_WORD_COLUMNS)
     notes.push(

@@ -1,6 +1,6 @@
 /** Says where scores would flatter a model, or rest on too little. Pure. */
 import type { Resampled } from '../../../api/index.ts';
-import { listedUpTo } from '../../data/index.ts';
+import { listedUpTo, OTHER_CLASS } from '../../data/index.ts';
 import type { ClassScores, Scores } from './scores.ts';
 
 /** With fewer rows of a class, one row moves its recall by more than a tenth. */
@@ -20,9 +20,11 @@ export function warningsOf(
   resampled: Resampled,
 ): readonly ScoreWarning[] {
   const because = (reason: ScoreWarning['reason']) => (message: string) => ({ reason, message });
+  // What is left of the rare classes is rare too, and nobody asks for it.
+  const judged = classes.filter(({ name, rows }) => name !== OTHER_CLASS || rows >= MIN_CLASS_ROWS);
   return [
-    ...unpredictedWarnings(classes).map(because('ClassNeverPredicted')),
-    ...rareWarnings(classes).map(because('TooFewClassRows')),
+    ...unpredictedWarnings(judged).map(because('ClassNeverPredicted')),
+    ...rareWarnings(judged).map(because('TooFewClassRows')),
     ...baselineWarnings(metrics).map(because('NotClearlyBetter')),
     ...sizeWarnings(resampled).map(because('TooFewUnits')),
   ];

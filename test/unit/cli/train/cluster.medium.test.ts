@@ -226,6 +226,12 @@ describe('a file for a trained Model', () => {
     expect(goOn({})).toContain('goes on');
     expect(goOn({ classes: [...classes, 'maybe'] })).toContain('with the new class maybe');
   });
+
+  it('may have rare categories and classes, which the version lacks', () => {
+    const served = { inputs: { ...inputs, schema: { ...inputs.schema, classes: [...classes, '(other)'] } } };
+    const file = { ...found, classes: [...classes, 'maybe'], shape: [3] };
+    expect(continuation(modelWith({}, { version }), file, served)).toBe('goes on from its trained weights');
+  });
 });
 
 describe('the fleet', () => {

@@ -43,6 +43,17 @@ function printed(evaluation: ModelEvaluation, flags: { output?: 'json' } = {}, m
 
 const rare = await evaluationOf(RARE);
 
+it('says what the validators have left out for its few rows, and does not advise on that class', async () => {
+  const columns: Columns = { a: noise, label: (row) => (row < 4 ? `rare${row}` : row % 2 ? 'ill' : 'well') };
+  const spec = TrainingSpec.parse({ data: { source: { configMap: { name: 'a', key: 'a.csv' } } } });
+  const { input } = await engine({ spec, data: Buffer.from(csv(columns, ROWS)) });
+  const model = modelAt({});
+  const status = { ...model.status, data: { notes: [...input.notes!] } };
+  const text = printed(await evaluationOf(columns), {}, { ...model, status });
+  expect(text).toContain('become the class (other): 4 of 6. To keep their names, set --classes to 6.');
+  expect(text).not.toContain('"(other)"');
+});
+
 describe('the result for a rare class that is never predicted', () => {
   it('names the class of each F1, and has intervals', () => {
     const text = printed(rare);

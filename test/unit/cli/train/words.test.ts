@@ -79,7 +79,7 @@ it('uses the words of names and addresses only if asked to, and says who sees wo
   }));
   const { data, notes } = await inspect(rows);
   expect(data).toMatchObject({ words: ['comment', 'title'], ignore: ['customer', 'address'] });
-  expect(notes.join()).toContain('Whoever may pull a version sees the words that 3 or more rows have');
+  expect(notes.join()).toContain('Whoever may pull a version sees the words that 10 or more rows or groups have');
   expect(notes).toContain('To use the words of customer, address, set --words to comment,title,customer,address.');
   const words = ['comment', 'title', 'customer', 'address'];
   expect((await inspect(rows, { words })).data.words).toEqual(words);
