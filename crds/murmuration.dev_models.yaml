@@ -3611,12 +3611,12 @@ spec:
                     testRows:
                       type: integer
                       minimum: 0
-                      description: Number of test rows.
+                      description: Number of test rows. If validators have their own, of the one that has the fewest.
                       format: int64
                     validationRows:
                       type: integer
                       minimum: 0
-                      description: Number of validation rows.
+                      description: Number of validation rows, counted in the same way.
                       format: int64
                     group:
                       description: The column whose groups are held out whole, be it named by the spec or found.

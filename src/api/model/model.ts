@@ -338,8 +338,8 @@ const modelStatus = z.object({
     .describe('The spec that trainers run. A change of other fields, such as serving, does not restart them.'),
   heldOut: z
     .object({
-      testRows: count.describe('Number of test rows.'),
-      validationRows: count.describe('Number of validation rows.'),
+      testRows: count.describe('Number of test rows. If validators have their own, of the one that has the fewest.'),
+      validationRows: count.describe('Number of validation rows, counted in the same way.'),
       group: z
         .string()
         .optional()

@@ -77,7 +77,8 @@ export function describeVersion(
       data: digest === undefined ? undefined : { digest, ...defined({ name }) },
       metrics,
       commonLoss: recorded.commonLoss ?? agreed(({ commonLoss }) => formatMeasurement(commonLoss ?? Number.NaN)),
-      lead,
+      // With own test rows, the two may be medians among different validators.
+      lead: lead && { ...lead, value: metrics?.[lead.metric] ?? lead.value },
       servedUntil: isWithdrawn ? undefined : servedUntilOf(recorded.servedUntil, timeOf('until')),
     }),
   };

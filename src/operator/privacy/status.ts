@@ -87,9 +87,12 @@ function budgetSpent(privacy: Privacy, reports: readonly RecentReport[]): Desire
 
 /** Common rounds end for all members at once, also for one that has come late and has steps left. */
 function commonEnd(
-  { model, commonRounds, improving, reports }: Findings,
+  { model, commonRounds, improving, reports, versions }: Findings,
   isSpentHere: boolean,
 ): DesiredCondition | undefined {
+  // Rounds whose weights are lost never get a final result.
+  if (isSpentHere && versions.version === undefined && versions.lostVersion !== undefined)
+    return falseCondition('Learning', REASONS.PrivacyBudgetSpent, BUDGET_SPENT);
   if (!commonRounds?.final) {
     const message = 'The steps of learning.privacy are taken. The result of the rounds is not final yet.';
     return isSpentHere ? falseCondition('Learning', REASONS.Pending, message) : undefined;

@@ -87,6 +87,15 @@ describe('the conditions of common rounds', () => {
     expect([state(FINAL, 10), state(FINAL, 5)]).toEqual(Array(2).fill('False PrivacyBudgetSpent'));
   });
 
+  test('do not advise to train again if the weights of a spent budget are lost', () => {
+    const secret = modelWith({ data: OWN, learning: { privacy: { epsilon: '3', steps: 10 } } });
+    const part = privacyPart(secret, { leasedSteps: 10 });
+    const before = withPart(secret, four(FINAL), part);
+    const { cid, short, age } = before.status!.version!;
+    const found = { model: before, reports: [], versions: { lostVersion: { cid, short, age } } };
+    expect(part.learning?.(found as never)?.reason).toBe('PrivacyBudgetSpent');
+  });
+
   test('say whom one of two validators waits for', () => {
     const learners = [validator('a', saying({ waitingFor: ['b'] })), validator('b', saying())];
     expect(messageOf(judged(model, learners), 'Learning')).toContain('Round 10 waits for b.');

@@ -37,6 +37,11 @@ describe('the list of versions', () => {
     expect(modelEvents(first.status, replaced.status).map(({ reason }) => reason)).toContain('VersionReplaced');
   });
 
+  it('has one figure for the metric of the lead', () => {
+    const measured = { ...GOOD, metrics: { balancedAccuracy: 0.76 } };
+    expect(judged(modelWith(), four(keeping([measured]))).status.versions?.[0]?.lead?.value).toBe('0.76');
+  });
+
   it('has times on the clock of the operator', () => {
     const day = 86_400_000;
     const said = keeping([BAD, { ...GOOD, at: NOW + day - 600_000 }]);
