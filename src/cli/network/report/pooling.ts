@@ -53,8 +53,11 @@ export const findsGroups = (spec: ModelSpec | undefined): boolean => spec?.data?
  */
 export function designEffectOf(result: SiteResult | undefined, spec: ModelSpec): number | undefined {
   if (!findsGroups(spec)) return splitWayOf(spec.data?.split)?.column === undefined ? 1 : undefined;
-  const [value, told] = [possible('accuracy', result?.metrics.accuracy), result?.intervals?.accuracy];
-  if (value === undefined || told === undefined || result?.rows === undefined) return undefined;
+  const [exact, interval] = [possible('accuracy', result?.metrics.accuracy), result?.intervals?.accuracy];
+  if (exact === undefined || interval === undefined || result?.rows === undefined) return undefined;
+  // A site has more digits of its own figures than the others have, and all must get the same.
+  const asTold = (figure: number): number => Number(figure.toPrecision(3));
+  const [value, told] = [asTold(exact), { low: asTold(interval.low), high: asTold(interval.high) }];
   const width = ({ low, high }: { readonly low: number; readonly high: number }): number => high - low;
   // Wilson's interval narrows as the rows grow, so halving finds the number of rows that gives the same width.
   let [fewer, more] = [0, result.rows];
