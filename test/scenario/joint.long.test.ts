@@ -115,7 +115,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   for (const client of clients.values()) await client.close();
-  await forAll('down --cluster embedded');
+  await forAll('down --cluster embedded --yes');
   await home.remove();
 });
 
@@ -135,7 +135,8 @@ test('three owners learn more together than alone, and change their agreement wi
   const pods = await Promise.all(OWNERS.map(podsOf));
 
   const manifest = await readFile('manifests/joint/digits.yaml', 'utf8');
-  await writeFile(join(home.folder, 'changed.yaml'), manifest.replace('everyAge: 500', 'everyAge: 130'));
+  const endless = manifest.replace('learning:', 'learning:\n    earlyStopping: { enabled: false }');
+  await writeFile(join(home.folder, 'changed.yaml'), endless.replace('everyAge: 500', 'everyAge: 130'));
   await agree('Models');
 
   await agree('Addresses and keys');

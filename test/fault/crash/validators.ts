@@ -36,7 +36,7 @@ export const saidBy = (
     divergence: 0.01,
     certified: { ...VERSION, voters: 4, at },
     approves: VERSION.age,
-    generation: metadata.generation,
+    generation: metadata.generation ?? 1,
   })),
   held: models.map(({ metadata }) => ({
     model: metadata.uid ?? '',

@@ -1,7 +1,7 @@
 import type { TrainingModel } from '../../../../src/network/membership/index.ts';
 import { Flock } from '../flock.ts';
 import { quickClock } from '../joint/consortium.ts';
-import { type Bird, shownBy, sleep, type Validators } from './members.ts';
+import { type Bird, giveRows, shownBy, sleep, type Validators } from './members.ts';
 
 /** The validators of one owner, each of which holds all chunks. */
 export class Fleet implements Validators, AsyncDisposable {
@@ -18,15 +18,17 @@ export class Fleet implements Validators, AsyncDisposable {
     this.#model = model;
   }
 
-  static async of(size: number, model: TrainingModel): Promise<Fleet> {
+  /** @param files the own rows of the validators */
+  static async of(size: number, model: TrainingModel, files: readonly string[] = []): Promise<Fleet> {
     const fleet = new Fleet(await Flock.make(), model);
-    await fleet.grow(size);
+    await fleet.grow(size, files);
     return fleet;
   }
 
-  async grow(more: number): Promise<void> {
+  async grow(more: number, files: readonly string[] = []): Promise<void> {
     await this.#noteVersion();
     const added = await Promise.all(Array.from({ length: more }, () => this.flock.hatch(`flock-${this.#hatched++}`)));
+    await Promise.all(files.map((rows, at) => giveRows(added[at]!, rows)));
     this.birds.push(...added);
     await this.charter();
     await this.start(added);

@@ -1,8 +1,11 @@
 /** Hospitals whose files differ. All have patients of the same population. */
+
 import { expect, test } from 'vitest';
 import { seeded } from '../../../../src/lib/base/index.ts';
+import type { TrainingModel } from '../../../../src/network/membership/index.ts';
 import { patient } from '../../../time-limits.ts';
 import { Consortium } from '../joint/consortium.ts';
+import { Fleet } from './fleet.ts';
 import { agreedModel, BRIEFLY, giveRows, startOwners, until, untilFinal } from './members.ts';
 
 function patients(seed: number, quirk?: 'reversed' | 'other units'): string {
@@ -59,12 +62,16 @@ test('two owners with other units and categories get a model that is good for bo
   for (const { best } of await untilFinal(owners)) expect(best.metrics.accuracy).toBeGreaterThan(0.68);
 });
 
-test('a version that was held back does not answer while the rounds go on with a repaired file', async () => {
+function gatedModel(): TrainingModel {
   const learning = { ...BRIEFLY, localSteps: 10, batchSize: 256, earlyStopping: { patience: 200, minDelta: '0.02' } };
   const columns = RISK.data.schema.columns.map(({ bins: _, ...column }) => column);
   const data = { partition: 'own', label: 'ill', schema: { ...RISK.data.schema, columns } };
   const spec = { data, architecture: { preset: 'logistic' }, learning, versions: { everyAge: 200 } };
-  await using consortium = new Consortium(agreedModel(spec, { serving: { version: 'best', gate: {} } }));
+  return agreedModel(spec, { serving: { version: 'best', gate: {} } });
+}
+
+test('a version that was held back does not answer while the rounds go on with a repaired file', async () => {
+  await using consortium = new Consortium(gatedModel());
   const owners = await startOwners(consortium, [patients(1), patients(2)]);
   const [owner] = owners;
   const [good] = await untilFinal(owners);
@@ -80,4 +87,21 @@ test('a version that was held back does not answer while the rounds go on with a
     return best.age > bad.certified.age && serves === best.cid;
   });
   expect(served).not.toContain(bad.best.cid);
+});
+
+test('a repaired file goes on from the version that answers, also after two bad ones', async () => {
+  await using fleet = await Fleet.of(2, gatedModel(), [patients(1), patients(2)]);
+  const [good] = await untilFinal([fleet]);
+  await until('the first version to answer', [fleet], ({ serves }) => serves === good.best.cid);
+  let last = good;
+  for (const seed of [3, 4]) {
+    await giveRows(fleet.birds[0]!, patients(seed, 'reversed').split('\n').slice(0, 300).join('\n'));
+    [last] = await untilFinal([fleet], last.certified.age);
+    expect([last.best.cid === good.best.cid, last.serves]).toEqual([false, good.best.cid]);
+  }
+  await giveRows(fleet.birds[0]!, patients(1));
+  await untilFinal([fleet], last.certified.age);
+  const [repaired] = await until('the repaired version', [fleet], ({ serves, best }) => serves === best.cid);
+  // No later round beats those weights on the same rows by minDelta. Only their calibration may differ.
+  expect(repaired.best.metrics.auc).toBe(good.best.metrics.auc);
 });

@@ -8,7 +8,7 @@ import type { Contribution } from './rules/parts.ts';
 import { type Result, type State, withinLimits } from './rules/state.ts';
 import { type TestTotals, totalsOf } from './rules/test-totals.ts';
 import { piecesOf, type WeightStore } from './weights/store.ts';
-import { type Shapes, tensorsOf } from './weights/tensors.ts';
+import { piecesOfTensors, type Shapes, tensorsOf } from './weights/tensors.ts';
 
 /** The losses of this many weights are remembered. */
 const MAX_LOSSES = 8;
@@ -107,6 +107,12 @@ export class Site {
     let alone = await learner.trainAlone?.();
     while (alone === 'unfinished') alone = await learner.trainAlone?.();
     return totalsOf(rows, metrics, alone === 'none' ? undefined : alone?.metrics);
+  }
+
+  /** Stores the weights of a version to go on from. @returns their digest */
+  async adopt({ tensors }: Pick<Snapshot, 'tensors'>): Promise<string> {
+    await this.renewOptimizer();
+    return this.#options.store.put(piecesOfTensors(tensors));
   }
 
   async renewOptimizer(): Promise<void> {
