@@ -67,8 +67,8 @@ export const noOwnData = (): DataError =>
   new DataError(
     'DataUnreachable',
     concat(
-      'data.partition is own, but this validator has no data of its own. Send it a file with murmur own-data, set ',
-      'data.claimName or data.configMap in the ValidatorNode, or set data.partition of the Model to iid.',
+      'data.partition is own, but this validator has no data of its own. Send it a file with murmur own-data, or set ',
+      'data.claimName or data.configMap in the ValidatorNode.',
     ),
   );
 
