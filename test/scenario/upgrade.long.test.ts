@@ -205,7 +205,8 @@ test.runIf(hasHistory())(
 
     await upgraded.done(...up);
     // The bins of the table change, so the validators go on from the converted weights of their last version.
-    expect(await rolledOut(home, current.release)).not.toContain('scratch');
+    await rolledOut(home, current.release);
+    await expect.poll(() => rolledOut(home, current.release)).not.toContain('scratch');
     await expectWorkerToContribute(home, current, previous, accepted);
     await expectNewVersionOnServer(home);
     expect(await lastingState(home)).toEqual(lasting);

@@ -295,9 +295,10 @@ export class ModelTask {
       } = (await this.runs?.enter(entering, end)) ?? {};
       this.#origin = { ...this.#origin, age };
       const isConverted = await followExport(learner, model.spec, manifest, this.#log, isReplaced ? undefined : kept);
-      if (isReplaced || (isConverted && kept !== undefined)) this.hasDiscardedWeights = false;
-      if (isConverted && kept !== undefined && this.#origin.from === 'scratch')
-        this.#origin = { from: 'certified', age };
+      if (isReplaced || (isConverted && kept !== undefined)) {
+        this.hasDiscardedWeights = false;
+        if (manifest !== undefined && this.#origin.from === 'scratch') this.#origin = { from: 'certified', age };
+      }
       this.#progress.set({ age: this.#origin.age });
       await this.ownData?.take(loaded, learner.misfits ?? [], this.#origin.age);
       this.sameData.check();
