@@ -24,7 +24,7 @@ beforeAll(async () => {
     });
   };
   const data = { source: { builtin: 'spambase' }, partition: 'own' };
-  await stage.apply(model('private', { data, learning: { privacy: { epsilon: '3', steps: 2 } } }));
+  await stage.apply(model('private', { data, learning: { strategy: 'gossip', privacy: { epsilon: '3', steps: 2 } } }));
   await stage.apply(model('audited', { learning: { audit: {} } }));
   await stage.apply(fleet('flock', 2));
   await stage.until('the operator listens', async () => overlay()?.charter);

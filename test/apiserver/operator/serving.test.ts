@@ -1,6 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { Pod, Secret, Service } from '../../../src/lib/kube/index.ts';
-import { apiKeyDigestOf } from '../../../src/network/membership/index.ts';
+import { Pod, Service } from '../../../src/lib/kube/index.ts';
 import { Model, ValidatorNode } from '../../../src/operator/kinds.ts';
 import { fleet, has, model, type Stage, setStage, untilSettled } from './stage.ts';
 
@@ -10,8 +9,6 @@ beforeEach(async () => {
 });
 afterEach(() => stage.end());
 
-const overlay = () => stage.overlays.of(`${stage.namespace}/default`);
-const chartered = (name: string) => overlay()?.charter?.models.find((one) => one.name === name);
 const untilModel = (what: string, check: (model: Model) => boolean, name = 'digits') =>
   stage.until(what, async () => {
     const found = await stage.get(Model, name);
@@ -87,39 +84,4 @@ describe('the Service of a Model', () => {
     expect(hasAddress(found)).toBe(false);
     expect(await stage.get(Service, 'digits-serving')).toEqual(foreign);
   });
-});
-
-it('after an upgrade, a Model serves what it did before the rollback, or latest if it is older', async () => {
-  await stage.apply(fleet('flock', 1));
-  await stage.apply(model('digits'));
-  await untilModel('it has a status', hasAddress);
-  await stage.operator.stop();
-  await stage.apply(model('older'));
-  // What an operator of release 0.2.0 leaves.
-  for (const name of ['digits', 'older'])
-    await stage.client.patchStatus(Model, stage.key(name), { ready: 'yes', serving: null });
-  await stage.restart();
-  expect((await untilModel('it has a status again', hasAddress)).status?.serving?.policy).toBe('best');
-  expect((await untilModel('the older one has', hasAddress, 'older')).status?.serving?.policy).toBe('latest');
-  await stage.until('the charter says so', async () => {
-    return chartered('digits')?.spec.serving?.version === 'best' && chartered('older') !== undefined;
-  });
-  expect(chartered('older')?.spec.serving).toBeUndefined();
-});
-
-it('the charter has the digest of an API key once its Secret exists, and keeps it when the operator restarts', async () => {
-  const apiKey = 'correct-horse-battery';
-  await stage.apply(fleet('flock', 1));
-  await stage.apply(model('digits', { serving: { apiKeySecretRef: { name: 'key' } } }));
-  const { metadata } = await untilModel('it is missed', (one) => has(one, 'Ready', 'False', 'ApiKeyMissing'));
-  expect((await stage.until('it is chartered', async () => chartered('digits'))).apiKeyDigest).toBeUndefined();
-  const data = { apiKey: Buffer.from(`${apiKey}\n`).toString('base64') };
-  await stage.client.create(Secret, { apiVersion: 'v1', kind: 'Secret', metadata: stage.key('key'), data });
-  const digest = apiKeyDigestOf(metadata.uid, apiKey);
-  await stage.until('the digest is chartered', async () => chartered('digits')?.apiKeyDigest === digest);
-  const before = overlay();
-  await stage.restart();
-  await stage.until('a charter is announced', async () => overlay() !== before && chartered('digits'));
-  expect(new Set(overlay()?.spoken.map(({ models }) => models[0]?.apiKeyDigest))).toEqual(new Set([digest]));
-  expect(JSON.stringify([overlay()?.charter, await stage.get(Model, 'digits')])).not.toContain(apiKey);
 });

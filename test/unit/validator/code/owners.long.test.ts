@@ -15,7 +15,7 @@ const tokenDigest = createHash('sha256').update(TOKEN).digest('hex');
 function modelOf(rounds: number, generation: number, code: object) {
   const agreed = agreedSpecOf({
     code: { rounds, tensors: { shapes: { w: [3] } } },
-    learning: { waitMilliseconds: 50 },
+    learning: { strategy: 'gossip', waitMilliseconds: 50 },
   });
   const spec = TrainingSpec.parse(withLocalFields(agreed.spec, { code, serving: { version: 'best' } }));
   return { ...digits(), generation, spec, code: { tokenDigest } };

@@ -83,7 +83,7 @@ const ask = (owner: Owner, route: string, body: object) =>
   });
 
 describe.each([
-  { loop: 'gossip', learning: { waitMilliseconds: 300 } },
+  { loop: 'gossip', learning: { strategy: 'gossip', waitMilliseconds: 300 } },
   {
     loop: 'common rounds',
     learning: { commonRounds: {}, waitMilliseconds: 10, earlyStopping: { patience: 40, minDelta: '0.5' } },
