@@ -8,6 +8,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 // Loaded here, so that no test spends its time limit on them.
 import '../../../../src/cli/commands/evaluate.ts';
 import '../../../../src/cli/commands/predict.ts';
+import { WrittenSpec } from '../../../../src/api/index.ts';
 import { seeded } from '../../../../src/lib/base/index.ts';
 import { FakeCluster } from '../pull/fake-cluster.ts';
 
@@ -33,7 +34,7 @@ beforeAll(async () => {
   cluster = await FakeCluster.start({
     pods: () => new Map([['a', { url, blocksUrl: url }]]),
     models: () => [
-      { name: 'churn', uid: 'churn', spec: { network: 'default', learning: {}, architecture: {}, data: {} } },
+      { name: 'churn', uid: 'churn', spec: WrittenSpec.parse({ data: { source: { configMap: { name: 'churn' } } } }) },
     ],
     charter: '',
     authority: '',
