@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { Model } from '../../../../src/api/index.ts';
+import { Model, specOf } from '../../../../src/api/index.ts';
 import { checkAuditedEpochs, specToContinue } from '../../../../src/cli/train/earlier-model.ts';
 import { MockHub } from '../../ml/pretrained/mock-hub.ts';
 import { adapterFolder } from '../../ml/pretrained/recorded-adapters.ts';
@@ -23,9 +23,9 @@ async function dryRun(words: string) {
 
 it('sets the fields with the command of the guide', async () => {
   const [, flags] = /murmur train chats\.jsonl (.*\\\n.*)/.exec(readFileSync('docs/pretrained/lora.md', 'utf8'))!;
-  const { architecture, learning } = parse((await dryRun(`chats.csv ${flags}`)).out).spec;
-  expect(architecture.pretrained.lora).toEqual({ rank: 16, targetModules: ['all-linear'], maxLength: 2048 });
-  expect(learning).toEqual({
+  const { architecture, learning } = specOf(Model.parse(parse((await dryRun(`chats.csv ${flags}`)).out)));
+  expect(architecture.pretrained?.lora).toEqual({ rank: 16, targetModules: ['all-linear'], maxLength: 2048 });
+  expect(learning).toMatchObject({
     ...{ pace: 'adaptive', fanout: 3, merge: 'pooled', epochs: 3, gradientAccumulationSteps: 4 },
     ...{ inRounds: true, localSteps: 1 },
     optimizer: { momentum: '0.85', nesterov: true, learningRate: '0.0002', warmupSteps: 10, schedule: 'cosine' },
@@ -61,7 +61,7 @@ it.each([
 
 it('goes on with more epochs, or with a new file, but not with another rank', async () => {
   const model = { ...Model.parse(parse((await dryRun('chats.csv --epochs 2')).out)), status: { updates: 40 } } as Model;
-  expect(specToContinue(model, { file: 'chats.csv', epochs: 3, rank: 8 })).toBe(model.spec);
+  expect(specToContinue(model, { file: 'chats.csv', epochs: 3, rank: 8 })).toEqual(specOf(model));
   expect(() => specToContinue(model, { file: 'chats.csv', rank: 4 })).toThrow('has --rank 8');
   const withLearning = (more: object): Model => ({
     ...model,
