@@ -38,7 +38,7 @@ const mappingChoiceOf = ({ query: { mapping } }: Request): string | undefined =>
   mapping === undefined ? undefined : String(mapping);
 
 export const noSuchModel = (name: string): string =>
-  `This validator has no model "${name}". GET /status lists its models.`;
+  `This validator has no model "${name}". kubectl get models lists them.`;
 
 /** The methods besides GET, HEAD and POST. */
 export const UNUSED_METHODS = ['PUT', 'PATCH', 'DELETE', 'OPTIONS'];

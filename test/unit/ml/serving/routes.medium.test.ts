@@ -203,7 +203,7 @@ describe('serving, as TensorFlow Serving does', () => {
       await get('/nowhere'),
     ];
     expect(answers.map(({ statusCode }) => statusCode)).toEqual([404, 404, 404, 404]);
-    expect(answers[0]?.json()).toEqual({ error: 'This validator has no model "cats". GET /status lists its models.' });
+    expect(answers[0]?.json()).toEqual({ error: 'This validator has no model "cats". kubectl get models lists them.' });
     for (const answer of answers) expect(Object.keys(answer.json())).toEqual(['error']);
   });
 

@@ -213,8 +213,9 @@ describe('sites that find their own groups', () => {
     const { low, high } = wilsonInterval(0.83, 100 / size);
     expect(models[0]?.pooled[0]?.together).toEqual({
       value: 0.83,
-      low: expect.closeTo(low, 4),
-      high: expect.closeTo(high, 4),
+      // Sites tell three digits.
+      low: expect.closeTo(low, 3),
+      high: expect.closeTo(high, 3),
     });
   });
 
