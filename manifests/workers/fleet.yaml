@@ -11,6 +11,8 @@ spec:
     scale: "16"
   learning:
     waitMilliseconds: 500
+    earlyStopping:
+      enabled: false # or this small model would be finished before the workers come
     workers:
       admit: Invited
       rollback: {}
