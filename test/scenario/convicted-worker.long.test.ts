@@ -26,7 +26,12 @@ beforeAll(async () => {
       architecture: { preset: 'logistic' },
       data: { source: { builtin: 'digits' }, classes: 10, scale: '16', split: { validationRows: 150 } },
       // Rounding to 8 bits would erase the small steps of a hidden backdoor.
-      learning: { waitMilliseconds: 100, compression: { bits: 32 }, workers: WORKERS },
+      learning: {
+        waitMilliseconds: 100,
+        compression: { bits: 32 },
+        workers: WORKERS,
+        earlyStopping: { enabled: false },
+      },
       versions: { everyAge: 200, keep: 10 },
       serving: { version: 'latest' },
       shards: { replicas: 2 },

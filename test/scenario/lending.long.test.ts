@@ -13,8 +13,14 @@ import { canMakeNat, natBefore } from './nat.ts';
 
 const object = (kind: string, name: string, spec: object): string =>
   JSON.stringify({ apiVersion: 'murmuration.dev/v1alpha1', kind, metadata: { name }, spec });
+/** It never stops, so that workers always get tasks. */
 const model = (name: string, spec: object): string =>
-  object('Model', name, { shards: { replicas: 1 }, versions: { minimumVoters: 1 }, ...spec });
+  object('Model', name, {
+    shards: { replicas: 1 },
+    versions: { minimumVoters: 1 },
+    learning: { earlyStopping: { enabled: false } },
+    ...spec,
+  });
 
 let home: Home;
 beforeAll(async () => {

@@ -19,7 +19,7 @@ const PERIOD_SECONDS = 10;
 const FUNDS = 1000n * TOKEN;
 const MODEL = {
   architecture: { preset: 'logistic' },
-  learning: { waitMilliseconds: 1000 },
+  learning: { waitMilliseconds: 1000, earlyStopping: { enabled: false } },
   versions: { everyAge: 200 },
 };
 const SUBMIT = 'job submit job.yaml --budget 600 --periods 200 --price 2000 --wallet buyer.json --chain';

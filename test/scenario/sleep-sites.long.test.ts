@@ -6,17 +6,17 @@ import { Model, ValidatorFleet, ValidatorNode } from '../../src/operator/kinds.t
 import { type Ballot, chooseBest } from '../../src/validator/versions/choose-best.ts';
 import { LOAN_DATA, loans } from '../unit/ml/data/own/loans.ts';
 import { condition, eventually, Home } from './cluster.ts';
-import { adviceOf, lossSteps, object } from './losses.ts';
+import { lossSteps, object } from './losses.ts';
 
 const namespace = 'default';
 const PATIENCE = 1000;
 const MIN_DELTA = '0.02';
-const SITES = {
-  'flock-0': loans(1, 400, ({ outcome }, row) => (outcome === 'late' || row % 5 === 0) && {}),
-  'flock-1': loans(2, 1500, ({ outcome }, row) => (outcome === 'repaid' || row % 5 === 0) && {}),
-  'flock-2': loans(3, 3000),
-};
-const FLOCK = Object.keys(SITES);
+const sitesOf = (seed: number) => ({
+  'flock-0': loans(seed, 400, ({ outcome }, row) => (outcome === 'late' || row % 5 === 0) && {}),
+  'flock-1': loans(seed + 1, 1500, ({ outcome }, row) => (outcome === 'repaid' || row % 5 === 0) && {}),
+  'flock-2': loans(seed + 2, 3000),
+});
+const FLOCK = Object.keys(sitesOf(1));
 
 let home: Home;
 const { shell, atRest, modelWhere } = lossSteps(() => home);
@@ -80,11 +80,9 @@ async function replaceAll(): Promise<void> {
   expect([...messages].join('\n')).not.toMatch(/no data of its own|scaled to zero|has trained this model yet/);
 }
 
-async function sendAsAdvised(name: string): Promise<void> {
-  const model = await modelWhere('loans', `to ask for the file of ${name}`, (one) =>
-    adviceOf(one, 'Ready').endsWith(name),
-  );
-  await shell(adviceOf(model, 'Ready').replace('FILE', `${name}.csv`));
+async function send(name: string, rows: string): Promise<void> {
+  await writeFile(join(home.folder, `${name}.csv`), rows);
+  await shell(`murmur own-data loans ${name}.csv --validator ${name}`);
 }
 
 beforeAll(async () => {
@@ -92,24 +90,22 @@ beforeAll(async () => {
   const manifest = join(home.folder, 'fleet.yaml');
   await writeFile(manifest, object('ValidatorFleet', 'flock', { replicas: 3 }));
   await home.done('up', '--cluster', 'embedded', '--manifest', manifest);
-  const learning = { pace: 'adaptive', earlyStopping: { patience: PATIENCE, minDelta: MIN_DELTA } };
+  const learning = { strategy: 'gossip', earlyStopping: { patience: PATIENCE, minDelta: MIN_DELTA } };
   await home.apply(object('Model', 'loans', { architecture: { preset: 'mlp' }, data: LOAN_DATA, learning }));
-  for (const [name, rows] of Object.entries(SITES)) {
-    await writeFile(join(home.folder, `${name}.csv`), rows);
-    await shell(`murmur own-data loans ${name}.csv --validator ${name}`);
-  }
+  for (const [name, rows] of Object.entries(sitesOf(1))) await send(name, rows);
 });
 afterAll(() => home.remove());
 
-test('successors answer with the best version, and train on once they have their files', async () => {
+test('successors keep their files, answer with the best version, and train on with new files', async () => {
   const { best, newest } = await endAfter(0);
   await replaceAll();
   expect(await predict()).toContain(best.cid);
   expect(await shell('murmur pull loans -o json')).toContain(best.cid);
-  await sendAsAdvised('flock-0');
-  await modelWhere('loans', 'to be trained by one', ({ status }) => (status?.updates ?? 0) > newest.age);
-  expect(await predict()).toContain(best.cid);
-  for (const name of FLOCK.slice(1)) await sendAsAdvised(name);
+  await atRest('loans');
+  const later = sitesOf(4);
+  await send('flock-0', later['flock-0']);
+  await modelWhere('loans', 'to train on', ({ status }) => (status?.updates ?? 0) > newest.age);
+  for (const [name, rows] of Object.entries(later).slice(1)) await send(name, rows);
   await endAfter(newest.age);
 });
 
@@ -146,8 +142,7 @@ test('the served version survives a replacement while the gate holds the best on
   // With the opposite labels, every site finds a later version better.
   for (const [seed, name] of FLOCK.entries()) {
     const rows = loans(seed, 600, ({ outcome }) => ({ outcome: outcome === 'late' ? 'repaid' : 'late' }));
-    await writeFile(join(home.folder, `${name}.csv`), rows);
-    await sendAsAdvised(name);
+    await send(name, rows);
   }
   const { best } = await endAfter(newest!.age);
   const { status } = await modelWhere(

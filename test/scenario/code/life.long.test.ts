@@ -128,7 +128,7 @@ describe.runIf(CAN_RUN_SEAWEEDFS).each(LOOPS)('code with learning: %j', { timeou
     await edit({
       code: { rounds: 1000, config: { 'step-size': '0', 'wrong-labels': null } },
       learning: { resumeFrom: good, earlyStopping: { patience: 5 } },
-      serving: { version: null, gate: null },
+      serving: { version: null, gate: { enabled: false } },
     });
     const { bestVersion, version } = await ended('EarlyStopped');
     // In common rounds, the weights with which the run began stay the best, and one version holds them.
