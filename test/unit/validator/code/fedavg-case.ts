@@ -17,7 +17,6 @@ import {
 import type { CommonRoundsStatus } from '../../../../src/api/index.ts';
 import { seeded } from '../../../../src/lib/base/index.ts';
 import { numpyPython } from '../../../code/python.ts';
-import { patient } from '../../../time-limits.ts';
 import { digits, eventually } from '../flock.ts';
 import { fleetOf } from './scripted-fleet.ts';
 import { type Script, TOKEN, vector } from './scripted-pod.ts';
@@ -40,11 +39,11 @@ function caseOf(seed: number) {
 }
 type Case = ReturnType<typeof caseOf>;
 
-const modelOf = ({ fault }: Case, learning: object) => ({
+const modelOf = (learning: object) => ({
   ...digits({
     data: { partition: 'own' },
-    // An absent member is awaited for as long as a task may take.
-    code: { runtime: 'local', rounds: ROUNDS, timeoutSeconds: fault.kind === 'absence' ? Math.ceil(patient(15)) : 120 },
+    // Some tasks last until a validator has restarted, however long that takes.
+    code: { runtime: 'local', rounds: ROUNDS, timeoutSeconds: 3600 },
     learning: { waitMilliseconds: 50, commonRounds: {}, ...learning },
     versions: { everyAge: 4, minimumVoters: 1 },
     serving: { version: 'best' },
@@ -57,8 +56,8 @@ async function run(drawn: Case, learning: object) {
   const { sites, fault } = drawn;
   await using fleet = await fleetOf(sites.length);
   const seen = sites.map(() => ({ starts: new Map<number, Float32Array>(), evaluated: [] as Float32Array[] }));
-  const reach = (round: number, who = seen) =>
-    eventually(`round ${round}`, 90, async () => who.find(({ starts }) => starts.has(round)));
+  const untilFaultyTrains = (round: number) =>
+    eventually(`round ${round}`, 90, async () => seen[fault.site]!.starts.get(round));
   const scriptOf =
     (at: number, diesIn?: number): Script =>
     async ({ do: task, round = 0 }, [tensor]) => {
@@ -71,19 +70,25 @@ async function run(drawn: Case, learning: object) {
       seen[at]!.starts.set(round, weights);
       if (round === diesIn) void pods[at]!.kill();
       // The others are slow in this round, so that it is known in which one the absent site counts again.
-      if (round === fault.back) await reach(round, [seen[fault.site]!]);
+      if (round === fault.back) await untilFaultyTrains(round);
       const trained = network.train(weights, batchesOf(site, round - 1), site.rate);
       return { tensors: vector(...trained), result: { rows: site.rows.length } };
     };
-  await fleet.apply(modelOf(drawn, learning));
-  await Promise.all(fleet.birds.map((bird) => fleet.flock.start(bird)));
+  await fleet.apply(modelOf(learning));
+  let skippedMs = 0;
+  const world = { monotonic: () => performance.now() + skippedMs };
+  await Promise.all(fleet.birds.map((bird) => fleet.flock.start(bird, world)));
   await fleet.until('all to wait for their pods', ({ problem }) => problem?.reason === 'WaitingForCode');
   const pods = sites.map((_, at) => fleet.startPod(at, scriptOf(at, at === fault.site ? fault.from : undefined)));
 
-  await reach(fault.from, [seen[fault.site]!]);
+  await untilFaultyTrains(fault.from);
   if (fault.kind !== 'pod') {
     await fleet.flock.stop(fleet.birds[fault.site]!.name);
-    await reach(fault.back);
+    // An absent member is awaited for two minutes. The clock skips them in steps, between which the others give signs of life.
+    await eventually(`round ${fault.back}`, 90, async () => {
+      skippedMs += 1000;
+      return seen.find(({ starts }) => starts.has(fault.back));
+    });
     await fleet.flock.start(fleet.birds[fault.site]!);
   }
   fleet.startPod(fault.site, scriptOf(fault.site));
