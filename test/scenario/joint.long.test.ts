@@ -61,12 +61,15 @@ async function agree(
   }
 }
 
-/** Waits for a new version with the votes of exactly these owners, at a height that only the changed model has. */
+/**
+ * Waits for a new version with the votes of exactly these owners, at a height that only the changed model has. An owner that returns delays the
+ * rounds by two minutes.
+ */
 async function certifying(owners: readonly Owner[]): Promise<void> {
   const statuses = await Promise.all(owners.map(async (owner) => (await modelOf(owner)).status));
   const before = Math.max(...statuses.flatMap((status) => [status?.updates ?? 0, status?.version?.age ?? 0]));
   for (const owner of owners) {
-    await eventually(`a new version for ${owner}`, 120, async () => {
+    await eventually(`a new version for ${owner}`, 240, async () => {
       const { age = 0, certifiedBy } = (await modelOf(owner)).status?.version ?? {};
       return age > before && age % 500 !== 0 && certifiedBy === `${owners.length} of ${owners.length}`;
     });

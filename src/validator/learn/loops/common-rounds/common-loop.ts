@@ -153,7 +153,7 @@ export class CommonLoop implements TrainingLoop {
     const { learner, model, newest, readVersion, firstAge } = this.#options;
     const record = this.#record;
     if (record !== undefined && !this.#hasMissedEnd(record.state))
-      return record.group === group.id
+      return record.group === group.id && !this.#session?.isSuperseded
         ? record
         : { state: record.state, isSure: false, ...(record.isOwn && { isOwn: true }) };
     const [certified, earlier] = [newest(), this.#earlier];

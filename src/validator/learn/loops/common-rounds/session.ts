@@ -99,6 +99,11 @@ export class Session implements CommonRounds {
     return this.#hasEnded() && !this.#lacksTotals() && this.#trainer.isInStep && this.#isCertified();
   }
 
+  /** See Member.isSuperseded. */
+  get isSuperseded(): boolean {
+    return this.#member.isSuperseded;
+  }
+
   get claim(): Claim | undefined {
     const { decision } = this.#member;
     return decision && { ...decision, group: this.#options.group.id };
@@ -155,7 +160,7 @@ export class Session implements CommonRounds {
 
   async #watch(signal: AbortSignal): Promise<void> {
     const { group, isOutdated, onFinal } = this.#options;
-    for (let wasFinal = false; !signal.aborted && !isOutdated(this.#member.state); ) {
+    for (let wasFinal = false; !signal.aborted && !this.isSuperseded && !isOutdated(this.#member.state); ) {
       if (2 * this.#misfits.size > group.voters.length - 1)
         throw new CodeFailedError(
           'The weights of the other validators cannot be used here. Let the code build the same model on all, with the same frozen tensors and strategy.',

@@ -100,9 +100,9 @@ export class Simulation {
   /** Why members have given up collectors or a turn, and their other warnings. */
   readonly failures: string[] = [];
 
-  constructor(size: number, { seed = 1, rounds = 4, learning = {} } = {}) {
+  constructor(size: number, { seed = 1, rounds = 4, learning = {}, versions = {} } = {}) {
     const code = { runtime: 'local', rounds, timeoutSeconds: ABSENT_MS / 1000 };
-    const written = { code, learning: { commonRounds: {}, pace: 'adaptive', ...learning } };
+    const written = { code, versions, learning: { commonRounds: {}, pace: 'adaptive', ...learning } };
     this.#spec = TrainingSpec.parse(completeSpec(WrittenSpec.parse(written)));
     this.random = seeded(seed);
     this.fleet = () => fleetOf(size);

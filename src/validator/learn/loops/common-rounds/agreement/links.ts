@@ -8,7 +8,7 @@ import { z } from 'zod';
 import { MAX_ROUND_VOTERS } from '../../../../../api/index.ts';
 import { backoffMs } from '../../../../../lib/base/index.ts';
 import type { World } from '../../../../world.ts';
-import { amount } from '../rules/state.ts';
+import { amount, type State } from '../rules/state.ts';
 import { type Group, isFollower, voterOf } from './group.ts';
 import {
   type Envelope,
@@ -53,6 +53,9 @@ export const placeOf = (decision: Proof | undefined): Place => ({
 
 /** The age comes first, since a group that forms again counts its rounds anew. */
 export const isAfter = (a: Place, b: Place): boolean => a.age > b.age || (a.age === b.age && a.round > b.round);
+
+/** The state that the author brings to round 0. */
+export const startIn = (note: Signed): State | undefined => ('start' in note ? note.start : undefined);
 
 export interface Transport {
   readonly isConnected: (peer: string) => boolean;
@@ -133,7 +136,9 @@ export class Links {
     if (has === undefined) return this.#letterOf({});
     const decision = this.#options.decision();
     const tags = new Set(has.tags);
-    const isOfUse = (note: Signed): boolean => note.kind === 'presence' || note.round === has.round;
+    // For a later start, see Member.isSuperseded.
+    const isOfUse = (note: Signed): boolean =>
+      note.kind === 'presence' || note.round === has.round || (startIn(note)?.result.age ?? 0) > has.age;
     const lacking = this.#options
       .notes()
       .filter((note) => isOfUse(note) && this.#mayGet(peer, note) && !tags.has(tagOf(note.envelope)));

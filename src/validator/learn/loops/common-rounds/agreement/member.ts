@@ -8,8 +8,8 @@ import type { Contribution } from '../rules/parts.ts';
 import { digestsOf, idOf, latestRowsAge, type RunRules, type State, sha256 } from '../rules/state.ts';
 import { distanceOf } from '../weights/arithmetic.ts';
 import { type DownloadsOptions, download } from '../weights/downloads.ts';
-import { type Group, haveQuorum, isFollower } from './group.ts';
-import { isAfter, type Letter, Links, placeOf, type Transport } from './links.ts';
+import { type Group, haveQuorum, isFollower, voterOf } from './group.ts';
+import { isAfter, type Letter, Links, placeOf, startIn, type Transport } from './links.ts';
 import { Newcomer } from './newcomer.ts';
 import { type Keys, MAX_ATTACHED_BYTES, Notary, type Note, type Proof, type Signed, tagOf } from './notes.ts';
 import { type Patience, Presence, SIGNS_OF_LIFE } from './presence.ts';
@@ -79,6 +79,8 @@ export class Member {
   readonly #early = new Map<string, { readonly note: Signed; readonly from: string }>();
   /** Later decisions, by the peer that has them. */
   readonly #ahead = new Map<string, Proof>();
+  /** The voters that are in round 0 with weights far beyond the own decision. */
+  readonly #beginners = new Set<string>();
   #record: MemberRecord;
   #round: Round | MaskedRound;
   /** A slower member may still need its sketch. */
@@ -141,6 +143,16 @@ export class Member {
     return this.#round instanceof MaskedRound
       ? this.#round.attempt
       : this.#presence.noteOf(group.ownSeats[0] ?? '')?.attempt;
+  }
+
+  /**
+   * Whether others have formed this group again while this member was away, so that its earlier rounds have no quorum. It must then join their
+   * round 0, which may need its vote. They must be enough for that round to choose their weights, or one liar could end the rounds.
+   */
+  get isSuperseded(): boolean {
+    const { group, rules } = this.#options;
+    const names = new Set([...this.#beginners].flatMap((peer) => voterOf(group, peer)?.name ?? []));
+    return names.size > rules.distrusted && !haveQuorum(group, (peer) => !this.#beginners.has(peer));
   }
 
   get wantsContribution(): boolean {
@@ -259,6 +271,7 @@ export class Member {
     [this.#own, this.#caughtUp, this.#isCatchingUp] = [undefined, undefined, false];
     const early = [...this.#early.values()];
     this.#early.clear();
+    this.#beginners.clear();
     for (const { note, from } of early) this.#take(note, from);
     this.#links.settled(decision);
     onSettled(decision);
@@ -307,6 +320,9 @@ export class Member {
     // A follower too must drop its own earlier offer, which would keep out the new one.
     if (note.kind === 'offer' && rules.masks !== undefined && note.attempt !== this.attempt) return;
     if ((note.kind === 'offer' || note.kind === 'masked') && from !== undefined && isConvicted(note.author)) return;
+    const start = startIn(note);
+    if (start !== undefined && this.decision !== undefined && this.#isFarBehind(this.state, start))
+      this.#beginners.add(note.author);
     if (note.kind === 'presence') this.#newcomer?.hear(note, monotonic());
     else if (from !== undefined && note.round === this.#round.number + 1)
       this.#early.set(`${note.author} ${note.kind}`, { note, from });
@@ -319,8 +335,11 @@ export class Member {
   /** The same voters may have formed a group before. One that was away since then must not bring back its weights. */
   #isLater(decision: Proof): boolean {
     if (this.decision !== undefined) return isAfter(placeOf(decision), placeOf(this.decision));
-    const { round, result } = this.state;
-    return round === 0 || decision.state.result.age >= result.age - ROUNDS_APART * this.#options.rules.steps;
+    return this.state.round === 0 || !this.#isFarBehind(decision.state, this.state);
+  }
+
+  #isFarBehind(state: State, other: State): boolean {
+    return state.result.age < other.result.age - ROUNDS_APART * this.#options.rules.steps;
   }
 
   /** Fetches the weights of a later decision. Peers take turns, since one may withhold them. */
