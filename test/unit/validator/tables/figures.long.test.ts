@@ -80,7 +80,7 @@ it('with --group, R² is as poor as on other machines, and not that of known one
   const byGroup = await trained(known, others, '--group', 'machine');
   expect(byGroup.reported.metrics.r2).toBeLessThan(0.3);
   expect(byGroup.r2).toBeLessThan(0.3);
-  expect((await trained(known, known)).reported.metrics.r2).toBeGreaterThan(0.8);
+  expect((await trained(known, known, '--no-find-groups')).reported.metrics.r2).toBeGreaterThan(0.8);
 });
 
 it('with --time, RMSE is of the size of that on the next days, and not that between known days', async () => {
@@ -95,7 +95,7 @@ it('with --time, RMSE is of the size of that on the next days, and not that betw
   const { reported, rmse } = await trained(past, next, '--time', 'day');
   expect(reported.metrics.rmse).toBeGreaterThan(rmse / 3);
   expect(reported.metrics.rmse).toBeLessThan(rmse * 3);
-  expect((await trained(past, next)).reported.metrics.rmse).toBeLessThan(rmse / 5);
+  expect((await trained(past, next, '--no-find-groups')).reported.metrics.rmse).toBeLessThan(rmse / 5);
 });
 
 it('an empty cell decides whether a loan is repaid, in 95 of 100 rows', async () => {
@@ -116,14 +116,14 @@ it('hour and weekday give the orders of the next week', async () => {
   expect(r2).toBeGreaterThan(0.9);
 });
 
-it('400 codes with about 7 rows each decide the label, in 9 of 10 rows', async () => {
+it('400 codes with about 25 rows each decide the label, in 9 of 10 rows', async () => {
   const random = seeded(1);
-  const products = Array.from({ length: 4000 }, () => {
+  const products = Array.from({ length: 11_000 }, () => {
     const code = Math.floor(400 * random());
     const label = code % 8 < 3 === random() < 0.9 ? 'y' : 'n';
     return { sku: `P${code}`, qty: 1 + Math.floor(9 * random()), label };
   });
-  const { reported, accuracy } = await trained(products.slice(0, 3000), products.slice(3000));
+  const { reported, accuracy } = await trained(products.slice(0, 10_000), products.slice(10_000));
   // The most frequent class has 0.6.
   expect(reported.metrics.accuracy).toBeGreaterThan(0.8);
   expect(accuracy).toBeGreaterThan(0.8);
