@@ -449,7 +449,6 @@ export class ModelTask {
         await learner.repartition(this.#slot());
       },
       hasGivenUp: (manifest) => this.runs?.hasGivenUp(manifest) === true,
-      goesBackTo: async (signal) => this.runs?.goesBackTo(signal),
       rowsAge: () => this.ownData?.findings.age ?? 0,
       isFailing: () => this.#progress.isFailing,
       onTaken: (taken) => this.#progress.set({ ...taken, divergence: 0 }),

@@ -1,4 +1,3 @@
-import type { CID } from 'multiformats/cid';
 import type { Logger } from 'pino';
 import { countsEpochsAnew, type EpochsStart, hasCommonRounds, type TrainedRows } from '../../../api/index.ts';
 import { deepEqual } from '../../../lib/base/index.ts';
@@ -175,11 +174,6 @@ export class RunKeeper {
     if (deepEqual(epochsFrom, own)) return false;
     this.#record = { ...record, epochsFrom };
     return true;
-  }
-
-  /** The version from which new own rows are trained, if that is not the best one. They begin no run. */
-  async goesBackTo(signal: AbortSignal): Promise<CID | undefined> {
-    return this.#isGated() ? (await this.#options.approvedInstead(signal))?.cid : undefined;
   }
 
   /** Takes the start that common rounds have agreed on. */

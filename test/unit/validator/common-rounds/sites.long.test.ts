@@ -89,7 +89,7 @@ test('a version that was held back does not answer while the rounds go on with a
   expect(served).not.toContain(bad.best.cid);
 });
 
-test('a repaired file goes on from the version that answers, also after two bad ones', async () => {
+test('a repaired file goes on from the weights before, also after two bad ones', async () => {
   await using fleet = await Fleet.of(2, gatedModel(), [patients(1), patients(2)]);
   const [good] = await untilFinal([fleet]);
   await until('the first version to answer', [fleet], ({ serves }) => serves === good.best.cid);

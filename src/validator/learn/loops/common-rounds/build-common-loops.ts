@@ -1,11 +1,9 @@
 import path from 'node:path';
-import type { CID } from 'multiformats/cid';
 import type { Logger } from 'pino';
 import { everyAgeOf } from '../../../../api/index.ts';
 import { oneAtATime } from '../../../../lib/base/index.ts';
-import { VolumeFullError } from '../../../../lib/disk/index.ts';
 import type { Learner } from '../../../../ml/learning/index.ts';
-import { FetchStalledError, type Manifest } from '../../../../network/chunks/index.ts';
+import type { Manifest } from '../../../../network/chunks/index.ts';
 import { firstHeightOf, wireName } from '../../../../network/membership/index.ts';
 import { ask } from '../../../../network/protocol/index.ts';
 import type { ValidatorContext } from '../../../context/context.ts';
@@ -19,6 +17,7 @@ import type { RoundHistories } from './history/round-histories.ts';
 import { type RoundHistory, withOwnLoss, withState } from './history/round-history.ts';
 import { identityKeys } from './identity-keys.ts';
 import { ROUND_NOTES_PROTOCOL, ROUND_SUMS_PROTOCOL, ROUND_WEIGHTS_PROTOCOL } from './protocols.ts';
+import { isRecalling } from './rules/recall.ts';
 import type { State } from './rules/state.ts';
 import { stepsOf } from './settings.ts';
 
@@ -49,7 +48,6 @@ export interface CommonTask extends Pick<CommonLoopOptions, OfTask> {
   readonly log: Logger;
   /** See RunKeeper. */
   readonly hasGivenUp: (manifest: Manifest | undefined) => boolean;
-  readonly goesBackTo: (signal: AbortSignal) => Promise<CID | undefined>;
 }
 
 /** Connects common rounds with the overlay, the volume, the gates and the versions of a validator. */
@@ -132,9 +130,9 @@ function overOverlay(
 }
 
 function withVersions(
-  { model: { uid }, run, learner, log, hasGivenUp, goesBackTo }: CommonTask,
+  { model: { uid }, run, hasGivenUp }: CommonTask,
   { versions, charter }: CommonLoopComponents,
-): Pick<CommonLoopOptions, 'newest' | 'readVersion' | 'approvedInstead' | 'certifiedHeight' | 'certify'> {
+): Pick<CommonLoopOptions, 'newest' | 'readVersion' | 'certifiedHeight' | 'certify'> {
   const { stored } = versions;
   return {
     newest() {
@@ -145,21 +143,6 @@ function withVersions(
       const version = stored[which](uid);
       if (version === undefined) throw new RangeError(`The model has no ${which} version.`);
       return stored.read(version.cid, signal);
-    },
-    async approvedInstead(signal) {
-      // Code has an optimizer and a state of its own, which would stay spoiled.
-      const cid = learner.code === undefined ? await goesBackTo(signal) : undefined;
-      if (cid === undefined) return undefined;
-      try {
-        const version = await stored.read(cid, signal);
-        if (certifiedOf(version.manifest, run) === undefined) return undefined;
-        log.info({ version: version.manifest.age }, 'goes on from the approved version');
-        return version;
-      } catch (error) {
-        if (!(error instanceof FetchStalledError || error instanceof VolumeFullError)) throw error;
-        log.warn({ why: error.message }, 'the approved version cannot be used');
-        return undefined;
-      }
     },
     certifiedHeight() {
       // After a loss of all versions, nobody votes on the heights up to theirs, so no round must wait for one.
@@ -173,6 +156,8 @@ function withVersions(
 
 function logRound({ result, members, summed }: State, before: State, log: Logger): void {
   const { age } = result;
+  if (isRecalling(before) && result.digest !== before.result.digest)
+    log.info({ age }, 'goes on from earlier weights, which suit the new rows better');
   if (result.members.join() !== before.result.members.join())
     log.info({ age, members: result.members }, 'the round has other members than the last');
   if ((summed?.harmful ?? 0) > (before.summed?.harmful ?? 0))

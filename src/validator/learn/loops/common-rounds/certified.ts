@@ -47,7 +47,7 @@ export const isComplete = ({ best, due, summed }: State, newest: Certified | und
 
 /** The state from which a member without a record goes on. It has only the weights of the newest version, and the best, so a server optimizer begins anew. */
 export function stateOfVersion({ state, weights }: Certified): State {
-  const { contest: _contest, moments: _moments, isOver, ...all } = state;
+  const { contest: _contest, moments: _moments, earlier: _earlier, untried: _untried, isOver, ...all } = state;
   const { before: _before, ...summed } = state.summed ?? {};
   const rest = { ...all, ...(state.summed && { summed }) };
   const due = state.due?.digest === weights.digest ? state.due : weights;

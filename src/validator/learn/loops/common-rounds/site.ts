@@ -8,7 +8,7 @@ import type { Contribution } from './rules/parts.ts';
 import { type Result, type State, withinLimits } from './rules/state.ts';
 import { type TestTotals, totalsOf } from './rules/test-totals.ts';
 import { piecesOf, type WeightStore } from './weights/store.ts';
-import { piecesOfTensors, type Shapes, tensorsOf } from './weights/tensors.ts';
+import { type Shapes, tensorsOf } from './weights/tensors.ts';
 
 /** The losses of this many weights are remembered. */
 const MAX_LOSSES = 8;
@@ -55,6 +55,11 @@ export class Site {
     this.#options = options;
   }
 
+  /** Code must get the results that its own framework would compute, so it never goes back to earlier weights. */
+  get mayRecall(): boolean {
+    return this.#options.learner.code === undefined;
+  }
+
   /** Gives the learner a result. Code evaluates it, and tells whether it has further rounds. */
   async take(result: Result): Promise<Pick<Updated, 'rounds' | 'end'>> {
     const { learner, update } = this.#options;
@@ -79,7 +84,7 @@ export class Site {
     if (best !== undefined && best.age === this.#compared?.age)
       this.#losses.set(keyOf(best, false), this.#compared.loss);
     const { digest } = contest ?? best ?? result;
-    const isOfHarm = contest !== undefined && this.#options.ranksOnly;
+    const isOfHarm = contest !== undefined && contest.far.length > 0 && this.#options.ranksOnly;
     const rival = await this.#lossOf({ ...result, digest, age: (contest ? result : (best ?? result)).age }, isOfHarm);
     const loss = await this.#lossOf(result, isOfHarm);
     if (contest !== undefined) return { rival, result: loss };
@@ -107,12 +112,6 @@ export class Site {
     let alone = await learner.trainAlone?.();
     while (alone === 'unfinished') alone = await learner.trainAlone?.();
     return totalsOf(rows, metrics, alone === 'none' ? undefined : alone?.metrics);
-  }
-
-  /** Stores the weights of a version to go on from. @returns their digest */
-  async adopt({ tensors }: Pick<Snapshot, 'tensors'>): Promise<string> {
-    await this.renewOptimizer();
-    return this.#options.store.put(piecesOfTensors(tensors));
   }
 
   async renewOptimizer(): Promise<void> {

@@ -1,4 +1,4 @@
-import type { Snapshot, Updated } from '../../../../ml/learning/index.ts';
+import type { Updated } from '../../../../ml/learning/index.ts';
 import { Wakeup } from '../../../wakeup.ts';
 import type { World } from '../../../world.ts';
 import type { Member } from './agreement/member.ts';
@@ -25,7 +25,7 @@ const CERTIFICATE_MS = 15_000;
 
 export interface TrainerOptions extends Pick<World, 'sleep' | 'monotonic'> {
   readonly member: Pick<Member, 'decision' | 'state' | 'rowsAge' | 'attempt' | 'wantsContribution' | 'contribute'>;
-  readonly site: Pick<Site, 'take' | 'train' | 'measure' | 'isHarmed' | 'totalsOf' | 'renewOptimizer' | 'adopt'>;
+  readonly site: Pick<Site, 'take' | 'train' | 'measure' | 'isHarmed' | 'totalsOf' | 'renewOptimizer' | 'mayRecall'>;
   readonly store: Pick<WeightStore, 'holding'>;
   readonly rules: RunRules;
   /** See MemberOptions. */
@@ -36,12 +36,10 @@ export interface TrainerOptions extends Pick<World, 'sleep' | 'monotonic'> {
   readonly isPaused: () => boolean;
   /** Whether the privacy budget has no step left. */
   readonly isSpent: () => boolean;
-  /** Whether the others take a factor for calibration with the losses. */
+  /** Whether the others take a factor for calibration with the losses, and `recalls`. */
   readonly calibrates: () => boolean;
   /** Of the newest version, or 0. */
   readonly certifiedHeight: () => number;
-  /** The weights that answer, if later ones were held back or rolled back and may be given up. */
-  readonly approvedInstead?: (signal: AbortSignal) => Promise<Pick<Snapshot, 'tensors'> | undefined>;
   /** Lets the code count its rounds from this age. */
   readonly countFrom: (firstAge: number) => Promise<void>;
   /** The learner has the result of a round. */
@@ -58,14 +56,11 @@ export class Trainer {
   #hasTrained = false;
   #attempt: string | undefined;
   #hasRoundsLeft = true;
-  /** The last `State.rowsAge`, and the age of the result with which it came. */
-  #rows: { readonly age: number; readonly since?: number };
   #due: { readonly age: number; readonly since: number } | undefined;
 
   constructor(options: TrainerOptions) {
     this.#options = options;
     this.wakeup = new Wakeup(options.rest);
-    this.#rows = { age: options.member.state.rowsAge };
   }
 
   /** Whether the learner has the last result. */
@@ -88,7 +83,6 @@ export class Trainer {
     const { member, site, rules, isPaused, isSpent, calibrates } = this.#options;
     const { attempt } = member;
     const isEnd = hasEnded(state, rules, member.rowsAge);
-    if (state.rowsAge > this.#rows.age) this.#rows = { age: state.rowsAge, since: state.result.age };
     if (attempt !== undefined && attempt !== this.#attempt) await this.#beginAgain(attempt);
     if (state !== this.#taken && (state.contest === undefined || isEnd)) await this.#take(state);
     if (attempt === undefined || member.decision?.state !== state || !member.wantsContribution)
@@ -101,7 +95,8 @@ export class Trainer {
     if (canTrain && isPaused()) return RECHECK_AT_REST_MS;
     const harm = (await site.isHarmed(state)) && ({ isHarmed: true } as const);
     const trained = canTrain ? await this.#train(state, signal) : undefined;
-    give({ ...(trained ?? { losses: await site.measure(state, calibrates()) }), ...harm });
+    const recall = site.mayRecall && calibrates() && ({ recalls: true } as const);
+    give({ ...(trained ?? { losses: await site.measure(state, calibrates()) }), ...harm, ...recall });
     return RECHECK_AT_REST_MS;
   }
 
@@ -133,17 +128,7 @@ export class Trainer {
     // The pause comes before the offer, whose time would otherwise tell how many private rows were drawn.
     const pause = began + waitMilliseconds - monotonic();
     if (pause > 0 && (!isAdaptive || isAtPlateau(state, rules))) await sleep(pause, signal).catch(() => undefined);
-    return { ...trained, ...figures, ...(await this.#goBack(state, signal)) };
-  }
-
-  /**
-   * New rows may be the repair of an export that has spoiled the best weights. So in the first round after them, members offer the weights
-   * that answer in place of their own, and those become the result.
-   */
-  async #goBack({ result }: State, signal: AbortSignal): Promise<Contribution> {
-    const { site, approvedInstead } = this.#options;
-    const approved = this.#rows.since === result.age ? await approvedInstead?.(signal) : undefined;
-    return approved === undefined ? {} : { weights: await site.adopt(approved) };
+    return { ...trained, ...figures };
   }
 
   /** Otherwise fast rounds would put later weights into a version than its number says. */

@@ -1,7 +1,7 @@
 import { type Group, haveQuorum } from './group.ts';
 
 /**
- * Which voters take a note with a factor for calibration. To a validator of an earlier release such a note is invalid, and the round would
+ * Which voters take a note with a factor for calibration, or with `recalls`. To a validator of an earlier release such a note is invalid, and the round would
  * never end. Each heading says what its sender knows at first hand, so two members that only dial out learn of each other.
  */
 export class Calibrating {

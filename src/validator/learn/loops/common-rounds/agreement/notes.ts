@@ -59,6 +59,7 @@ const noteSchema = z.discriminatedUnion('kind', [
       .object({ result: loss, rival: loss, scale: z.number().positive().max(MAX_SCALE).exactOptional() })
       .exactOptional(),
     rowsAge: amount.exactOptional(),
+    recalls: flag,
     /** Present if the author can be a collector: the digest of its coin, and the length of its change. See collection.ts. */
     coin: digest.exactOptional(),
     changed: z.number().min(0).exactOptional(),
@@ -81,7 +82,7 @@ const noteSchema = z.discriminatedUnion('kind', [
     start: stateSchema.exactOptional(),
     after: digest.exactOptional(),
     rowsAge: amount.exactOptional(),
-    ...{ trains: flag, hasRows: flag, measures: flag, calibrates: flag, isHarmed: flag },
+    ...{ trains: flag, hasRows: flag, measures: flag, calibrates: flag, recalls: flag, isHarmed: flag },
     tests: z.array(z.enum(TOTAL_NAMES)).max(TOTAL_NAMES.length).exactOptional(),
   }),
   /** These four are explained in voting.ts. */

@@ -154,6 +154,7 @@ export class Offers {
       ...(losses && {
         losses: own.losses?.scale === undefined ? { result: losses.result, rival: losses.rival } : losses,
       }),
+      ...(own.recalls && { recalls: true }),
       ...(all.some(({ isHarmed }) => isHarmed) && { isHarmed: true }),
       ...(all.some(({ totals }) => totals) && { totals: addTotals(all.map(({ totals }) => totals)) }),
     };

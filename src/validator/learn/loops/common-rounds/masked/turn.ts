@@ -134,7 +134,7 @@ export class Turn {
     return this.#spawned.close();
   }
 
-  #noteOf({ rows, losses, isHarmed, totals }: Work, trains: boolean, rowsAge: number): Note<'masked'> {
+  #noteOf({ rows, losses, recalls, isHarmed, totals }: Work, trains: boolean, rowsAge: number): Note<'masked'> {
     const { last, start } = this.#options;
     const { after } = this.offers;
     const head = { kind: 'masked', round: last?.round ?? 0, turn: this.number, unreached: 0 } as const;
@@ -146,6 +146,7 @@ export class Turn {
       ...(rows ? { hasRows: true } : {}),
       ...(losses && isMeasured(losses) && { measures: true }),
       ...(losses?.scale !== undefined && { calibrates: true }),
+      ...(recalls && { recalls }),
       ...(isHarmed && { isHarmed }),
       ...(totals && { tests: namesIn(totals) }),
     };

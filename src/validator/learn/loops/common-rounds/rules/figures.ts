@@ -15,7 +15,7 @@ const MAX_LOSS_LEAD = 10;
 /** The losses on the validation rows of one member. */
 export interface Losses {
   readonly result: number;
-  /** Of the plain average in a contest, and otherwise of the best weights. */
+  /** Of the other weights in a contest, and otherwise of the best weights. */
   readonly rival: number;
   /** The factor for the logits of the result that suits these rows. See calibration.ts. */
   readonly scale?: number;

@@ -7,6 +7,7 @@ import { MAX_HARMFUL_ROUNDS } from '../../../../../api/index.ts';
 import { calibrated, type ScaleLast } from './calibration.ts';
 import type { Figures, Losses } from './figures.ts';
 import { closed, compared, resumed } from './next-state.ts';
+import { afterRecall, isRecalling, recalled } from './recall.ts';
 import {
   isClosing,
   isCompared,
@@ -30,6 +31,7 @@ export interface Declared {
   readonly hasRows?: true;
   readonly measures?: true;
   readonly calibrates?: true;
+  readonly recalls?: true;
   readonly isHarmed?: true;
   /** Present once the run has ended. */
   readonly tests?: readonly TotalName[];
@@ -89,17 +91,14 @@ export async function nextMaskedState<Seat extends Declared>(
   if (before !== undefined && 2 * ownersWith('isHarmed').length > owners.length) return undone(state, before, summed);
 
   const passed = { ...state, summed: before === undefined ? summed : { ...summed, harmfulInRow: 0 } };
+  if (isRecalling(last)) return afterRecall(passed, await figuresOfAll(seats, sums), rules);
   const trainers = ownersWith('trains');
   if (trainers.length === 0 || isClosing(last, rules)) {
-    const summing = summingOf(seats, false);
-    const rowless = summing.withLosses ? rowlessOf(seats) : [];
-    if (rowless.length > 0)
-      sums.warn(`The last weights are not compared, since these know no number of rows: ${rowless.join(', ')}.`);
-    const { losses } = summing.withLosses && rowless.length === 0 ? await sums.figures(summing) : {};
+    const figures = await figuresOfAll(seats, sums);
     // Undone rounds have an age, but their weights are still the first.
     const isUntrained = last.best === undefined && last.result.members.length === 0;
     if (isUntrained) return { ...passed, isOver: true };
-    return calibrated(last, closed(passed, figuresOf(losses), rules), figuresOf(losses), sums.scaleLast);
+    return calibrated(last, closed(passed, figures, rules), figures, sums.scaleLast);
   }
   const rowless = rowlessOf(seats.filter(({ trains }) => trains));
   if (rowless.length > 0)
@@ -115,7 +114,19 @@ export async function nextMaskedState<Seat extends Declared>(
   const roundsOf = (name: string): number => last.members.find((one) => one.name === name)?.rounds ?? 0;
   const members = trainers.map((name) => ({ name, rounds: roundsOf(name) + 1 }));
   const counted = { ...passed, rowsAge, members };
-  return resumed(last, counted, rules) ?? averaged(last, counted, seats, rules, sums);
+  return recalled(last, resumed(last, counted, rules) ?? (await averaged(last, counted, seats, rules, sums)), seats);
+}
+
+/** For a round that only compares weights. */
+async function figuresOfAll<Seat extends Declared>(
+  seats: readonly Seat[],
+  sums: SumsOfTurn<Seat>,
+): Promise<readonly Figures[]> {
+  const summing = summingOf(seats, false);
+  const rowless = summing.withLosses ? rowlessOf(seats) : [];
+  if (rowless.length > 0)
+    sums.warn(`The last weights are not compared, since these know no number of rows: ${rowless.join(', ')}.`);
+  return summing.withLosses && rowless.length === 0 ? figuresOf((await sums.figures(summing)).losses) : [];
 }
 
 async function averaged<Seat extends Declared>(

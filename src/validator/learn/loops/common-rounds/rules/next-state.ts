@@ -4,6 +4,7 @@ import { calibrated, type ScaleLast } from './calibration.ts';
 import { keepsPlain, shorteningOf } from './defence.ts';
 import { commonLoss, type Figures, isBetter, isMeasured } from './figures.ts';
 import { type Average, type Part, type Pooled, pool } from './parts.ts';
+import { afterRecall, isRecalling, recalled, withNextContest } from './recall.ts';
 import { limitShares, sharesByRows } from './shares.ts';
 import {
   idOf,
@@ -64,7 +65,8 @@ export async function nextState(
 ): Promise<State> {
   const members = [...Map.groupBy(parts, ({ name }) => name)].map(([name, own]) => ({ name, ...pool(own) }));
   const state = { ...last, round: last.round + 1 };
-  if (state.contest !== undefined) return afterContest(state, figuresOf(state, members), rules);
+  if (isRecalling(state)) return afterRecall(state, figuresOf(state, members), rules);
+  if (state.contest !== undefined) return withNextContest(afterContest(state, figuresOf(state, members), rules));
   const trained = members.filter(({ terms }) => terms.length > 0);
   const areTooFew = trained.length <= Math.min(rules.distrusted, members.length / 2);
   if (areTooFew || isClosing(state, rules)) {
@@ -83,7 +85,7 @@ export async function nextState(
   const judged = isCompared(last, rules)
     ? await calibrated(last, compared(counted, figures, rules, reachesHeight(last, rules)), figures, scaleLast)
     : counted;
-  return resumed(last, counted, rules) ?? averaged(judged, trainers, rules, average);
+  return recalled(last, resumed(last, counted, rules) ?? (await averaged(judged, trainers, rules, average)), parts);
 }
 
 /** New rows after early stopping go on from the best weights. From the overfitted last ones, they might never beat those. */

@@ -25,6 +25,9 @@ const names = z.array(name).max(MAX_ROUND_VOTERS);
 /** Weights by the SHA-256 of their little-endian numbers, their age, and the members whose changes their last round had. */
 const result = z.object({ digest, age: amount, members: names });
 export type Result = z.output<typeof result>;
+/** So many changes of rows can be undone. Each costs one copy of the weights on the volume. */
+export const MAX_EARLIER = 3;
+const earlier = result.omit({ age: true });
 /** With their loss on the validation rows of all. */
 const measured = result.extend({ loss });
 export type Measured = z.output<typeof measured>;
@@ -72,7 +75,10 @@ export const stateSchema = z.object({
   steps: amount.exactOptional(),
   result,
   moments: moments.exactOptional(),
-  /** Present if `result` has shortened the changes of these members. The next round chooses between it and this plain average. */
+  /**
+   * The next round chooses between `result` and these weights. They are the plain average if `result` has shortened the changes of the
+   * `far` members. Without such members, they are the first of `untried`.
+   */
   contest: z.object({ digest, moments: moments.exactOptional(), far: names }).exactOptional(),
   best: measured.exactOptional(),
   /** The last result that is due as a version. It has been compared with the best. */
@@ -81,6 +87,13 @@ export const stateSchema = z.object({
   comparedAge: amount,
   /** The age at which a member last got new rows. */
   rowsAge: amount,
+  /** The weights that were the best before each of the last changes of rows, the latest first. See recall.ts. */
+  earlier: z.array(earlier).max(MAX_EARLIER).exactOptional(),
+  /** Those that have yet to be compared with `result` on the present rows. */
+  untried: z
+    .array(earlier)
+    .max(MAX_EARLIER + 1)
+    .exactOptional(),
   /** No member had anything left to train. */
   isOver: z.literal(true).exactOptional(),
   members: z.array(participation).max(MAX_ROUND_VOTERS),
@@ -136,6 +149,7 @@ export const digestsOf = (state: State | undefined): readonly string[] => [
     ...[state?.result, state?.contest, state?.best, state?.due, state?.summed?.before].flatMap(
       (one) => one?.digest ?? [],
     ),
+    ...[state?.earlier ?? [], state?.untried ?? []].flat().map((one) => one.digest),
     ...[state?.moments, state?.contest?.moments, state?.summed?.before?.moments].flatMap(digestsOfMoments),
   ]),
 ];

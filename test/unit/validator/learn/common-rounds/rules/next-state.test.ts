@@ -5,6 +5,7 @@ import { nextState, openingState } from '../../../../../../src/validator/learn/l
 import { MAX_ROWS, type Part } from '../../../../../../src/validator/learn/loops/common-rounds/rules/parts.ts';
 import { sum } from '../../../../../../src/validator/learn/loops/common-rounds/rules/shares.ts';
 import {
+  digestsOf,
   firstState,
   hasEnded,
   idOf,
@@ -216,4 +217,84 @@ test('the status names the round in which a server optimizer began with new mome
   const afterSeven = (steps: number) =>
     progressOf({ ...startAt(7), firstAge: 0, moments: { first: digestOf(1), steps } }, FLEET, { voters: [] } as never);
   expect([7, 2].map((steps) => afterSeven(steps).optimizerBeganAgain)).toEqual([undefined, 6]);
+});
+
+describe('new rows', () => {
+  const RULES = { ...FLEET, comparesOften: true };
+  const newRows = (state: State, more: Partial<Part> = { recalls: true }): Part[] =>
+    trained([1, 1]).map((part) => ({ ...part, ...more, rowsAge: state.result.age, losses: { result: 2, rival: 1 } }));
+  /** A run that has ended with these best weights. */
+  const endedWith = (weight: number, last = FIRST): State => {
+    const age = last.result.age + 10;
+    const result = { digest: digestOf(99), age, members: ['a', 'b'] };
+    const best = { digest: digestOf(weight), age: age - 5, members: [`of ${weight}`], loss: 1 };
+    return { ...last, result, comparedAge: age, best, due: { ...result, loss: 2 } };
+  };
+
+  /** Plays the contests on rows that are suited best by one weight. */
+  async function settled(first: State, suited: number): Promise<State> {
+    const lossOf = (weights: { digest: string }): number => 1 + Math.abs(weightOf(weights) - suited);
+    let state = first;
+    while (state.contest !== undefined) {
+      expect(digestsOf(stateSchema.parse(state))).toEqual(
+        expect.arrayContaining(state.untried!.map(({ digest }) => digest)),
+      );
+      state = await next(state, measured(lossOf(state.result), lossOf(state.contest), 'ab'), RULES);
+    }
+    return state;
+  }
+
+  /** Each export has given these best weights, and then come rows that `suited` suits. */
+  async function afterExports(exports: readonly number[], suited: number): Promise<State> {
+    let state = FIRST;
+    for (const [at, weight] of exports.entries()) {
+      const ended = endedWith(weight, state);
+      state = await settled(await next(ended, newRows(ended), RULES), exports[at + 1] ?? suited);
+      expect(state.result.age).toBe(ended.result.age + 1);
+    }
+    return state;
+  }
+
+  test.for([
+    [[1], 5, 1],
+    [[1, 2], 3, 2],
+    [[1, -5], 1, 1],
+    [[1, -5, -6, -7], 1, 1],
+    [[1, -5, -6, -7, -8], 1, -5],
+  ] as const)('after best weights of %j, those that %d suits go on from %d', async ([exports, suited, wanted]) => {
+    const { result, untried } = await afterExports(exports, suited);
+    expect([weightOf(result), result.members, untried]).toEqual([wanted, [`of ${wanted}`], undefined]);
+  });
+
+  test('in the middle of a run keep its progress, unless the best weights suit them better', async () => {
+    const { due: _due, ...running } = endedWith(1);
+    const state = await next(running, newRows(running), RULES);
+    expect(weightOf((await settled(state, 90)).result)).toBe(100);
+    expect(weightOf((await settled(state, 0)).result)).toBe(1);
+  });
+
+  test('have earlier weights tried after the contest of a far change', async () => {
+    const { due: _due, ...running } = endedWith(1);
+    const parts = trained([1, 1, 50]).map((part) => ({ ...part, recalls: true, rowsAge: 10 }) as const);
+    const state = await next(running, parts, RULES);
+    expect(state.contest?.far).toEqual(['c']);
+    expect((await next(state, measured(1, 1, 'abc'), RULES)).contest).toEqual({ digest: digestOf(1), far: [] });
+  });
+
+  test('bring back no weights that only one of three owners praises', async () => {
+    const ended = endedWith(2, await afterExports([1], 2));
+    const state = await next(ended, newRows(ended), JOINT);
+    const judged = await next(
+      { ...state, members: trained([1, 1, 1]).map(({ name }) => ({ name, rounds: 1, share: 1 / 3 })) },
+      [...measured(1, 1.1, 'ab'), ...measured(1000, 0, 'c')],
+      JOINT,
+    );
+    expect([weightOf(state.contest!), weightOf(judged.result)]).toEqual([1, 2]);
+  });
+
+  test('keep no earlier weights unless all members ask for it', async () => {
+    const ended = endedWith(1);
+    const parts = [newRows(ended)[0]!, newRows(ended, {})[1]!];
+    expect(await next(ended, parts, RULES)).not.toHaveProperty('earlier');
+  });
 });
