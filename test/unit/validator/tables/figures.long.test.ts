@@ -80,7 +80,9 @@ it('with --group, R² is as poor as on other machines, and not that of known one
   const byGroup = await trained(known, others, '--group', 'machine');
   expect(byGroup.reported.metrics.r2).toBeLessThan(0.3);
   expect(byGroup.r2).toBeLessThan(0.3);
-  expect((await trained(known, known, '--no-find-groups')).reported.metrics.r2).toBeGreaterThan(0.8);
+  expect((await trained(known, known, '--no-find-groups', '--keep', 'machine')).reported.metrics.r2).toBeGreaterThan(
+    0.8,
+  );
 });
 
 it('with --time, RMSE is of the size of that on the next days, and not that between known days', async () => {
