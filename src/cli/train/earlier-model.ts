@@ -14,6 +14,7 @@ import { printable } from '../../client/pod/exchange.ts';
 import type { Description } from '../../client/predict/describe.ts';
 import { quoted } from '../../client/repeated-flags.ts';
 import { OTHER_CLASS } from '../../ml/data/index.ts';
+import { takesOtherWidth } from '../../ml/learning/index.ts';
 import { fitsFlags, heldOutText } from './held-out.ts';
 import type { FileInspection, InspectFlags } from './inspect.ts';
 import { type LoraFlags, loraFieldsOf, withLoraFlags } from './lora-flags.ts';
@@ -122,6 +123,7 @@ export function continuation(model: Model, found: FileInspection, served: Descri
   const classes = inputs?.schema?.classes ?? raw?.classes ?? found.classes;
   if (classes.length > 0 && !found.classes.some((name) => classes.includes(name)))
     throw nameTaken(model, printable(`has other classes, such as ${classes[0]}.`));
+  if (inputs !== undefined) checkWidth(model, inputs.columns, found);
   // Only validators know which classes of the file are too rare for a name of their own.
   const added = classes.includes(OTHER_CLASS) ? [] : without(found.classes, classes);
   const changed = [
@@ -134,6 +136,18 @@ export function continuation(model: Model, found: FileInspection, served: Descri
 function without(names: readonly string[], others: readonly string[]): readonly string[] {
   const known = new Set(others.map((name) => name.toLowerCase()));
   return names.filter((name) => name !== '' && !known.has(name.toLowerCase())).map(printable);
+}
+
+/** Presets for tables take any number of features. A schema or a pulled model fixes it, whichever categories the file has. */
+function checkWidth(model: Model, before: number, { kind, shape, classes }: FileInspection): void {
+  const { architecture, data, task } = specOf(model);
+  const columns = kind === 'table' && shape?.length === 1 ? shape[0] : undefined;
+  if (columns === undefined || columns === before || (architecture.from ?? data?.schema) !== undefined) return;
+  if (takesOtherWidth({ task, architecture, columns, classes: data?.classes ?? classes.length })) return;
+  throw nameTaken(
+    model,
+    `would lose its weights: they are for ${before} features, and the categories of the file give ${columns}.`,
+  );
 }
 
 function checkColumns(model: Model, before: readonly string[], now: readonly string[]): void {

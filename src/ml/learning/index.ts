@@ -27,7 +27,7 @@ export { onnxFile } from './export/onnx.ts';
 export { headFiles, peftFiles } from './export/peft.ts';
 export type { EmbeddingKeeper, EmbeddingPart, EmbeddingPlan, EmbeddingWork } from './head/embedding-keeper.ts';
 export { headOf } from './head/predict-with-head.ts';
-export { convertWeights, needsConversion } from './model/convert-weights.ts';
+export { convertWeights, needsConversion, takesOtherWidth } from './model/convert-weights.ts';
 export { describeModel, descriptionOf, type ModelDescription } from './model/description.ts';
 export { graphOf } from './model/graph.ts';
 export { layersModelOf } from './model/layers-model.ts';

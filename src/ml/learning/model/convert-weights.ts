@@ -1,7 +1,7 @@
 /** Converts weights for data whose columns, categories or classes are in another order, or are scaled in another way. Pure. */
 
 import { deepEqual } from '../../../lib/base/index.ts';
-import { OTHER_CLASS } from '../../data/index.ts';
+import { ModelError } from '../../data/index.ts';
 import type { NamedTensor } from '../types.ts';
 import { convertRamps, type EarlierFeature } from './convert-ramps.ts';
 import type { ModelDescription } from './description.ts';
@@ -18,18 +18,16 @@ interface Dense {
 
 /** Whether the weights of one model can be used for the other, but mean something else there. */
 export function needsConversion(from: ModelDescription, to: ModelDescription): boolean {
-  // Categories and classes come and go as they become frequent or rare.
-  const hasRareClasses = [from, to].some(({ schema }) => schema?.classes?.includes(OTHER_CLASS));
-  const form = ({ task, architecture, columns, classes, shape, encoding, schema }: ModelDescription) => [
+  // Categories and classes may come and go.
+  const form = ({ task, architecture, columns, shape, encoding, schema }: ModelDescription) => [
     task,
     architecture,
     encoding === undefined && (schema?.columns.length || columns),
-    hasRareClasses || classes,
     shape,
   ];
   const meaning = (one: ModelDescription) => [
     namedFeaturesOf(one),
-    one.schema?.classes,
+    classNamesOf(one),
     one.scaling,
     one.encoding,
     one.targetScaling,
@@ -39,6 +37,23 @@ export function needsConversion(from: ModelDescription, to: ModelDescription): b
     deepEqual(form(from), form(to)) &&
     !deepEqual(meaning(from), meaning(to))
   );
+}
+
+const readersOf = (layers: readonly GraphLayer[]): readonly GraphLayer[] =>
+  layers.filter(({ inputs }) => inputs.includes(GRAPH_INPUT));
+
+const isInputConverted = (layers: readonly GraphLayer[]): boolean =>
+  readersOf(layers).every(({ className }) => className === 'Dense');
+
+/** Whether a model can get the weights that its layers have learned from another number of features. */
+export function takesOtherWidth(model: Parameters<typeof graphOf>[0]): boolean {
+  try {
+    return isInputConverted(graphOf(model).layers);
+  } catch (error) {
+    // Layers can state the shape of their input.
+    if (error instanceof ModelError) return false;
+    throw error;
+  }
 }
 
 /**
@@ -62,8 +77,7 @@ export function convertWeights(
   const hasOtherClasses = from.classes !== to.classes;
   for (const [i, tensor] of copy.entries())
     if (hasOtherClasses && tensor.name.startsWith(`${layers.at(-1)?.name}/`)) copy[i] = withClasses(tensor, from, to);
-  const readers = layers.filter(({ inputs }) => inputs.includes(GRAPH_INPUT));
-  const first = readers.flatMap(denseOf);
+  const first = readersOf(layers).flatMap(denseOf);
   const [reader] = first;
   const replaceKernel = ({ kernel, units }: Dense, data: Float32Array): void => {
     const at = copy.findIndex((tensor) => tensor.data === kernel);
@@ -78,7 +92,7 @@ export function convertWeights(
       earlierFeatures(from, to, isRescaled),
     );
     replaceKernel(reader, data);
-  } else if (first.length === readers.length)
+  } else if (isInputConverted(layers))
     for (const layer of first) replaceKernel(layer, convertInput(layer, from, to, isRescaled));
   for (const layer of layers.slice(-1).flatMap(denseOf)) {
     if (!hasOtherClasses) reorderClasses(layer, from, to);

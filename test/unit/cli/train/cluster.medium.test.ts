@@ -232,6 +232,28 @@ describe('a file for a trained Model', () => {
     const file = { ...found, classes: [...classes, 'maybe'], shape: [3] };
     expect(continuation(modelWith({}, { version }), file, served)).toBe('goes on from its trained weights');
   });
+
+  describe('with another number of features', () => {
+    const dense = (config: object = {}) => ({
+      class_name: 'Dense',
+      config: { units: 2, activation: 'softmax', ...config },
+    });
+    const withLayers = (layers: readonly object[], width = 3) => {
+      const { spec, ...rest } = modelWith({}, { version });
+      const model = { ...rest, spec: { ...spec, architecture: { layers } } } as Model;
+      return continuation(model, { ...found, shape: [width] }, { inputs });
+    };
+
+    it('goes on if only Dense layers read them', () => expect(withLayers([dense()])).toContain('goes on'));
+
+    it.each([
+      ['another layer reads them', [{ class_name: 'BatchNormalization', config: {} }, dense()]],
+      ['a layer states their number', [dense({ input_shape: [1] }), { class_name: 'Softmax', config: {} }]],
+    ])('is refused if %s', (_, layers) => {
+      expect(() => withLayers(layers)).toThrow('would lose its weights');
+      expect(withLayers(layers, 1)).toContain('goes on');
+    });
+  });
 });
 
 describe('the fleet', () => {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Snapshot } from '../../../../../src/ml/learning/index.ts';
+import { type Snapshot, takesOtherWidth } from '../../../../../src/ml/learning/index.ts';
 import { decodeManifest } from '../../../../../src/network/chunks/index.ts';
 import { followExport } from '../../../../../src/validator/learn/data/follow-export.ts';
 import { asked, csv, loans } from './loans.ts';
@@ -74,4 +74,29 @@ it('preset tabular goes on from the newest version with other bins, another orde
   expect(after.description.encoding).not.toHaveLength(before.description.encoding!.length);
   // The answers range from 10 to 30.
   expect(answers(after)).toEqual(answers(before).map((value) => expect.closeTo(value, 0)));
+});
+
+describe('a new export with another number of', () => {
+  const withAbroad = csv(GRADE, [...loans(), ...rich.map((row) => ({ ...row, region: 'abroad' }))]);
+  const dense = (config: object) => ({ class_name: 'Dense', config: { units: 3, activation: 'softmax', ...config } });
+  const isKept = (before: Running, after: Running): boolean =>
+    answers(after).every((value, at) => Math.abs(value - answers(before)[at]!) < 0.01);
+
+  it('classes keeps the weights', async () => {
+    const before = train(await started({ file: csv(GRADE) }));
+    const file = csv(GRADE, [...loans(), ...rich.slice(0, 12).map((row) => ({ ...row, grade: 'best' }))]);
+    const after = await resumed(before, { file }, null);
+    expect(after.description.classes).toBe(4);
+    expect(answers(after).map(Math.round)).toEqual(answers(before).map(Math.round));
+    expect(after.engine.score().accuracy).toBeGreaterThan(0.8);
+  });
+
+  it.each([
+    [true, [dense({})]],
+    [false, [{ class_name: 'Dropout', config: { rate: 0.1 } }, dense({})]],
+  ])('categories keeps the weights of own layers where train expects it: %s', async (isExpected, layers) => {
+    const before = train(await started({ architecture: { layers }, file: csv(GRADE) }));
+    const after = await resumed(before, { architecture: { layers }, file: withAbroad }, null);
+    expect([takesOtherWidth(after.description), isKept(before, after)]).toEqual([isExpected, isExpected]);
+  });
 });
