@@ -45,8 +45,7 @@ export class Life extends WatchedModel {
     // With 8 bits, the first exchange would round the restored weights, and move the answers of a steep model by a tenth.
     const compression = from && { bits: 32 };
     const model = {
-      // Preset tabular would calibrate restored weights again, which changes their answers.
-      architecture: from ? { from } : { preset: 'mlp' },
+      architecture: { from },
       data: { source: { configMap: { name: 'rows' } }, label: 'label', split: { testRows: TEST_ROWS } },
       learning: {
         localSteps: 40,

@@ -1,6 +1,6 @@
 /** Assembles one model in the training thread: the model itself, the features of the list, and the core. */
 
-import { hasOwnProbe } from '../../../api/index.ts';
+import { type Architecture, hasCommonRounds, hasOwnProbe } from '../../../api/index.ts';
 import { checkJobWeights } from '../model/job-size.ts';
 import type { Backend } from '../runtime/tensorflow/backend.ts';
 import type { LearnerFacts, ModelInput } from '../types.ts';
@@ -47,7 +47,9 @@ export async function createEngine(
     // They are read before the features start, which may compute with the model.
     const start = new Float32Array(compiled.layout.size);
     compiled.read(start);
+    const { spec } = options.model;
     if (pulledOf(options) !== undefined) model.validation?.startWith(start, pinsPulled(options));
+    else if (startsAtRandom(spec.architecture) && !hasCommonRounds(spec)) model.validation?.passOver(start);
 
     const context: FeatureContext = { model, given, prepared, start };
     const extensions: Extension[] = [];
@@ -60,6 +62,9 @@ export async function createEngine(
     throw error;
   }
 }
+
+/** A new adapter leaves its base as it is, and training may never beat that. */
+const startsAtRandom = ({ from, pretrained }: Architecture): boolean => (from ?? pretrained?.lora) === undefined;
 
 function engineOf(
   { model, prepared }: FeatureContext,

@@ -4,6 +4,8 @@ const TIME_SHARE = 0.1;
 const TRAINING_COST = 3;
 /** A young model changes fast, and is validated whenever its age has grown by this share. */
 const GROWTH = 0.1;
+/** Training must lower the loss of restored weights by this share more than calibrating them would. */
+const TRAINED_GAIN = 0.001;
 
 /** A calibrated copy of weights, and its loss on the validation rows. */
 export type Calibrate = (weights: Float32Array) => Omit<Validated, 'age'>;
@@ -39,6 +41,10 @@ export class BestWeights {
   /** The newest weights, while they are not validated. They are not a copy. */
   #unseen: Omit<Validated, 'loss'> | undefined;
   #best: Validated | undefined;
+  /** The first weights, until others have been seen. */
+  #untrained: Float32Array | undefined;
+  /** Later weights count only with a loss below this. */
+  #limit = Number.POSITIVE_INFINITY;
   #dueAge: number;
   #isFinal = false;
 
@@ -72,11 +78,22 @@ export class BestWeights {
     this.#dueAge = this.#gap ?? 0;
     this.#validate(weights, 0);
     this.#isFinal = isFinal;
+    // Each calibration moves weights further from its prior, so the same weights would beat themselves, and give other answers.
+    if (this.#calibrate !== undefined && !isFinal) this.#limit = (1 - TRAINED_GAIN) * this.#calibrate(weights).loss;
+  }
+
+  /**
+   * Keeps the random first weights from becoming the best ones. A running average still is those after the first update, and on few
+   * validation rows their even odds often have a lower loss than a model that has learned something. They are not copied.
+   */
+  passOver(untrained: Float32Array): void {
+    this.#untrained = untrained;
   }
 
   /** Validates the weights if that is due at this age, or is forced. */
   observe(weights: Float32Array, age: number, isForced = false): void {
-    if (this.#isFinal) return;
+    if (this.#isFinal || (this.#untrained !== undefined && isEqual(this.#untrained, weights))) return;
+    this.#untrained = undefined;
     if (this.#isOnDemand) this.#unseen = { flat: weights, age };
     if (this.#isOnDemand || (age < this.#dueAge && !isForced)) return;
     const gap = this.#gap;
@@ -89,7 +106,7 @@ export class BestWeights {
     const calibrated = age === 0 ? undefined : this.#calibrate?.(weights);
     const loss = calibrated?.loss ?? this.#lossOf(weights);
     // False for NaN.
-    if (!(loss < (this.#best?.loss ?? Number.POSITIVE_INFINITY))) return;
+    if (!(loss < Math.min(this.#limit, this.#best?.loss ?? this.#limit))) return;
     const flat = this.#best?.flat ?? new Float32Array(weights.length);
     flat.set(calibrated?.flat ?? weights);
     this.#best = { flat, age, loss };

@@ -139,6 +139,15 @@ describe('the best weights of a restored model', () => {
     expect(train(after).engine.best(Number.POSITIVE_INFINITY)?.age).toBeGreaterThan(0);
   });
 
+  it('are not replaced by their own calibration', async () => {
+    const tabular = { ...GRADES, architecture: { preset: 'tabular' }, serving: { version: 'best' } };
+    const before = train(await started(tabular), 3);
+    before.engine.load(before.engine.best(Number.POSITIVE_INFINITY)!);
+    const learning = { optimizer: { learningRate: '0.000000001' } };
+    const { engine } = train(await restore(await pull(before), { ...tabular, learning }), 3);
+    expect(engine.best(Number.POSITIVE_INFINITY)).toMatchObject({ ...before.engine.snapshot(), age: 0 });
+  });
+
   it('are in every proposal while the spec pins them, if each owner chooses its own best version', async () => {
     const schema = { columns: [{ name: 'income', offset: '3000', factor: '0.002' }], classes: ['late', 'repaid'] };
     const given = { file: csv('income,outcome'), data: { source: undefined, partition: 'own', schema } };

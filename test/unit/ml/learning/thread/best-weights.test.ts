@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { BestWeights } from '../../../../../src/ml/learning/thread/core/best-weights.ts';
+import { digitsSpec, engine } from '../fleet.ts';
 
 it('keeps a copy of the weights with the lowest loss', () => {
   const tracker = new BestWeights({ lossOf: ([loss]) => loss!, rows: 1, batchSize: 32 });
@@ -36,4 +37,15 @@ it('validates on demand only the newest weights, and those once', () => {
   tracker.observe(weights.fill(4), 4);
   expect(tracker.best).toEqual({ flat: Float32Array.of(3), age: 3, loss: 3 });
   expect(validated).toEqual([3, 4]);
+});
+
+it('are never the untrained weights, which the running average still is after the first update', async () => {
+  const one = await engine({ spec: digitsSpec({ learning: { earlyStopping: {} } }) });
+  const { tensors } = one.snapshot();
+  one.update();
+  expect(one.snapshot().tensors).toEqual(tensors);
+  expect(one.best(Number.POSITIVE_INFINITY)).toBeUndefined();
+  one.update();
+  expect(one.best(Number.POSITIVE_INFINITY)).toMatchObject(one.snapshot());
+  one.dispose();
 });
