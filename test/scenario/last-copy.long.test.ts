@@ -188,6 +188,36 @@ describe('a private Model', { timeout: patient(600_000) }, () => {
     await home.apply(object('Model', 'mail', spec));
     await hasReason('mail', 'Ready', 'PrivacyBudgetExceeded');
   });
+
+  test('answers without the files that were sent to it, and spends nothing when they are sent again', async () => {
+    const sent = object('Model', 'sent', {
+      ...spec,
+      learning: { privacy: { ...spec.learning.privacy, otherRows: 'sent' } },
+    });
+    const send = async () => {
+      for (const name of ['tern-0', 'tern-1'])
+        await shell(`murmur own-data sent ${join(process.cwd(), 'data/digits.csv.gz')} --validator ${name}`);
+      return (await isDone('sent')).status!;
+    };
+    await home.apply(sent + object('ValidatorFleet', 'tern', { replicas: 2 }));
+    await hasReason('sent', 'Ready', 'DataUnreachable');
+    const { servedVersion, privacy } = await send();
+
+    await shell('kubectl delete mdl sent');
+    await eventually('validators to drop it', 60, async () => (await home.status('tern-0')).models.length === 0);
+    await home.apply(sent);
+    const waiting = await modelWhere(
+      'sent',
+      'to answer without rows',
+      (model) =>
+        condition(model, 'Serving').status === 'True' && /spends nothing/.test(condition(model, 'Learning').message),
+    );
+    expect(condition(waiting, 'Ready').message).toContain('Send it a file with murmur own-data');
+    expect(await send()).toMatchObject({ servedVersion: { cid: servedVersion!.cid }, privacy });
+    await shell('kubectl delete vf tern --cascade=foreground && kubectl delete mdl sent');
+    await shell('kubectl delete configmap -l murmuration.dev/kept-model');
+    await areLeft();
+  });
 });
 
 test('down --cluster current asks once, and leaves only the ledger of a private Model', {

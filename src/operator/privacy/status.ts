@@ -43,7 +43,11 @@ export function privacyPart(model: Model, { leasedSteps = 0, lostSteps = 0, stan
   const ownEnd = ({ reports }: Findings) => (steps < privacy.steps ? undefined : budgetSpent(privacy, reports));
   return {
     status: { privacy: shown },
-    learning: (found) => (hasCommonRounds(spec) ? commonEnd(found, ownEnd(found) !== undefined) : ownEnd(found)),
+    learning(found) {
+      const end = ownEnd(found);
+      if (end !== undefined && lacksOnlyRows(found)) return { ...end, message: SPENT_WITHOUT_ROWS };
+      return hasCommonRounds(spec) ? commonEnd(found, end !== undefined) : end;
+    },
     whyIdle: ({ reports }) => waitsForLease(reports),
   };
 }
@@ -84,6 +88,16 @@ function budgetSpent(privacy: Privacy, reports: readonly RecentReport[]): Desire
   );
   return hasSteps ? undefined : falseCondition('Learning', REASONS.PrivacyBudgetSpent, BUDGET_SPENT);
 }
+
+const SPENT_WITHOUT_ROWS =
+  'The budget of learning.privacy is spent. Validators serve the versions that they have, but need their data to be ready. ' +
+  'Sending these again spends nothing.';
+
+/** As in a Model that was applied again. A validator without rows cannot tell where its rounds stand, so that is no sign that they go on. */
+const lacksOnlyRows = ({ reports, versions }: Findings): boolean =>
+  versions.version !== undefined &&
+  reports.some(({ report }) => report.lacksOwnFile || report.problem?.reason === REASONS.DataUnreachable) &&
+  reports.every(({ report: { commonRounds } }) => commonRounds === undefined || commonRounds.final);
 
 /** Common rounds end for all members at once, also for one that has come late and has steps left. */
 function commonEnd(

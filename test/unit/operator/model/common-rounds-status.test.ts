@@ -87,6 +87,15 @@ describe('the conditions of common rounds', () => {
     expect([state(FINAL, 10), state(FINAL, 5)]).toEqual(Array(2).fill('False PrivacyBudgetSpent'));
   });
 
+  test('do not take validators without rows for rounds that go on', () => {
+    const secret = modelWith({ data: OWN, learning: { privacy: { epsilon: '3', steps: 10 } } });
+    const without = { ...keeping([GOOD]), problem: { reason: 'DataUnreachable', message: 'Send it a file.' } };
+    const learning = (last: object) =>
+      messageOf(withPart(secret, four(without, last), privacyPart(secret, { leasedSteps: 10 })), 'Learning');
+    for (const last of [without, FINAL]) expect(learning(last)).toContain('Sending these again spends nothing.');
+    expect(learning(saying())).toContain('not final yet');
+  });
+
   test('do not advise to train again if the weights of a spent budget are lost', () => {
     const secret = modelWith({ data: OWN, learning: { privacy: { epsilon: '3', steps: 10 } } });
     const part = privacyPart(secret, { leasedSteps: 10 });
