@@ -149,7 +149,7 @@ export * from './model/selectors.ts';
 export { type ServingPolicy, servingPolicyOf } from './model/serving.ts';
 export * from './model/spec-fields.ts';
 export { type SplitWay, splitWayOf } from './model/split-way.ts';
-export { mainMetricOf, parseMetrics, trainingMetricsOf } from './model/status-metrics.ts';
+export { formatMeasurement, mainMetricOf, parseMetrics, trainingMetricsOf } from './model/status-metrics.ts';
 export {
   type Headline,
   headlineOf,

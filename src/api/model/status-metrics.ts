@@ -1,6 +1,18 @@
-/** Reads the metrics of a Model from its status, for display. */
+/** How a status has measured numbers, and the metrics of a Model in it. */
 import { METRIC_NAMES, type MetricName, type Metrics } from './metrics.ts';
 import type { Model, ModelStatus, WrittenSpec } from './model.ts';
+
+/**
+ * A measured number as text for a status, with three significant digits and no exponent: "0.957", "1.24", "12000". Below 0.00005
+ * it is "0". Undefined if there is no value.
+ */
+export function formatMeasurement(value: number | null | undefined): string | undefined {
+  if (value === null || value === undefined || !Number.isFinite(value)) return undefined;
+  if (Math.abs(value) < 0.00005) return '0';
+  const rounded = Number(value.toPrecision(3));
+  if (Math.abs(rounded) >= 1) return String(Number(rounded.toFixed(2)));
+  return rounded.toFixed(7).replace(/0+$/, '');
+}
 
 /** The finite values among metrics that a status has as text. */
 export function parseMetrics(texts: ModelStatus['metrics']): Metrics {

@@ -56,11 +56,11 @@ export function isEmptyCell(cell: string, { kind, categories, codes, missingValu
 
 /** @throws BadInputError for a row without any value, an unknown value of a closed column, or a date that can be two days */
 export function readRows(given: readonly Instance[], options: ReadRowsOptions): ReadRows {
-  const columns = options.schema?.columns ?? [];
-  const areNumbers = columns.every((column) => takesAnyNumber(withMissingValues(column, options.spec)));
-  if (columns.length === 0 || (areNumbers && given.every(hasOnlyNumbers)))
+  const ofVersion = options.schema?.columns ?? [];
+  const columns = ofVersion.map((column) => withMissingValues(column, options.spec));
+  if (columns.length === 0 || (columns.every(takesAnyNumber) && given.every(hasOnlyNumbers)))
     return { instances: given, filled: [], unknown: [], isAsSent: true };
-  const readers = columns.map((column, at) => new ColumnReader(column, column.name ?? String(at + 1), options));
+  const readers = columns.map((column, at) => new ColumnReader(column, ofVersion[at] as SourceColumn, at, options));
   let isAsSent = true;
   const instances = given.map((instance, i): Instance => {
     const values = isRecord(instance) ? valuesByName(instance, i, options) : instance;
@@ -102,10 +102,11 @@ class ColumnReader {
   readonly #ofVersion: SourceColumn;
   readonly #options: ReadRowsOptions;
 
-  constructor(column: SourceColumn, name: string, options: ReadRowsOptions) {
-    this.name = name;
-    this.#column = withMissingValues(column, options.spec);
-    this.#ofVersion = column;
+  /** @param column `ofVersion`, with the missing values of the spec */
+  constructor(column: SourceColumn, ofVersion: SourceColumn, at: number, options: ReadRowsOptions) {
+    this.name = column.name ?? String(at + 1);
+    this.#column = column;
+    this.#ofVersion = ofVersion;
     this.#options = options;
   }
 

@@ -1,6 +1,7 @@
 /** `status.heldBack` and condition Promoted: what the trainers have decided at `serving.gate`. The operator decides nothing. Pure. See ADR 97. */
 import {
   findCondition,
+  formatMeasurement,
   type MetricName,
   type ModelStatus,
   REASONS,
@@ -12,7 +13,6 @@ import type { ModelReport } from '../../network/overlay/index.ts';
 import type { Model } from '../kinds.ts';
 import { effectiveSpec, isServed } from '../objects/effective-spec.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
-import { formatMeasurement } from '../reconcile/numbers.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import { type FindMajority, majorityAmong, medianOf } from './majority.ts';
 import { medianLead } from './version-details.ts';

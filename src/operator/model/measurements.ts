@@ -1,7 +1,6 @@
-import { METRIC_NAMES, type Metrics, type ModelStatus, metricOf, worstOf } from '../../api/index.ts';
+import { formatMeasurement, METRIC_NAMES, type Metrics, type ModelStatus, metricOf, worstOf } from '../../api/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import { median } from '../../network/trust/index.ts';
-import { formatMeasurement } from '../reconcile/numbers.ts';
 
 /** For each metric that a validator reports, the worst value of all. */
 export function worstMetrics(reports: readonly ModelReport[]): Metrics {

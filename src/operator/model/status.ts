@@ -1,5 +1,6 @@
 import {
   agreedUidOf,
+  formatMeasurement,
   isHigherBetter,
   isTrained,
   isVersionNumber,
@@ -19,7 +20,7 @@ import type { ModelReport } from '../../network/overlay/index.ts';
 import { faultTolerance } from '../../network/trust/index.ts';
 import { effectiveSpec, isServed } from '../objects/effective-spec.ts';
 import { updateConditions } from '../reconcile/conditions.ts';
-import { formatMeasurement, mean } from '../reconcile/numbers.ts';
+import { mean } from '../reconcile/numbers.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { awaitedVotersOf } from './awaited-voters.ts';
 import { commonRoundsStatus } from './common-rounds-status.ts';

@@ -1,4 +1,5 @@
 import {
+  formatMeasurement,
   isClearlyShort,
   judgeTarget,
   type ModelStatus,
@@ -8,7 +9,6 @@ import {
 } from '../../api/index.ts';
 import { defined, durationText } from '../../lib/base/index.ts';
 import type { Model } from '../kinds.ts';
-import { formatMeasurement } from '../reconcile/numbers.ts';
 import { timeText } from '../reconcile/time-text.ts';
 import { type Point, timeLeft } from './learning-curve.ts';
 

@@ -1,8 +1,14 @@
 /** What the status records about one stored version. Each figure needs validators with more than half of the stake. Pure. */
-import { type Lead, METRIC_NAMES, type ModelStatus, type StoredVersionStatus, shortCid } from '../../api/index.ts';
+import {
+  formatMeasurement,
+  type Lead,
+  METRIC_NAMES,
+  type ModelStatus,
+  type StoredVersionStatus,
+  shortCid,
+} from '../../api/index.ts';
 import { defined } from '../../lib/base/index.ts';
 import type { ModelReport, StoredVersionReport } from '../../network/overlay/index.ts';
-import { formatMeasurement } from '../reconcile/numbers.ts';
 import { timeText } from '../reconcile/time-text.ts';
 import { type FindMajority, medianOf } from './majority.ts';
 import { formatMetrics } from './measurements.ts';
@@ -60,6 +66,7 @@ export function describeVersion(
   // Until a version is measured, validators give it the lead of the one before it.
   const isJustMeasured = recorded.metrics === undefined && metrics !== undefined;
   const lead =
+    measuredLead(majority, cid) ??
     agreed((version) => version.lead && formatLead(version.lead)) ??
     (isJustMeasured ? undefined : recorded.lead) ??
     medianLead(majority, (report) => listed(report)?.lead) ??
@@ -77,8 +84,7 @@ export function describeVersion(
       data: digest === undefined ? undefined : { digest, ...defined({ name }) },
       metrics,
       commonLoss: recorded.commonLoss ?? agreed(({ commonLoss }) => formatMeasurement(commonLoss ?? Number.NaN)),
-      // With own test rows, the two may be medians among different validators.
-      lead: lead && { ...lead, value: metrics?.[lead.metric] ?? lead.value },
+      lead,
       servedUntil: isWithdrawn ? undefined : servedUntilOf(recorded.servedUntil, timeOf('until')),
     }),
   };
@@ -92,6 +98,17 @@ function servedUntilOf(recorded: string | undefined, reported: number | undefine
 /** The metrics of the best or the pinned version, which are in every report. */
 export const measuredMetrics = (majority: FindMajority, cid: string): ModelStatus['metrics'] =>
   medianMetrics(majority, (report) => withRoleIn(report, cid));
+
+/**
+ * The lead among the validators that give `measuredMetrics`. With own test rows, medians among others would have another value than those,
+ * so it is undefined while one of their lists is missing.
+ */
+function measuredLead(majority: FindMajority, cid: string): LeadStatus | undefined {
+  const hasMeasured = (report: ModelReport): boolean => withRoleIn(report, cid)?.metrics !== undefined;
+  const leadIn = (report: ModelReport) => (hasMeasured(report) ? listedIn(report, cid)?.lead : undefined);
+  const { reports = [] } = majority((report) => hasMeasured(report) || undefined) ?? {};
+  return reports.every(({ report }) => leadIn(report) !== undefined) ? medianLead(majority, leadIn) : undefined;
+}
 
 /** Each metric is the median by stake, once most validators have measured the version. */
 function medianMetrics(

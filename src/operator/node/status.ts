@@ -1,6 +1,7 @@
 import {
   awaitedMembersText,
   findCondition,
+  formatMeasurement,
   isServer,
   NODE_CONDITIONS,
   REASONS,
@@ -32,7 +33,6 @@ import {
   unknownCondition,
   updateConditions,
 } from '../reconcile/conditions.ts';
-import { formatMeasurement } from '../reconcile/numbers.ts';
 import { knownReason, unchangedCondition } from '../reconcile/reported-conditions.ts';
 import { isFresh, type ReceivedReport, STUCK_MS } from '../reports/received-report.ts';
 import { countChunks } from './assigned-chunks.ts';

@@ -1,5 +1,6 @@
 /** The figures of all sites together, where those of each site determine them. Pure. */
 import {
+  formatMeasurement,
   hasOwnProbe,
   type MetricName,
   type Metrics,
@@ -56,7 +57,7 @@ export function designEffectOf(result: SiteResult | undefined, spec: ModelSpec):
   const [exact, interval] = [possible('accuracy', result?.metrics.accuracy), result?.intervals?.accuracy];
   if (exact === undefined || interval === undefined || result?.rows === undefined) return undefined;
   // A site has more digits of its own figures than the others have, and all must get the same.
-  const asTold = (figure: number): number => Number(figure.toPrecision(3));
+  const asTold = (figure: number): number => Number(formatMeasurement(figure));
   const [value, told] = [asTold(exact), { low: asTold(interval.low), high: asTold(interval.high) }];
   const width = ({ low, high }: { readonly low: number; readonly high: number }): number => high - low;
   // Wilson's interval narrows as the rows grow, so halving finds the number of rows that gives the same width.

@@ -3,11 +3,14 @@
  * of rows if a column names patients. Pure.
  */
 import type { Dataset } from '../dataset.ts';
+import { safe } from '../safe-text.ts';
 
 export const MIN_ROWS = 10;
 
-/** Whether a note about a table says what this rule has taken out of it. */
-export const isFewRowsNote = (note: string): boolean => note.includes('rows or groups could identify people');
+/** In each note that says what this rule has taken out of a table. A status has notes as plain texts, so they are known by it. */
+export const TOO_FEW = safe`with fewer than ${MIN_ROWS} rows or groups could identify people`;
+
+export const isFewRowsNote = (note: string): boolean => note.includes(TOO_FEW);
 
 /** Whose rows these are. */
 export type Grouped = Pick<Dataset, 'splitBy' | 'groups'>;

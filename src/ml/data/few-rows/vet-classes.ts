@@ -5,7 +5,7 @@ import { DataError } from '../errors.ts';
 import { allRows } from '../row-keys.ts';
 import { concat, safe } from '../safe-text.ts';
 import { OTHER_CLASS } from '../schema.ts';
-import { commonCounts, MIN_ROWS } from './tally.ts';
+import { commonCounts, MIN_ROWS, TOO_FEW } from './tally.ts';
 
 const MAX_STRAY_SHARE = 0.1;
 
@@ -45,7 +45,7 @@ export function vetClasses(table: Dataset, options: VetClassesOptions = {}, coun
   const places = new Map(classes.map((name, at) => [name, at]));
   const relabelled = all.map((name, at) => places.get(isKept[at] ? name : OTHER_CLASS) as number);
   const note = concat(
-    safe`Classes with fewer than ${MIN_ROWS} rows or groups could identify people, and become the class ${OTHER_CLASS}: ${rare} of ${all.length}. `,
+    safe`Classes ${TOO_FEW}, and become the class ${OTHER_CLASS}: ${rare} of ${all.length}. `,
     safe`To keep their names, set data.classes to ${all.length}.`,
   );
   const others = (table.notes ?? []).map((one) => (one === numberingNote(all) ? numberingNote(classes) : one));

@@ -12,7 +12,7 @@ import { notData, type SafeText, safe } from '../safe-text.ts';
 import type { SourceColumn } from '../schema.ts';
 import { nameOfColumn } from '../text/column-names.ts';
 import { roundedTo } from './round-numbers.ts';
-import { fewestAmong, groupsOf, Holders, MIN_ROWS } from './tally.ts';
+import { fewestAmong, groupsOf, Holders, MIN_ROWS, TOO_FEW } from './tally.ts';
 import { type Moments, usualMoments } from './usual-moments.ts';
 import { unusedName } from './vet-classes.ts';
 
@@ -192,9 +192,7 @@ function rareNotes(vetted: readonly VettedColumn[]): readonly SafeText[] {
   );
   if (counts.length === 0) return [];
   const listed = notData(listedUpTo(counts, SHOWN_COLUMNS, (count) => count));
-  return [
-    safe`Categories with fewer than ${MIN_ROWS} rows or groups could identify people, and count as "other": ${listed}.`,
-  ];
+  return [safe`Categories ${TOO_FEW}, and count as "other": ${listed}.`];
 }
 
 export const nothingLeft = (): DataError =>

@@ -2,6 +2,7 @@ import {
   agreedUidOf,
   everyAgeOf,
   findCondition,
+  formatMeasurement,
   metricOf,
   modelUid,
   NODE_CONDITIONS,
@@ -12,7 +13,7 @@ import { defined } from '../../../lib/base/index.ts';
 import type { Model } from '../../kinds.ts';
 import { effectiveSpec } from '../../objects/effective-spec.ts';
 import { startOf } from '../../queue/queued-pod.ts';
-import { formatMeasurement, mean } from '../../reconcile/numbers.ts';
+import { mean } from '../../reconcile/numbers.ts';
 import { freshModelReport } from '../../reports/received-report.ts';
 import type { FleetMember, FleetWorld } from '../world.ts';
 

@@ -37,9 +37,21 @@ describe('the list of versions', () => {
     expect(modelEvents(first.status, replaced.status).map(({ reason }) => reason)).toContain('VersionReplaced');
   });
 
-  it('has one figure for the metric of the lead', () => {
-    const measured = { ...GOOD, metrics: { balancedAccuracy: 0.76 } };
-    expect(judged(modelWith(), four(keeping([measured]))).status.versions?.[0]?.lead?.value).toBe('0.76');
+  it('has the lead of the validators that give the metrics, also of one that measures later', () => {
+    const site = (node: string, rmse: number) =>
+      validator(
+        node,
+        keeping([{ ...GOOD, metrics: { rmse }, lead: { metric: 'rmse', value: rmse, baseline: 2 * rmse } }]),
+      );
+    const early = judged(modelWith(), [validator('a', keeping([version(700)])), site('b', 1), site('c', 100)]);
+    const all = judged(early, [site('a', 10), site('b', 1), site('c', 100)]);
+    const oneList = judged(all, [
+      validator('a', withoutList(keeping([{ ...GOOD, metrics: { rmse: 10 } }]))),
+      site('b', 1),
+      site('c', 100),
+    ]);
+    for (const { status } of [all, oneList])
+      expect(status.versions?.[0]).toMatchObject({ metrics: { rmse: '10' }, lead: { value: '10', baseline: '20' } });
   });
 
   it('has times on the clock of the operator', () => {

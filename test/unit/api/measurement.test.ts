@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { formatMeasurement } from '../../../../src/operator/reconcile/numbers.ts';
+import { formatMeasurement } from '../../../src/api/index.ts';
 
 describe('a measured number', () => {
   it.each([
