@@ -2,6 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { specOf } from '../../src/api/index.ts';
 import { Model, ValidatorFleet, ValidatorNode } from '../../src/operator/kinds.ts';
 import { patient } from '../time-limits.ts';
 import { condition, eventually, Home } from './cluster.ts';
@@ -80,5 +81,15 @@ describe('a Model', { timeout: patient(400_000) }, () => {
     expect((await home.done('train', file)).err).toContain('no longer improves');
     const { servedVersion } = (await atRest('loans')).status!;
     expect(await shell('kubectl get mdl loans')).toContain(servedVersion!.short);
+  });
+
+  test('trains on after an early stop, as its condition advises', async () => {
+    const stopped = await atRest('loans');
+    expect(condition(stopped, 'Learning').message).toContain('set learning.earlyStopping.enabled to false');
+    await patch('mdl loans', { learning: { earlyStopping: { enabled: false } } });
+    // More than a run that merely began again would train before it stops.
+    const beyond = stopped.status!.updates! + 2 * specOf(stopped).learning.earlyStopping!.patience;
+    const going = await modelWhere('loans', 'to train on', ({ status }) => (status?.updates ?? 0) > beyond);
+    expect(condition(going, 'Learning').status).toBe('True');
   });
 });

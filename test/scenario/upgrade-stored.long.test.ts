@@ -139,10 +139,11 @@ describe.runIf(hasHistory())('after an upgrade', () => {
     expect((await pull(homes.current, name, '--version', 'latest')).sha256).toMatchObject(lastingDigests(name));
     expect(model.status?.heldOut).toMatchObject(heldOut!);
     expect(condition(model, 'HeldOut').reason).toBe('NeverTrainedOn');
-    for (const validator of VALIDATORS)
-      expect((await homes.current.status(validator)).models.find((one) => one.name === name)?.startedFrom).not.toBe(
-        'scratch',
-      );
+    const all = await Promise.all(VALIDATORS.map((validator) => homes.current.status(validator)));
+    const starts = all.map(({ models }) => models.find((one) => one.name === name)?.startedFrom);
+    for (const start of starts) expect(start).toBeOneOf(['checkpoint', 'certified']);
+    // Their features stay as they are. A validator can vote on a height just above its own age, and then goes on from that version.
+    if (stored.WITH_OWN_DATA.includes(name)) expect(starts).toContain('checkpoint');
     if (name === 'private') expect(model.status?.privacy?.spentSteps).toBeGreaterThan(privacy!.spentSteps!);
   });
 

@@ -64,8 +64,8 @@ async function trainOnUpload(home: Home): Promise<void> {
   });
 }
 
-/** Waits until all pods run the release. Returns from what each validator has started to train. */
-function rolledOut(home: Home, release: string): Promise<readonly unknown[]> {
+/** Waits until all pods run the release, and the validators have started to train. */
+function rolledOut(home: Home, release: string): Promise<unknown> {
   return eventually(`all pods to run ${release}`, 180, async () => {
     const pods = await Promise.all(PODS.map((name) => home.find(Pod, name)));
     const areReplaced = pods.every(
@@ -73,7 +73,7 @@ function rolledOut(home: Home, release: string): Promise<readonly unknown[]> {
     );
     const all = await Promise.all(VALIDATORS.map((name) => home.status(name)));
     const starts = all.map(({ models }) => models.find(({ name }) => name === ORDERS.name)?.startedFrom);
-    return areReplaced && !starts.includes(undefined) && starts;
+    return areReplaced && !starts.includes(undefined);
   });
 }
 
@@ -202,13 +202,18 @@ test.runIf(hasHistory())(
     const lasting = await lastingState(home);
     expect(Object.keys(lasting.uploads)).toHaveLength(VALIDATORS.length);
     const downloads = hub.requests.length;
+    const { age } = (await home.client.get(Model, ORDERS)).status!.version!;
 
     await upgraded.done(...up);
-    // The bins of the table change, so the validators go on from the converted weights of their last version.
     await rolledOut(home, current.release);
-    await expect.poll(() => rolledOut(home, current.release)).not.toContain('scratch');
     await expectWorkerToContribute(home, current, previous, accepted);
     await expectNewVersionOnServer(home);
+    // The bins of the table change, so a checkpoint may not fit, and the last version is converted. upgrade-stored has Models where it must.
+    for (const name of VALIDATORS) {
+      const orders = (await home.status(name)).models.find((one) => one.name === ORDERS.name);
+      expect(orders?.startedFrom).toBeOneOf(['checkpoint', 'certified']);
+      expect(orders?.startedAtAge).toBeGreaterThanOrEqual(age);
+    }
     expect(await lastingState(home)).toEqual(lasting);
     expect(hub.requests).toHaveLength(downloads);
   },

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { API_VERSION, KINDS, type Kind } from '../../../src/api/index.ts';
+import { API_VERSION, EXPLICIT_PATHS, KINDS, type Kind, without } from '../../../src/api/index.ts';
 import { apiServer } from '../harness.ts';
 import { CASES, type Case } from './verdict.table.ts';
 import { AUDIT_CASES } from './verdict-audit.table.ts';
@@ -90,6 +90,14 @@ describe('zod and the API server agree on', () => {
     }
     if (!server.valid && of.says !== undefined) expect(server.messages).toContain(of.says);
   });
+});
+
+test('they differ on the lists explicit, which the API server must keep for the migration of stored Models', async () => {
+  const learning = { explicit: ['fanout'], earlyStopping: { explicit: ['patience'] } };
+  const of: Case = { title: '', kind: 'Model', spec: { code: { runtime: 'torch' }, learning } };
+  const [zod, server] = [byZod(of, 10_001), await byApiServer(of, 10_001)];
+  expect(server).toMatchObject({ valid: true, spec: { learning } });
+  expect(zod).toEqual({ ...server, spec: without((server as { spec: Record<string, unknown> }).spec, EXPLICIT_PATHS) });
 });
 
 test('the error for an invalid document starts with the field', async () => {

@@ -117,8 +117,13 @@ describe('a joint network', () => {
   });
 
   it('keeps the local fields of a Model, and reverts changes of agreed ones', async () => {
+    const { spec: agreed } = (await stage.get(Model, 'digits'))!;
     await stage.client.patch(Model, stage.key('digits'), { spec: { versions: { keep: 9, everyAge: 7 } } });
-    await stage.until('it is reverted', async () => (await stage.get(Model, 'digits'))?.spec.versions.everyAge !== 7);
+    const { spec: reverted } = await stage.until('it is reverted', async () => {
+      const found = await stage.get(Model, 'digits');
+      return found?.spec.versions.everyAge !== 7 && found;
+    });
+    expect(reverted).toEqual({ ...agreed, versions: { ...agreed.versions, keep: 9 } });
     const charter = await charterWhen('it has the local field', ({ models }) => models[0]?.spec.versions.keep === 9);
     expect(charter.models[0]?.spec.versions.everyAge).toBe(500);
   });

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { Pod, Service } from '../../../src/lib/kube/index.ts';
+import { Pod, Secret, Service } from '../../../src/lib/kube/index.ts';
+import { apiKeyDigestOf } from '../../../src/network/membership/index.ts';
 import { Model, ValidatorNode } from '../../../src/operator/kinds.ts';
 import { fleet, has, model, type Stage, setStage, untilSettled } from './stage.ts';
 
@@ -9,6 +10,8 @@ beforeEach(async () => {
 });
 afterEach(() => stage.end());
 
+const overlay = () => stage.overlays.of(`${stage.namespace}/default`);
+const chartered = (name: string) => overlay()?.charter?.models.find((one) => one.name === name);
 const untilModel = (what: string, check: (model: Model) => boolean, name = 'digits') =>
   stage.until(what, async () => {
     const found = await stage.get(Model, name);
@@ -84,4 +87,40 @@ describe('the Service of a Model', () => {
     expect(hasAddress(found)).toBe(false);
     expect(await stage.get(Service, 'digits-serving')).toEqual(foreign);
   });
+});
+
+it('after an upgrade, a Model serves what it did before: the best version, or the latest if it is from 0.2.0', async () => {
+  await stage.apply(fleet('flock', 1));
+  await stage.operator.stop();
+  for (const defaultVersion of ['best', 'latest']) {
+    await stage.apply(model(defaultVersion));
+    // What the operator of the last release leaves.
+    const status = { observedGeneration: 1, serving: { defaultVersion } };
+    await stage.client.patchStatus(Model, stage.key(defaultVersion), status as never);
+  }
+  await stage.restart();
+  for (const name of ['best', 'latest']) {
+    const { status } = await untilModel('it has a status again', hasAddress, name);
+    expect(status?.serving).not.toHaveProperty('defaultVersion');
+    expect(status?.serving?.policy).toBe(name);
+    expect((await stage.until('it is chartered', async () => chartered(name))).spec.serving?.version).toBe(name);
+  }
+  expect((await stage.get(Model, 'latest'))?.spec.serving?.version).toBe('latest');
+});
+
+it('the charter has the digest of an API key once its Secret exists, and keeps it when the operator restarts', async () => {
+  const apiKey = 'correct-horse-battery';
+  await stage.apply(fleet('flock', 1));
+  await stage.apply(model('digits', { serving: { apiKeySecretRef: { name: 'key' } } }));
+  const { metadata } = await untilModel('it is missed', (one) => has(one, 'Ready', 'False', 'ApiKeyMissing'));
+  expect((await stage.until('it is chartered', async () => chartered('digits'))).apiKeyDigest).toBeUndefined();
+  const data = { apiKey: Buffer.from(`${apiKey}\n`).toString('base64') };
+  await stage.client.create(Secret, { apiVersion: 'v1', kind: 'Secret', metadata: stage.key('key'), data });
+  const digest = apiKeyDigestOf(metadata.uid, apiKey);
+  await stage.until('the digest is chartered', async () => chartered('digits')?.apiKeyDigest === digest);
+  const before = overlay();
+  await stage.restart();
+  await stage.until('a charter is announced', async () => overlay() !== before && chartered('digits'));
+  expect(new Set(overlay()?.spoken.map(({ models }) => models[0]?.apiKeyDigest))).toEqual(new Set([digest]));
+  expect(JSON.stringify([overlay()?.charter, await stage.get(Model, 'digits')])).not.toContain(apiKey);
 });

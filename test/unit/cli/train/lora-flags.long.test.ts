@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { Model, specOf } from '../../../../src/api/index.ts';
+import { LEARNING_DEFAULTS, Model, specOf } from '../../../../src/api/index.ts';
 import { checkAuditedEpochs, specToContinue } from '../../../../src/cli/train/earlier-model.ts';
 import { MockHub } from '../../ml/pretrained/mock-hub.ts';
 import { adapterFolder } from '../../ml/pretrained/recorded-adapters.ts';
@@ -25,10 +25,18 @@ it('sets the fields with the command of the guide', async () => {
   const [, flags] = /murmur train chats\.jsonl (.*\\\n.*)/.exec(readFileSync('docs/pretrained/lora.md', 'utf8'))!;
   const { architecture, learning } = specOf(Model.parse(parse((await dryRun(`chats.csv ${flags}`)).out)));
   expect(architecture.pretrained?.lora).toEqual({ rank: 16, targetModules: ['all-linear'], maxLength: 2048 });
-  expect(learning).toMatchObject({
+  expect(learning).toEqual({
+    ...{ ...LEARNING_DEFAULTS, batchSize: 32 },
     ...{ pace: 'adaptive', fanout: 3, merge: 'pooled', epochs: 3, gradientAccumulationSteps: 4 },
     ...{ inRounds: true, localSteps: 1 },
-    optimizer: { momentum: '0.85', nesterov: true, learningRate: '0.0002', warmupSteps: 10, schedule: 'cosine' },
+    optimizer: {
+      name: 'sgd',
+      momentum: '0.85',
+      nesterov: true,
+      learningRate: '0.0002',
+      warmupSteps: 10,
+      schedule: 'cosine',
+    },
   });
 });
 

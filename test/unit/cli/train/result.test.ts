@@ -1,12 +1,13 @@
 /** What `train` prints for the analysis of a real learner. */
 import { describe, expect, it } from 'vitest';
-import { ModelEvaluation, TrainingSpec } from '../../../../src/api/index.ts';
+import { parse } from 'yaml';
+import { Model, ModelEvaluation, specOf, TrainingSpec } from '../../../../src/api/index.ts';
 import { printResult } from '../../../../src/cli/train/print-result.ts';
 import { seeded } from '../../../../src/lib/base/index.ts';
 import { engine } from '../../ml/learning/fleet.ts';
 import { fakeIo } from '../fake-io.ts';
 import { modelAt } from '../versions/objects.ts';
-import { type Columns, csv } from './files.ts';
+import { type Columns, csv, homeWith, train } from './files.ts';
 
 const ROWS = 800;
 const random = seeded(1);
@@ -52,6 +53,23 @@ it('says what the validators have left out for its few rows, and does not advise
   const text = printed(await evaluationOf(columns), {}, { ...model, status });
   expect(text).toContain('become the class (other): 4 of 6. To keep their names, set --classes to 6.');
   expect(text).not.toContain('"(other)"');
+
+  const [, flag = '', count = ''] = /set (--\w+) to (\d+)/.exec(text)!;
+  const { out } = await train(await homeWith({ 'a.csv': csv(columns, ROWS) }), 'a.csv', '--dry-run', flag, count);
+  const advised = await engine({
+    spec: TrainingSpec.parse(specOf(Model.parse(parse(out)))),
+    data: Buffer.from(csv(columns, ROWS)),
+  });
+  expect(advised.input.schema?.classes).toEqual(['ill', 'rare0', 'rare1', 'rare2', 'rare3', 'well']);
+});
+
+it('says which categories the validators have left out', async () => {
+  const columns: Columns = { ward: (row) => (row === 0 ? 'attic' : 'ab'[row % 2]), ...RARE };
+  const spec = TrainingSpec.parse({ data: { source: { configMap: { name: 'a', key: 'a.csv' } } } });
+  const { input } = await engine({ spec, data: Buffer.from(csv(columns, ROWS)) });
+  const model = modelAt({});
+  const status = { ...model.status, data: { notes: [...input.notes!, 'Another note.'] } };
+  expect(printed(rare, {}, { ...model, status })).toMatch(/^(?!.*Another note).*count as "other": 1 of/s);
 });
 
 describe('the result for a rare class that is never predicted', () => {

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { formatMeasurement } from '../../../../../src/api/index.ts';
 import type { SiteResult } from '../../../../../src/cli/network/report/format.ts';
 import { pageOf } from '../../../../../src/cli/network/report/page/page.ts';
 import { type Study, studyOf } from '../../../../../src/cli/network/report/study.ts';
@@ -217,6 +218,19 @@ describe('sites that find their own groups', () => {
       low: expect.closeTo(low, 3),
       high: expect.closeTo(high, 3),
     });
+  });
+
+  it('get the same one to the last digit, whether they have the exact figures of a site or those that it has told', async () => {
+    const told = (figure: number): number => Number(formatMeasurement(figure));
+    const exact = withGroupsOf(4);
+    const heard = (one: SiteResult, at: number): SiteResult => {
+      const { low, high } = exact.result!(one, at)!.intervals!.accuracy!;
+      return { ...one, intervals: { accuracy: { low: told(low), high: told(high) } } };
+    };
+    for (const result of [exact.result!, heard]) {
+      const { models } = await madeUpStudy({ owners, data, result });
+      expect(models[0]?.pooled[0]?.together).toEqual({ value: 0.83, low: 0.641975, high: 0.93004 });
+    }
   });
 
   it('get none if a site has told none', async () => {

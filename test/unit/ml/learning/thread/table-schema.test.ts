@@ -32,6 +32,18 @@ describe('a model of a table with names', () => {
     one.dispose();
   });
 
+  // A request gets this far only if it allows unknown values. ml/serving/rows.test.ts has the refusal.
+  it('counts an unknown category as none of the known ones', async () => {
+    const one = await engine({ spec: digitsSpec({ data }), data: PETS });
+    for (let i = 0; i < 5; i++) one.update();
+    const [blue, green, pink, red] = one.predict(
+      ['blue', 'green', 'pink', 'red'].map((colour) => [colour, 1_700_000_040]),
+    );
+    expect(green).toEqual(pink);
+    expect([blue![1]! < green![1]!, green![1]! < red![1]!]).toEqual([true, true]);
+    one.dispose();
+  });
+
   it.each<[string, object | readonly unknown[], RegExp]>([
     ['a column that is missing', { colour: 'red' }, /Instance 0 has no value for "born"/],
     [
