@@ -199,7 +199,8 @@ describe('a private Model', { timeout: patient(600_000) }, () => {
         await shell(`murmur own-data sent ${join(process.cwd(), 'data/digits.csv.gz')} --validator ${name}`);
       return (await isDone('sent')).status!;
     };
-    await home.apply(sent + object('ValidatorFleet', 'tern', { replicas: 2 }));
+    await home.apply(object('ValidatorFleet', 'tern', { replicas: 2 }));
+    await home.apply(sent);
     await hasReason('sent', 'Ready', 'DataUnreachable');
     const { servedVersion, privacy } = await send();
 
