@@ -1,6 +1,7 @@
 /** The Model that `murmur train` writes, trained by a validator: its figures, and those on rows that it never got. */
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { Model, specOf } from '../../../../src/api/index.ts';
 import { seeded } from '../../../../src/lib/base/index.ts';
 import { homeWith, train } from '../../cli/train/files.ts';
 import { fileOf, hourly, type Row } from '../../ml/learning/columns/tables.ts';
@@ -14,7 +15,7 @@ const STEPS = 800;
 async function trained(rows: readonly Row[], later: readonly Row[], ...flags: string[]) {
   const label = Object.keys(rows[0]!).at(-1)!;
   const home = await homeWith({ 'rows.csv': fileOf(rows) });
-  const { spec } = parse((await train(home, 'rows.csv', '--label', label, ...flags, '--dry-run')).out);
+  const spec = specOf(Model.parse(parse((await train(home, 'rows.csv', '--label', label, ...flags, '--dry-run')).out)));
   const model = digits({
     ...spec,
     data: { ...spec.data, source: SOURCE },
@@ -31,7 +32,7 @@ async function trained(rows: readonly Row[], later: readonly Row[], ...flags: st
     return certified?.age >= STEPS ? evaluationBy(flock, 'a') : undefined;
   });
 
-  const unused = [label, ...(spec.data.ignore ?? [])];
+  const unused = [label, ...(spec.data?.ignore ?? [])];
   const instances = later.map((row) =>
     Object.fromEntries(Object.entries(row).filter(([name]) => !unused.includes(name))),
   );
