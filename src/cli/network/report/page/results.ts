@@ -165,7 +165,6 @@ function furtherTable(model: StudiedModel, own: string, metrics: readonly Metric
     }),
   );
   const hasAlone = sites.some(({ result }) => result?.alone !== undefined);
-  const isCalibrated = hasAlone && spec?.architecture.preset === 'tabular' && spec.task !== 'regression';
   return titled(
     ['Further metrics', hasAlone && ', together / alone'],
     table<Site>([{ head: 'Site', kind: 'name', cell: ({ owner }) => owner }, ...columns], sites),
@@ -173,8 +172,6 @@ function furtherTable(model: StudiedModel, own: string, metrics: readonly Metric
       'They have the same sources and reservations as those above, and are not pooled.',
       classes !== undefined &&
         (classes.length === 2 ? ` F1 is that of the class “${classes[1]}”.` : ' F1 is the mean of the classes.'),
-      isCalibrated &&
-        ' A model that is trained alone gets its probabilities calibrated, and the result of common rounds does not. That affects the loss.',
     ),
   );
 }
