@@ -57,10 +57,12 @@ export function describeVersion(
   const timeOf = (field: 'at' | 'until'): number | undefined =>
     middle(({ [field]: at }, node) => (at === undefined ? undefined : sources.ourTime(node, at)));
 
-  // Lists come in turns, so a median of them depends on who has just sent one. It must not replace what is recorded.
+  // Lists come in turns, so a median of them depends on who has just sent one. It replaces what is recorded only if all are here.
+  const hasAllLists = majority(() => true)?.reports.every(({ report }) => report.versions !== undefined);
   const metrics =
     measuredMetrics(majority, cid) ??
     agreed((version) => formatMetrics(version.metrics ?? {})) ??
+    (hasAllLists ? medianMetrics(majority, listed) : undefined) ??
     recorded.metrics ??
     medianMetrics(majority, listed);
   // Until a version is measured, validators give it the lead of the one before it.

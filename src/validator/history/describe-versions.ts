@@ -1,5 +1,6 @@
 import type { CID } from 'multiformats/cid';
 import { leadOf, MAX_LISTED_VERSIONS } from '../../api/index.ts';
+import { defined } from '../../lib/base/index.ts';
 import { dataSourceOf } from '../../ml/data/index.ts';
 import { validationSha256Of } from '../../ml/learning/index.ts';
 import { type Holdings, updatesOf } from '../../network/chunks/index.ts';
@@ -76,10 +77,15 @@ export function listVersions(
 ): readonly StoredVersionReport[] {
   const selected = new Set(sources.stored.selectedOf(uid).map(String));
   const kept = sources.stored.list(uid).map(({ cid }) => ({ cid, hasRole: selected.has(cid.toString()) }));
+  // An earlier version may have done well on a wrong file of own data. The metrics of that time would invite a rollback to it.
+  const withRecord = (version: StoredVersionReport): StoredVersionReport =>
+    version.cid === approved?.cid
+      ? { ...version, ...approved }
+      : { ...version, ...earlier.find(({ cid }) => cid === version.cid), ...defined({ metrics: version.metrics }) };
   return kept
     .toSorted((a, b) => Number(b.hasRole) - Number(a.hasRole))
     .slice(0, MAX_LISTED_VERSIONS)
     .flatMap(({ cid }) => describeVersion(uid, cid, sources) ?? [])
-    .map((version) => ({ ...version, ...[approved, ...earlier].find((one) => one?.cid === version.cid) }))
+    .map(withRecord)
     .sort((a, b) => b.age - a.age);
 }

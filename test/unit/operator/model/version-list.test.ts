@@ -54,6 +54,14 @@ describe('the list of versions', () => {
       expect(status.versions?.[0]).toMatchObject({ metrics: { rmse: '10' }, lead: { value: '10', baseline: '20' } });
   });
 
+  it('has the metrics of an earlier version on the present own rows, once all lists are here', () => {
+    const lists = [0.2, 0.3, 0.4].map((accuracy) => keeping([BAD, { ...EARLIER, metrics: { accuracy } }]));
+    const accuracyWith = (third: Partial<ModelReport>) =>
+      judged(replaced, [validator('a', lists[0]), validator('b', lists[1]), validator('c', third)]).status.versions?.[1]
+        ?.metrics?.accuracy;
+    expect([accuracyWith(withoutList(lists[2]!)), accuracyWith(lists[2]!)]).toEqual(['0.87', '0.3']);
+  });
+
   it('has times on the clock of the operator', () => {
     const day = 86_400_000;
     const said = keeping([BAD, { ...GOOD, at: NOW + day - 600_000 }]);
