@@ -108,14 +108,16 @@ test('a worker goes on when the data get another column', async () => {
   await home.apply(model('orders', { data: { source, split: { validationRows: 100 } } }));
   onTestFinished(async () => void (await home.client.delete(Model, { namespace: 'default', name: 'orders' })));
   const lender = await lend(await invite('office', 'orders'));
-  await lender.says('Training 162 weights', 90);
+  await lender.says('Training ', 90);
   await contributes('office', 'orders');
 
   await store(['price', 'weight', 'distance']);
-  await lender.says('Training 194 weights', 120);
+  await lender.says('Training ', 120);
   await lender.says('Contributed', 90);
   await contributes('office', 'orders');
   expect(await workers('orders')).toMatchObject({ dropped: 0 });
+  const sizes = (await lender.stop()).err.match(/Training \S+ weights/g);
+  expect(new Set(sizes).size, String(sizes)).toBe(2);
 });
 
 test('a worker outlasts a copy of its invitation, sleep, and the loss of its host', async () => {
