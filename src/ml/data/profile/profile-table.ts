@@ -30,7 +30,7 @@ export function profileOf(table: Dataset): Profile {
   const sample = { table, rows };
   const ofLabels =
     classes === undefined
-      ? { numbers: numbersOf(coarsenedByGroups(labels, table, rows), 0) }
+      ? { numbers: numbersOf(coarsenedByGroups(labels, table, rows), 0, rowsWith(labels, sample)) }
       : sharesOf(sample, classes, (at) => labels[at] as number, rows.length);
   return {
     rows: Number(table.rows.toPrecision(2)),
@@ -70,8 +70,9 @@ function statisticsOf(
   if (kind === 'boolean') return { ...empty, ...sharesOf(sample, ['false', 'true'], truthAt, present) };
   const categoryAt = (at: number): number => features.findIndex((feature) => feature[at] === 1);
   if (categories !== undefined) return { ...empty, ...sharesOf(sample, categories, categoryAt, present) };
-  const values = coarsenedByGroups(first.filter(isPresent), table, rows.filter(isPresent));
-  const numbers = numbersOf(values, origin);
+  const [exact, withValue] = [first.filter(isPresent), rows.filter(isPresent)];
+  const values = coarsenedByGroups(exact, table, withValue);
+  const numbers = numbersOf(values, origin, rowsWith(exact, { table, rows: withValue }));
   const quantiles = numbers.deviation > 0 ? suggestBins(values, origin, quantities) : undefined;
   return { ...empty, numbers: { ...numbers, ...(quantiles && quantiles.length > 1 && { quantiles }) } };
 }
@@ -93,6 +94,12 @@ function sharesOf(
   const all = cells - counted < MIN_ROWS ? counted : cells;
   return { shares: listed.map(({ name, count }) => ({ name, percent: percentOf(count, all) })) };
 }
+
+/** How many rows really have a value, or 0 if too few people do. Coarsening moves all extreme values to one that nobody need have. */
+const rowsWith =
+  (exact: Float32Array, { table, rows }: Sample) =>
+  (value: number): number =>
+    commonCounts(table, rows, 1, (_, at) => [exact[at] === value ? 0 : -1])[0] ?? 0;
 
 function countsOf(values: Float32Array): ReadonlyMap<number, number> {
   const counts = new Map<number, number>();
@@ -116,7 +123,7 @@ function withoutFewFar(values: Float32Array): Float32Array {
 }
 
 /** Mean and deviation are rounded to the second digit of the deviation. @param origin what was subtracted from the values */
-function numbersOf(all: Float32Array, origin: number): NumberProfile {
+function numbersOf(all: Float32Array, origin: number, exactCountOf: (value: number) => number): NumberProfile {
   const values = withoutFewFar(all);
   const counts = countsOf(values);
   const [commonest, count] = [...counts].reduce((most, one) => (one[1] > most[1] ? one : most));
@@ -127,13 +134,14 @@ function numbersOf(all: Float32Array, origin: number): NumberProfile {
   const step = 10 ** (Math.floor(Math.log10(deviation)) - 1);
   const rounded = (number: number): number => Number((Math.round(number / step) * step).toPrecision(15)) || 0;
   const rest = momentsOf(others);
+  const exactCount = exactCountOf(commonest);
   const isApart =
-    count >= Math.max(MIN_ROWS, APART.share * values.length) &&
+    exactCount >= Math.max(MIN_ROWS, APART.share * values.length) &&
     counts.size > APART.values &&
     Math.abs(commonest - rest.mean) > APART.deviations * rest.deviation;
   return {
     mean: rounded(mean + origin),
     deviation: rounded(deviation),
-    ...(isApart && { apart: { value, percent: percentOf(count, values.length) } }),
+    ...(isApart && { apart: { value, percent: percentOf(exactCount, values.length) } }),
   };
 }

@@ -204,3 +204,25 @@ describe.each(['basic', 'extended'])('with the %s encoding', (columnEncoding) =>
     expect(markersIn(markedVisits())).toEqual(Object.values(MARKERS));
   });
 });
+
+it.for([
+  [8, undefined],
+  [12, { value: 999, percent: 12 }],
+] as const)(
+  'a profile names a far value of %d patients only if rows have it, and ten people do',
+  async ([patients, apart]) => {
+    const random = seeded(1);
+    const visits = Array.from({ length: 400 }, (_, row) => ({
+      patient: `P${row >> 2}`,
+      crp: (row >> 2 < patients ? 999 : Math.exp(3 * random() ** 4 + random())).toFixed(2),
+      diagnosis: random() < 0.5 ? 'yes' : 'no',
+    }));
+    const schema = { columns: [{ name: 'crp' }], classes: ['no', 'yes'] };
+    const declared = tableSpecOf(
+      { ...BY_PATIENT, label: 'diagnosis', schema, split: { group: 'patient' } } as never,
+      undefined,
+    );
+    const table = await read(visits as never, { ...declared, own: {} });
+    expect(profileOf(table).columns[0]?.numbers?.apart).toEqual(apart);
+  },
+);
