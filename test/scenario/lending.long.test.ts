@@ -116,7 +116,7 @@ test('a worker goes on when the data get another column', async () => {
   await lender.says('Contributed', 90);
   await contributes('office', 'orders');
   expect(await workers('orders')).toMatchObject({ dropped: 0 });
-  const sizes = (await lender.stop()).err.match(/Training \S+ weights/g);
+  const sizes = (await lender.stop()).err.match(/Training .+ weights/g);
   expect(new Set(sizes).size, String(sizes)).toBe(2);
 });
 
