@@ -49,7 +49,9 @@ async function endAfter(age: number) {
     const election = { ballots, validators: FLOCK.length, certified: status.versions!, isUsable: () => true };
     expect(chooseBest(election, MIN_DELTA)?.cid).toBe(status.bestVersion!.cid);
     const startedAt = Math.max(...reports.map(({ startedAtAge = Number.POSITIVE_INFINITY }) => startedAtAge));
-    return status.version!.age >= Math.max(startedAt, status.bestVersion!.age) + PATIENCE && status;
+    const starts = JSON.stringify(reports.map(({ startedFrom, startedAtAge }) => [startedFrom, startedAtAge]));
+    expect(status.version!.age, starts).toBeGreaterThanOrEqual(Math.max(startedAt, status.bestVersion!.age) + PATIENCE);
+    return status;
   });
   return { best: best!, newest: newest! };
 }
