@@ -48,9 +48,9 @@ async function endAfter(age: number) {
     const ballots = reports as unknown as readonly Ballot[];
     const election = { ballots, validators: FLOCK.length, certified: status.versions!, isUsable: () => true };
     expect(chooseBest(election, MIN_DELTA)?.cid).toBe(status.bestVersion!.cid);
-    const startedAt = Math.max(...reports.map(({ startedAtAge = Number.POSITIVE_INFINITY }) => startedAtAge));
-    const starts = JSON.stringify(reports.map(({ startedFrom, startedAtAge }) => [startedFrom, startedAtAge]));
-    expect(status.version!.age, starts).toBeGreaterThanOrEqual(Math.max(startedAt, status.bestVersion!.age) + PATIENCE);
+    // Each file restarts all learners, so only the start of the last site is the age of new rows.
+    const { startedAtAge = Number.POSITIVE_INFINITY } = reports.at(-1)!;
+    expect(status.version!.age).toBeGreaterThanOrEqual(Math.max(startedAtAge, status.bestVersion!.age) + PATIENCE);
     return status;
   });
   return { best: best!, newest: newest! };
