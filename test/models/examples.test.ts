@@ -79,9 +79,11 @@ describe.runIf(await hubIsReachable(TITLE))(TITLE, () => {
     test('goes on with a new export that has another category, and stays as good', async () => {
       const { version, servedVersion } = (await home.find(Model, 'customers'))!.status!;
       const file = join(home.folder, 'march.csv');
-      await writeFile(file, `${await readFile('samples/customers.csv', 'utf8')}C9,44,weekly,2,99,5,yes\n`);
+      // A category with fewer than ten rows would count as "other".
+      const added = Array.from({ length: 12 }, (_, at) => `W${at},${40 + at},weekly,2,99,5,yes\n`).join('');
+      await writeFile(file, `${await readFile('samples/customers.csv', 'utf8')}${added}`);
       const result = JSON.parse((await home.done('train', file, '--name', 'customers', '-o', 'json')).out);
-      expect(result).toMatchObject({ kind: 'TrainingResult', rows: 1001, warnings: [] });
+      expect(result).toMatchObject({ kind: 'TrainingResult', rows: 1012, warnings: [] });
       expect(result.version.age).toBeGreaterThan(version!.age);
       expect(result.metrics.loss).toBeLessThan(1.3 * Number(servedVersion!.metrics!.loss));
     });
