@@ -3346,6 +3346,10 @@ spec:
                             items:
                               type: string
                               maxLength: 400
+                          mismatch:
+                            description: Why a fresh model with the pulled file does not give these metrics. The run has failed then.
+                            type: string
+                            maxLength: 400
                         required:
                           - name
                     limited:

@@ -30,7 +30,8 @@ class Join(transformers.TrainerCallback):  # type: ignore[misc]
     """Exchanges weights after `local_epochs` epochs, or else after every `learning.localSteps` steps.
 
     Add it with `trainer.add_callback(Join(trainer))`. Without `evaluate`, it measures the Trainer's `eval_dataset`.
-    When `trainer.train` returns, the model has the best weights of the run. `local` is that of `murmuration.join`.
+    When `trainer.train` returns, the model has the best weights of the run. `local` and `shared` are those of
+    `murmuration.join`.
     """
 
     def __init__(
@@ -40,6 +41,7 @@ class Join(transformers.TrainerCallback):  # type: ignore[misc]
         rounds: int | None = None,
         local_epochs: int | None = None,
         local: Sequence[Any] = (),
+        shared: Sequence[Any] = (),
     ) -> None:
         has_dataset = trainer.eval_dataset is not None and not isinstance(trainer.eval_dataset, dict)
         if evaluate is None and not has_dataset and (trainer.eval_dataset or not settings().common_rounds):
@@ -53,6 +55,7 @@ class Join(transformers.TrainerCallback):  # type: ignore[misc]
         self._rounds = rounds
         self._local_epochs = local_epochs
         self._local = local
+        self._shared = shared
         self._loop: Loop | None = None
         self._batches: Any = None
 
@@ -92,7 +95,7 @@ class Join(transformers.TrainerCallback):  # type: ignore[misc]
     def _join(self) -> Loop:
         trainer = self._trainer
         rows = len(trainer.train_dataset) if isinstance(trainer.train_dataset, Sized) else None
-        model = TorchModel(trainer.model, self._evaluate, self._local, settings().common_rounds)
+        model = TorchModel(trainer.model, self._evaluate, self._local, settings().common_rounds, self._shared)
         optimizing = _OfTrainer(trainer.model, model.parameters(), [plain_optimizer(trainer.optimizer)])
         follow_steps(optimizing)
         loop = Loop(model, optimizing, self._rounds, rows)

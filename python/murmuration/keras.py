@@ -1,14 +1,19 @@
 """A callback that joins `model.fit` of Keras 3 to the training."""
 
+import contextlib
 import os
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from fnmatch import fnmatchcase
 from typing import Any
 
 import keras
 import numpy as np
 
+from .connection import is_in_pod
 from .errors import CodeError
+from .layout import adopt, choose_layout, known_tensors
 from .loop import Loop
+from .merging import Merging, from_floats
 from .pulled import frozen_digest_in, load_with_local, misfit, other_base
 from .script import settings
 from .tensors import Weights, digest_of, first_difference, shapes_of
@@ -19,7 +24,7 @@ class Join(keras.callbacks.Callback):  # type: ignore[misc]
 
     `evaluate()` returns a loss or metrics, for example from `model.evaluate(..., return_dict=True)`. `rows` is the
     number of this validator's training rows. `local` has the layers, or classes of layers, that stay at this site.
-    When `fit` returns, the model has the best weights of the run.
+    `shared` has frozen ones that will change. When `fit` returns, the model has the best weights of the run.
     """
 
     def __init__(
@@ -29,6 +34,7 @@ class Join(keras.callbacks.Callback):  # type: ignore[misc]
         rows: int | None = None,
         local_epochs: int | None = None,
         local: Sequence[Any] = (),
+        shared: Sequence[Any] = (),
     ) -> None:
         super().__init__()
         self._evaluate = evaluate
@@ -36,11 +42,17 @@ class Join(keras.callbacks.Callback):  # type: ignore[misc]
         self._rows = rows
         self._local_epochs = local_epochs
         self._local = local
+        self._shared = shared
 
     def on_train_begin(self, logs: object = None) -> None:
         if self.model.steps_per_execution != 1 and self._local_epochs is None:
             raise CodeError("Rounds are counted in single batches. Compile the model without steps_per_execution.")
-        model = _KerasModel(lambda: self.model, self._evaluate, self._local, settings().common_rounds)
+        if getattr(self.model.optimizer, "use_ema", False) and self.model.optimizer.ema_overwrite_frequency:
+            raise CodeError(
+                "With ema_overwrite_frequency, the optimizer replaces the merged weights with its own moving average, "
+                "so each site would train alone. Remove it."
+            )
+        model = _KerasModel(lambda: self.model, self._evaluate, self._local, settings().common_rounds, self._shared)
         self._optimizing = _KerasOptimizing(lambda: self.model, model, self.params.get("steps"), self._local_epochs)
         loop = self._loop = Loop(model, self._optimizing, self._rounds, self._rows)
         batches, epochs = self.params.get("steps"), self.params["epochs"]
@@ -59,7 +71,7 @@ class Join(keras.callbacks.Callback):  # type: ignore[misc]
 
     def on_train_batch_begin(self, batch: int, logs: object = None) -> None:
         self._loop.reseed()
-        self._optimizing.forget_weights()
+        self._optimizing.check_weights()
 
     def on_train_batch_end(self, batch: int, logs: object = None) -> None:
         self._loop.step()
@@ -86,17 +98,19 @@ def load(model: Any, path: str | os.PathLike[str], *, check_frozen: bool = True,
     If the training had local layers, `site` names the validator whose ones are loaded.
     """
     weights, frozen = load_with_local(path, site), frozen_digest_in(path)
-    named = _float_weights(model)
-    expected = {name: weight for name, weight in named.items() if name in weights or frozen is None}
+    named = _weights_of(model)
+    floats = {name: weight for name, weight in named.items() if "float" in weight.dtype}
+    expected = {name: one for name, one in named.items() if name in weights or (frozen is None and name in floats)}
     if difference := first_difference(shapes_of(expected), weights):
         raise misfit(path, difference)
-    if check_frozen and _digest({name: weight for name, weight in named.items() if name not in weights}) != frozen:
+    if check_frozen and _digest({name: weight for name, weight in floats.items() if name not in weights}) != frozen:
         raise other_base(path)
     _assign(model, named, weights)
 
 
 def _assign(model: Any, variables: Mapping[str, Any], weights: Weights) -> None:
     """Layers such as Normalization compute with copies of their weights, which compiled functions hold as constants."""
+    weights = {name: from_floats(array, _kind_of(variables[name])) for name, array in weights.items()}
     new = {id(variables[name]): array for name, array in weights.items()}
     stale = [
         layer
@@ -119,11 +133,19 @@ def _layers_of(model: Any) -> list[Any]:
     return list(model._flatten_layers())
 
 
-def _float_weights(model: Any) -> dict[str, Any]:
+def _kind_of(weight: Any) -> str:
+    return "f" if "float" in weight.dtype else str(np.dtype(weight.dtype).kind)
+
+
+def _to_numpy(weight: Any) -> Any:
+    return np.asarray(weight.numpy(), np.float32 if "float" in weight.dtype else None)
+
+
+def _weights_of(model: Any) -> dict[str, Any]:
     """Layers are named by a counter of the process, so a position is the only name that is the same everywhere."""
     if not model.built:
         raise CodeError("The model has no weights yet. Begin it with keras.Input, or call model.build.")
-    return {f"{at}.{weight.name}": weight for at, weight in enumerate(model.weights) if "float" in weight.dtype}
+    return {f"{at}.{weight.name}": weight for at, weight in enumerate(model.weights)}
 
 
 def _digest(weights: Mapping[str, Any]) -> str | None:
@@ -132,7 +154,7 @@ def _digest(weights: Mapping[str, Any]) -> str | None:
 
 
 class _KerasModel:
-    """Exchanges the float weights of layers that are not frozen, which include the statistics of BatchNorm."""
+    """Merges the weights of layers that are not frozen, which include the statistics of BatchNorm."""
 
     def __init__(
         self,
@@ -140,44 +162,70 @@ class _KerasModel:
         evaluate: Callable[[], Any],
         local: Sequence[Any] = (),
         common_rounds: bool = True,
+        shared: Sequence[Any] = (),
     ) -> None:
         """Without `common_rounds`, the tensors are those of release 0.5.0, since Models of it must go on."""
         # With JAX, the variables are out of date during `fit` until a callback asks for the model.
         self._model = model
         self._evaluate = evaluate
-        named, layers = _float_weights(model()), _layers_of(model())
+        named, layers = _weights_of(model()), _layers_of(model())
         if not model().trainable_weights:
             raise CodeError("The model has no trainable weights. Set trainable on the layers that should learn.")
         # LoRA freezes the kernel of a layer, but not the layer.
         with_base = [
             one for one in layers if not one.trainable or (common_rounds and getattr(one, "lora_enabled", False))
         ]
-        frozen = {id(weight) for layer in with_base for weight in layer.weights}
-        frozen -= {id(weight) for weight in model().trainable_weights}
-        staying = _local_ids(layers, local) - frozen
-        self._frozen = {name: weight for name, weight in named.items() if id(weight) in frozen}
-        self._local = {name: weight for name, weight in named.items() if id(weight) in staying}
-        self._exchanged = {name: weight for name, weight in named.items() if id(weight) not in frozen | staying}
-        self.shapes = shapes_of(self._exchanged)
+        trainable = {id(weight) for weight in model().trainable_weights}
+        frozen = {id(weight) for layer in with_base for weight in layer.weights} - trainable
+        staying = {name for name in _names_in("local", local, layers, named) if id(named[name]) not in frozen}
+        free = {name: weight for name, weight in named.items() if name not in staying}
+        thawed = {name for name, weight in free.items() if id(weight) not in frozen}
+        needed = {name for name in thawed if "float" in free[name].dtype} | _names_in("shared", shared, layers, free)
+        self._known = known_tensors()
+        self._layout = layout = choose_layout(free, needed, thawed, self._known.names, common_rounds)
+        self._local = {name: weight for name, weight in named.items() if name in staying}
+        self._exchanged = {name: weight for name, weight in free.items() if name in layout.names}
+        self._frozen = {name: one for name, one in free.items() if name not in layout.names and "float" in one.dtype}
+        self._digests = {name: _digest({name: weight}) for name, weight in self._frozen.items()}
+        self._sizes = {name: int(np.prod(weight.shape)) for name, weight in free.items()}
+        observed = {name: _to_numpy(one) for name, one in self._exchanged.items() if id(one) not in trainable | frozen}
+        fix = "Lower the learning rate, or keep it at its site: give Join its layer in local."
+        self._merging = Merging(shapes_of(self._exchanged), observed if layout.has_marks else {}, fix)
+        self.shapes = self._merging.shapes
 
     def facts(self) -> dict[str, Any]:
         frozen = self.frozen_digest()
-        return {} if frozen is None else {"frozen": frozen}
+        return {**({} if frozen is None else {"frozen": frozen}), **self._layout.facts()}
 
     def local_weights(self) -> Weights:
         self._model()
-        return {name: np.asarray(weight.numpy(), np.float32) for name, weight in self._local.items()}
+        return {name: _to_numpy(weight) for name, weight in self._local.items()}
+
+    def own_constants(self) -> Weights:
+        return self._merging.own()
 
     def frozen_digest(self) -> str | None:
         self._model()
         return _digest(self._frozen)
 
+    def digest(self) -> str:
+        self._model()
+        return digest_of((name, _to_numpy(weight)) for name, weight in self._exchanged.items())
+
     def weights(self) -> Weights:
         self._model()
-        return {name: np.asarray(weight.numpy(), np.float32) for name, weight in self._exchanged.items()}
+        if changed := [name for name, one in self._frozen.items() if _digest({name: one}) != self._digests[name]]:
+            adopt(changed, self._sizes, self._layout, self._known)
+        return self._merging.give({name: _to_numpy(weight) for name, weight in self._exchanged.items()})
 
     def set_weights(self, weights: Weights) -> None:
-        _assign(self._model(), {**self._exchanged, **self._local}, weights)
+        _assign(self._model(), {**self._exchanged, **self._local}, self._merging.take(weights))
+
+    @contextlib.contextmanager
+    def as_pulled(self, pulled: Weights) -> Iterator[Sequence[str]]:
+        """A compiled step of Keras can change nothing but variables."""
+        _assign(self._model(), {**self._exchanged, **self._local}, pulled)
+        yield []
 
     def evaluate(self) -> Any:
         """`model.evaluate` resets the metrics, which `fit` goes on to use for the present epoch."""
@@ -189,16 +237,19 @@ class _KerasModel:
                 variable.assign(value)
 
 
-def _local_ids(layers: Sequence[Any], local: Any) -> set[int]:
-    ids: set[int] = set()
-    for entry in local if isinstance(local, list | tuple | set) else [local]:
-        found = [
+def _names_in(option: str, given: Any, layers: Sequence[Any], weights: Mapping[str, Any]) -> set[str]:
+    """Returns the weights that layers, their names or classes, or patterns for the names of weights stand for."""
+    names: set[str] = set()
+    for entry in given if isinstance(given, list | tuple | set) else [given]:
+        chosen = [
             one for one in layers if entry in (one, one.name) or (isinstance(entry, type) and isinstance(one, entry))
         ]
-        if not any(one.weights for one in found):
-            raise CodeError(f"local has {entry!r}, which is no layer with weights. Give layers, names or classes.")
-        ids.update(id(weight) for one in found for weight in one.weights)
-    return ids
+        ids = {id(weight) for one in chosen for weight in one.weights}
+        found = {name for name, one in weights.items() if id(one) in ids or fnmatchcase(name, str(entry))}
+        if not found:
+            raise CodeError(f"{option} has {entry!r}, which is no layer with weights. Give layers, names or classes.")
+        names |= found
+    return names
 
 
 class _KerasOptimizing:
@@ -229,16 +280,21 @@ class _KerasOptimizing:
     def exchanged(self) -> None:
         """Only the end of `fit` is watched."""
 
-    def forget_weights(self) -> None:
-        self._noted = None
+    def check_weights(self) -> None:
+        """Raises CodeError if a callback has replaced the weights since the end of the last epoch."""
+        if not self.are_weights_trained(counts_steps=False) and is_in_pod():
+            raise CodeError(
+                "A callback has replaced the merged weights between two epochs, so each site would train alone. "
+                "Remove it. If it is SwapEMAWeights, remove swap_on_epoch."
+            )
 
     def note_weights(self) -> None:
         """EarlyStopping may put earlier weights back after the last epoch."""
-        self._noted = digest_of(self._exchanged.weights().items())
+        self._noted = self._exchanged.digest()
 
     def are_weights_trained(self, counts_steps: bool) -> bool:
         noted, self._noted = self._noted, None
-        return noted in (None, digest_of(self._exchanged.weights().items()))
+        return noted is None or noted == self._exchanged.digest()
 
     def _variables(self) -> list[Any]:
         model = self._model()

@@ -1,13 +1,16 @@
 """A callback that joins the Trainer of Lightning to the training. It works with `lightning` and `pytorch_lightning`."""
 
+import copy
 import importlib
 import importlib.util
 import math
 import sys
-from collections.abc import Callable, Mapping, Sequence, Sized
+from collections.abc import Callable, Iterable, Mapping, Sequence, Sized
 from typing import Any
 
-from .errors import CodeError
+from torch.utils.data import DistributedSampler
+
+from .errors import CodeError, warn
 from .loop import Loop
 from .pytorch.model import TorchModel
 from .pytorch.optimizers import plain_optimizer
@@ -20,13 +23,14 @@ _PACKAGES = [name for name in ("lightning.pytorch", "pytorch_lightning") if name
     "lightning.pytorch" if importlib.util.find_spec("lightning") else "pytorch_lightning"
 ]
 _CALLBACKS: Any = [importlib.import_module(name).Callback for name in _PACKAGES]
+_AVERAGING = {"WeightAveraging", "StochasticWeightAveraging"}
 
 
 class Join(*_CALLBACKS):  # type: ignore[misc]
     """Exchanges weights after `local_epochs` epochs, or else after every `learning.localSteps` steps.
 
-    Without `evaluate`, it reports what the module logs in its validation. `rows` defaults to the length of the training
-    set. `local` is that of `murmuration.join`. When `fit` returns, the module has the best weights of the run.
+    Without `evaluate`, it reports what the module logs in its validation. `rows` defaults to those that the loaders
+    draw. `local` and `shared` are those of `murmuration.join`. When `fit` returns, the module has the best weights.
     """
 
     def __init__(
@@ -36,6 +40,7 @@ class Join(*_CALLBACKS):  # type: ignore[misc]
         rows: int | None = None,
         local_epochs: int | None = None,
         local: Sequence[Any] = (),
+        shared: Sequence[Any] = (),
     ) -> None:
         super().__init__()
         self._evaluate = evaluate
@@ -43,12 +48,18 @@ class Join(*_CALLBACKS):  # type: ignore[misc]
         self._rows = rows
         self._local_epochs = local_epochs
         self._local = local
+        self._shared = shared
 
     def on_train_start(self, trainer: Any, module: Any) -> None:
         if any(name in type(trainer.strategy).__name__ for name in ("DeepSpeed", "FSDP", "ModelParallel")):
             raise CodeError("DeepSpeed and FSDP are not supported, since they keep their own weights. Use DDP.")
+        for name in {kind.__name__ for one in trainer.callbacks for kind in type(one).__mro__} & _AVERAGING:
+            warn(
+                f"{name} has no effect on the result, since each site would get another average. To exchange and "
+                "pull one, keep it in the module, as a torch.optim.swa_utils.AveragedModel, and validate that."
+            )
         evaluate = self._evaluate or (lambda: _validate(trainer))
-        model = TorchModel(module, evaluate, self._local, settings().common_rounds)
+        model = TorchModel(module, evaluate, self._local, settings().common_rounds, self._shared)
         optimizers = [plain_optimizer(one) for one in trainer.optimizers]
         optimizing = TorchOptimizing(module, model.parameters(), optimizers)
         follow_steps(optimizing)
@@ -85,6 +96,10 @@ class Join(*_CALLBACKS):  # type: ignore[misc]
     def on_train_end(self, trainer: Any, module: Any) -> None:
         self._loop.finish(self._is_epoch_open)
 
+    def on_fit_end(self, trainer: Any, module: Any) -> None:
+        """A later callback may have replaced the result, for example with its moving average."""
+        self._loop.finish()
+
     def _catch_up(self, trainer: Any, epochs_by_steps: int, ending: int = 0) -> None:
         """Moves the counters of the Trainer over the epochs that a replaced or absent pod has missed."""
         loop = self._loop
@@ -107,17 +122,31 @@ def _stop_if(trainer: Any, is_over: bool) -> None:
 
 
 def _rows_of(batches: Any) -> int | None:
-    dataset = getattr(batches, "dataset", None)
-    return len(dataset) if isinstance(dataset, Sized) else None
+    """Returns how many different rows one loader or several can draw in an epoch, on all ranks together."""
+    if isinstance(batches, Mapping | list | tuple):
+        loaders = batches.values() if isinstance(batches, Mapping) else batches
+        counts = [_rows_of(one) for one in loaders]
+        return None if None in counts else sum(filter(None, counts)) or None
+    dataset, grouping = getattr(batches, "dataset", None), getattr(batches, "batch_sampler", None)
+    if not isinstance(dataset, Sized):
+        return None
+    sampler = getattr(batches if grouping is None else grouping, "sampler", None)
+    if isinstance(sampler, DistributedSampler):
+        # Lightning wraps another sampler in this one, as its dataset.
+        return min(len(dataset), len(sampler.dataset))
+    if grouping is not None and isinstance(sampler, Sized):
+        return min(len(dataset), len(sampler))
+    if isinstance(grouping, Sized) and isinstance(grouping, Iterable):
+        return min(len(dataset), sum(map(len, copy.deepcopy(grouping))))
+    return len(dataset)
 
 
 def _validate(trainer: Any) -> dict[str, Any] | None:
-    """Runs the validation as its sanity check does, which logs nothing, saves no checkpoint and stops nothing early."""
+    """Runs the validation so that it logs nothing, saves no checkpoint and stops nothing early."""
     if not trainer.enable_validation:
         return None
     validation, connector = trainer.fit_loop.epoch_loop.val_loop, trainer._logger_connector
     stage, callbacks = trainer.state.stage, trainer.callbacks
-    sanity_steps = trainer.num_sanity_val_steps
     names = ("_logged_metrics", "_callback_metrics", "_progress_bar_metrics")
     shown = {name: getattr(connector, name) for name in names}
     position = (connector._current_fx, connector._first_loop_iter)
@@ -126,8 +155,8 @@ def _validate(trainer: Any) -> dict[str, Any] | None:
         for name in names:
             setattr(connector, name, {})
         trainer.callbacks = []
-        trainer.sanity_checking = True
-        trainer.num_sanity_val_steps = math.inf
+        connector.log_metrics = lambda *_, **__: None
+        trainer.validating = True
         validation.run()
         logged = dict(trainer.callback_metrics)
         # With on_step, Lightning has the same figure under further names.
@@ -135,7 +164,8 @@ def _validate(trainer: Any) -> dict[str, Any] | None:
         return {name: value for name, value in logged.items() if name not in twins}
     finally:
         validation.batch_progress.load_state_dict(progress)
-        trainer.state.stage, trainer.callbacks, trainer.num_sanity_val_steps = stage, callbacks, sanity_steps
+        trainer.state.stage, trainer.callbacks = stage, callbacks
+        del connector.log_metrics
         connector._current_fx, connector._first_loop_iter = position
         for name, metrics in shown.items():
             setattr(connector, name, metrics)

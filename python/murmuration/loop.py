@@ -11,8 +11,10 @@ from typing import Any, NoReturn
 from .connection import is_in_pod
 from .errors import CodeError, describe, log, log_error, warn
 from .loop_model import LoopModel, Optimizing
-from .metrics import evaluation_text
+from .merging import as_pulled
+from .metrics import evaluation_result, evaluation_text, figure_in
 from .noise import Secret, protect_opacus
+from .proof import Printed, prove
 from .pulled import save_local
 from .ranks import Ranks, ranks_of_process
 from .resume import BEGINS_ANEW, REPEATS_EPOCHS, Resume
@@ -343,8 +345,7 @@ class Loop:
             self._model.set_weights(weights)
             if task.do == "finish":
                 self._result = weights
-                if self._ranks.is_first:
-                    save_local(self._model.local_weights(), weights)
+                self._prove(task.printed, weights)
                 return
             # The model has the weights now, so this copy need not last through the round.
             task.weights = weights = {}
@@ -353,6 +354,21 @@ class Loop:
                 self._began = time.monotonic()
                 return
             answer = self._evaluate()
+
+    def _prove(self, printed: Printed | None, weights: Weights) -> None:
+        """Saves what the pulled file lacks of this site, and tells the validator if that is still not enough."""
+        model, pulled = self._model, as_pulled(weights)
+        local = {name: tensor.copy() for name, tensor in model.local_weights().items()}
+        files = {**pulled, **local, **model.own_constants()}
+
+        def figure_of(reported: Any) -> float | None:
+            result = evaluation_result(reported, self.start.loss, False, self.start.best_metric)
+            return self._ranks.share(figure_in(result, self.start.best_metric))
+
+        mismatch = None if printed is None else prove(model, files, printed, figure_of)
+        if self._ranks.is_first:
+            save_local(local, model.own_constants(), pulled)
+            script_session().mismatch = mismatch
 
     def _next_task(self, answer: Answer) -> Task:
         """Delivers the answer on the first rank. All ranks get the next task, or end together."""
@@ -365,7 +381,7 @@ class Loop:
                 if needs_restart(self.start, session.start):
                     self._restart(CHANGED)
                 task = session.task
-                shared = (Task(task.do, task.round, steps=task.steps), session.start)
+                shared = (Task(task.do, task.round, steps=task.steps, printed=task.printed), session.start)
             except Exception as error:
                 log_error(error)
                 session.fail(error)

@@ -1,6 +1,7 @@
 """What a loop needs of the model of a framework."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from contextlib import AbstractContextManager
 from typing import Any, Protocol
 
 from .tensors import Weights
@@ -19,6 +20,12 @@ class LoopModel(Protocol):
 
     def local_weights(self) -> Weights:
         """Returns the tensors that are trained, but stay at this site."""
+
+    def own_constants(self) -> Weights:
+        """Returns this site's values of the tensors that never change, and that the pulled file lacks."""
+
+    def as_pulled(self, pulled: Weights) -> AbstractContextManager[Sequence[str]]:
+        """Within it, the model is as it was built, and has loaded these tensors. It names what else that has undone."""
 
     def set_weights(self, weights: Weights) -> None:
         """Copies exchanged or local tensors into the model."""

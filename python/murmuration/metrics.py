@@ -38,7 +38,7 @@ def loss_name(names: Collection[str], wanted: str | None, is_needed: bool = True
 
 def finite_or_none(number: Any) -> float | None:
     """Converts a number for JSON, which has neither NaN nor infinity."""
-    value = float(number)
+    value = float(number.reshape(()) if getattr(number, "shape", ()) else number)
     return value if math.isfinite(value) else None
 
 
@@ -50,6 +50,9 @@ def evaluation_result(
     The metric `ranked`, by which the best version is chosen, keeps its name.
     """
     if isinstance(reported, Mapping):
+        for name in {wanted_loss or "loss", ranked} & reported.keys():
+            if reported[name] is not None and not _is_number(reported[name]):
+                raise CodeError(f"The metric {name} is not one number, so it cannot choose a version. Report its mean.")
         numbers = {str(name): finite_or_none(value) for name, value in reported.items() if _is_number(value)}
     elif _is_number(reported):
         numbers = {"loss": finite_or_none(reported)}
@@ -75,6 +78,12 @@ def evaluation_result(
     return {**result, "metrics": metrics} if metrics else result
 
 
+def figure_in(result: Mapping[str, Any], ranked: str | None) -> float | None:
+    """Returns the number by which versions are compared, from the result of an `evaluate` task."""
+    figure: float | None = result.get("metrics", {}).get(ranked, result.get("loss"))
+    return figure
+
+
 def few_of(metrics: Mapping[str, Any] | None) -> dict[str, float | None] | None:
     """Returns as many metrics of a training as fit beside the other fields of its result, or None if there are none."""
     numbers = [(str(name), finite_or_none(value)) for name, value in (metrics or {}).items() if _is_number(value)]
@@ -96,5 +105,5 @@ def evaluation_text(reported: Any) -> str:
 
 
 def _is_number(value: Any) -> bool:
-    """Accepts the scalars of any framework, but neither texts nor arrays such as a confusion matrix."""
-    return hasattr(value, "__float__") and not isinstance(value, str) and len(getattr(value, "shape", ())) == 0
+    """Accepts any tensor with one value, but neither texts nor arrays such as a confusion matrix."""
+    return hasattr(value, "__float__") and not isinstance(value, str) and math.prod(getattr(value, "shape", ())) == 1

@@ -22,7 +22,7 @@ class Trained:
     """
 
     weights: Weights
-    rows: int | None = None
+    rows: float | None = None
     loss: float | None = None
     finished: bool = False
     metrics: Mapping[str, float] | None = None

@@ -17,10 +17,11 @@ def frozen_digest_in(path: str | os.PathLike[str]) -> str | None:
     return _metadata_of(_file_of(path)).get("frozen")
 
 
-def save_local(local: Weights, exchanged: Weights) -> None:
-    """Writes the tensors that have stayed at this site to the output folder, with the digest of those beside them."""
-    if local:
-        (outputs() / _LOCAL_FILE).write_bytes(b"".join(encode(local, {"beside": _digest(exchanged)})))
+def save_local(trained: Weights, constants: Weights, pulled: Weights) -> None:
+    """Writes this site's own tensors to the output folder. Trained ones fit only the `pulled` weights."""
+    if trained or constants:
+        beside = {"beside": _digest(pulled)} if trained else {}
+        (outputs() / _LOCAL_FILE).write_bytes(b"".join(encode({**trained, **constants}, beside)))
 
 
 def load_with_local(path: str | os.PathLike[str], site: str | None) -> Weights:
@@ -39,12 +40,14 @@ def load_with_local(path: str | os.PathLike[str], site: str | None) -> Weights:
             f"{file} lacks the tensors that stay at each site. murmur pull fetches them from the validators "
             "once the run has ended."
         )
-    if site not in files and (site is not None or len(files) > 1):
+    local = files.get(site or min(files))
+    if local is None or (site is None and len({one.read_bytes() for one in files.values()}) > 1):
+        example = min(load_weights(files[min(files)]))
         raise CodeError(
-            f"Each site has tensors of its own. Choose one of {', '.join(files)}, as in site={min(files)!r}."
+            f"Each site has tensors of its own, such as {example}. "
+            f"Choose one of {', '.join(files)}, as in site={min(files)!r}."
         )
-    local = files[site or min(files)]
-    if _metadata_of(local).get("beside") != _digest(weights):
+    if (beside := _metadata_of(local).get("beside")) is not None and beside != _digest(weights):
         raise CodeError(f"{local} belongs to another version than {file}. Pull the last version of the last run.")
     return {**weights, **load_weights(local)}
 

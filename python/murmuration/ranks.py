@@ -79,10 +79,12 @@ class _TorchRanks(Ranks):
         del self._group
 
 
-@functools.cache
+_torch_ranks = functools.cache(_TorchRanks)
+
+
 def ranks_of_process() -> Ranks:
-    """Returns the ranks that torchrun has started, or a single one without torchrun."""
-    return _TorchRanks() if int(os.environ.get("WORLD_SIZE", "1")) > 1 else Ranks()
+    """Returns the ranks of this moment. Lightning starts further ones only in `fit`."""
+    return _torch_ranks() if int(os.environ.get("WORLD_SIZE", "1")) > 1 else Ranks()
 
 
 @atexit.register
@@ -91,5 +93,5 @@ def _close_ranks() -> None:
 
     It is registered on import, so that it runs after the handlers that report how the script has ended.
     """
-    if ranks_of_process.cache_info().currsize > 0:
-        ranks_of_process().close()
+    if _torch_ranks.cache_info().currsize > 0:
+        _torch_ranks().close()

@@ -1,5 +1,6 @@
 """Keeps track of the task in hand, and answers what needs none of the user's code."""
 
+import json
 import math
 import zlib
 from collections.abc import Callable, Generator, Mapping, Sequence
@@ -12,14 +13,17 @@ from .connection import Connection, RefusedError
 from .dependence import Dependence, Result
 from .devices import uses_gpu
 from .errors import CodeError, describe, log, log_error, take_warnings, warn
-from .metrics import evaluation_result, few_of, finite_or_none
+from .metrics import evaluation_result, few_of, figure_in, finite_or_none
 from .output_folder import OutputFolder
+from .proof import Printed
 from .state import decode_state, encode_state
 from .storage import Storage
 from .tensors import Weights, as_float32, decode, encode, first_difference, shapes_of
 
 # Even with letters that JSON escapes, so many fit into a result.
 _WARNINGS_IN_RESULT = 2
+# Such as in 0.8 * len(dataset).
+_ROUNDING_OF_ROWS = 0.01
 
 Message = tuple[dict[str, Any], Sequence[memoryview]]
 
@@ -43,6 +47,14 @@ class Start:
     privacy: Mapping[str, float] | None = None
 
 
+@dataclass(frozen=True)
+class KnownTensors:
+    """The names of those that the Model has so far. They are fixed by an agreement, or by `architecture.from`."""
+
+    names: Sequence[str] = ()
+    is_fixed: bool = False
+
+
 @dataclass
 class Task:
     """What the validator asks for. `weights` are empty for `start` and `stop`."""
@@ -52,6 +64,8 @@ class Task:
     weights: Weights = field(default_factory=dict)
     steps: int | None = None
     """With `learning.privacy`: those that are leased for this training."""
+    printed: Printed | None = None
+    """With `finish`, if the evaluation has a figure."""
 
 
 class Session:
@@ -63,7 +77,9 @@ class Session:
     def __init__(self) -> None:
         self._connection = Connection()
         self._id: object = None
-        self._max_weights: int | None = None
+        self.max_weights = math.inf
+        self.mismatch: str | None = None
+        """Why the pulled file does not give the printed figures."""
         self._weight_count = 0
         self._shapes: dict[str, tuple[int, ...]] = {}
         self._first: Message | None = None
@@ -91,6 +107,10 @@ class Session:
         """Waits for the first task, unless it has arrived."""
         if self._id is None:
             self._exchange({})
+
+    def known_tensors(self) -> KnownTensors:
+        known = json.loads(self._connection.request("GET", "tensors") or "{}")
+        return KnownTensors(known.get("names", ()), known.get("fixed", False))
 
     def set_first_weights(
         self, weights: Mapping[str, Any], rounds: int | None, facts: Mapping[str, Any] | None = None
@@ -121,7 +141,7 @@ class Session:
     def answer_train(
         self,
         weights: Mapping[str, Any],
-        rows: int | None = None,
+        rows: float | None = None,
         loss: float | None = None,
         finished: bool = False,
         idle: bool = False,
@@ -133,7 +153,8 @@ class Session:
             raise CodeError(f"Training must return the tensors of the first weights, but {difference}.")
         if self.start.privacy is not None:
             rows = None
-        result = _without_none({"rows": None if rows is None else int(rows), "finished": bool(finished) or None})
+        result = _without_none({"rows": None if rows is None else _whole_rows(rows)})
+        result |= {"finished": True} if finished else {}
         if loss is not None:
             result["loss"] = finite_or_none(loss)
         body = encode(converted)
@@ -162,7 +183,7 @@ class Session:
         """Says that the code has done all that follows its last round."""
         if self._outputs is not None:
             self._outputs.send()
-        self._exchange(self._warnings())
+        self._exchange({**_without_none({"mismatch": self.mismatch}), **self._warnings()})
 
     def keep_state(self, state: Callable[[], Any]) -> None:
         """Gives the validator what a successor of this process needs after the present round, unless that is None."""
@@ -198,7 +219,7 @@ class Session:
         return {"warnings": warnings} if warnings else {}
 
     def _figure_of(self, result: Result) -> object:
-        return result.get("metrics", {}).get(self.start.best_metric, result.get("loss"))
+        return figure_in(result, self.start.best_metric)
 
     def _answer_evaluation(self, result: Result) -> None:
         if self._evaluation is not None:
@@ -212,7 +233,7 @@ class Session:
     def _copy_first_if_they_fit(self) -> Message | None:
         """Weights that are refused are not trained, so they stay as they are without a copy."""
         assert self._first is not None, "set_first_weights comes first"
-        if self._max_weights is not None and self._weight_count > self._max_weights:
+        if self._weight_count > self.max_weights:
             return None
         fields, pieces = self._first
         self._first = (fields, _copied(pieces))
@@ -246,10 +267,11 @@ class Session:
         elif do == "start":
             self.task = Task("start")
             self.start = _start_of(fields)
-            self._max_weights = fields.get("maxWeights")
+            self.max_weights = fields.get("maxWeights", math.inf)
             self._use_storage(fields.get("maxOutputBytes"))
         elif do in ("train", "evaluate", "finish") and self._first is not None:
-            self.task = Task(do, fields["round"], decode(answer.body), fields.get("steps"))
+            printed = Printed(**fields["printed"]) if "printed" in fields else None
+            self.task = Task(do, fields["round"], decode(answer.body), fields.get("steps"), printed)
             if do == "train":
                 self.start = replace(self.start, index=fields["index"], of=fields["of"])
                 # Leased steps are spent anyway. And if only some owners sent an earlier result again, the difference
@@ -279,6 +301,16 @@ def read_state(data: bytearray | None) -> Any:
     except ValueError as error:
         warn(f"The kept state of the code is damaged, so this pod has begun without it: {error}.")
         return None
+
+
+def _whole_rows(rows: float) -> int:
+    """Rounding would turn shares such as 0.9 and 0.1 into other ones. The error does not quote the number."""
+    if abs(rows - round(float(rows))) > _ROUNDING_OF_ROWS * rows:
+        raise CodeError(
+            "The number of rows by which this site counts is a fraction. Report a whole number: "
+            "the rows themselves, or the site's share times 1000 at every site."
+        )
+    return round(float(rows))
 
 
 def _copied(pieces: Sequence[memoryview]) -> list[memoryview]:

@@ -1,4 +1,4 @@
-"""Reads and writes float32 safetensors without copying the numbers, and with NumPy alone."""
+"""Reads and writes safetensors without copying the numbers, and with NumPy alone."""
 
 import hashlib
 import json
@@ -18,6 +18,14 @@ Weights = dict[str, NDArray[Any]]
 
 _FLOAT32 = np.dtype("<f4")
 _LENGTH_BYTES = 8
+# Validators take only the first. The others are for the tensors that stay at a site.
+_TYPES: dict[str, np.dtype[Any]] = {
+    "F32": _FLOAT32,
+    "I64": np.dtype("<i8"),
+    "BOOL": np.dtype(bool),
+    "C64": np.dtype("<c8"),
+}
+_TYPE_OF_KIND = {"i": "I64", "u": "I64", "b": "BOOL", "c": "C64"}
 
 
 def as_float32(weights: Mapping[str, Any]) -> Weights:
@@ -45,8 +53,10 @@ def encode(weights: Mapping[str, Any], metadata: Mapping[str, str] | None = None
     header: dict[str, object] = {} if metadata is None else {"__metadata__": dict(metadata)}
     pieces: list[memoryview] = []
     offset = 0
-    for name, array in as_float32(weights).items():
-        header[name] = {"dtype": "F32", "shape": array.shape, "data_offsets": [offset, offset + array.nbytes]}
+    for name, tensor in weights.items():
+        dtype = _TYPE_OF_KIND.get(np.asarray(tensor).dtype.kind, "F32")
+        array = np.asarray(tensor, _TYPES[dtype], order="C")
+        header[name] = {"dtype": dtype, "shape": array.shape, "data_offsets": [offset, offset + array.nbytes]}
         pieces.append(array.reshape(-1).view(np.uint8).data)
         offset += array.nbytes
     text = json.dumps(header, separators=(",", ":")).encode()
@@ -64,13 +74,13 @@ def decode(data: bytearray | memoryview) -> Weights:
         for name, entry in json.loads(bytes(data[_LENGTH_BYTES:start])).items():
             if name == "__metadata__":
                 continue
-            if entry["dtype"] != "F32":
+            if (dtype := _TYPES.get(entry["dtype"])) is None:
                 raise ValueError(f"the tensor {name} has the type {entry['dtype']} instead of F32")
             begin, end = entry["data_offsets"]
             count = math.prod(entry["shape"])
-            if not 0 <= begin <= end <= len(data) - start or end - begin != count * _FLOAT32.itemsize:
+            if not 0 <= begin <= end <= len(data) - start or end - begin != count * dtype.itemsize:
                 raise ValueError(f"the bytes of the tensor {name} do not fit its shape")
-            weights[name] = np.frombuffer(data, _FLOAT32, count, start + begin).reshape(entry["shape"])
+            weights[name] = np.frombuffer(data, dtype, count, start + begin).reshape(entry["shape"])
     except (AttributeError, KeyError, TypeError) as error:
         raise ValueError("the header does not describe tensors") from error
     return weights

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import parse_qsl, urlsplit
 
+from murmuration.merging import as_pulled
 from murmuration.tensors import Weights, decode, encode
 
 PACKAGE_FOLDER = Path(__file__).parent.parent
@@ -49,6 +50,8 @@ class ScriptedValidator:
         self.states: dict[int, bytes] = {}
         self.outputs: dict[str, bytes] = {}
         self.kept_log = bytearray()
+        self.known: dict[str, Any] = {}
+        """The answer to `GET /v1/tensors`."""
         self._start = START
         self._task: tuple[dict[str, Any], bytes] | None = None
         self._count = 0
@@ -90,8 +93,13 @@ class ScriptedValidator:
     def evaluate(self, weights: Weights, round: int = 0) -> Result:
         return self.ask({"do": "evaluate", "round": round}, weights)
 
-    def finish(self, weights: Weights, round: int) -> Result:
-        return self.ask({"do": "finish", "round": round}, weights)
+    def finish(self, weights: Weights, round: int, **fields: Any) -> Result:
+        return self.ask({"do": "finish", "round": round, **fields}, weights)
+
+    def await_sessions(self, count: int) -> None:
+        """Waits until the code has started so many times."""
+        with self._changed:
+            assert self._changed.wait_for(lambda: len(self.sessions) >= count, PATIENCE_SECONDS), self.log
 
     def replace_pod(self) -> None:
         """Kills the code. The caller starts it again."""
@@ -141,6 +149,7 @@ class ScriptedValidator:
             is_new = session not in self.sessions
             if is_new:
                 self.sessions.append(session)
+                self._changed.notify_all()
             answered = result.pop("id", None)
             is_answer = self._task is not None and answered == self._task[0]["id"]
             if is_answer:
@@ -159,6 +168,8 @@ class ScriptedValidator:
         route, query = urlsplit(url).path, dict(parse_qsl(urlsplit(url).query))
         if route == "/v1/log":
             self.kept_log += body
+        elif route == "/v1/tensors":
+            return json.dumps(self.known).encode()
         elif route == "/v1/outputs":
             return json.dumps({"files": [{"path": path} for path in self.outputs]}).encode()
         elif route == "/v1/state" and method == "PUT":
@@ -226,7 +237,7 @@ def write_pulled(folder: Path, weights: Weights, frozen: str | None = None, loca
     if local:
         (folder / "outputs" / "north").mkdir(parents=True, exist_ok=True)
         (folder / "outputs" / "north" / "local.safetensors").write_bytes(local)
-    data = b"".join(encode(weights))
+    data = b"".join(encode(as_pulled(weights)))
     end = 8 + int.from_bytes(data[:8], "little")
     header = json.dumps({"__metadata__": metadata, **json.loads(data[8:end])}).encode()
     header += b" " * (-len(header) % 8)

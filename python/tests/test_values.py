@@ -4,11 +4,10 @@ from pathlib import Path
 
 import numpy as np
 import pytest
-
 from murmuration import CodeError, load_weights
 from murmuration.errors import describe_in_full
 from murmuration.metrics import evaluation_result
-from murmuration.tensors import decode, encode
+from murmuration.tensors import as_float32, decode, encode
 
 TENSORS = {"matrix": np.arange(6.0).reshape(2, 3).T, "scalar": np.float16(2), "empty": np.zeros((0, 2))}
 
@@ -29,7 +28,7 @@ def test_float32_tensors_are_not_copied() -> None:
 
 def test_integer_tensors_are_refused_by_name() -> None:
     with pytest.raises(CodeError, match="steps has the type int64"):
-        encode({"steps": np.zeros(1, np.int64)})
+        as_float32({"steps": np.zeros(1, np.int64)})
 
 
 @pytest.mark.parametrize("length", [0, 20, -1])

@@ -367,6 +367,8 @@ export const REASONS = {
   WaitingForCode: 'WaitingForCode',
   /** The code has raised an error, has ended too early, has taken too long, or has returned weights that cannot be used. */
   CodeFailed: 'CodeFailed',
+  /** A fresh copy of the code's model does not give the figures of the run with the pulled file. */
+  NotReproduced: 'NotReproduced',
   /** Training has stopped for good, since all steps of learning.privacy are spent. */
   PrivacyBudgetSpent: 'PrivacyBudgetSpent',
   /** The Model gets no steps, since its rows would spend more than is allowed, together with those of other Models. */

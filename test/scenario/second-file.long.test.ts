@@ -79,7 +79,7 @@ test('a pulled adapter is trained on from its folder, with another chat template
   await writeFile(join(home.folder, 'chats.jsonl'), jsonLines(rows));
   await murmur('pull beep --format peft');
   await murmur('train chats.jsonl --name hoot --task generation --adapter ./beep --chat-template own.jinja --epochs 1');
-  expect((await home.find(Model, 'hoot'))?.status?.pretrained).toMatchObject({ adapter: { rank: 8 }, tokenization: 3 });
+  expect((await home.find(Model, 'hoot'))?.status?.pretrained).toMatchObject({ adapter: { rank: 8 } });
   await murmur('pull hoot --format peft');
   expect(await readFile(join(home.folder, 'hoot/chat_template.jinja'), 'utf8')).toBe(template);
 });

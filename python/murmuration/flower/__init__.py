@@ -9,13 +9,14 @@ from __future__ import annotations
 import contextlib
 import signal
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from murmuration.errors import CodeError, describe_in_full, log, log_error
 from murmuration.metrics import loss_name
 from murmuration.protocol import Start, serve_trainer
+from murmuration.session import Session
 
 from .project import explaining_missing_packages, open_project, working_in
 
@@ -33,8 +34,15 @@ EVALUATION_SECONDS = 120
 def run(folder: Path) -> None:
     """Trains the app in `folder` for a validator, until that sends `stop`."""
     folder = folder.resolve()
+
+    def make(start: Start) -> FlowerTrainer:
+        trainer = _make_trainer(folder, start, Session.current().known_tensors().names)
+        for sentence in trainer.ignored if start.index == 0 else ():
+            log(sentence)
+        return trainer
+
     with working_in(folder):
-        serve_trainer(lambda start: _make_trainer(folder, start))
+        serve_trainer(make)
 
 
 def check(
@@ -61,12 +69,12 @@ def check(
     return report
 
 
-def _make_trainer(folder: Path, start: Start) -> FlowerTrainer:
+def _make_trainer(folder: Path, start: Start, known: Sequence[str] = ()) -> FlowerTrainer:
     project = open_project(folder, start.config)
     with explaining_missing_packages():
         from .trainer import FlowerTrainer
 
-        return FlowerTrainer(project, start)
+        return FlowerTrainer(project, start, known)
 
 
 @contextlib.contextmanager

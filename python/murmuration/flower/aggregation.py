@@ -28,22 +28,28 @@ _ROWS = (1, 30, 70, 500)
 # Lengths differ this much, so that clipping shows, whatever its limit.
 _SCALES = (0.01, 1.0, 0.1, 10.0)
 _MIN_ROUNDS = 3
+_MAX_REPLIES = 16
 # Further rounds are tried, since a strategy may change with the round, but only for so many weights in all.
 _MAX_WEIGHTS = 10**7
 
 
-def optimizer_behind(strategy: Any, aggregate: Aggregate, first: Tensors, rounds: int) -> ServerOptimizer | None:
+def optimizer_behind(
+    strategy: Any, aggregate: Aggregate, first: Tensors, rounds: int, nodes: int
+) -> ServerOptimizer | None:
     """Returns None if the strategy does anything else. Its state is changed. It raises what the strategy raises."""
-    names = [name for name, tensor in first.items() if tensor.dtype.kind == "f"]
+    names = [name for name, tensor in first.items() if tensor.dtype.kind == "f" and np.isfinite(tensor).all()]
     tolerance = 50 * max(np.finfo(first[name].dtype).eps for name in names) + 1e-4
     size = sum(first[name].size for name in names)
     candidates = [_Reference(settings) for settings in _candidates(strategy)]
     random = np.random.default_rng(0)
     weights = first
+    # A strategy may keep only so many replies.
+    nodes = max(len(_ROWS), min(nodes, _MAX_REPLIES))
     for round in range(1, max(_MIN_ROUNDS, min(rounds, 100, _MAX_WEIGHTS // max(size, 1))) + 1):
-        replies = [_reply(weights, names, (at + round) % len(_ROWS), at, random) for at in range(len(_ROWS))]
+        replies = [_reply(weights, names, (at + round) % len(_ROWS), at, random) for at in range(nodes)]
         before = _flat(weights, names)
-        change = sum(rows * (_flat(tensors, names) - before) for tensors, rows, _ in replies) / sum(_ROWS)
+        all_rows = sum(rows for _, rows, _ in replies)
+        change = sum(rows * (_flat(tensors, names) - before) for tensors, rows, _ in replies) / all_rows
         result = aggregate(round, weights, replies)
         if result is None:
             return None
@@ -100,7 +106,8 @@ def _flat(tensors: Tensors, names: list[str]) -> Any:
 
 def _reply(weights: Tensors, names: list[str], place: int, node: int, random: Any) -> Reply:
     def moved(tensor: Any) -> Any:
-        return np.asarray(tensor + _SCALES[node] * random.standard_normal(tensor.shape, np.float32), tensor.dtype)
+        scale = _SCALES[node % len(_SCALES)]
+        return np.asarray(tensor + scale * random.standard_normal(tensor.shape, np.float32), tensor.dtype)
 
     tensors = {**weights, **{name: moved(weights[name]) for name in names}}
     return tensors, _ROWS[place], _AnyMetrics(random.random())

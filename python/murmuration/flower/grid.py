@@ -11,7 +11,7 @@ from flwr.app import Message
 
 from murmuration.errors import CodeError
 
-from .records import Instruction, Tensors, tensors_of
+from .records import Instruction, Tensors, are_equal, tensors_of
 
 RUN_ID = 1
 SERVER_NODE_ID = 1
@@ -34,11 +34,17 @@ class RecordingGrid:
         self.first_weights: Tensors | None = None
         self.train: dict[int, Instruction] = {}
         self.evaluate: dict[int, Instruction] = {}
+        self.addressed: set[tuple[str, int]] = set()
+        """The kinds and the rounds of the messages for this node."""
+        self.given: Tensors | None = None
+        """The weights that the strategy was last given, which are those that it must send."""
+        self.changes_weights = False
         # A legacy server sends from threads, and takes their exceptions for failures of nodes.
         self.refusal: CodeError | None = None
         self._lock = threading.Lock()
         self._node_id = node_id
         self._ask_client = ask_client
+        self._checked: tuple[Tensors | None, list[bytes]] = (None, [])
 
     def get_node_ids(self) -> list[int]:
         return list(range(FIRST_NODE_ID, FIRST_NODE_ID + self.nodes))
@@ -74,8 +80,20 @@ class RecordingGrid:
             instructions, round = self.train, self.finished_rounds + 1
         else:
             instructions, round = self.evaluate, self.finished_rounds
-        # A strategy may give each node its own config. A node that it leaves out gets another's.
-        if round not in instructions or message.metadata.dst_node_id == self._node_id:
+        is_ours = message.metadata.dst_node_id == self._node_id
+        if is_ours:
+            self.addressed.add((category, round))
+        # A strategy may give each node its own config.
+        if round not in instructions or is_ours:
             instructions[round] = Instruction.of(message, round)
         if self.first_weights is None:
             self.first_weights = tensors_of(message.content, "The ServerApp sends")
+        self._check_weights(message)
+
+    def _check_weights(self, message: Message) -> None:
+        """Reading is spared for the arrays of the last message, since bytes cannot change."""
+        data = [array.data for record in message.content.array_records.values() for array in record.values()]
+        given = self.given or self.first_weights or {}
+        if self._checked[0] is not given or self._checked[1] != data:
+            self.changes_weights |= not are_equal(tensors_of(message.content, "The ServerApp sends"), given)
+        self._checked = (given, data)

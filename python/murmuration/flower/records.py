@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
+import numpy as np
 from flwr.app import Array, ArrayRecord, ConfigRecord, Message, MetricRecord, RecordDict
 from flwr.common import Code
 from numpy.typing import NDArray
@@ -49,6 +50,12 @@ def record_of(tensors: Tensors) -> ArrayRecord:
     return ArrayRecord({name: Array(one) for name, one in tensors.items()})
 
 
+def are_equal(one: Tensors, other: Tensors) -> bool:
+    return list(one) == list(other) and all(
+        np.array_equal(tensor, other[name], equal_nan=tensor.dtype.kind in "fc") for name, tensor in one.items()
+    )
+
+
 def plain_state(state: RecordDict) -> list[Any]:
     """`context.state` as lists and bytes, in its order."""
 
@@ -79,12 +86,12 @@ def numbers_of(content: RecordDict) -> dict[str, float]:
     """The metrics of a reply that are single numbers."""
     # The metrics of a NumPyClient travel as a config, and must not replace its loss.
     configs = [one for key, one in content.config_records.items() if key.endswith("res.metrics")]
-    return {
-        name: value
+    values = {
+        name: value[0] if isinstance(value, list) and len(value) == 1 else value
         for record in (*configs, *content.metric_records.values())
         for name, value in record.items()
-        if isinstance(value, int | float)
     }
+    return {name: value for name, value in values.items() if isinstance(value, int | float)}
 
 
 def lacks_evaluation(reply: Message) -> bool:

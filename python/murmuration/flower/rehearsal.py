@@ -26,14 +26,17 @@ from .aggregation import Aggregate, ServerOptimizer, of_legacy_api, of_message_a
 from .callers import may_start_again
 from .grid import NO_STRATEGY, RecordingGrid
 from .patches import Patches
-from .records import Instruction, Tensors, record_of
+from .records import Instruction, Tensors, are_equal, record_of
 from .strategies import (
     LEGACY_API,
     MESSAGE_API,
     Api,
     admit_aggregation,
+    admit_changed_weights,
+    admit_choice_of_nodes,
     admit_secure_workflow,
     admit_strategy,
+    is_robust,
     layers_of,
     minimums_of,
     overrides,
@@ -54,6 +57,9 @@ class Plan:
     first_weights: Tensors
     train: dict[int, Instruction]
     evaluate: dict[int, Instruction]
+    # The rounds in which the strategy leaves this node out, and whether it lets only others evaluate.
+    idle_rounds: frozenset[int]
+    only_others_evaluate: bool
     # The metric in which the ClientApp reports its number of rows.
     rows_key: str
     ignored: tuple[str, ...]
@@ -90,8 +96,15 @@ def rehearse(server_app: Any, context: Context, grid: RecordingGrid, start: Star
         raise CodeError(
             "The strategy does not train and aggregate once in each round, which validators do: use FedAvg or FedProx."
         )
+    if grid.changes_weights:
+        hooks.ignored.append(admit_changed_weights(start.ignore_strategy))
+    idle = frozenset(round for round in grid.train if ("train", round) not in grid.addressed)
+    only_others_evaluate = bool(grid.evaluate) and not any(kind == "evaluate" for kind, _ in grid.addressed)
+    if idle or only_others_evaluate:
+        admit_choice_of_nodes(start)
     ignored = tuple(dict.fromkeys(hooks.ignored))
-    return Plan(grid.first_weights, grid.train, grid.evaluate, hooks.rows_key, ignored, hooks.server, hooks.central)
+    sent = (grid.first_weights, grid.train, grid.evaluate, idle, only_others_evaluate)
+    return Plan(*sent, hooks.rows_key, ignored, hooks.server, hooks.central)
 
 
 class _Hooks:
@@ -125,7 +138,7 @@ class _Hooks:
         if (evaluate := call.arguments.get("evaluate_fn")) is not None:
             call.arguments["evaluate_fn"] = None
             self.central = ("evaluate_fn", lambda round, tensors: evaluate(round, record_of(tensors)))
-        with self._adopting(strategy, MESSAGE_API, no_result=(None, None)) as patches:
+        with self._adopting(strategy, MESSAGE_API, lambda tensors: (record_of(tensors), None)) as patches:
             patches.replace(strategy, "aggregate_evaluate", lambda *_, **__: None)
             original(*call.args, **call.kwargs)
 
@@ -138,7 +151,7 @@ class _Hooks:
         if self._grid.first_weights is None or not may_start_again():
             raise _Rehearsed
         self._is_running, self.has_returned = False, True
-        self._returned = {name: _moved(one) for name, one in self._grid.first_weights.items()}
+        self._returned = self._made_up_result()
         return Result(arrays=record_of(self._returned))
 
     def _check_continued(self, arrays: ArrayRecord | None) -> None:
@@ -146,7 +159,7 @@ class _Hooks:
         if self._returned is None:
             return
         given = {name: array.numpy() for name, array in (arrays or {}).items()}
-        if list(given) != list(self._returned) or not all(map(np.array_equal, given.values(), self._returned.values())):
+        if not are_equal(given, self._returned):
             raise CodeError(
                 "The ServerApp starts a strategy again with other weights than the last one has returned, but "
                 "validators train one model from round to round. Start it once, with all rounds."
@@ -191,14 +204,15 @@ class _Hooks:
             self.central = ("evaluate_fn", evaluate)
         elif overrides(strategy, LEGACY_API.plain, "evaluate"):
             self.central = (f"{type(strategy).__name__}.evaluate", evaluate)
-        with self._adopting(strategy, LEGACY_API, no_result=(None, {})) as patches, contextlib.suppress(_Rehearsed):
+        adopting = self._adopting(strategy, LEGACY_API, lambda one: (ndarrays_to_parameters(list(one.values())), {}))
+        with adopting as patches, contextlib.suppress(_Rehearsed):
             patches.replace(strategy, "evaluate", lambda *_, **__: None)
             patches.replace(strategy, "aggregate_evaluate", lambda *_, **__: (None, {}))
             run()
         self._admit_aggregation(strategy, LEGACY_API, of_legacy_api(strategy))
         raise _Rehearsed
 
-    def _adopting(self, strategy: Any, api: Api, no_result: object) -> Patches:
+    def _adopting(self, strategy: Any, api: Api, as_result: Callable[[Tensors], object]) -> Patches:
         """Admits a strategy, lets it address all nodes, and counts its rounds."""
         self.ignored += admit_strategy(strategy, api)
         self._grid.has_strategy = True
@@ -207,11 +221,17 @@ class _Hooks:
 
         def finish_round(*_: Any, **__: Any) -> object:
             self._grid.finished_rounds += 1
-            return no_result
+            return as_result(self._made_up_result())
 
         patches = self._addressing_all(strategy, api)
         patches.replace(strategy, api.aggregate, finish_round)
         return patches
+
+    def _made_up_result(self) -> Tensors:
+        """Weights other than the first ones, which show whether the strategy sends what it has got."""
+        grid = self._grid
+        grid.given = grid.given or {name: _moved(one) for name, one in (grid.first_weights or {}).items()}
+        return grid.given
 
     def _addressing_all(self, strategy: Any, api: Api) -> Patches:
         patches = Patches()
@@ -235,12 +255,15 @@ class _Hooks:
         if self._start.ignore_strategy:
             self.ignored.append(admit_aggregation(name, True))
             return
+        # With few replies, these may keep all of them.
+        if is_robust(strategy):
+            admit_aggregation(name, False)
         try:
             with Patches() as patches:
                 # It only combines metrics, and may need such of a kind that the made-up ones are not.
                 for function in (one for one in api.metric_functions if getattr(strategy, one, None) is not None):
                     patches.replace(strategy, function, lambda *_: api.no_metrics())
-                server = optimizer_behind(strategy, aggregate, first, len(self._grid.train))
+                server = optimizer_behind(strategy, aggregate, first, len(self._grid.train), self._grid.nodes)
         except Exception as error:
             why = describe(error)[:120]
             raise CodeError(

@@ -11,6 +11,7 @@ from flwr.server.strategy import FedAvg as LegacyFedAvg
 from flwr.serverapp.strategy import FedAvg
 
 from murmuration.errors import CodeError
+from murmuration.protocol import Start
 
 # Flower's strategies wait for this many nodes unless the app asks for more.
 DEFAULT_MINIMUM = 2
@@ -29,6 +30,7 @@ NO_SERVER_PRIVACY = (
     "remove it, or add noise in the ClientApp with LocalDpMod."
 )
 CLIPPING_MODS = ("fixedclipping_mod", "adaptiveclipping_mod")
+ROBUST = {"Krum", "MultiKrum", "Bulyan", "FedMedian", "FedTrimmedAvg"}
 
 
 @dataclass(frozen=True)
@@ -119,6 +121,32 @@ def admit_aggregation(name: str, ignore_strategy: bool) -> str:
             "--ignore-strategy (code.ignoreStrategy in a Model)."
         )
     return f"{name} is not called: validators average their weights instead."
+
+
+def admit_changed_weights(ignore_strategy: bool) -> str:
+    """Refuses a strategy that sends other weights than the common ones, or says that this is left out."""
+    if not ignore_strategy:
+        raise CodeError(
+            "The strategy changes the weights that it sends, in configure_train, configure_fit or configure_evaluate, "
+            "but all validators go on from the same ones. Change them in the ClientApp, or leave the change out with "
+            "--ignore-strategy (code.ignoreStrategy in a Model)."
+        )
+    return "The strategy's changes to the weights that it sends have no effect."
+
+
+def admit_choice_of_nodes(start: Start) -> None:
+    """Refuses a strategy that leaves this node out, if the node cannot sit out."""
+    said = "The strategy leaves nodes out, in configure_train, configure_fit or configure_evaluate"
+    if start.secure_sum:
+        raise CodeError(f"{said}, but a secure sum of fewer owners would hide less. Let it address all nodes.")
+    if not start.common_rounds:
+        raise CodeError(f"{said}, which needs common rounds. Train under a new name, without --no-common-rounds.")
+
+
+def is_robust(strategy: Any) -> bool:
+    """Whether it is one of Flower's defences against poisoned replies."""
+    kinds = (kind for layer in layers_of(strategy) for kind in type(layer).__mro__)
+    return any(kind.__name__ in ROBUST and kind.__module__.startswith("flwr.") for kind in kinds)
 
 
 def overrides(instance: Any, plain: Any, method: str) -> bool:

@@ -4,17 +4,21 @@ from __future__ import annotations
 
 import copy
 import secrets
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from numbers import Real
 from typing import Any
 
+import numpy as np
 from flwr.app import Context, Message, RecordDict
 from numpy.typing import NDArray
 
 from murmuration import outputs
 from murmuration.errors import CodeError
+from murmuration.layout import choose_layout
+from murmuration.merging import Merging, as_pulled, from_floats, shape_as_floats
 from murmuration.noise import Secret, protect_flower
 from murmuration.protocol import Start, Trained
+from murmuration.pulled import save_local
 from murmuration.seeding import begin_in_secret, end_of_building
 
 from .components import load_components
@@ -32,9 +36,10 @@ class _NoEvaluationError(Exception):
 
 
 class FlowerTrainer:
-    """A `LastingTrainer` for a Flower app. Only tensors of floating-point numbers are exchanged."""
+    """A `LastingTrainer` for a Flower app."""
 
-    def __init__(self, project: Project, start: Start) -> None:
+    def __init__(self, project: Project, start: Start, known: Sequence[str] = ()) -> None:
+        """`known` has the names of the tensors that the Model has so far."""
         self._project = project
         self._start = start
         own = {name: typed(text) for name, text in start.node_config.items()}
@@ -62,11 +67,22 @@ class FlowerTrainer:
         # The last tensors of the app. They give the order, the types, and what is not exchanged.
         self._own = self._plan.first_weights
         self._first_state = copy.deepcopy(self._context.state)
-        if not _exchanged(self._own):
+        first = self._own
+        floats = [name for name, tensor in first.items() if tensor.dtype.kind in "fc"]
+        if not floats:
             raise CodeError(
                 "The app has no weights of floating-point numbers, so there is nothing to average. "
                 "Trees, such as those of XGBoost, cannot be trained this way."
             )
+        numbers = {name for name, tensor in first.items() if tensor.dtype.kind in "iub"} - _counters(first)
+        layout = choose_layout(first, floats, numbers, known, start.common_rounds)
+        self._names = layout.names
+        sent = self._exchanged(first)
+        shapes = {name: shape_as_floats(tensor.shape, tensor.dtype.kind == "c") for name, tensor in sent.items()}
+        observed = {name: one for name, one in sent.items() if name in numbers or not np.isfinite(one).all()}
+        fix = "Lower the learning rate, or leave it out of the arrays."
+        self._merging = Merging(shapes, observed if layout.has_marks else {}, fix)
+        self._first_weights = self._merging.give(sent)
         self.rounds: int | None = len(self._plan.train)
 
     @property
@@ -78,10 +94,11 @@ class FlowerTrainer:
             if central
             else []
         )
-        return (*self._plan.ignored, *unused, *_describe_federation(self._project), *_describe_local_tensors(self._own))
+        local = [name for name in self._own if name not in self._names]
+        return (*self._plan.ignored, *unused, *_describe_federation(self._project), *_describe_local(local))
 
     def state(self) -> Any:
-        local = {name: tensor for name, tensor in self._own.items() if not _is_exchanged(tensor)}
+        local = {name: tensor for name, tensor in self._own.items() if name not in self._names}
         if not local and not self._context.state:
             return None
         return {
@@ -99,20 +116,22 @@ class FlowerTrainer:
             self._context.state = copy.deepcopy(self._first_state)
 
     def finish(self, weights: Tensors, round: int) -> None:
+        tensors = self._typed(weights)
+        save_local({}, self._merging.own(), as_pulled(weights))
         scratch = Scratch(self._project.folder)
         context = _context(self._project, SERVER_NODE_ID, {})
         try:
             with working_in(scratch.folder):
-                run_ending(
-                    self._server_app, context, self._grid(), self._typed(weights), round, self._metrics.get(round, {})
-                )
+                run_ending(self._server_app, context, self._grid(), tensors, round, self._metrics.get(round, {}))
         finally:
             scratch.move_written(outputs())
 
     def first_weights(self) -> Tensors:
-        return _exchanged(self._plan.first_weights)
+        return self._first_weights
 
     def train(self, weights: Mapping[str, NDArray[Any]], round: int) -> Trained:
+        if _recorded_round(self._plan.train, round) in self._plan.idle_rounds:
+            return Trained(dict(weights), rows=0)
         reply = content_of(self._send(self._plan.train, weights, round, self._context))
         self._trained_round = round
         trained = tensors_of(reply, "The ClientApp returns")
@@ -124,13 +143,15 @@ class FlowerTrainer:
         losses = [value for name, value in numbers.items() if "loss" in name.lower()]
         only_loss = losses[0] if len(losses) == 1 else None
         return Trained(
-            weights=_exchanged(self._own),
-            rows=None if rows is None else int(rows),
+            weights=self._merging.give(self._exchanged(self._own)),
+            rows=rows,
             loss=numbers.get("train_loss", numbers.get("loss", only_loss)),
             metrics=metrics,
         )
 
     def evaluate(self, weights: Mapping[str, NDArray[Any]], round: int) -> Mapping[str, float]:
+        if self._plan.only_others_evaluate:
+            return {}
         # Many apps split their rows at random in each call, but validators compare the losses of several calls.
         with seeded(self._evaluation_seed, self._secret):
             metrics = self._evaluate_client(weights, round)
@@ -174,13 +195,16 @@ class FlowerTrainer:
         round: int,
         context: Context,
     ) -> Message:
-        """Sends the instruction of a round, or the last one before it, with the given weights."""
-        latest = max((one for one in instructions if one <= round), default=min(instructions))
-        return self._call(instructions[latest].message(self._typed(weights), context.node_id, round), context)
+        instruction = instructions[_recorded_round(instructions, round)]
+        return self._call(instruction.message(self._typed(weights), context.node_id, round), context)
+
+    def _exchanged(self, tensors: Tensors) -> Tensors:
+        return {name: tensor for name, tensor in tensors.items() if name in self._names}
 
     def _typed(self, weights: Mapping[str, NDArray[Any]]) -> Tensors:
+        taken = self._merging.take(dict(weights))
         return {
-            name: weights[name].astype(own.dtype, copy=False) if _is_exchanged(own) else own
+            name: from_floats(taken[name], own.dtype.kind).astype(own.dtype, copy=False) if name in taken else own
             for name, own in self._own.items()
         }
 
@@ -216,12 +240,20 @@ def _context(project: Project, node_id: int, node_config: Mapping[str, Setting])
     )
 
 
-def _is_exchanged(tensor: NDArray[Any]) -> bool:
-    return tensor.dtype.kind == "f"
+def _recorded_round(instructions: Mapping[int, Instruction], round: int) -> int:
+    """This round, or the last one before it."""
+    return max((one for one in instructions if one <= round), default=min(instructions))
 
 
-def _exchanged(tensors: Tensors) -> Tensors:
-    return {name: tensor for name, tensor in tensors.items() if _is_exchanged(tensor)}
+def _counters(tensors: Tensors) -> set[str]:
+    """Those of BatchNorm, as in pytorch/tensor_kinds.py. In a list, only the two statistics before one show it."""
+    arrays = list(tensors.values())
+    return {
+        name
+        for name, mean, variance, counter in zip(list(tensors)[2:], arrays, arrays[1:], arrays[2:], strict=False)
+        if name.endswith("num_batches_tracked") or (name.isdigit() and mean.ndim == 1 and mean.shape == variance.shape)
+        if counter.dtype == np.int64 and counter.size == 1
+    }
 
 
 def _describe_federation(project: Project) -> list[str]:
@@ -230,19 +262,19 @@ def _describe_federation(project: Project) -> list[str]:
     return [f"num-supernodes={project.supernodes} has no effect: there is one partition for each validator."]
 
 
-def _describe_local_tensors(tensors: Tensors) -> list[str]:
-    names = [name for name, tensor in tensors.items() if not _is_exchanged(tensor)]
+def _describe_local(names: Sequence[str]) -> list[str]:
     if not names:
         return []
     listed = names[0] if len(names) == 1 else f"{names[0]} and {len(names) - 1} more"
-    return [f"Tensors without floating-point numbers are neither averaged nor pulled: {listed}."]
+    return [f"These tensors stay at each validator, and are not pulled: {listed}."]
 
 
 def _require_same_tensors(before: Tensors, after: Tensors) -> None:
     def describe(tensor: NDArray[Any] | None) -> str:
         if tensor is None:
             return "missing"
-        return f"floats of the shape {tensor.shape}" if _is_exchanged(tensor) else "without floats"
+        kind = {"f": "floats", "c": "complex numbers"}.get(tensor.dtype.kind)
+        return f"{kind} of the shape {tensor.shape}" if kind else "without floats"
 
     for name in before | after:
         sent, returned = describe(before.get(name)), describe(after.get(name))

@@ -1,6 +1,7 @@
 """What the loop sees of a model that is trained with privacy."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
+from contextlib import AbstractContextManager
 from typing import Any
 
 from ..loop_model import LoopModel
@@ -26,6 +27,12 @@ class PrivateModel:
 
     def local_weights(self) -> Weights:
         return self._model.local_weights()
+
+    def own_constants(self) -> Weights:
+        return self._model.own_constants()
+
+    def as_pulled(self, pulled: Weights) -> AbstractContextManager[Sequence[str]]:
+        return self._model.as_pulled(pulled)
 
     def set_weights(self, weights: Weights) -> None:
         self._model.set_weights(weights)

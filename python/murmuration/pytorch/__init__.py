@@ -109,6 +109,7 @@ def join(
     rows: int | None = None,
     local: Sequence[Any] = (),
     keep: Sequence[Any] = (),
+    shared: Sequence[Any] = (),
 ) -> Run:
     """Waits for the first round. Weights are then exchanged by `run.epochs`, or after `learning.localSteps` steps.
 
@@ -120,6 +121,7 @@ def join(
 
     `local` names what stays at this site: modules, classes of modules, or patterns such as "head.*". `keep` has objects
     with a `state_dict` that a replaced pod gets back, such as a GradScaler. Optimizers and schedulers always are.
+    `shared` names frozen tensors that will change, in the same way as `local`.
 
     Outside a training pod, the loop trains alone.
     """
@@ -132,7 +134,7 @@ def join(
     # With a plain optimizer, release 0.5.0 has stored the names of the wrapper, and such runs must go on.
     if any(is_of_opacus(one) for one in given):
         model = without_opacus(model)
-    exchanged = TorchModel(model, evaluate, local, settings().common_rounds)
+    exchanged = TorchModel(model, evaluate, local, settings().common_rounds, shared)
     check_parameters(model, optimizers)
     optimizing = TorchOptimizing(model, exchanged.parameters(), optimizers, keep)
     loader = take_loader()

@@ -17,6 +17,10 @@ _ALWAYS = ("peft_type", "task_type", "r", "lora_alpha")
 _MAX_CONFIG_BYTES = 3000
 
 
+def is_of_peft(model: Any) -> bool:
+    return any(hasattr(module, "peft_config") for module in model.modules())
+
+
 def adapter_of(model: Any, exchanged: Collection[str]) -> dict[str, Any] | None:
     """Returns its name and its config, or None unless the exchanged tensors are exactly those of one adapter."""
     peft = sys.modules.get("peft")

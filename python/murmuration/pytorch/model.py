@@ -1,6 +1,7 @@
-"""Decides which tensors of a PyTorch model are exchanged, and moves them in and out."""
+"""Decides what becomes of each tensor of a PyTorch model, and moves them in and out."""
 
 import contextlib
+import dataclasses
 import os
 import random
 from collections.abc import Callable, Collection, Iterator, Sequence
@@ -11,21 +12,34 @@ import torch
 from numpy.typing import NDArray
 
 from ..errors import CodeError
+from ..layout import adopt, changed_before, choose_layout, known_tensors
+from ..merging import Merging, from_floats, shape_as_floats, to_floats
 from ..pulled import frozen_digest_in, load_with_local, misfit, other_base
-from ..tensors import Weights, digest_of, first_difference, shapes_of
-from .adapter import adapter_of
+from ..tensors import Weights, digest_of, first_difference
+from .adapter import adapter_of, is_of_peft
+from .constants import ConstantWatch
 from .copies import shift_copies
-from .tensor_kinds import inner_tensors, local_names, packed_ids
+from .fresh import FirstAttributes
+from .tensor_kinds import counter_ids, inner_tensors, names_in, packed_ids
+
+# Buffers without finite floats are exchanged from the start if they are this small. Larger ones are usually masks.
+_SMALL = 4096
+_NOT_MERGED = "Lower the learning rate, or keep it at its site: give join or Join its name in local."
 
 
 class TorchModel:
-    """Exchanges trainable parameters and float buffers, such as the statistics of BatchNorm.
+    """Each tensor of the state is merged, or stays at its site, or is watched since it must stay as it is.
 
-    Integer buffers stay local, and frozen parameters are represented by a digest. Tied weights are sent once.
+    Tied weights are sent once, and frozen parameters are represented by a digest.
     """
 
     def __init__(
-        self, model: Any, evaluate: Callable[[], Any], local: Sequence[Any] = (), common_rounds: bool = True
+        self,
+        model: Any,
+        evaluate: Callable[[], Any],
+        local: Sequence[Any] = (),
+        common_rounds: bool = True,
+        shared: Sequence[Any] = (),
     ) -> None:
         """Without `common_rounds`, the tensors are those of release 0.5.0, since Models of it must go on."""
         if not isinstance(model, torch.nn.Module):
@@ -35,49 +49,87 @@ class TorchModel:
             raise CodeError("FSDP is not supported, since no rank has all weights. Use DistributedDataParallel.")
         self._model = model
         self._evaluate = evaluate
-        tensors = tensors_of(model)
-        packed = packed_ids(model)
-        self._packed = {name for name, tensor in tensors.items() if common_rounds and id(tensor) in packed}
-        changing = {name: one for name, one in tensors.items() if name not in self._packed and _is_exchanged(name, one)}
-        self._local = local_names(model, changing, local)
-        self.shapes = shapes_of({name: tensor for name, tensor in changing.items() if name not in self._local})
-        if not any(tensors[name].requires_grad for name in self.shapes):
+        tensors, packed, counters = tensors_of(model), packed_ids(model), counter_ids(model)
+        self._names = set(tensors)
+        self._known = known_tensors()
+        guessed = {name for name, tensor in tensors.items() if common_rounds and id(tensor) in packed}
+        asked = names_in("shared", shared, model, tensors)
+        # Buffers that look like a quantized base are none if one of them changes.
+        self._packed = guessed if guessed.isdisjoint({*self._known.names, *changed_before(), *asked}) else set()
+        free = {name: one for name, one in tensors.items() if name not in self._packed and id(one) not in counters}
+        usual = {name for name, tensor in free.items() if _is_exchanged(name, tensor)}
+        self._local = _local_names(model, free, usual, local)
+        free = {name: tensor for name, tensor in free.items() if name not in self._local}
+        small = {name for name, one in free.items() if _is_buffer(one) and one.numel() <= _SMALL} - usual
+        small = set() if is_of_peft(model) else small
+        layout = choose_layout(free, usual.union(asked) & free.keys(), small, self._known.names, common_rounds)
+        self._layout = dataclasses.replace(layout, adopted=layout.adopted | (layout.names & guessed))
+        self._exchanged = [name for name in free if name in layout.names]
+        if not any(free[name].requires_grad for name in self._exchanged):
             raise CodeError(
                 "All trainable parameters are local, so there is nothing to exchange. Leave some out of local."
                 if any(tensors[name].requires_grad for name in self._local)
                 else "The model has no trainable parameter. Set requires_grad on those that should learn."
             )
+        buffers = {name: _to_numpy(free[name]) for name in self._exchanged if _is_buffer(free[name])}
+        shapes = _shapes_as_floats({name: free[name] for name in self._exchanged})
+        self._merging = Merging(shapes, buffers if layout.has_marks else {}, _NOT_MERGED)
+        self.shapes = self._merging.shapes
+        self._sizes = {name: tensor.numel() for name, tensor in free.items()}
+        # Small buffers that a stored Model does not have stay at their site. The check of the pulled file covers them.
+        watched = {name: tensor for name, tensor in free.items() if name not in layout.names and name not in small}
+        watched |= {name: tensors[name] for name in self._packed}
+        covered = {*self._exchanged, *self._local, *watched}
+        with _as_in_training(model):
+            self._watch = ConstantWatch(watched)
+            self._attributes = FirstAttributes(model, {*counters - {id(None)}, *(id(tensors[one]) for one in covered)})
 
     def frozen_digest(self) -> str | None:
-        return _digest(_base_of(self._model, {*self.shapes, *self._local}, self._packed))
+        return _digest(_base_of(self._model, {*self._exchanged, *self._local}, self._packed))
 
     def facts(self) -> dict[str, Any]:
         facts = {"frozen": self.frozen_digest(), "adapter": adapter_of(self._model, self.shapes)}
-        return {name: value for name, value in facts.items() if value is not None}
+        return {**{name: value for name, value in facts.items() if value is not None}, **self._layout.facts()}
 
     def parameters(self) -> dict[str, Any]:
-        """Returns the exchanged parameters by name."""
+        """Returns the exchanged parameters that are trainable, by name."""
         tensors = tensors_of(self._model)
-        return {name: tensors[name] for name in self.shapes if not _is_buffer(tensors[name])}
+        return {name: tensors[name] for name in self._exchanged if tensors[name].requires_grad}
 
     def local_weights(self) -> Weights:
         tensors = tensors_of(self._model) if self._local else {}
         return {name: _to_numpy(tensors[name]) for name in self._local}
 
+    def own_constants(self) -> Weights:
+        return self._merging.own()
+
     def weights(self) -> Weights:
         # The tensors are looked up each time, since moving a model to a device replaces its buffers.
         tensors = tensors_of(self._model)
-        for name, tensor in tensors.items():
-            if tensor.requires_grad and name not in self.shapes and name not in self._local:
-                raise CodeError(
-                    f"The parameter {name} became trainable after murmuration.join, so it is not exchanged. "
-                    "Make it trainable before you join."
-                )
-        return {name: _to_numpy(tensors[name]) for name in self.shapes}
+        if others := tensors.keys() ^ self._names:
+            raise CodeError(
+                f"The tensor {min(others)} was added or removed after the script had joined, so it cannot be merged. "
+                "Do that before, for example by running the model on one batch."
+            )
+        with _as_in_training(self._model):
+            changed = self._watch.changed(tensors)
+        if changed:
+            adopt(changed, self._sizes, self._layout, self._known)
+        return self._merging.give({name: _to_numpy(tensors[name]) for name in self._exchanged})
 
     def set_weights(self, weights: Weights) -> None:
         with _as_in_training(self._model):
-            _copy_into(tensors_of(self._model), weights)
+            _copy_into(tensors_of(self._model), self._merging.take(weights))
+
+    @contextlib.contextmanager
+    def as_pulled(self, pulled: Weights) -> Iterator[Sequence[str]]:
+        with _as_in_training(self._model), self._attributes.restored() as lost:
+            _copy_into(tensors_of(self._model), pulled)
+            try:
+                yield lost
+            finally:
+                # A fresh layer may have set its own tensors from the first batch.
+                _copy_into(tensors_of(self._model), pulled)
 
     def evaluate(self) -> Any:
         model = self._model
@@ -96,6 +148,18 @@ class TorchModel:
         finally:
             for tensor, copy in saved:
                 tensor.copy_(copy)
+
+
+def _local_names(model: Any, tensors: dict[str, Any], usual: Collection[str], local: Any) -> list[str]:
+    """An entry such as a block with an adapter means its trained tensors. Frozen ones count if it has no others."""
+    entries = local if isinstance(local, list | tuple | set) else [local]
+    found = [names_in("local", [entry], model, tensors) for entry in entries]
+    kept = [[one for one in names if one in usual or _is_buffer(tensors[one])] or names for names in found]
+    return sorted({name for names in kept for name in names})
+
+
+def _shapes_as_floats(tensors: dict[str, Any]) -> dict[str, tuple[int, ...]]:
+    return {name: shape_as_floats(tensor.shape, tensor.is_complex()) for name, tensor in tensors.items()}
 
 
 def load_into(model: Any, path: str | os.PathLike[str], check_frozen: bool, site: str | None) -> None:
@@ -118,7 +182,8 @@ def load_into(model: Any, path: str | os.PathLike[str], check_frozen: bool, site
         is_needed = name in base and frozen is None and (check_frozen or tensor.requires_grad)
         if name not in covered and (is_statistic or is_needed):
             expected[name] = tensor
-    if difference := first_difference(shapes_of(expected), weights):
+    as_floats = {name: to_floats(one) if one.dtype.kind == "c" else one for name, one in weights.items()}
+    if difference := first_difference(_shapes_as_floats(expected), as_floats):
         raise misfit(path, difference)
     if check_frozen and _digest(base) != frozen:
         raise other_base(path)
@@ -205,8 +270,6 @@ def _is_exchanged(name: str, tensor: Any) -> bool:
     if _is_buffer(tensor):
         # A buffer with infinities is a constant, such as the mask of an attention.
         return bool(tensor.is_floating_point() and tensor.isfinite().all())
-    if tensor.requires_grad and tensor.is_complex():
-        raise CodeError(f"The parameter {name} is complex. Store it with torch.view_as_real.")
     return bool(tensor.requires_grad)
 
 
@@ -217,11 +280,20 @@ def _to_numpy(tensor: Any) -> NDArray[Any]:
     return array
 
 
+def _kind_of(tensor: Any) -> str:
+    """As NumPy names it."""
+    if tensor.is_floating_point() or tensor.is_complex():
+        return "c" if tensor.is_complex() else "f"
+    return "b" if tensor.dtype == torch.bool else "i"
+
+
 def _copy_into(tensors: dict[str, Any], weights: Weights) -> None:
     with torch.no_grad():
         for name, array in weights.items():
-            shift_copies(tensors[name], array)
-            tensors[name].copy_(torch.from_numpy(array))
+            tensor = tensors[name]
+            typed = from_floats(array, _kind_of(tensor))
+            shift_copies(tensor, typed)
+            tensor.copy_(torch.from_numpy(typed))
     # If the optimizer steps within `autocast`, that would go on using its copies of the earlier weights.
     torch.clear_autocast_cache()
 

@@ -26,7 +26,7 @@ def sample_of(tensors: Sequence[Any]) -> Any:
 def _numbers_of(tensor: Any) -> Any:
     # Flattening would copy a tensor whose channels come last.
     ordered = tensor if tensor.is_contiguous() else tensor.permute(sorted(range(tensor.dim()), key=tensor.stride)[::-1])
-    return ordered.reshape(-1)[:: (tensor.numel() // _NUMBERS) | 1]
+    return ordered.reshape(-1)[:: (tensor.numel() // _NUMBERS) | 1].real
 
 
 def differ(a: Any, b: Any) -> Any:

@@ -11,16 +11,16 @@ from ..errors import CodeError
 _PACKING_TYPES = (torch.int8, torch.uint8, torch.int16, torch.int32)
 
 
-def local_names(model: Any, tensors: Mapping[str, Any], local: Any) -> list[str]:
+def names_in(option: str, given: Any, model: Any, tensors: Mapping[str, Any]) -> list[str]:
     """Returns the names of the tensors that modules, classes of modules, parameters or patterns stand for."""
-    entries: Iterable[Any] = local if isinstance(local, list | tuple | set) else [local]
+    entries: Iterable[Any] = given if isinstance(given, list | tuple | set) else [given]
     names: set[str] = set()
     for entry in entries:
         found = _names_of(model, tensors, entry)
         if not found:
             shown = repr(entry) if isinstance(entry, str) else getattr(entry, "__name__", type(entry).__name__)
             raise CodeError(
-                f"local has {shown}, which stands for no tensor that would be exchanged. Give modules of the model, "
+                f"{option} has {shown}, which stands for no tensor that could be exchanged. Give modules of the model, "
                 f"their classes, or patterns for names such as {next(reversed(list(tensors)), 'head.*')!r}."
             )
         names.update(found)
@@ -46,6 +46,11 @@ def packed_ids(model: Any) -> set[int]:
         if has_matrix and any(one.is_floating_point() and one.numel() > 1 for one in buffers):
             ids.update(map(id, buffers))
     return ids
+
+
+def counter_ids(model: Any) -> set[int]:
+    """Returns the counters of BatchNorm. No prediction reads them, and their growth would dwarf that of the weights."""
+    return {id(module._buffers.get("num_batches_tracked")) for module in model.modules()}
 
 
 def inner_tensors(name: str, tensor: Any) -> Iterator[tuple[str, Any]]:

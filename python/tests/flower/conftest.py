@@ -12,14 +12,14 @@ collect_ignore_glob = [] if importlib.util.find_spec("flwr") else ["test_*.py"]
 
 SAMPLE = Path(__file__).parents[3] / "samples" / "code" / "flower"
 
-# Twelve tensors, so that their order differs from that of their sorted names, and a counter.
+# Twelve tensors, so that their order differs from that of their sorted names, and a counter as BatchNorm has.
 NUMPY_CLIENT = """
 import numpy as np
 from flwr.client import ClientApp, NumPyClient
 
 class Client(NumPyClient):
     def get_parameters(self, config):
-        return [np.full(2, i, np.float16) for i in range(11)] + [np.random.randn(3), np.array(0)]
+        return [np.full(2, i, np.float16) for i in range(11)] + [np.random.randn(2), np.array(0)]
 
     def fit(self, parameters, config):
         assert parameters[0].dtype == np.float16

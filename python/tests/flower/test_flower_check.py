@@ -8,7 +8,6 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-
 from murmuration.flower import check
 
 Edit = Callable[[str, str, str], None]
@@ -72,7 +71,7 @@ def test_names_what_has_no_effect(app: Path, edit: Edit) -> None:
 
 def test_names_what_has_no_effect_with_a_numpy_client(legacy_app: Path, edit: Edit) -> None:
     edit("server", "FedAvg(", "FedAvg(fraction_fit=0.5, evaluate_fn=lambda *_: 1 / 0, ")
-    assert ignored(legacy_app) == ["fraction_fit=0.5", "min_available_clients=9", "evaluate_fn", "Tensors"]
+    assert ignored(legacy_app) == ["fraction_fit=0.5", "min_available_clients=9", "evaluate_fn", "These"]
 
 
 def test_names_the_nodes_of_the_default_federation(app: Path, edit: Edit) -> None:
@@ -148,7 +147,7 @@ def test_refuses_mods_that_need_a_server(app: Path, edit: Edit, mod: str, call: 
 
 def test_runs_the_default_workflow(legacy_app: Path, edit: Edit) -> None:
     edit("server", "app = ServerApp(server_fn=components)", WORKFLOW)
-    assert ignored(legacy_app) == ["What", "min_available_clients=9", "Tensors"]
+    assert ignored(legacy_app) == ["What", "min_available_clients=9", "These"]
 
 
 @pytest.mark.parametrize(
@@ -188,7 +187,7 @@ def test_refuses_a_numpy_client_without_first_weights(legacy_app: Path, edit: Ed
 def test_accepts_a_numpy_client_that_does_not_evaluate(legacy_app: Path, edit: Edit) -> None:
     edit("client", "def evaluate", "def other")
     assert "loss" not in check(legacy_app, {}, None, False)
-    assert ignored(legacy_app) == ["min_available_clients=9", "Tensors"]
+    assert ignored(legacy_app) == ["min_available_clients=9", "These"]
 
 
 def test_the_loss_can_be_named(app: Path, edit: Edit) -> None:

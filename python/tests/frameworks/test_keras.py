@@ -4,7 +4,7 @@ from pathlib import Path
 import numpy as np
 import pytest
 from repeated import assert_drawn, run_twice, shown_at_start
-from scripted_validator import ScriptedValidator, distance, with_and_without_restart, write_pulled
+from scripted_validator import ScriptedValidator, begin, distance, with_and_without_restart, write_pulled
 
 pytestmark = pytest.mark.skipif("KERAS_PYTHON" not in os.environ, reason="KERAS_PYTHON names no Python with Keras")
 
@@ -67,6 +67,25 @@ def test_a_replaced_pod_goes_on_with_its_optimizer_and_its_epoch(validator: Scri
     script = MODEL.replace("keras.optimizers.SGD(0.1)", schedule) + FIT.replace("rows=40", arguments)
     script = script.replace("verbose=0, callbacks", "verbose=0, epochs=4, callbacks")
     assert distance(*with_and_without_restart(validator, script, rounds=4, killed_after=2)) < 1e-6
+
+
+@pytest.mark.parametrize(
+    ("optimizer", "callback", "said"),
+    [
+        ("use_ema=True, ema_overwrite_frequency=2", "", "With ema_overwrite_frequency"),
+        ("use_ema=True", "keras.callbacks.SwapEMAWeights(swap_on_epoch=True)", "remove swap_on_epoch"),
+    ],
+)
+def test_a_moving_average_that_replaces_merged_weights_is_refused(
+    validator: ScriptedValidator, optimizer: str, callback: str, said: str
+) -> None:
+    use_keras(validator)
+    fit = FIT.replace("rows=40)", f"local_epochs=1), {callback}").replace("shuffle", "epochs=3, shuffle")
+    result = begin(validator, MODEL.replace("SGD(0.1)", f"SGD(0.1, {optimizer})") + fit)
+    first = result.weights
+    for round in (1, 2):
+        result = result if "error" in result.fields else validator.train(first, round)
+    assert said in result.fields["error"]
 
 
 NORMALIZED = """

@@ -95,6 +95,37 @@ def test_lightning_reports_its_validation_and_ends_with_the_result(validator: Sc
     assert validator.outputs["bias.txt"] == b"3.0"
 
 
+BEST = {"layer.weight": np.zeros((1, 3), np.float32), "layer.bias": np.full(1, 3, np.float32)}
+
+
+def test_lightning_reports_a_module_that_logs_nothing_in_its_sanity_check(validator: ScriptedValidator) -> None:
+    script = LIGHTNING.replace("ARGUMENTS", "local_epochs=1")
+    validator.train(begin(validator, script.replace("self.log(", "self.trainer.sanity_checking or self.log(")).weights)
+    assert validator.evaluate(BEST, 1).fields["loss"] == 4
+
+
+def test_lightning_ends_with_the_result_beside_a_moving_average(validator: ScriptedValidator) -> None:
+    script = LIGHTNING.replace("ARGUMENTS)", "local_epochs=1), lightning.pytorch.callbacks.EMAWeightAveraging()")
+    started = begin(validator, script)
+    assert "WeightAveraging has no effect on the result" in started.fields["warnings"][0]
+    train_alone(validator, started.weights, range(1, 3))
+    validator.finish(BEST, 2)
+    assert validator.outputs["bias.txt"] == b"3.0"
+
+
+def test_lightning_counts_the_rows_that_its_loaders_draw() -> None:
+    from murmuration.lightning import _rows_of
+    from torch.utils import data
+
+    rows = torch.zeros(100)
+    some = data.DataLoader(rows, 4, sampler=data.SubsetRandomSampler(range(30)))
+    assert _rows_of(some) == 30
+    assert _rows_of({"some": some, "all": data.DataLoader(rows)}) == 130
+    assert _rows_of(data.DataLoader(rows, sampler=data.WeightedRandomSampler([1.0] * 100, 900))) == 100
+    assert _rows_of(data.DataLoader(rows, sampler=data.DistributedSampler(rows, 4, 0))) == 100
+    assert _rows_of(data.DataLoader(rows, batch_sampler=[[0, 1], [2]])) == 3
+
+
 @pytest.mark.parametrize("epochs", ["1", "None"])
 def test_the_trainer_goes_on_after_a_restart(validator: ScriptedValidator, epochs: str) -> None:
     script = TRAINER.replace("ARGUMENTS", "num_train_epochs=4, per_device_train_batch_size=4").replace("EPOCHS", epochs)

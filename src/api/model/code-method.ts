@@ -23,6 +23,8 @@ export const CodeMethod = z.object({
   adapter: CodeAdapter.exactOptional(),
   /** Some trained tensors stay at each site. */
   hasLocal: z.literal(true).exactOptional(),
+  /** So many tensors are exchanged only since they have changed. With each such change, the rounds count anew. */
+  adopted: z.int().min(1).exactOptional(),
 });
 export type CodeMethod = z.output<typeof CodeMethod>;
 

@@ -30,6 +30,11 @@ export const SiteReport = z.object({
     .max(MAX_SITE_WARNINGS)
     .exactOptional()
     .describe('What may make the result differ from what the code seems to ask for.'),
+  mismatch: z
+    .string()
+    .max(MAX_WARNING_LENGTH)
+    .exactOptional()
+    .describe('Why a fresh model with the pulled file does not give these metrics. The run has failed then.'),
 });
 export type SiteReport = z.output<typeof SiteReport>;
 
@@ -54,6 +59,10 @@ export const shownSite = z.object({
     .unwrap()
     .optional()
     .describe(SiteReport.shape.warnings.description ?? ''),
+  mismatch: SiteReport.shape.mismatch
+    .unwrap()
+    .optional()
+    .describe(SiteReport.shape.mismatch.description ?? ''),
 });
 export type ShownSite = z.output<typeof shownSite>;
 

@@ -17,6 +17,7 @@ import { encodeSafetensors } from '../../ml/pretrained/index.ts';
 import { assemble } from '../../network/chunks/index.ts';
 import { failed, usageError } from '../errors.ts';
 import { adapterFiles, adapterOf } from './code-adapter.ts';
+import { commonTensors } from './code-marks.ts';
 import { type CodeDescription, type Described, isOfCode } from './describe-version.ts';
 import { type PulledFile, readChunk, Shards } from './folder.ts';
 import { classNamesOf, json, type PulledVersion } from './model-files.ts';
@@ -52,9 +53,9 @@ const WEIGHTS_OF_CODE = {
 } as const;
 
 /** With this metadata, `murmuration.load` refuses a model whose frozen tensors are not those of the training, and adds local ones. */
-const metadataOf = ({ code }: CodeDescription): Readonly<Record<string, string>> => ({
+const metadataOf = ({ code }: CodeDescription, hasOwn: boolean): Readonly<Record<string, string>> => ({
   ...('frozen' in code && typeof code.frozen === 'string' && { frozen: code.frozen }),
-  ...('hasLocal' in code && { local: 'true' }),
+  ...((hasOwn || 'hasLocal' in code) && { local: 'true' }),
 });
 
 /** The file that a library opens, and how. */
@@ -124,8 +125,11 @@ export async function formatFiles(format: Format, pulled: Exported, folder: stri
   const { manifest, description, model, version, release } = pulled;
   const readTensors = () => assemble(manifest, (_, chunk) => readChunk(folder, manifest, chunk));
   if (isOfCode(description)) {
-    const [tensors, adapter] = [await readTensors(), adapterOf(description)];
-    const weights = { name: WEIGHTS_OF_CODE.file, content: encodeSafetensors(tensors, metadataOf(description)) };
+    const [{ tensors, hasOwn }, adapter] = [commonTensors(await readTensors()), adapterOf(description)];
+    const weights = {
+      name: WEIGHTS_OF_CODE.file,
+      content: encodeSafetensors(tensors, metadataOf(description, hasOwn)),
+    };
     return [...(adapter === undefined ? [] : adapterFiles(adapter, tensors)), weights];
   }
   if (format === 'tfjs') return tfjsFiles(pulled, description);

@@ -42,10 +42,20 @@ export interface TrainingCode {
   train(tensors: readonly NamedTensor[], round: number, slot: PartitionSlot): Promise<CodeTrained>;
   /** An error of the code is a result here, since the weights of a peer may have caused it. @param round the number of finished rounds */
   evaluate(tensors: readonly NamedTensor[], round: number): Promise<CodeEvaluated | { readonly error: string }>;
-  /** Gives the code the result of the run, and waits until it has saved its files. @param round that of these weights */
-  finish(tensors: readonly NamedTensor[], round: number): Promise<void>;
+  /**
+   * Gives the code the result of the run, and waits until it has saved its files.
+   * @param round that of these weights @returns why a fresh model with the pulled file does not give the printed figure, if it does not
+   */
+  finish(tensors: readonly NamedTensor[], round: number, printed?: Printed): Promise<string | undefined>;
   /** Rejects if the code that has started is no longer there. */
   check(): Promise<void>;
+}
+
+/** The metric by which versions are chosen, with this site's figures of the result and of the first weights. */
+export interface Printed {
+  readonly metric: string;
+  readonly result: number;
+  readonly first: number | undefined;
 }
 
 /** The result of a run, as this site sees it. */
@@ -53,6 +63,8 @@ export interface RunEnd {
   /** All that the code has measured, by name. */
   readonly metrics: Readonly<Record<string, number>>;
   readonly warnings: readonly string[];
+  /** See TrainingCode.finish. */
+  readonly mismatch?: string | undefined;
 }
 
 /** What is known of the code once it has started. */

@@ -18,12 +18,12 @@ export function shownSites(
   const silent = kept.filter(({ name }) => validators.includes(name) && !told.some((one) => one.name === name));
   return [...told, ...silent]
     .filter((site) => Object.keys(site).length > 1)
-    .sort((a, b) => Number(isPlain(a)) - Number(isPlain(b)) || byName(a, b))
+    .sort((a, b) => urgencyOf(b) - urgencyOf(a) || byName(a, b))
     .slice(0, MAX_LEFT_OUT)
     .sort(byName);
 }
 
-const isPlain = ({ warnings }: ShownSite): boolean => warnings === undefined;
+const urgencyOf = ({ mismatch, warnings }: ShownSite): number => (mismatch ? 2 : Number(warnings !== undefined));
 
 const byName = (a: ShownSite, b: ShownSite): number => a.name.localeCompare(b.name, 'en', { numeric: true });
 

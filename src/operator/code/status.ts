@@ -26,7 +26,8 @@ export function codePart(world: CodeWorld, reported: RunWorld): ModelPart {
     status: { code },
     warning: unknownNodesWarning(world),
     condition: () => gpuCondition(world, code.sites ?? [], isOver),
-    whyNotReady: (found) => whyNotReady(world, found, isOver) ?? whyEndedWithoutVersion(code, found),
+    whyNotReady: (found) =>
+      whyNotReady(world, found, isOver) ?? whyNotReproduced(code) ?? whyEndedWithoutVersion(code, found),
     learning: (found) =>
       isOver ? endCondition(code, found) : (awaitedOwnersCondition(found.reports) ?? learningCondition(world, found)),
   };
@@ -81,6 +82,11 @@ function whyNotReady(world: CodeWorld, found: Findings, isOver: boolean): Desire
   if (canPull || working.some(isTraining)) return undefined;
   const waiting = falseCondition('Ready', REASONS.InProgress, 'No validator has evaluated the first weights yet.');
   return withoutVersion ?? blocked ?? waiting;
+}
+
+function whyNotReproduced({ sites }: ReturnType<typeof codeStatus>): DesiredCondition | undefined {
+  const site = sites?.find(({ mismatch }) => mismatch !== undefined);
+  return site && falseCondition('Ready', REASONS.NotReproduced, `${site.name}: ${site.mismatch}`);
 }
 
 function whyEndedWithoutVersion(code: ReturnType<typeof codeStatus>, found: Findings): DesiredCondition | undefined {

@@ -5,7 +5,7 @@ import { hasCommonRounds, REASONS, type TrainingSpec } from '../../api/index.ts'
 import { aborted, deepEqual, defined, errorMessage, systemClock } from '../../lib/base/index.ts';
 import { gauge } from '../../lib/metrics/index.ts';
 import type { OpenUpload } from '../../ml/data/index.ts';
-import { sha256OfJson, validationSha256Of } from '../../ml/learning/index.ts';
+import { type LearnerInit, sha256OfJson, validationSha256Of } from '../../ml/learning/index.ts';
 import { type CharterModel, hasData } from '../../network/membership/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
@@ -18,12 +18,15 @@ import { codeOverLink } from './code-over-link.ts';
 import { codeRooms, serverBytesOf } from './code-room.ts';
 import { EndRuns } from './end-runs.ts';
 import { withFirstWeights } from './first-weights.ts';
+import { type KnownTensors, knownTensorsOf } from './known-tensors.ts';
 import { type Caller, codeAddress, createCodeServer } from './server.ts';
 import { SiteFiles } from './site-files.ts';
 import { SiteRecord } from './site-record.ts';
 import { offerSiteFiles } from './site-routes.ts';
 import { TrainingPod } from './training-pod.ts';
 
+/** How long code waits to learn the tensors of the newest version. */
+const MANIFEST_MS = 20_000;
 const WAITING = 'The training pod is not running, or its code has not joined yet. See kubectl get pods.';
 
 export interface CodeComponents
@@ -52,6 +55,8 @@ interface Trained {
   readonly record: SiteRecord;
   /** Settles when the record has been read. */
   readonly isRead: Promise<unknown>;
+  /** For the present learner. */
+  knownTensors?: () => Promise<KnownTensors>;
 }
 
 export const codeMetric = (registry: Registry): Gauge<'model' | 'metric'> =>
@@ -118,7 +123,22 @@ export function buildCode(components: CodeComponents): Code {
     const [known, ofSite] = model === undefined ? [] : [pods.get(model.uid), filesOf(model.uid)];
     if (model === undefined || known === undefined || ofSite === undefined) return undefined;
     const kept = { files: ofSite, run: known.record.run };
-    return { pod: known.pod, upload: model.spec.code?.upload?.cid, isFinished: isFinished(model.uid), kept };
+    const { pod, knownTensors } = known;
+    const upload = model.spec.code?.upload?.cid;
+    return { pod, upload, isFinished: isFinished(model.uid), kept, ...defined({ knownTensors }) };
+  };
+  const tensorsSoFar = ({ uid, spec }: CharterModel, init: LearnerInit, signal: AbortSignal) => {
+    // The numbers must not stay in memory.
+    const namesOf = (tensors: readonly { readonly name: string }[]) => tensors.map(({ name }) => ({ name }));
+    const restored = init.codeStart && { tensors: namesOf(init.codeStart.tensors) };
+    const checkpoint = init.resume && { age: init.resume.age, tensors: namesOf(init.resume.tensors) };
+    return async (): Promise<KnownTensors> => {
+      const [newest] = versions.stored.certified(uid);
+      const within = AbortSignal.any([signal, AbortSignal.timeout(MANIFEST_MS)]);
+      // A lost version must not keep the code from starting.
+      const manifest = newest && (await versions.stored.manifest(newest.cid, within).catch(() => undefined));
+      return knownTensorsOf({ agreed: spec.code?.tensors, restored, trained: [checkpoint, manifest] });
+    };
   };
   let http: FastifyInstance | undefined;
   let cannotListen: string | undefined;
@@ -197,7 +217,9 @@ export function buildCode(components: CodeComponents): Code {
         const code = task?.model.spec.code;
         if (task === undefined || code === undefined) return next(init);
         // A Model that has just left the charter gets a pod that nobody can reach, until its task is stopped.
-        const { pod = new TrainingPod(systemClock), record } = pods.get(init.model.uid) ?? {};
+        const known = pods.get(init.model.uid);
+        const { pod = new TrainingPod(systemClock), record } = known ?? {};
+        if (known !== undefined) known.knownTensors = tensorsSoFar(task.model, { ...init, codeStart }, stopped);
         const link = pod.connect(task.progress.problem?.message);
         stopped.addEventListener('abort', link.close, { signal: link.broken });
         const takeSteps = (signal: AbortSignal) => components.takeSteps(task.model, signal);

@@ -84,7 +84,7 @@ export function codeOverLink(
       const { result } = answer;
       if (answer.tensors === undefined && result.weights) checkFit(result.weights);
       const tensors = weightsOf(answer, 'at its start');
-      const { server, adapter, hasLocal } = result;
+      const { server, adapter, hasLocal, adopted } = result;
       refuse(refusalOfMethod(result, code, isCommon) ?? refusalOfPrivacy(result, spec));
       mayEvaluate ||= result.privacy?.publicEvaluation === true;
       if (server !== undefined)
@@ -96,7 +96,7 @@ export function codeOverLink(
         );
       finishes = result.finishes === true;
       // The versions of a Model without common rounds keep the description that release 0.5.0 gives them.
-      const method = isCommon ? defined({ server, adapter, hasLocal }) : undefined;
+      const method = isCommon ? defined({ server, adapter, hasLocal, adopted }) : undefined;
       return { tensors, rounds: rounds ?? result.rounds ?? undefined, frozen: result.frozen ?? undefined, method };
     },
     async train(weights, round, slot) {
@@ -126,11 +126,12 @@ export function codeOverLink(
       site?.record.evaluated(round, result);
       return evaluationOf(result, code, isCommon);
     },
-    async finish(weights, round) {
-      if (!finishes) return;
-      const { result } = await ask({ fields: { do: 'finish', round }, body: safetensorsParts(weights) });
+    async finish(weights, round, printed) {
+      if (!finishes) return undefined;
+      const { result } = await ask({ fields: { do: 'finish', round, printed }, body: safetensorsParts(weights) });
       if (result.error !== undefined)
         site?.record.warned({ warnings: [`The code has failed after its last round: ${result.error}`] });
+      return result.mismatch;
     },
     check: async () => link.broken.throwIfAborted(),
   };

@@ -65,8 +65,8 @@ export class EndRuns {
       });
     const manifest = await stored.manifest(cid, signal);
     const read = () => stored.read(cid, signal);
-    const { metrics, warnings } = await withWeightsOf(manifest, tasks.get(uid)?.loop?.common, read, end);
-    record.ended(cid.toString(), metrics, warnings);
+    const found = await withWeightsOf(manifest, tasks.get(uid)?.loop?.common, read, end);
+    record.ended(cid.toString(), found);
     onEnded();
     await record.save();
   }

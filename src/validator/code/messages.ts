@@ -32,6 +32,7 @@ const resultSchema = CodeMethod.extend({
   error: line.optional(),
   warnings: z.array(line).nullish(),
   finishes: z.boolean().nullish(),
+  mismatch: line.optional(),
   idle: z.boolean().nullish(),
   usesGpu: z.boolean().nullish(),
   blind: z.boolean().nullish(),

@@ -6,6 +6,7 @@ import { type ListenAddress, listenHost, PORTS } from '../../api/index.ts';
 import { errorMessage } from '../../lib/base/index.ts';
 import type { OpenUpload } from '../../ml/data/index.ts';
 import { createServer, refuse } from '../json-server.ts';
+import type { KnownTensors } from './known-tensors.ts';
 import { asciiJson, MAX_BODY_BYTES, resultOf } from './messages.ts';
 import { servePresence } from './presence.ts';
 import { type CallerOfFiles, serveSiteFiles } from './site-routes.ts';
@@ -28,6 +29,7 @@ export interface Caller {
   /** CID of `code.upload`. */
   readonly upload: string | undefined;
   readonly isFinished: boolean;
+  readonly knownTensors?: () => Promise<KnownTensors>;
   readonly kept?: Omit<CallerOfFiles, 'isDismissed'>;
 }
 
@@ -72,6 +74,8 @@ export function createCodeServer({ callerOf, uploads }: CodeServerOptions): Fast
     const { pod, kept } = identify(request) ?? {};
     return pod && kept && { ...kept, isDismissed: (session) => pod.isDismissed(session) };
   });
+
+  http.get('/v1/tensors', async (request) => (await identify(request)?.knownTensors?.()) ?? {});
 
   http.get('/v1/code', async (request, reply) => {
     const upload = identify(request)?.upload;

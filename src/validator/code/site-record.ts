@@ -4,6 +4,7 @@ import { MAX_SITE_WARNINGS, MAX_WARNING_LENGTH, SiteReport } from '../../api/ind
 import { deepEqual, defined, oneAtATime } from '../../lib/base/index.ts';
 import { jsonIfValid } from '../../lib/codec/index.ts';
 import { type Disk, readIfThere, replaceFile } from '../../lib/disk/index.ts';
+import type { RunEnd } from '../../ml/learning/index.ts';
 import type { Result } from './messages.ts';
 
 /** A metric may stay as it is for a round or two, for example if the model still predicts one class. */
@@ -22,7 +23,9 @@ const recordSchema = SiteReport.extend({
   blindUntil: z.int().exactOptional(),
   seesWeights: z.literal(true).exactOptional(),
   /** The version with which the code has ended the run, and what was found then. */
-  end: z.object({ version: z.string(), warnings: z.array(z.string()) }).exactOptional(),
+  end: z
+    .object({ version: z.string(), warnings: z.array(z.string()), mismatch: SiteReport.shape.mismatch })
+    .exactOptional(),
 });
 type Stored = z.output<typeof recordSchema>;
 
@@ -56,6 +59,7 @@ export class SiteRecord {
     const warnings = [...(isBlind ? [BLIND] : []), ...(end?.warnings ?? []), ...own].slice(0, MAX_SITE_WARNINGS);
     return {
       ...told,
+      ...defined({ mismatch: end?.mismatch }),
       ...(warnings.length > 0 && { warnings: warnings.map((one) => one.slice(0, MAX_WARNING_LENGTH)) }),
     };
   }
@@ -102,13 +106,13 @@ export class SiteRecord {
     this.#record = { ...this.#record, ...(blind ? { blindUntil } : { seesWeights: true }) };
   }
 
-  ended(version: string, metrics: Readonly<Record<string, number>>, warnings: readonly string[]): void {
+  ended(version: string, { metrics, warnings, mismatch }: RunEnd): void {
     const roundMilliseconds = this.#times.toSorted((a, b) => a - b)[(this.#times.length - 1) >> 1];
     this.#record = {
       ...this.#record,
       ...(roundMilliseconds !== undefined && { roundMilliseconds }),
       metrics: { ...metrics, ...this.ofTraining },
-      end: { version, warnings: [...warnings] },
+      end: { version, warnings: [...warnings], ...defined({ mismatch }) },
     };
   }
 }

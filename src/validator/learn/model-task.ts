@@ -35,7 +35,7 @@ import { EVALUATE_MS, pauseAfter } from './measuring/evaluation-turns.ts';
 import { movedDivergence, reportedLoss } from './measuring/measurements.ts';
 import { canShareEvaluations, SharedEvaluation } from './measuring/shared-evaluation.ts';
 import type { RunKeeper } from './run/run-keeper.ts';
-import { dataSha256Of, runOfLearner, type TrainingRun, withRollbacks } from './run/training-run.ts';
+import { dataSha256Of, runOfLearner, type TrainingRun, withAdopted, withRollbacks } from './run/training-run.ts';
 import type { ModelTaskOptions } from './task-options.ts';
 import { type ModelProgress, TaskProgress } from './task-progress.ts';
 
@@ -247,8 +247,8 @@ export class ModelTask {
       loaded.start !== undefined && 'description' in loaded.start ? loaded.start.version : undefined;
     const { model } = this;
     await this.sameData.take(loaded);
-    const dataSha256 = dataSha256Of(model.spec, loaded);
-    await this.split?.begin(model, dataSha256);
+    const ofData = dataSha256Of(model.spec, loaded);
+    await this.split?.begin(model, ofData);
     const isPublic = await this.#vetting?.begin(model, signal);
     const slot = this.#partition;
     const checkpoints = this.#checkpoints;
@@ -286,6 +286,7 @@ export class ModelTask {
       const { age: trainedAge } = this.#origin;
       this.#origin = await skipLostAges(learner, this.#origin, this.#ageToSkipTo(trainedAge), this.#log);
       const base = loaded.base?.cid;
+      const dataSha256 = withAdopted(ofData, learner);
       const entering = { learner, origin: this.#origin, dataSha256, base, trained: slot.trained };
       const {
         age = this.#origin.age,

@@ -144,6 +144,23 @@ describe('a loop of PyTorch', () => {
     expect(Number(commonRounds.best.loss)).toBeLessThan(-1);
   });
 
+  test('with a codebook, a flag and constants of each site is pulled whole', async () => {
+    const { folder, sites } = await trainAndPull(python, 'whole', 'whole_state/train.py');
+    for (const [index, { metrics }] of sites.entries()) {
+      expect(metrics.loss).toBeLessThan(0.06);
+      expect(await printed(python, 'whole_state/train.py', folder, String(index))).toBeCloseTo(metrics.loss!, 4);
+    }
+    expect(sites).toHaveLength(2);
+  });
+
+  test('that learns what its state_dict lacks fails, and is told what', async () => {
+    const script = join(FOLDER, 'whole_state/train.py');
+    const flags = ['--name', 'forgets', '--python', python, '--config', 'forgets=yes'];
+    const { code, err } = await home.murmur('train', script, ...flags);
+    expect(err).toMatch(/NotReproduced: trainers-\d: A fresh model .* has changed scale, which the file lacks/);
+    expect(code).toBe(1);
+  });
+
   test('with an adapter is pulled as a folder that peft loads, and that gives the printed loss', async () => {
     const { folder, metrics } = await trainAndPull(python, 'lora', 'adapter/train.py');
     expect(await printed(python, 'adapter/train.py', folder)).toBeCloseTo(metrics.loss!, 1);

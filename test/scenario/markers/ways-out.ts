@@ -54,7 +54,7 @@ export const SERVERS = {
   'src/validator/code/server.ts': all(
     'owner',
     ...['GET /v1/code', 'POST /v1/next', 'GET /v1/presence', 'GET /v1/state', 'PUT /v1/state', 'POST /v1/log'],
-    ...['GET /v1/outputs', 'GET /v1/output', 'PUT /v1/output', 'DELETE /v1/output'],
+    ...['GET /v1/tensors', 'GET /v1/outputs', 'GET /v1/output', 'PUT /v1/output', 'DELETE /v1/output'],
   ),
   'src/network/trust/signer/signer-server.ts': all(
     'owner',

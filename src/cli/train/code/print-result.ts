@@ -10,7 +10,9 @@ import {
   roundOfVersion,
   specOf,
 } from '../../../api/index.ts';
+import { failed } from '../../../client/errors.ts';
 import { isCheckout } from '../../../client/folders.ts';
+import { printable } from '../../../client/pod/exchange.ts';
 import { quoted } from '../../../client/repeated-flags.ts';
 import type { Owners } from '../../common-rounds/owners.ts';
 import { commonResultLines, commonRoundsWarnings } from '../../common-rounds/result.ts';
@@ -40,7 +42,7 @@ interface CodeRun {
   readonly owners?: Owners | undefined;
 }
 
-/** @throws CommandError after printing, if the version is held back */
+/** @throws CommandError after printing, if the version is held back, or does not give its figures */
 export function printCodeResult({ settings, source, cluster, earlier, owners }: CodeRun, model: Model, io: Io): void {
   const { name, namespace } = model.metadata;
   const command = commandIn(cluster, settings, io);
@@ -62,9 +64,15 @@ export function printCodeResult({ settings, source, cluster, earlier, owners }: 
       sites: siteResults(model),
       warnings,
     });
-  if (codeEndingOf(model)?.is === 'heldBack') {
+  const wrong = model.status?.code?.sites?.find(({ mismatch }) => mismatch !== undefined);
+  if (wrong !== undefined || codeEndingOf(model)?.is === 'heldBack') {
     for (const line of [...commonResultLines(model), ...sitesTable(model), ...remarks.map((one) => `! ${one}`)])
       io.note(line);
+    if (wrong !== undefined)
+      throw failed(
+        printable(`Model ${name}: ${REASONS.NotReproduced}: ${wrong.name}: ${wrong.mismatch}`),
+        `Correct the code, and run this again. The weights stay: ${command(`pull ${name}`)}`,
+      );
     const path = relative(io.folder, join(source.folder, source.entry)) || '.';
     throw heldBackError(model, command(`train ${quoted(path)} --name ${name}`), command);
   }

@@ -102,4 +102,8 @@ export function dataSha256Of(model: TrainingSpec, { digest, data }: LoadedData):
   return data instanceof Uint8Array ? sha256Of(data) : sha256OfJson(spec.source);
 }
 
+/** Code that has come to exchange further tensors begins with its first weights, so its rounds count anew, as those of other code do. */
+export const withAdopted = (dataSha256: string, { code }: Pick<Learner, 'code'>): string =>
+  code?.method?.adopted === undefined ? dataSha256 : sha256OfJson([dataSha256, code.method.adopted]);
+
 const sha256Of = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');

@@ -330,6 +330,12 @@ describe('the sites of a run', () => {
     expect(judged(edited(model, codeSpec({ rounds: 30 })), four(undefined)).status.code).not.toHaveProperty('sites');
   });
 
+  it('fail it if the pulled file does not give the figure of one', () => {
+    const told = four({ ...ENDED, site }, { ...ENDED, site: { ...site, mismatch: 'It lacks a.' } });
+    const model = judged(judged(judged(codeModel(), told), told), four(STORED));
+    expect([stateOf(model, 'Ready'), messageOf(model, 'Ready')]).toEqual(['False NotReproduced', 'd: It lacks a.']);
+  });
+
   it.each([
     [{ gpu: { count: 1 } }, undefined, 'Unknown Pending'],
     [{ gpu: { count: 1 } }, true, 'True Reconciled'],

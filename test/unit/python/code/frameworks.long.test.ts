@@ -18,6 +18,7 @@ it('the Python package passes its tests with PyTorch and the Trainer of Hugging 
     'tests/frameworks/test_pytorch.py',
     'tests/frameworks/test_pytorch_load.py',
     'tests/frameworks/test_pytorch_loops.py',
+    'tests/frameworks/test_whole_state.py',
     'tests/frameworks/test_huggingface.py',
   ];
   const output = await runModule(await torchPython(), ['pytest', '-q', ...files]);

@@ -139,12 +139,13 @@ describe('the record of a site', () => {
     record.trained(6, { rows: 40, finished: true }, { train_loss: 2 });
     record.trained(7, { finished: true, idle: true }, {});
     for (const milliseconds of [9000, 120.4, 110]) record.took(milliseconds);
-    record.ended('cid', { dice: 0.5 }, []);
+    record.ended('cid', { metrics: { dice: 0.5 }, warnings: [], mismatch: 'It lacks a.' });
     await record.save();
     expect((await recordIn(folder, 'a1')).report).toEqual({
       roundMilliseconds: 120,
       rows: 40,
       endedAfter: 6,
+      mismatch: 'It lacks a.',
       metrics: { dice: 0.5, train_loss: 2 },
     });
     expect((await recordIn(folder, 'b2')).report).toEqual({});

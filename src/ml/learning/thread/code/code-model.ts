@@ -10,7 +10,7 @@ import type { Evaluation, ModelInit, Snapshot, TrainingSlot } from '../../types.
 import { BestWeights } from '../core/best-weights.ts';
 import type { Exchange, StepPolicy, Trainable } from '../core/trainable.ts';
 import type { CallCode } from './remote-code.ts';
-import { warningsOfResult } from './result-checks.ts';
+import { printedOf, warningsOfResult } from './result-checks.ts';
 import { type RoundFraming, roundFraming } from './round-frame.ts';
 import { RoundGuard } from './round-guard.ts';
 import { checkSameTensors } from './same-tensors.ts';
@@ -200,14 +200,17 @@ export class CodeModel implements Trainable {
 
   /** See the operation. @throws CodeFailedError, CodeGoneError */
   endRun(weights: Float32Array, age: number, isCommon: boolean): RunEnd {
-    const { metrics, otherMetrics, rank } = this.score(weights, isCommon ? age : undefined);
+    const evaluation = this.score(weights, isCommon ? age : undefined);
+    const { metrics, otherMetrics, rank } = evaluation;
     // The newest result was measured a moment ago.
     const now = isCommon && age < this.settledAge && rank !== undefined ? this.#evaluate(weights, age).rank : rank;
     const hasFirstWeights = this.#checksumOf(weights) === this.#firstChecksum;
     const best = this.init.spec.code?.best;
-    const warnings = warningsOfResult({ best, hasFirstWeights, first: this.baseline.rank, inItsRound: rank, now });
-    if (isCommon) this.#call('finish', this.#tensorsOf(weights), this.#roundOf(age));
-    return { metrics: { ...metrics, ...otherMetrics }, warnings };
+    const printed = printedOf(best, evaluation, this.baseline);
+    const mismatch = isCommon ? this.#call('finish', this.#tensorsOf(weights), this.#roundOf(age), printed) : undefined;
+    const ranks = { first: this.baseline.rank, inItsRound: rank, now: mismatch === undefined ? now : undefined };
+    const warnings = warningsOfResult({ best, hasFirstWeights, ...ranks });
+    return { metrics: { ...metrics, ...otherMetrics }, warnings, mismatch };
   }
 
   repartition(slot: TrainingSlot): void {

@@ -35,7 +35,7 @@ export function serveCode(code: TrainingCode): ServedCode {
   const remote: RemoteCode = {
     start: (slot) => code.start(slot),
     evaluate: (tensors, rounds) => code.evaluate(tensors, rounds),
-    finish: (tensors, round) => code.finish(tensors, round),
+    finish: (...given) => code.finish(...given),
     check: () => code.check(),
     async begin(...given) {
       round = code.train(...given);

@@ -1,5 +1,6 @@
 /** What a user should know about the result of a run, by the figures of this site. Pure. */
 import { type CodeBest, rankedMetricOf, rankOf } from '../../../../api/index.ts';
+import type { Printed } from '../../code-types.ts';
 
 /** Random augmentations move a metric a little. A change by this share of what was learned is more than that. */
 const NOISE = 0.2;
@@ -11,6 +12,21 @@ export interface RanksOfResult {
   readonly first: number | undefined;
   readonly inItsRound: number | undefined;
   readonly now: number | undefined;
+}
+
+interface Figures {
+  readonly loss: number;
+  readonly rank: number | undefined;
+}
+
+/** What the code is to reproduce with the pulled file. Undefined if the result has no such figure. */
+export function printedOf(best: CodeBest | undefined, result: Figures, first: Figures): Printed | undefined {
+  const figureOf = ({ loss, rank }: Figures): number | undefined => {
+    const figure = best?.metric === undefined ? loss : rank && rankOf(best, rank);
+    return Number.isNaN(figure) ? undefined : figure;
+  };
+  const figure = figureOf(result);
+  return figure === undefined ? undefined : { metric: best?.metric ?? 'loss', result: figure, first: figureOf(first) };
 }
 
 export function warningsOfResult({

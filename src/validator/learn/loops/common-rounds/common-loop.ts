@@ -11,7 +11,7 @@
 import { randomBytes } from 'node:crypto';
 import path from 'node:path';
 import { hasAdaptivePace, hasSecureSum, isOverconfident } from '../../../../api/index.ts';
-import { deepEqual } from '../../../../lib/base/index.ts';
+import { deepEqual, defined } from '../../../../lib/base/index.ts';
 import { type Disk, readIfThere, replaceFile } from '../../../../lib/disk/index.ts';
 import { sha256OfJson } from '../../../../ml/learning/index.ts';
 import type { TrainingModel } from '../../../../network/membership/index.ts';
@@ -116,7 +116,7 @@ export class CommonLoop implements TrainingLoop {
       const record = await this.#recordFor(group, { site, store, steps: rules.steps }, signal);
       const ofSession: SessionOptions = {
         ...{ ...options, ...waitsOf(spec), group, rules, site, store, shapes },
-        heading: { ...trains, group: group.id },
+        heading: { ...trains, group: group.id, ...defined({ adopted: learner.code?.method?.adopted }) },
         nonce: randomBytes(8).toString('hex'),
         secret: randomBytes(32),
         waitMilliseconds: spec.learning.waitMilliseconds,

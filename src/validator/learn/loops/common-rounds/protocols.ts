@@ -11,9 +11,10 @@ import { amount, digest } from './rules/state.ts';
 const callers = only(['validator', 'seat'], 'only validators take part in rounds');
 const v = z.literal(1);
 
-/** What the sender trains, and with whom. For `calibrating`, see Calibrating.marks. */
+/** What the sender trains, and with whom. For `adopted`, see CodeMethod. For `calibrating`, see Calibrating.marks. */
 const heading = z.object({
   ...{ spec: digest, tensors: digest, group: digest },
+  adopted: amount.exactOptional(),
   calibrating: z.string().max(MAX_ROUND_VOTERS).exactOptional(),
 });
 export type Heading = z.output<typeof heading>;

@@ -49,6 +49,8 @@ export class Session implements CommonRounds {
   readonly #calibrating: Calibrating;
   /** Voters that have the same spec, and other tensors. */
   readonly #misfits = new Set<string>();
+  /** Voters whose code has begun again with further tensors. The own code does too, if its present round changes them. */
+  readonly #adopters = new Set<string>();
   /** It stays fixed, or a member that never gets to train would keep the others from stopping. */
   #arrivalAge: number | undefined;
 
@@ -165,6 +167,10 @@ export class Session implements CommonRounds {
         throw new CodeFailedError(
           'The weights of the other validators cannot be used here. Let the code build the same model on all, with the same frozen tensors and strategy.',
         );
+      if (this.#adopters.size > 0 && !this.#member.wantsContribution)
+        throw new CodeFailedError(
+          'A frozen tensor has changed at another site, and not here. Name it in shared, so that all sites merge it from the start. The log of that site has its name.',
+        );
       this.#certify();
       if (this.isFinal && !wasFinal) onFinal();
       wasFinal = this.isFinal;
@@ -218,9 +224,11 @@ export class Session implements CommonRounds {
   #letterIn(peer: string, { heading: theirs, letter }: Mail): Letter | undefined {
     const { heading: ours, group } = this.#options;
     // Among owners, each checks its tensors against the agreement.
-    const isMisfit = theirs?.spec === ours.spec && theirs.tensors !== ours.tensors && group.ownSeats.length === 0;
-    if (isMisfit && voterOf(group, peer) !== undefined) this.#misfits.add(peer);
-    else if (theirs !== undefined) this.#misfits.delete(peer);
+    const isOfFleet = group.ownSeats.length === 0 && voterOf(group, peer) !== undefined;
+    const differs = isOfFleet && theirs?.spec === ours.spec && theirs.tensors !== ours.tensors;
+    const lead = (theirs?.adopted ?? 0) - (ours.adopted ?? 0);
+    if (theirs !== undefined) for (const peers of [this.#misfits, this.#adopters]) peers.delete(peer);
+    if (differs && lead >= 0) (lead > 0 ? this.#adopters : this.#misfits).add(peer);
     if (theirs?.group !== ours.group) return undefined;
     this.#calibrating.hear(peer, theirs.calibrating);
     return letter;

@@ -1,0 +1,117 @@
+"""Lets validators, which average only finite float32, merge tensors of any type. See docs/adr/0157-whole-state.md."""
+
+from collections.abc import Collection, Mapping
+from typing import Any
+
+import numpy as np
+from numpy.typing import NDArray
+
+from .errors import CodeError
+from .tensors import Weights
+
+MARKS = "murmuration.marks"
+"""The tensor with a row for each other one, in the order of their names. src/client/pull/code-marks.ts reads it."""
+
+_CHANGED, _OWN = 0, 1
+# So small that it adds nothing to the length of a change. The mean is still above 0 if a single site has set it.
+_MARK = np.float32(2**-10)
+# Rounding in a secure sum stays below this share of a value.
+_ROUNDING = 1e-5
+_MAX_EXACT_INTEGER = 2**24
+
+
+def shape_as_floats(shape: Collection[int], is_complex: bool) -> tuple[int, ...]:
+    return (*shape, 2) if is_complex else tuple(shape)
+
+
+def to_floats(tensor: NDArray[Any]) -> NDArray[Any]:
+    """Complex numbers get a last axis with their two parts."""
+    parts = np.stack([tensor.real, tensor.imag], -1) if tensor.dtype.kind == "c" else tensor
+    return np.asarray(parts, np.float32)
+
+
+def from_floats(mean: NDArray[Any], kind: str) -> NDArray[Any]:
+    """Rounds integers, and sets a flag that any site has set. `kind` is that of NumPy. Other types pass as they are."""
+    if mean.dtype.kind != "f" or kind == "f":
+        return mean
+    if kind == "c":
+        return np.asarray(mean[..., 0] + 1j * mean[..., 1])
+    return np.asarray(mean > _ROUNDING if kind == "b" else np.rint(mean).astype(np.int64))
+
+
+def own_names(weights: Weights) -> set[str]:
+    """Returns the constants for which each site has its own value. The pulled file lacks them."""
+    if MARKS not in weights:
+        return set()
+    marks = zip(_in_order(weights), weights[MARKS] > 0, strict=True)
+    return {name for name, row in marks if row[_OWN] and not row[_CHANGED]}
+
+
+def as_pulled(weights: Weights) -> Weights:
+    """Returns the tensors that `murmur pull` writes."""
+    left_out = {MARKS, *own_names(weights)}
+    return {name: tensor for name, tensor in weights.items() if name not in left_out}
+
+
+class Merging:
+    """Observes tensors that no optimizer trains. Each site keeps its own value of one, until any site has changed it.
+
+    So class weights stay those of their site, and the statistics of BatchNorm are averaged from the first round on.
+    """
+
+    def __init__(self, shapes: Mapping[str, tuple[int, ...]], observed: Weights, fix: str) -> None:
+        """`shapes` has all tensors as floats, and `observed` the first values of some. `fix` ends an error."""
+        self._first = {name: tensor.copy() for name, tensor in observed.items()}
+        self._rows = {name: at for at, name in enumerate(_in_order(shapes))}
+        self._marks = np.zeros((len(shapes), 2), bool)
+        self._common = {name: np.where(np.isfinite(one), one, 0) for name, one in _all_to_floats(observed).items()}
+        self._fix = fix
+        self.shapes = {**shapes, MARKS: self._marks.shape} if observed else dict(shapes)
+
+    def take(self, weights: Weights) -> Weights:
+        """Returns the values that the model is to get."""
+        if MARKS not in weights:
+            return weights
+        self._marks = weights[MARKS] > 0
+        constants = {name: one for name, one in self._first.items() if not self._marks[self._rows[name], _CHANGED]}
+        self._common = {name: weights[name].copy() for name in constants}
+        return {name: constants.get(name, one) for name, one in weights.items() if name != MARKS}
+
+    def give(self, tensors: Weights) -> Weights:
+        """Returns what is sent for the present tensors of the model."""
+        sent = _all_to_floats(tensors)
+        marks = self._marks.copy()
+        for name, first in self._first.items():
+            row, tensor = marks[self._rows[name]], tensors[name]
+            row[_CHANGED] |= not np.array_equal(tensor, first, equal_nan=True)
+            if not row[_CHANGED]:
+                row[_OWN] |= not (_fits_floats(first) and _is_near(sent[name], self._common[name]))
+                sent[name] = self._common[name]
+            elif not _fits_floats(tensor):
+                kind = "infinite or NaN" if tensor.dtype.kind in "fc" else f"beyond {_MAX_EXACT_INTEGER:,}"
+                raise CodeError(f"The tensor {name} changes, and has a number that is {kind}. {self._fix}")
+        return {**sent, MARKS: marks * _MARK} if self._first else sent
+
+    def own(self) -> Weights:
+        """Returns this site's values of the constants that the pulled file lacks."""
+        rows = ((name, self._marks[self._rows[name]]) for name in self._first)
+        return {name: self._first[name] for name, row in rows if row[_OWN] and not row[_CHANGED]}
+
+
+def _all_to_floats(tensors: Weights) -> Weights:
+    return {name: to_floats(tensor) for name, tensor in tensors.items()}
+
+
+def _in_order(names: Collection[str]) -> list[str]:
+    """As validators sort them."""
+    return sorted((name for name in names if name != MARKS), key=lambda name: name.encode("utf-16-be", "replace"))
+
+
+def _fits_floats(tensor: NDArray[Any]) -> bool:
+    if tensor.dtype.kind in "iu":
+        return bool((np.abs(tensor.astype(np.float64)) <= _MAX_EXACT_INTEGER).all())
+    return bool(np.isfinite(tensor).all())
+
+
+def _is_near(own: NDArray[Any], common: NDArray[Any]) -> bool:
+    return bool((np.abs(own - common) <= _ROUNDING * np.abs(own).max(initial=0)).all())
