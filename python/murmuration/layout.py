@@ -68,7 +68,8 @@ def adopt(changed: Collection[str], sizes: Mapping[str, int], layout: Layout, kn
     The second time it takes all that fit, since layers are often thawed one after another.
     """
     start = settings()
-    if known.is_fixed or start.privacy is not None or not start.common_rounds or not ranks_of_process().is_alone:
+    can_restart = is_in_pod() and start.common_rounds and ranks_of_process().is_alone
+    if known.is_fixed or start.privacy is not None or not can_restart:
         renew = " Then make a new Model, or agree on one." if known.is_fixed else ""
         raise CodeError(
             f"The tensor {min(changed)} was frozen, and has changed or become trainable, but it is not exchanged. "

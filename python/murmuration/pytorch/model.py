@@ -49,6 +49,7 @@ class TorchModel:
             raise CodeError("FSDP is not supported, since no rank has all weights. Use DistributedDataParallel.")
         self._model = model
         self._evaluate = evaluate
+        self._was_evaluated = False
         tensors, packed, counters = tensors_of(model), packed_ids(model), counter_ids(model)
         self._names = set(tensors)
         self._known = known_tensors()
@@ -119,7 +120,12 @@ class TorchModel:
 
     def set_weights(self, weights: Weights) -> None:
         with _as_in_training(self._model):
-            _copy_into(tensors_of(self._model), self._merging.take(weights))
+            tensors = tensors_of(self._model)
+            _copy_into(tensors, self._merging.take(weights))
+            # Some layers add an adapter to their base for an evaluation, and leave rounding errors there.
+            if self._was_evaluated:
+                self._watch.changed(tensors)
+            self._was_evaluated = False
 
     @contextlib.contextmanager
     def as_pulled(self, pulled: Weights) -> Iterator[Sequence[str]]:
@@ -133,6 +139,7 @@ class TorchModel:
 
     def evaluate(self) -> Any:
         model = self._model
+        self._was_evaluated = True
         with _keeping_modes(model), _keeping_generators(model), self._keeping_local_buffers(), torch.no_grad():
             model.eval()
             return self._evaluate()

@@ -73,14 +73,14 @@ def test_a_replaced_pod_goes_on_with_its_optimizer_and_its_epoch(validator: Scri
     ("optimizer", "callback", "said"),
     [
         ("use_ema=True, ema_overwrite_frequency=2", "", "With ema_overwrite_frequency"),
-        ("use_ema=True", "keras.callbacks.SwapEMAWeights(swap_on_epoch=True)", "remove swap_on_epoch"),
+        ("use_ema=True", "keras.callbacks.SwapEMAWeights(swap_on_epoch=True), ", "remove swap_on_epoch"),
     ],
 )
 def test_a_moving_average_that_replaces_merged_weights_is_refused(
     validator: ScriptedValidator, optimizer: str, callback: str, said: str
 ) -> None:
     use_keras(validator)
-    fit = FIT.replace("rows=40)", f"local_epochs=1), {callback}").replace("shuffle", "epochs=3, shuffle")
+    fit = FIT.replace("rows=40", "local_epochs=1").replace("callbacks=[", f"epochs=3, callbacks=[{callback}")
     result = begin(validator, MODEL.replace("SGD(0.1)", f"SGD(0.1, {optimizer})") + fit)
     first = result.weights
     for round in (1, 2):
@@ -107,6 +107,7 @@ def test_normalization_follows_the_weights_and_lora_sends_only_its_adapter(valid
     use_keras(validator)
     numbers = {"0.mean": [1000], "1.variance": [10_000], "3.kernel": [[1]], "4.bias": [0]}
     write_pulled(validator.folder, {name: np.array(one, np.float32) for name, one in numbers.items()})
+    del validator.environment["MURMURATION_URL"]
     validator.python("-c", NORMALIZED)
     assert validator.exit_code() == 0, validator.log
     assert "predicted [-1.0, 1.0]" in validator.log

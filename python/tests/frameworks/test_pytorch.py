@@ -1,11 +1,10 @@
 import re
 from pathlib import Path
 
+import murmuration
 import numpy as np
 import pytest
 from scripted_validator import SAMPLES, ScriptedValidator, write_pulled
-
-import murmuration
 
 torch = pytest.importorskip("torch")
 nn = torch.nn
@@ -108,7 +107,8 @@ def test_the_resnet_sample_learns_and_its_weights_load(validator: ScriptedValida
 
 def test_trainable_parameters_and_statistics_are_exchanged_once_as_float32() -> None:
     weights = wrap(mixed_model()).weights()
-    assert set(weights) == {"1.weight", "1.bias", "1.running_mean", "1.running_var", "3.weight", "3.bias", "4.bias"}
+    floats = {"1.weight", "1.bias", "1.running_mean", "1.running_var", "3.weight", "3.bias", "4.bias"}
+    assert set(weights) == {*floats, "mask", "murmuration.marks"}
     assert {tensor.dtype for tensor in weights.values()} == {np.dtype(np.float32)}
 
 
@@ -132,11 +132,11 @@ def test_an_evaluation_keeps_modes_generators_and_counters() -> None:
     assert model[1].num_batches_tracked == 0
 
 
-def test_a_parameter_that_is_unfrozen_later_is_refused() -> None:
+def test_a_parameter_that_is_unfrozen_later_is_named_where_the_script_cannot_start_again() -> None:
     model = mixed_model()
     wrapped = wrap(model)
     model[0].requires_grad_(True)
-    with pytest.raises(murmuration.CodeError, match=r"0\.weight became trainable"):
+    with pytest.raises(murmuration.CodeError, match=r"0\.bias was frozen.*shared=\[.0\.\*.\]"):
         wrapped.weights()
 
 
