@@ -36,6 +36,12 @@ export const lightningPython = (): Promise<string> => installed('python.sh', 'li
 /** The path of a Python with NVFlare. */
 export const nvflarePython = (): Promise<string> => installed('python.sh', 'nvflare');
 
+/** The path of a Python with TensorBoard and MLflow. */
+export const trackersPython = (): Promise<string> => installed('python.sh', 'trackers');
+
+/** The path of a Python with the clients of Triton and KServe. */
+export const inferenceClientsPython = (): Promise<string> => installed('python.sh', 'inference-clients');
+
 /** The path of a Python with Keras and JAX. */
 export const kerasPython = (): Promise<string> => installed('python-runtimes.sh');
 
@@ -46,4 +52,14 @@ export async function runModule(python: string, args: readonly string[], env: No
     throw new Error(`${cause.message}\n${cause.stdout ?? ''}`);
   });
   return stdout;
+}
+
+/** Runs a script of this folder, and returns what it has printed. */
+export async function runFile(
+  python: string,
+  name: string,
+  args: readonly string[],
+  env: NodeJS.ProcessEnv = {},
+): Promise<string> {
+  return (await run(python, [join(import.meta.dirname, name), ...args], { env: { ...process.env, ...env } })).stdout;
 }

@@ -48,7 +48,8 @@ export function bodyText(sent: Buffer, headers: IncomingHttpHeaders, maxBytes: n
   return text;
 }
 
-function decompressed(sent: Buffer, header: string, maxBytes: number): Buffer {
+/** @throws Error with the `statusCode` of the answer */
+export function decompressed(sent: Buffer, header: string, maxBytes: number): Buffer {
   const coding = header.toLowerCase().replace(/^x-/, '');
   if (coding === '' || coding === 'identity') return sent;
   const decompress = CODINGS.get(coding);

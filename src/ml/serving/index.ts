@@ -1,10 +1,12 @@
-// Answers requests for predictions with TensorFlow Serving's REST API and OpenAI's: chooses the version, loads it, checks the API key,
-// signs answers, and forwards what this validator cannot answer. Versions, bases, learners and neighbours are passed in. Other modules import only this file.
+// Answers requests for predictions with TensorFlow Serving's REST API, the Open Inference Protocol and OpenAI's API: chooses the version,
+// loads it, checks the API key, signs answers, and forwards what this validator cannot answer.
+// Versions, bases, learners and neighbours are passed in. Other modules import only this file.
 export { checkApiKey, requireApiKeys } from './api-key.ts';
 export { admitOrigin, answerPreflights, namesOrigin } from './browsers.ts';
 export { Demand } from './demand.ts';
 export { Drain } from './drain.ts';
 export { ModelServer } from './model-server.ts';
+export { serveOpenInference } from './open-inference/routes.ts';
 export { type OpenAiRoutesOptions, serveOpenAi } from './openai/routes.ts';
 export { useOf } from './pretrained/pretrained-weights.ts';
 export type { Sign } from './receipts/answer-twice.ts';

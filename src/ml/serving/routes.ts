@@ -34,7 +34,7 @@ type Request = FastifyRequest<{
   Querystring: { mapping?: unknown };
 }>;
 
-const mappingChoiceOf = ({ query: { mapping } }: Request): string | undefined =>
+export const mappingChoiceOf = ({ query: { mapping } }: Request): string | undefined =>
   mapping === undefined ? undefined : String(mapping);
 
 export const noSuchModel = (name: string): string =>
@@ -141,6 +141,10 @@ export function prepareScope(http: FastifyInstance, drain: RoutesOptions['drain'
     { parseAs: 'buffer' },
     async ({ headers, routeOptions }: FastifyRequest, body: Buffer) => bodyText(body, headers, routeOptions.bodyLimit),
   );
+  countForDrain(http, drain);
+}
+
+export function countForDrain(http: FastifyInstance, drain: RoutesOptions['drain']): void {
   http.addHook('onRequest', (_request, reply, done) => {
     reply.raw.once('close', drain.begin());
     done();
@@ -179,7 +183,7 @@ export function closeSignalOf({ raw }: FastifyReply): AbortSignal {
 }
 
 /** Only for a pretrained model. Others answer too quickly to be cancelled. */
-const signalFor = ({ spec }: CharterModel, reply: FastifyReply): AbortSignal | undefined =>
+export const signalFor = ({ spec }: CharterModel, reply: FastifyReply): AbortSignal | undefined =>
   spec.architecture.pretrained && closeSignalOf(reply);
 
 function targetOf({ params: { name, call = '' } }: Request): {

@@ -66,6 +66,7 @@ export function buildHttp(components: HttpComponents): Server {
     neighbours,
   });
   const http = createHttp({
+    release: options.release,
     metrics: metrics.registry,
     refresh: () => {
       refreshMetrics(metrics, facts, replicas, { store, swarm }, roster.others());

@@ -10,6 +10,7 @@ import {
   openAiModelOf,
   requireApiKeys,
   serveOpenAi,
+  serveOpenInference,
   servePredictions,
 } from '../../ml/serving/index.ts';
 import { createServer, refuse } from '../json-server.ts';
@@ -18,6 +19,7 @@ import type { Catalog } from '../serving/catalog.ts';
 import { closeRoutes, isForwarded, ONLY_FORWARDED, openRoutes } from './access.ts';
 
 export interface HttpOptions {
+  readonly release?: string | undefined;
   readonly metrics: Registry;
   /** Called before metrics are read, to update gauges. */
   readonly refresh: () => void;
@@ -37,8 +39,8 @@ const CertificateQuery = z.object({ version: z.string().max(128).optional() });
 
 /**
  * Health, metrics, status, search and serving of one validator.
- * Prediction follows TensorFlow Serving's REST API: `GET /v1/models/<name>`, `POST /v1/models/<name>:predict`. Embeddings and
- * completions follow OpenAI's API.
+ * Prediction follows TensorFlow Serving's REST API: `GET /v1/models/<name>`, `POST /v1/models/<name>:predict`, and the Open
+ * Inference Protocol. Embeddings and completions follow OpenAI's API.
  */
 export function createHttp(options: HttpOptions): FastifyInstance {
   const http = createServer();
@@ -53,6 +55,11 @@ export function createHttp(options: HttpOptions): FastifyInstance {
     // It has the figures that /metrics has.
     serveHistory(open, options.history);
     servePredictions(open, options.serving);
+    serveOpenInference(open, {
+      ...options.serving,
+      release: options.release,
+      isReady: () => options.notReady() === undefined,
+    });
     serveOpenAi(open, options.serving);
   });
   return http;

@@ -33,6 +33,10 @@ export const SERVERS = {
       ...['GET /v1/models/:name', 'GET /v1/models/:name/metadata', 'GET /v1/models/:name/history'],
       ...['GET /v1/models/:name/versions/:version', 'GET /v1/models/:name/versions/:version/metadata'],
       ...posted('PUT,PATCH,DELETE,OPTIONS', '/v1/models/:call', '/v1/models/:name/versions/:call'),
+      ...['GET /v2', 'GET /v2/health/live', 'GET /v2/health/ready'],
+      ...['/v2/models/:name', '/v2/models/:name/versions/:version'].flatMap((path) => [
+        ...[`GET ${path}`, `GET ${path}/ready`, `POST ${path}/infer`],
+      ]),
       ...posted(
         'GET,PUT,PATCH,DELETE,OPTIONS',
         ...['/v1/embeddings', '/v1/completions', '/v1/chat/completions', '/v1/rerank', '/v1/responses'],

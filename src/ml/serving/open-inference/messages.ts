@@ -1,0 +1,116 @@
+/** Translates between the Open Inference Protocol and the bodies of TensorFlow Serving's API, which validators answer and forward. Pure. */
+import { z } from 'zod';
+import { errorMessage } from '../../../lib/base/index.ts';
+import { littleEndian } from '../../../lib/codec/index.ts';
+import { BadInputError } from '../../data/index.ts';
+import { inputSchema, tensorsIn } from './tensors.ts';
+
+/** The name of the only output. */
+const OUTPUT = 'outputs';
+const MAX_INPUTS = 100_000;
+
+const outputSchema = z.object({
+  name: z.literal(OUTPUT, `the only output is "${OUTPUT}"`),
+  parameters: z
+    .object({
+      binary_data: z.boolean().optional(),
+      classification: z.literal(0, 'ask for the probabilities instead').optional(),
+    })
+    .nullish(),
+});
+const requestSchema = z.object({
+  id: z.string().max(1024).nullish(),
+  parameters: z.object({ binary_data_output: z.boolean().optional(), allow_unknown: z.boolean().optional() }).nullish(),
+  inputs: z.array(inputSchema).min(1).max(MAX_INPUTS),
+  outputs: z.array(outputSchema).max(1).nullish(),
+});
+
+export interface Inference {
+  readonly id: string | undefined;
+  readonly wantsBinary: boolean;
+  /** For `:predict`. */
+  readonly body: string;
+}
+
+/** @param jsonBytes the header Inference-Header-Content-Length, if binary tensors follow the JSON @throws BadInputError */
+export function inferenceIn(bytes: Buffer, jsonBytes: string | undefined): Inference {
+  const length = jsonBytes === undefined ? bytes.length : Number(jsonBytes);
+  if (!Number.isInteger(length) || length < 0 || length > bytes.length)
+    throw new BadInputError('Inference-Header-Content-Length must be the number of bytes of the JSON in the body.');
+  const { data, error } = requestSchema.safeParse(jsonIn(bytes.subarray(0, length)));
+  if (data === undefined) {
+    const [issue] = error.issues;
+    throw new BadInputError(`The request is invalid at ${issue?.path.join('.') || 'its top'}: ${issue?.message}.`);
+  }
+  const { id, parameters, inputs, outputs } = data;
+  return {
+    id: id ?? undefined,
+    wantsBinary: outputs?.[0]?.parameters?.binary_data ?? parameters?.binary_data_output ?? false,
+    body: JSON.stringify({
+      inputs: tensorsIn(inputs, bytes.subarray(length)),
+      allow_unknown: parameters?.allow_unknown,
+    }),
+  };
+}
+
+function jsonIn(bytes: Buffer): unknown {
+  try {
+    return JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
+  } catch (error) {
+    throw new BadInputError(`The request is not valid JSON in UTF-8 (${errorMessage(error)}).`);
+  }
+}
+
+const predictedSchema = z.looseObject({
+  outputs: z.array(z.array(z.number())),
+  model_version: z.string(),
+  version: z.unknown(),
+});
+
+/** @param predicted the answer to `:predict` @returns the JSON, and the bytes that follow it */
+export function responseOf(
+  model: string,
+  { id, wantsBinary }: Inference,
+  predicted: string,
+): { readonly json: Buffer; readonly binary?: Uint8Array } {
+  const { outputs, model_version, version: _, ...more } = predictedSchema.parse(JSON.parse(predicted));
+  const data = outputs.flat();
+  const binary = wantsBinary ? littleEndian(Float32Array.from(data)) : undefined;
+  const output = {
+    ...{ name: OUTPUT, datatype: 'FP32', shape: [outputs.length, outputs[0]?.length ?? 0] },
+    ...(binary === undefined ? { data } : { parameters: { binary_data_size: binary.length } }),
+  };
+  // The protocol allows no lists there.
+  const parameters = Object.fromEntries(
+    Object.entries(more).map(([name, value]) => [name, typeof value === 'object' ? JSON.stringify(value) : value]),
+  );
+  const json = Buffer.from(JSON.stringify({ model_name: model, model_version, id, parameters, outputs: [output] }));
+  return { json, ...(binary && { binary }) };
+}
+
+const DATATYPES = { DT_FLOAT: 'FP32', DT_BOOL: 'BOOL', DT_STRING: 'BYTES' } as const;
+
+const tensors = z.record(
+  z.string(),
+  z.object({
+    dtype: z.enum(['DT_FLOAT', 'DT_BOOL', 'DT_STRING']),
+    tensor_shape: z.object({ dim: z.array(z.object({ size: z.string() })) }),
+  }),
+);
+const signature = z.object({ serving_default: z.object({ inputs: tensors, outputs: tensors }).optional() });
+const metadataSchema = z.object({
+  model_version: z.string(),
+  metadata: z.object({ signature_def: z.object({ signature_def: signature }) }),
+});
+
+/** @param shown the answer to `/metadata`. A model that takes no tensors has neither inputs nor outputs */
+export function modelMetadataOf(name: string, shown: string): object {
+  const { model_version, metadata } = metadataSchema.parse(JSON.parse(shown));
+  const { inputs = {}, outputs = {} } = metadata.signature_def.signature_def.serving_default ?? {};
+  const listed = (all: z.output<typeof tensors>) =>
+    Object.entries(all).map(([name, { dtype, tensor_shape }]) => ({
+      ...{ name, datatype: DATATYPES[dtype] },
+      shape: tensor_shape.dim.map(({ size }) => Number(size)),
+    }));
+  return { name, versions: [model_version], platform: 'murmuration', inputs: listed(inputs), outputs: listed(outputs) };
+}
