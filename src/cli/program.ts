@@ -19,6 +19,7 @@ import { addCheckGpu, addCluster, addCode, addOperator, addSigner, addValidator 
 import { addChat, addEmbed } from './program/pretrained-commands.ts';
 import { addProvenance } from './program/result-commands.ts';
 import { addCompletion } from './program/shell-commands.ts';
+import { addSimulate } from './program/simulate-command.ts';
 import { addStake } from './program/stake-commands.ts';
 import { addOwnData, addTrain } from './program/train-commands.ts';
 import { addUpgrade } from './program/upgrade-commands.ts';
@@ -28,7 +29,7 @@ import { addWorker } from './program/worker-commands.ts';
 
 /** The commands, under their headings in --help. */
 const COMMANDS: Readonly<Record<string, readonly ((program: Command, io: Io) => void)[]>> = {
-  'Train a model:': [addTrain, addData, addOwnData, addPlot],
+  'Train a model:': [addTrain, addSimulate, addData, addOwnData, addPlot],
   'Use a model:': [addPredict, addChat, addEmbed, addEvaluate, addPull, addSearch],
   'Choose the version that answers:': [addVersions, addRollback, addPromote],
   'Train with others:': [addNetwork, addWorker, addUser, addEvidence],

@@ -109,6 +109,7 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     // The features.
     'backup',
     'code',
+    'simulation',
     'estimate',
     'pipeline',
     'privacy',
@@ -151,6 +152,7 @@ const otherEntries = [
   ownUser,
   'src/api/pod-layout.ts',
   'src/api/listen-address.ts',
+  'src/validator/simulation/index.ts',
   reputation,
   privacyBudget,
   compute,

@@ -66,6 +66,13 @@ export const shownSite = z.object({
 });
 export type ShownSite = z.output<typeof shownSite>;
 
+const DIGITS = 6;
+
+export function showSite(name: string, { metrics, ...told }: SiteReport): ShownSite {
+  const texts = Object.entries(metrics ?? {}).map(([key, value]) => [key, String(Number(value.toPrecision(DIGITS)))]);
+  return { name, ...told, ...(texts.length > 0 && { metrics: Object.fromEntries(texts) }) };
+}
+
 /** Whether the path of an output file stays within its folder, on any operating system. */
 export const isOutputPath = (path: string): boolean =>
   !/[\\\p{Cc}]|^[A-Za-z]:/u.test(path) && path.split('/').every((part) => !['', '.', '..'].includes(part));

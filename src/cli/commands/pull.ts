@@ -7,7 +7,7 @@ import { listFleets } from '../../client/cluster/list.ts';
 import { checkNotLost } from '../../client/cluster/lost-version.ts';
 import { type MappingChoice, mappingNote, ownMappingOf } from '../../client/cluster/own-mapping.ts';
 import { wake } from '../../client/cluster/wake.ts';
-import { failed } from '../../client/errors.ts';
+import { failed, usageError } from '../../client/errors.ts';
 import { bytes, count } from '../../client/numbers.ts';
 import { signersText } from '../../client/pull/check-certificate.ts';
 import { parseVersion } from '../../client/pull/choose-version.ts';
@@ -15,10 +15,13 @@ import { chooseFormat, type Format, mainFileOf } from '../../client/pull/formats
 import { MAPPING_FILE } from '../../client/pull/own-files.ts';
 import { type Pulled, targetFolder } from '../../client/pull/pull-version.ts';
 import { given, quoted } from '../../client/repeated-flags.ts';
+import { pullCurves } from '../curves/pull-curves.ts';
+import { checkTrackers, type Tracker, writeCurves } from '../curves/trackers.ts';
 import type { ClusterFlags, OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { baseSteps, pullSteps } from '../pull/steps.ts';
 import { printJson } from '../render/json.ts';
+import { findPython } from '../train/code/python.ts';
 import { runSteps } from '../up/show-steps.ts';
 import { candidateOf } from '../versions/stored.ts';
 
@@ -31,6 +34,8 @@ export interface PullFlags extends ClusterFlags, OutputFlags, MappingChoice {
   readonly format?: Format;
   readonly merge?: boolean;
   readonly authority?: string;
+  readonly curves?: readonly Tracker[];
+  readonly python?: string;
   /** Release of this program. */
   readonly release: string;
 }
@@ -47,7 +52,11 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
   const version = flags.version === undefined ? undefined : parseVersion(flags.version);
   const shown = flags.out ?? (await defaultFolder(model, io.folder));
   const target = await targetFolder(shown, io.folder);
-  const { pulled, code } = await withConnection(flags, io, async (connection) => {
+  if (flags.python !== undefined && flags.curves === undefined)
+    throw usageError('--python is only for --curves.', 'Leave it out.');
+  const python = flags.curves && (await findPython(flags.python, io));
+  if (python !== undefined) await checkTrackers(python, flags.curves, io);
+  const { pulled, code, measured } = await withConnection(flags, io, async (connection) => {
     const listed = await listFleets(connection.client, connection.namespace, io.signal);
     const chosen = chooseModel(listed, model, connection);
     const [spec, { status }] = [specOf(chosen), chosen];
@@ -56,8 +65,8 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
     if (!isOnlyBase && status?.version === undefined) checkNotLost(chosen, 'Replicated');
     const own =
       format === 'transformers' || flags.merge === true ? undefined : ownMappingOf(chosen, listed.nodes, flags);
-    // Servers have only the version that they serve.
-    const isServedOne = flags.version === undefined && isTrue(chosen, 'Serving');
+    // Servers have only the version that they serve, and no curves.
+    const isServedOne = flags.version === undefined && flags.curves === undefined && isTrue(chosen, 'Serving');
     const awake = isServedOne ? chosen : await wake(connection, chosen, 'all', io);
     const pullOptions = { ...target, model, version, format, authority, release, own };
     const stepsOf: typeof pullSteps = format === 'transformers' ? baseSteps : pullSteps;
@@ -68,7 +77,11 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
       : stepsOf(pullOptions, context, spec.code !== undefined);
     try {
       await runSteps(run.steps, io, (reason) => abort.abort(reason));
-      return { pulled: withOutputsWarning(await run.outcome(), awake), code: spec.code && (status?.code ?? {}) };
+      return {
+        pulled: withOutputsWarning(await run.outcome(), awake),
+        code: spec.code && (status?.code ?? {}),
+        measured: flags.curves && (await pullCurves(connection, awake, io)),
+      };
     } catch (error) {
       if (!io.signal.aborted && !isOnlyBase && version === undefined) checkNotLost(awake, 'Replicated');
       if (!io.signal.aborted) throw toCommandError(error, connection);
@@ -85,7 +98,9 @@ export async function pull(flags: PullFlags, io: Io): Promise<void> {
       throw failed('Interrupted. The chunks downloaded so far are kept.', `Continue with: ${command}`);
     }
   });
-  for (const warning of pulled.warnings) io.err.write(`Warning: ${warning}\n`);
+  for (const warning of [...pulled.warnings, ...(measured?.warnings ?? [])]) io.err.write(`Warning: ${warning}\n`);
+  const curves = { name: model, out: target.out, curves: measured?.curves ?? {} };
+  for (const line of python === undefined ? [] : await writeCurves(python, flags.curves, curves, io)) io.note(line);
   if (flags.output === 'json') printJson(io.out, 'Pulled', pulled);
   else io.out.write(`${pulledText(pulled, shown, code).join('\n')}\n`);
 }

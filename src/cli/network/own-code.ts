@@ -1,24 +1,15 @@
 /** Derives a joint Model from an owner's script or Flower app, and checks code against one. Nothing leaves this machine. */
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import {
-  API_VERSION,
-  CODE_VARIABLES,
-  completeSpec,
-  ModelSpec,
-  TrainingSpec,
-  tensorsDifference,
-  WrittenSpec,
-  weightsIn,
-} from '../../api/index.ts';
-import { pythonPackageFolder } from '../../client/code/index.ts';
+import { API_VERSION, ModelSpec, tensorsDifference, weightsIn } from '../../api/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { plural } from '../../client/numbers.ts';
 import { defined } from '../../lib/base/index.ts';
 import { CodeFailedError } from '../../ml/learning/index.ts';
 import { type AgreedModel, fromAgreed, printable } from '../../network/joint/index.ts';
 import type { Io } from '../io.ts';
+import { localSpecOf, localVariables } from '../train/code/local-run.ts';
 import { type CodeFlags, codeNameOf, learningOf, withScoreAsBest } from '../train/code/new-model.ts';
 import { firstSiteConfig } from '../train/code/node-config.ts';
 import { flagOfPrivacy, roundsOfBudget } from '../train/code/privacy.ts';
@@ -94,36 +85,19 @@ async function startHere(found: CodeSource, flags: OwnCodeFlags, io: Io, countsR
   const source = await withRoot(found, { given: flags.root, workingFolder: io.folder });
   const python = await findPython(flags.python, io);
   const { startOnce } = await import('../../validator/index.ts');
-  const { config, rounds, loss, best, ignoreStrategy, secureSum } = flags;
-  const nodeConfig = flags.nodeConfig && [{ config: firstSiteConfig(flags.nodeConfig) }];
-  const code = { runtime: 'local', ...defined({ config, nodeConfig, rounds, loss, best, ignoreStrategy }) };
-  const written = {
-    code,
-    learning: defined({
-      ...learningOf(flags),
-      ...(flags.commonRounds === false ? { strategy: 'gossip' } : { commonRounds: {} }),
-      secureSum,
-    }),
-  };
-  const parsed = WrittenSpec.safeParse(written);
-  if (!parsed.success)
-    throw usageError(`The Model would be invalid: ${parsed.error.issues[0]?.message}`, 'Correct the flags.');
-  const spec = { ...TrainingSpec.parse(completeSpec(parsed.data)), code };
+  const spec = localSpecOf({
+    ...flags,
+    nodeConfig: flags.nodeConfig && [{ config: firstSiteConfig(flags.nodeConfig) }],
+  });
   const folder = await mkdtemp(join(tmpdir(), 'murmuration-'));
   const output: string[] = [];
-  const run: Parameters<typeof startOnce>[1] = async ({ url, token }, signal) => {
-    const tokenFile = join(folder, 'token');
-    await writeFile(tokenFile, token);
-    // With a secret, the code builds its model as it will in a pod.
-    await writeFile(join(folder, 'seed'), token);
-    const connection = { [CODE_VARIABLES.url]: url, [CODE_VARIABLES.tokenFile]: tokenFile };
+  const run: Parameters<typeof startOnce>[1] = async (access, signal) => {
     const end = await tryTool([python, '-m', 'murmuration', 'run', source.entry], {
       folder: source.folder,
       env: {
         ...io.env,
-        ...connection,
+        ...(await localVariables(folder, access)),
         ...(countsRounds && { MURMURATION_COUNTS_ROUNDS: '1' }),
-        PYTHONPATH: pythonPackageFolder(),
         PYTHONDONTWRITEBYTECODE: '1',
       },
       signal: AbortSignal.any([signal, io.signal]),

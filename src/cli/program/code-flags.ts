@@ -48,21 +48,39 @@ export const withPlaces = (command: Command): Command =>
     .option('--node-config <[node:]name=value>', 'a setting of one validator, or of all; repeatable', readNodeSetting)
     .option('--root <folder>', 'the folder above a script that is sent (default: that with its packages)');
 
+/** Adds the flags that say how code is run, with or without a cluster. */
+export const withRun = (command: Command): Command =>
+  withPrivacy(withPlaces(withBest(command.optionsGroup('Your own code:'))))
+    .option('--rounds <count>', 'rounds to train (default: as many as the code asks for)', readCount)
+    .option('--config <name=value>', "a setting for the code, or of a Flower app's run config; repeatable", readSetting)
+    .option('--local-steps <count>', 'steps of the optimizer in one round of a script', readCount)
+    .option('--processes <count>', 'run a script with torchrun, as so many ranks for each validator', readCount)
+    .option('--loss <metric>', 'which metric of the code is its loss, if that is not clear from the names')
+    .option('--ignore-strategy', 'average the weights of a Flower app whose strategy aggregates in its own way');
+
+/** Adds `--curves`, which is repeatable. */
+export const withCurves = (command: Command): Command =>
+  command.option(
+    '--curves <tracker>',
+    'also write the learning curves for tensorboard or mlflow; repeatable',
+    readTracker,
+  );
+
+function readTracker(text: string, earlier: readonly string[] = []): readonly string[] {
+  const tracker = text.toLowerCase();
+  if (!['tensorboard', 'mlflow'].includes(tracker)) throw new InvalidArgumentError('Write tensorboard or mlflow.');
+  return [...new Set([...earlier, tracker])];
+}
+
 /** Adds the flags of CodeFlags. */
 export const withCode = (command: Command): Command =>
-  withPrivacy(withPlaces(withBest(command.optionsGroup('Your own code:'))))
+  withRun(command)
     .addOption(
       new Option('--validators <count>', 'try the code with so many sites, in a cluster that murmur has created')
         .argParser(readCount)
         .conflicts('network'),
     )
-    .option('--rounds <count>', 'rounds to train (default: as many as the code asks for)', readCount)
-    .option('--config <name=value>', "a setting for the code, or of a Flower app's run config; repeatable", readSetting)
-    .option('--local-steps <count>', 'steps of the optimizer in one round of a script', readCount)
-    .option('--processes <count>', 'run a script with torchrun, as so many ranks for each validator', readCount)
     .option('--round-timeout <duration>', 'how long one round or evaluation may take (default: 30 min)', readDuration)
-    .option('--loss <metric>', 'which metric of the code is its loss, if that is not clear from the names')
-    .option('--ignore-strategy', 'average the weights of a Flower app whose strategy aggregates in its own way')
     .option('--no-common-rounds', 'in a new Model, each validator decides alone which weights it merges')
     .option('--runtime <name>', 'runtime of the fleet (default: the only one with allowCode)')
     .option(

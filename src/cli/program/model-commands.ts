@@ -4,6 +4,7 @@ import { releaseVersion } from '../../client/folders.ts';
 import { readCount, readNames, withApiKey, withCluster, withExamples, withOutput } from '../flags.ts';
 import type { Io } from '../io.ts';
 import { plotFormats } from '../plot/formats.ts';
+import { withCurves } from './code-flags.ts';
 import { withMapping, withMappingChoice } from './mapping-flags.ts';
 import { withGroupAndTime, withReading, withWords } from './reading-flags.ts';
 
@@ -215,6 +216,7 @@ export function addPull(program: Command, io: Io): void {
       new Option('--merge', 'add a LoRA adapter to its base, and save the result for transformers').conflicts('format'),
     )
     .option('--authority <peer id>', 'expected signer of the charter (default: the authority recorded in the cluster)');
+  withCurves(pull).option('--python <program>', 'Python that writes the curves (default: the active one)');
   withExamples(withOutput(withCluster(withMappingChoice(pull))), [
     ['murmur pull digits', 'save the version that answers predictions in ./digits'],
     ['murmur pull digits --format onnx', 'the same version as ./digits/model.onnx'],

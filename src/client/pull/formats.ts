@@ -13,12 +13,11 @@ import {
   peftFiles,
   pulledField,
 } from '../../ml/learning/index.ts';
-import { encodeSafetensors } from '../../ml/pretrained/index.ts';
 import { assemble } from '../../network/chunks/index.ts';
 import { failed, usageError } from '../errors.ts';
-import { adapterFiles, adapterOf } from './code-adapter.ts';
-import { commonTensors } from './code-marks.ts';
-import { type CodeDescription, type Described, isOfCode } from './describe-version.ts';
+import { adapterOf } from './code-adapter.ts';
+import { CODE_WEIGHTS_FILE, codeFiles } from './code-files.ts';
+import { type Described, isOfCode } from './describe-version.ts';
 import { type PulledFile, readChunk, Shards } from './folder.ts';
 import { classNamesOf, json, type PulledVersion } from './model-files.ts';
 
@@ -48,15 +47,9 @@ export const FORMATS = {
 export type Format = keyof typeof FORMATS;
 
 const WEIGHTS_OF_CODE = {
-  file: 'model.safetensors',
+  file: CODE_WEIGHTS_FILE,
   usage: (path: string) => `murmuration.load(model, '${path}')   for PyTorch, or safetensors.numpy.load_file`,
 } as const;
-
-/** With this metadata, `murmuration.load` refuses a model whose frozen tensors are not those of the training, and adds local ones. */
-const metadataOf = ({ code }: CodeDescription, hasOwn: boolean): Readonly<Record<string, string>> => ({
-  ...('frozen' in code && typeof code.frozen === 'string' && { frozen: code.frozen }),
-  ...((hasOwn || 'hasLocal' in code) && { local: 'true' }),
-});
 
 /** The file that a library opens, and how. */
 export const mainFileOf = (format: Format, isCode: boolean) =>
@@ -124,14 +117,7 @@ export interface Exported extends Pick<PulledVersion, 'manifest' | 'description'
 export async function formatFiles(format: Format, pulled: Exported, folder: string): Promise<readonly PulledFile[]> {
   const { manifest, description, model, version, release } = pulled;
   const readTensors = () => assemble(manifest, (_, chunk) => readChunk(folder, manifest, chunk));
-  if (isOfCode(description)) {
-    const [{ tensors, hasOwn }, adapter] = [commonTensors(await readTensors()), adapterOf(description)];
-    const weights = {
-      name: WEIGHTS_OF_CODE.file,
-      content: encodeSafetensors(tensors, metadataOf(description, hasOwn)),
-    };
-    return [...(adapter === undefined ? [] : adapterFiles(adapter, tensors)), weights];
-  }
+  if (isOfCode(description)) return codeFiles(await readTensors(), description);
   if (format === 'tfjs') return tfjsFiles(pulled, description);
   const tensors = await readTensors();
   const metadata = { version, task: description.task, classes: JSON.stringify(classNamesOf(description)) };

@@ -1,9 +1,6 @@
 /** What the code of each validator has told of the present run. Pure. */
-import { MAX_LEFT_OUT, type ShownSite, type SiteReport } from '../../api/index.ts';
-import { defined } from '../../lib/base/index.ts';
+import { MAX_LEFT_OUT, type ShownSite, showSite } from '../../api/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
-
-const DIGITS = 6;
 
 /**
  * @param kept those of the status. They stay while a validator is silent, and after the run, of which validators then tell nothing.
@@ -14,7 +11,7 @@ export function shownSites(
   kept: readonly ShownSite[],
   validators: readonly string[],
 ): ShownSite[] {
-  const told = reports.flatMap(({ node, report }) => (report.site === undefined ? [] : [shown(node, report.site)]));
+  const told = reports.flatMap(({ node, report }) => (report.site === undefined ? [] : [showSite(node, report.site)]));
   const silent = kept.filter(({ name }) => validators.includes(name) && !told.some((one) => one.name === name));
   return [...told, ...silent]
     .filter((site) => Object.keys(site).length > 1)
@@ -26,8 +23,3 @@ export function shownSites(
 const urgencyOf = ({ mismatch, warnings }: ShownSite): number => (mismatch ? 2 : Number(warnings !== undefined));
 
 const byName = (a: ShownSite, b: ShownSite): number => a.name.localeCompare(b.name, 'en', { numeric: true });
-
-function shown(name: string, { metrics, ...told }: SiteReport): ShownSite {
-  const texts = Object.entries(metrics ?? {}).map(([key, value]) => [key, String(Number(value.toPrecision(DIGITS)))]);
-  return { name, ...told, ...defined({ metrics: texts.length > 0 ? Object.fromEntries(texts) : undefined }) };
-}

@@ -13,7 +13,7 @@ export interface StudyOptions {
 
 type Named = { Params: { name: string } };
 
-/** What only the report of a study needs: `GET /v1/models/<name>/rounds` and `/alone`. */
+/** What the report of a study and the curves of `pull` need: `GET /v1/models/<name>/rounds` and `/alone`. */
 export function serveStudy(http: FastifyInstance, { charter, tasks, histories }: StudyOptions): void {
   const modelNamed = (name: string) => charter()?.models.find((one) => one.name === name);
   http.get<Named>('/v1/models/:name/rounds', async ({ params: { name } }, reply) => {

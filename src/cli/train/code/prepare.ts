@@ -32,21 +32,7 @@ export async function prepareCode(
   flags: CodeFlags,
   io: Io,
 ): Promise<PreparedCode> {
-  const archive = await runStep(
-    'folder',
-    io,
-    () => packCode(source.folder),
-    (packed) => `${plural(packed.files.length, 'file')}, ${bytes(packed.bytes.length)}, from ${source.folder}`,
-  );
-  for (const { path, why } of archive.leftOut.slice(0, MAX_SHOWN_PATHS))
-    detail('left out', printable(`${path}: ${why}`), io);
-  if (archive.leftOut.length > MAX_SHOWN_PATHS)
-    detail('left out', plural(archive.leftOut.length - MAX_SHOWN_PATHS, 'more path'), io);
-  if (source.kind === 'script' && !archive.files.includes(posix.normalize(source.entry)))
-    throw usageError(
-      `${source.file} is itself left out of what is sent.`,
-      'Copy it to an ordinary file that is neither hidden nor ignored.',
-    );
+  const archive = await packFolder(source, io);
   let weights: number | undefined;
   if (python !== undefined) {
     const checked = await runStep(
@@ -63,6 +49,26 @@ export async function prepareCode(
     detail('note', 'The app was not checked. If this machine has its packages, add --python python3.', io);
   }
   return { packed: await packBytes(ARCHIVE, archive.bytes, source.file), weights };
+}
+
+/** Says what it leaves out. @throws CommandError */
+export async function packFolder(source: CodeSource, io: Io): ReturnType<typeof packCode> {
+  const archive = await runStep(
+    'folder',
+    io,
+    () => packCode(source.folder),
+    (packed) => `${plural(packed.files.length, 'file')}, ${bytes(packed.bytes.length)}, from ${source.folder}`,
+  );
+  for (const { path, why } of archive.leftOut.slice(0, MAX_SHOWN_PATHS))
+    detail('left out', printable(`${path}: ${why}`), io);
+  if (archive.leftOut.length > MAX_SHOWN_PATHS)
+    detail('left out', plural(archive.leftOut.length - MAX_SHOWN_PATHS, 'more path'), io);
+  if (source.kind === 'script' && !archive.files.includes(posix.normalize(source.entry)))
+    throw usageError(
+      `${source.file} is itself left out of what is sent.`,
+      'Copy it to an ordinary file that is neither hidden nor ignored.',
+    );
+  return archive;
 }
 
 /** `Flower app: 20 rounds, 4 tensors, 2 410 weights, loss from val_loss` */

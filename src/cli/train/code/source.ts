@@ -72,6 +72,11 @@ export function checkFlagsFit(source: CodeSource | undefined, given: readonly st
       `${ofData} cannot be used with code, which has its own model and rows.`,
       'Leave it out. To pass a setting to the code, use --config NAME=VALUE.',
     );
+  checkFlagsOfKind(source, given);
+}
+
+/** @throws CommandError for a flag that is only for scripts, or only for Flower apps, or that contradicts another one */
+export function checkFlagsOfKind(source: CodeSource, given: readonly string[]): void {
   if (source.kind === 'script' && given.includes('--ignore-strategy'))
     throw usageError('--ignore-strategy is for Flower apps, and a script has no strategy.', 'Leave it out.');
   if (source.kind === 'flower' && given.includes('--privacy'))

@@ -19,13 +19,17 @@ const LAUNCHER_FRAME = /^ {2}File "(<frozen runpy>|[^"]*\/(runpy|murmuration\/__
 const FOLDER_IN_POD = /(?<=^ {2}File ")[^"]*\/murmuration\/(code|python)\//;
 
 /** Makes a traceback look as if the user had run the script: without the frames that start it, and with paths within its folder. Pure. */
-export function withoutLauncher(lines: readonly string[]): readonly string[] {
+export const withoutLauncher = (lines: readonly string[]): readonly string[] =>
+  lines.filter(launcherFilter()).map((line) => line.replace(FOLDER_IN_POD, ''));
+
+/** Is given the lines of one log in their order, and tells those that belong to no frame of the launcher. */
+export function launcherFilter(): (line: string) => boolean {
   let isOfLauncher = false;
-  return lines.flatMap((line) => {
+  return (line) => {
     // The lines of source below a frame are indented further.
     if (!line.startsWith('    ')) isOfLauncher = LAUNCHER_FRAME.test(line);
-    return isOfLauncher ? [] : line.replace(FOLDER_IN_POD, '');
-  });
+    return !isOfLauncher;
+  };
 }
 
 /** The last traceback in one of these logs, or else the end of the first that is not empty. Pure. */

@@ -8,7 +8,7 @@ import type { LearnerLog } from '../types.ts';
 import { type CodeEngine, createCodeEngine } from './code/code-engine.ts';
 import { type CallCode, remoteCode } from './code/remote-code.ts';
 import { cpuSeconds } from './cpu-time.ts';
-import { createEngine, type Engine } from './engine.ts';
+import type { Engine } from './engine.ts';
 import { collectGarbage, freeMemoryOf, freeStart } from './free-memory.ts';
 import {
   type Answer,
@@ -50,6 +50,7 @@ async function handle(command: Command): Promise<Started | Answer[]> {
 
 async function start(learner: number, init: WorkerOptions): Promise<Started> {
   if (init.codePort !== undefined) return startCode(learner, remoteCode(init.codePort), init);
+  const { createEngine } = await import('./engine.ts');
   const { name: model, spec } = init.model;
   const log: LearnerLog = (...entry) => notify<Notice>({ learner, log: entry });
   let isLarge = false;

@@ -39,12 +39,12 @@ export function runOfLearner(
   base?: string,
 ): TrainingRun | undefined {
   if (code === undefined) return input && trainingRunOf(spec, input, dataSha256, base);
-  return runWith(
-    { code: { ...(code.frozen !== undefined && { frozen: code.frozen }), ...code.method } },
-    spec,
-    dataSha256,
-  );
+  return runWith(codeDescriptionOf(code), spec, dataSha256);
 }
+
+export const codeDescriptionOf = (code: Learner['code']) => ({
+  code: { ...(code?.frozen !== undefined && { frozen: code.frozen }), ...code?.method },
+});
 
 function runWith(
   description: TrainingRun['description'],

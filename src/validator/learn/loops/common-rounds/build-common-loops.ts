@@ -58,9 +58,8 @@ export function buildCommonLoops(components: CommonLoopComponents): (task: Commo
     const { uid, name } = model;
     const metered = gate.meter(model, learner);
     const record = (change: (history: RoundHistory) => RoundHistory): void => {
-      const { joint, models = [] } = charter() ?? {};
       // A model that was removed can still settle a round, when its folder is already gone.
-      if (joint !== undefined && models.some((one) => one.uid === uid)) histories.change(uid, change);
+      if (charter()?.models.some((one) => one.uid === uid)) histories.change(uid, change);
     };
     return new CommonLoop({
       ...{ ...world, ...task, ...overOverlay(task, components), ...withVersions(task, components) },
