@@ -151,6 +151,10 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     summary: 'Throughput and latency of predictions while a validator trains',
     command: script('serving/main.ts'),
   },
+  simulate: {
+    summary: 'Time of murmur simulate, compared with flwr run',
+    command: script('simulate/main.ts'),
+  },
   skewed: {
     summary: 'Your own code on rows that are divided by label, compared with Flower',
     command: script('skewed/main.ts'),

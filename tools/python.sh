@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# python.sh [numpy|flower|oldest-flower|torch|trl|opacus|lightning|nvflare|trackers|inference-clients]: installs a Python for the tests of python/
-# into the cache folder, once, and prints the path of its python3. All have NumPy and pytest. The
+# python.sh [numpy|flower|oldest-flower|torch|trl|opacus|lightning|nvflare|ray|trackers|inference-clients]: installs a Python for the tests of python/
+# into the cache folder, once, and prints the path of its python3. All have NumPy. The
 # default, numpy, also has ruff and mypy.
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
@@ -12,6 +12,7 @@ case $kind in
   numpy) packages=(numpy==2.4.6 pytest==9.2.0 safetensors==0.8.0 ruff==0.17.8 mypy==2.5.0) ;;
   flower) packages=(numpy==2.4.6 pytest==9.2.0 flwr==1.42.0 scikit-learn==1.9.1) ;;
   oldest-flower) packages=(numpy==2.4.6 pytest==9.2.0 flwr==1.22.0) ;;
+  ray) packages=(numpy==2.4.6 'flwr[simulation]==1.42.0') ;;
   trackers) packages=(numpy==2.4.6 tensorboard==2.22.0 mlflow-skinny==3.19.0 sqlalchemy==2.1.11 alembic==1.21.0) ;;
   inference-clients) packages=('tritonclient[http]==2.76.0' kserve==0.21.0) ;;
   nvflare) packages=(numpy==2.4.6 pytest==9.2.0 nvflare==2.9.0) ;;
@@ -33,7 +34,7 @@ case $kind in
     # timm needs torchvision, whose wheel would bring CUDA too.
     from_conda='python=3.12 pip numpy==2.5.4 pytorch=2.13.0=cpu_generic* torchvision=*=cpu*'
     ;;
-  *) die "There is no Python \"$kind\". Choose numpy, flower, oldest-flower, torch, trl, opacus, lightning, nvflare, trackers or inference-clients." ;;
+  *) die "There is no Python \"$kind\". Choose numpy, flower, oldest-flower, torch, trl, opacus, lightning, nvflare, ray, trackers or inference-clients." ;;
 esac
 home=$CACHE/python-$kind-$(printf '%s' "${packages[*]}$from_conda$base" | "${sha256[@]}" | cut -c1-8)
 log=$CACHE/log/python-$kind.log

@@ -36,6 +36,9 @@ export const lightningPython = (): Promise<string> => installed('python.sh', 'li
 /** The path of a Python with NVFlare. */
 export const nvflarePython = (): Promise<string> => installed('python.sh', 'nvflare');
 
+/** The path of a Python with Flower and its simulation engine. */
+export const rayPython = (): Promise<string> => installed('python.sh', 'ray');
+
 /** The path of a Python with TensorBoard and MLflow. */
 export const trackersPython = (): Promise<string> => installed('python.sh', 'trackers');
 

@@ -74,7 +74,6 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'src/client/code',
       'src/ml/learning/thread/code',
       'src/validator/code',
-      'src/validator/simulation',
       'src/validator/learn/model-task.ts',
       'src/validator/learn/loops/code-rounds',
       'src/validator/learn/loops/common-rounds',

@@ -109,7 +109,6 @@ const folders: Readonly<Record<string, readonly string[]>> = {
     // The features.
     'backup',
     'code',
-    'simulation',
     'estimate',
     'pipeline',
     'privacy',
@@ -152,7 +151,7 @@ const otherEntries = [
   ownUser,
   'src/api/pod-layout.ts',
   'src/api/listen-address.ts',
-  'src/validator/simulation/index.ts',
+  'src/validator/code/simulation/index.ts',
   reputation,
   privacyBudget,
   compute,

@@ -168,6 +168,7 @@ const model: Readonly<Record<ModelConditionType, ConditionReasons>> = {
       REASONS.VersionsRejected,
       REASONS.StoppedForHarm,
       REASONS.NothingTrained,
+      REASONS.NotReproduced,
       ...UNTRAINABLE,
     ],
   },

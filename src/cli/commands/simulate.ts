@@ -12,7 +12,7 @@ import {
   type Simulated,
   type SimulationOptions,
   SiteFailedError,
-} from '../../validator/simulation/index.ts';
+} from '../../validator/code/simulation/index.ts';
 import { checkTrackers, commonCurveOf, type Tracker, writeCurves } from '../curves/trackers.ts';
 import type { OutputFlags } from '../flags.ts';
 import type { Io } from '../io.ts';

@@ -2,7 +2,7 @@
 import { API_VERSION, commonFigureName, type Model, REASONS, showSite, type TrainingSpec } from '../../api/index.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import { CODE_WEIGHTS_FILE } from '../../client/pull/code-files.ts';
-import type { Simulated } from '../../validator/simulation/index.ts';
+import type { Simulated } from '../../validator/code/simulation/index.ts';
 import { commonRoundsWarnings } from '../common-rounds/result.ts';
 import { siteResults, sitesTable, siteWarnings } from '../train/code/sites.ts';
 

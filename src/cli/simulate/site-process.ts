@@ -10,7 +10,7 @@ import { finished } from 'node:stream/promises';
 import { CODE_VARIABLES } from '../../api/index.ts';
 import { unpackCode } from '../../client/code/unpack.ts';
 import { errorCode } from '../../lib/disk/index.ts';
-import type { LocalAccess } from '../../validator/simulation/index.ts';
+import type { LocalAccess } from '../../validator/code/simulation/index.ts';
 import type { Io } from '../io.ts';
 import { localVariables } from '../train/code/local-run.ts';
 import type { CodeSource } from '../train/code/source.ts';

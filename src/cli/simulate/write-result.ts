@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { failed, fileReason, usageError } from '../../client/errors.ts';
 import { codeFiles } from '../../client/pull/code-files.ts';
 import { ifMissing } from '../../lib/disk/index.ts';
-import type { Simulated } from '../../validator/simulation/index.ts';
+import type { Simulated } from '../../validator/code/simulation/index.ts';
 import { logOf } from './site-process.ts';
 
 /** It has what `-o json` prints, and marks a folder that the next simulation may replace. */

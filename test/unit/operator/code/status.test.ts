@@ -334,6 +334,7 @@ describe('the sites of a run', () => {
     const told = four({ ...ENDED, site }, { ...ENDED, site: { ...site, mismatch: 'It lacks a.' } });
     const model = judged(judged(judged(codeModel(), told), told), four(STORED));
     expect([stateOf(model, 'Ready'), messageOf(model, 'Ready')]).toEqual(['False NotReproduced', 'd: It lacks a.']);
+    expect(stateOf(model, 'Stalled')).toBe('True NotReproduced');
   });
 
   it.each([

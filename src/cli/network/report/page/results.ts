@@ -149,7 +149,11 @@ function metricTable(model: StudiedModel, own: string, metric: MetricName): Cont
   return titled(title, table(columns, sites, [all]), notes.all);
 }
 
-function furtherTable(model: StudiedModel, own: string, metrics: readonly MetricName[]): Content {
+function furtherTable(
+  model: StudiedModel,
+  { owner: own, release }: Study['report'],
+  metrics: readonly MetricName[],
+): Content {
   const [{ spec }, sites] = [model, shownSites(model, own)];
   const classes = spec?.data?.schema?.classes;
   const cellOf = (metric: MetricName, figures: Figures | undefined): Content =>
@@ -165,6 +169,9 @@ function furtherTable(model: StudiedModel, own: string, metrics: readonly Metric
     }),
   );
   const hasAlone = sites.some(({ result }) => result?.alone !== undefined);
+  // A stored page verifies only if it is written again as it was.
+  const differsInCalibration =
+    release.startsWith('0.6.') && hasAlone && spec?.architecture.preset === 'tabular' && spec.task !== 'regression';
   return titled(
     ['Further metrics', hasAlone && ', together / alone'],
     table<Site>([{ head: 'Site', kind: 'name', cell: ({ owner }) => owner }, ...columns], sites),
@@ -172,6 +179,8 @@ function furtherTable(model: StudiedModel, own: string, metrics: readonly Metric
       'They have the same sources and reservations as those above, and are not pooled.',
       classes !== undefined &&
         (classes.length === 2 ? ` F1 is that of the class “${classes[1]}”.` : ' F1 is the mean of the classes.'),
+      differsInCalibration &&
+        ' A model that is trained alone gets its probabilities calibrated, and the result of common rounds does not. That affects the loss.',
     ),
   );
 }
@@ -214,7 +223,7 @@ export function resultsPart(model: StudiedModel, { report, agreement, chain }: S
         ' If this model or its settings were chosen after seeing results on the same test rows, its figures are too optimistic.',
     ),
     main.map((metric) => metricTable(model, report.owner, metric)),
-    further.length > 0 && furtherTable(model, report.owner, further),
+    further.length > 0 && furtherTable(model, report, further),
     spec?.code === undefined &&
       note(
         "A site's intervals come from a bootstrap over its test rows, groups or periods, widened for small samples. ",

@@ -1,11 +1,11 @@
 import path from 'node:path';
-import type { NamedTensor } from '../../lib/codec/index.ts';
-import { generateIdentity } from '../../network/membership/index.ts';
-import type { LocalAccess } from '../code/local-pod.ts';
-import type { SiteFiles } from '../code/site-files.ts';
-import { identityKeys } from '../learn/loops/common-rounds/identity-keys.ts';
-import type { Fleet } from '../learn/loops/common-rounds/settings.ts';
-import { ROUND_PART_BYTES } from '../member-protocols.ts';
+import type { NamedTensor } from '../../../lib/codec/index.ts';
+import { generateIdentity } from '../../../network/membership/index.ts';
+import { identityKeys } from '../../learn/loops/common-rounds/identity-keys.ts';
+import type { Fleet } from '../../learn/loops/common-rounds/settings.ts';
+import { ROUND_PART_BYTES } from '../../member-protocols.ts';
+import type { LocalAccess } from '../local-pod.ts';
+import type { SiteFiles } from '../site-files.ts';
 import { type Figures, SimulatedSite, type SiteEnd, SiteFailedError, type SiteOptions } from './site.ts';
 
 export interface SimulationOptions {

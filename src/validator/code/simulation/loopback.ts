@@ -1,8 +1,8 @@
 /** Carries the messages of common rounds between members in one process. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { deserialize, serialize } from 'node:v8';
-import type { CommonLoopOptions } from '../learn/loops/common-rounds/common-loop.ts';
-import type { CommonRounds } from '../learn/loops/common-rounds/types.ts';
+import type { CommonLoopOptions } from '../../learn/loops/common-rounds/common-loop.ts';
+import type { CommonRounds } from '../../learn/loops/common-rounds/types.ts';
 
 type Transport = Pick<CommonLoopOptions, 'isConnected' | 'send' | 'fetchPart' | 'askCollector'>;
 
