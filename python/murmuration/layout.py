@@ -2,19 +2,26 @@
 
 import json
 import os
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 from typing import NoReturn
 
-from .connection import is_in_pod
+from .connection import Connection, is_in_pod
 from .errors import CodeError, warn
 from .merging import MARKS
 from .ranks import ranks_of_process
 from .script import restart, script_session, settings
-from .session import KnownTensors
 
 _ADOPTED = "MURMURATION_ADOPTED_TENSORS"
 """The names of the tensors that have changed in an earlier process, as JSON."""
+
+
+@dataclass(frozen=True)
+class KnownTensors:
+    """The names of those that the Model has so far. They are fixed by an agreement, or by `architecture.from`."""
+
+    names: Sequence[str] = ()
+    is_fixed: bool = False
 
 
 @dataclass(frozen=True)
@@ -55,11 +62,12 @@ def changed_before() -> set[str]:
 
 
 def known_tensors() -> KnownTensors:
-    """Returns those of the Model so far. All ranks must call it."""
+    """Returns those of the Model so far. All ranks must call it, once they have the settings."""
     if not is_in_pod():
         return KnownTensors()
     ranks = ranks_of_process()
-    return ranks.share(script_session().known_tensors() if ranks.is_first else KnownTensors())
+    known = ranks.share(json.loads(Connection().request("GET", "tensors") or "{}") if ranks.is_first else {})
+    return KnownTensors(known.get("names", ()), known.get("fixed", False))
 
 
 def adopt(changed: Collection[str], sizes: Mapping[str, int], layout: Layout, known: KnownTensors) -> NoReturn:

@@ -1,6 +1,5 @@
 """Keeps track of the task in hand, and answers what needs none of the user's code."""
 
-import json
 import math
 import zlib
 from collections.abc import Callable, Generator, Mapping, Sequence
@@ -45,14 +44,6 @@ class Start:
     best_metric: str | None = None
     secure_sum: bool = False
     privacy: Mapping[str, float] | None = None
-
-
-@dataclass(frozen=True)
-class KnownTensors:
-    """The names of those that the Model has so far. They are fixed by an agreement, or by `architecture.from`."""
-
-    names: Sequence[str] = ()
-    is_fixed: bool = False
 
 
 @dataclass
@@ -107,10 +98,6 @@ class Session:
         """Waits for the first task, unless it has arrived."""
         if self._id is None:
             self._exchange({})
-
-    def known_tensors(self) -> KnownTensors:
-        known = json.loads(self._connection.request("GET", "tensors") or "{}")
-        return KnownTensors(known.get("names", ()), known.get("fixed", False))
 
     def set_first_weights(
         self, weights: Mapping[str, Any], rounds: int | None, facts: Mapping[str, Any] | None = None

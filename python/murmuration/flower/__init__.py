@@ -14,9 +14,9 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from murmuration.errors import CodeError, describe_in_full, log, log_error
+from murmuration.layout import known_tensors
 from murmuration.metrics import loss_name
 from murmuration.protocol import Start, serve_trainer
-from murmuration.session import Session
 
 from .project import explaining_missing_packages, open_project, working_in
 
@@ -36,7 +36,7 @@ def run(folder: Path) -> None:
     folder = folder.resolve()
 
     def make(start: Start) -> FlowerTrainer:
-        trainer = _make_trainer(folder, start, Session.current().known_tensors().names)
+        trainer = _make_trainer(folder, start, known_tensors().names)
         for sentence in trainer.ignored if start.index == 0 else ():
             log(sentence)
         return trainer

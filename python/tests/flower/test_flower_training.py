@@ -12,7 +12,6 @@ import pytest
 from murmuration import flower
 from murmuration.errors import CodeError
 from murmuration.protocol import Start, Trainer
-from murmuration.session import KnownTensors
 
 Edit = Callable[[str, str, str], None]
 
@@ -23,7 +22,6 @@ def trainer_of(folder: Path, index: int = 0, seed: int = 1, is_common: bool = Tr
     made: list[Trainer] = []
     with pytest.MonkeyPatch.context() as patches:
         patches.setattr(flower, "serve_trainer", lambda make: made.append(make(start)))
-        patches.setattr(flower, "Session", SimpleNamespace(current=lambda: SimpleNamespace(known_tensors=KnownTensors)))
         flower.run(folder)
     return made[0]
 

@@ -75,10 +75,10 @@ describe('a script', () => {
   });
 
   test.each([
-    ['whose largest share is limited', [], (1 / 3) * 1 + (2 / 3) * 4],
-    ['with a secure sum', ['--secure-sum'], 0.25 * 1 + 0.75 * 4],
-  ])('trains between owners %s', async (_, flags, mean) => {
-    const sites = ['0:site=0', '1:site=0', '2:site=2'].flatMap((one) => ['--node-config', one]);
+    ['whose largest share is limited', [0, 0, 2], [], (1 / 3) * 1 + (2 / 3) * 4],
+    ['with a secure sum', [0, 1, 2], ['--secure-sum'], undefined],
+  ])('trains between owners %s', async (_, rows, flags, mean) => {
+    const sites = rows.flatMap((one, owner) => ['--node-config', `${owner}:site=${one}`]);
     const { code, err } = await simulate('owners', '--owners', '3', ...sites, ...flags);
     expect(code, err).toBe(0);
     expect(await firstWeight('owners')).toBeCloseTo(weightAfter(5, mean), 3);
@@ -133,6 +133,13 @@ describe('a loop of PyTorch', () => {
     expect(sites.map(({ metrics }: { metrics: { loss: number } }) => metrics.loss < 0.06)).toEqual([true, true]);
     const { code, err } = await home.murmur(...words, '--config', 'forgets=yes');
     expect([code, err]).toEqual([1, expect.stringMatching(/NotReproduced: site-0: .* has changed scale/)]);
+  });
+
+  test('stops with a fix if a frozen tensor changes at one site only', async () => {
+    const flags = ['--python', await torchPython(), '--sites', '3', '--config', 'moves=0'];
+    const { code, err } = await home.murmur('simulate', WHOLE_STATE, ...flags);
+    expect(err).toMatch(/site-0 .*shared=\['codes'\].*A frozen tensor has changed at another site/s);
+    expect(code).toBe(1);
   });
 
   test('ends when its privacy budget is spent', async () => {

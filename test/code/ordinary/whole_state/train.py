@@ -1,6 +1,7 @@
 """A model whose state is more than its trainable parameters. With a pulled folder and a site, this prints the loss.
 
-With the setting `forgets=yes`, the scale is a plain attribute, which the state_dict lacks.
+With the setting `forgets=yes`, the scale is a plain attribute, which the state_dict lacks. With `moves=0`, only that
+site moves its codes.
 """
 
 import sys
@@ -30,7 +31,7 @@ class Quantizer(torch.nn.Module):
             self.is_set.fill_(True)
         x = x - self.offset
         nearest = (x - self.codes).abs().argmin(1)
-        if self.training:
+        if self.training and int(CONFIG.get("moves", SITE)) == SITE:
             for code in nearest.unique():
                 self.codes.data[code].lerp_(x[nearest == code].mean(), 0.1)
         return self.scale * self.decoder(self.codes[nearest, None]) + self.offset

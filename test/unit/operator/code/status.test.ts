@@ -335,6 +335,8 @@ describe('the sites of a run', () => {
     const model = judged(judged(judged(codeModel(), told), told), four(STORED));
     expect([stateOf(model, 'Ready'), messageOf(model, 'Ready')]).toEqual(['False NotReproduced', 'd: It lacks a.']);
     expect(stateOf(model, 'Stalled')).toBe('True NotReproduced');
+    const problems = problemsOf({ models: [model], fleets: [], nodes: [], shards: [] }, NOW);
+    expect(problems.map(({ reason }) => reason)).toEqual(['NotReproduced']);
   });
 
   it.each([

@@ -103,6 +103,11 @@ export class CommonLoop implements TrainingLoop {
       spec: sha256OfJson(options.run.sha256),
       tensors: sha256OfJson([shapes, learner.code?.frozen ?? '', learner.code?.method ?? {}]),
     };
+    // Adopted tensors change the digest of the data. Members must still see that they have the same spec.
+    const ofCode = learner.code && {
+      spec: sha256OfJson({ ...options.run.sha256, data: '' }),
+      ...defined({ adopted: learner.code.method?.adopted }),
+    };
     const run = sha256OfJson([model.uid, trains]);
     const groupNow = (): Group =>
       hasSecureSum(spec) ? maskedGroupOf(fleet(), run) : groupOf(fleet(), run, spec.versions.quorum);
@@ -116,7 +121,7 @@ export class CommonLoop implements TrainingLoop {
       const record = await this.#recordFor(group, { site, store, steps: rules.steps }, signal);
       const ofSession: SessionOptions = {
         ...{ ...options, ...waitsOf(spec), group, rules, site, store, shapes },
-        heading: { ...trains, group: group.id, ...defined({ adopted: learner.code?.method?.adopted }) },
+        heading: { ...trains, ...ofCode, group: group.id },
         nonce: randomBytes(8).toString('hex'),
         secret: randomBytes(32),
         waitMilliseconds: spec.learning.waitMilliseconds,
