@@ -12,7 +12,7 @@ from .tensors import Weights
 MARKS = "murmuration.marks"
 """The tensor with a row for each other one, in the order of their names. src/client/pull/code-marks.ts reads it."""
 
-_CHANGED, _OWN = 0, 1
+_CHANGED, _OWN, _INTEGER, _FLAG = range(4)
 # So small that it adds nothing to the length of a change. The mean is still above 0 if a single site has set it.
 _MARK = np.float32(2**-10)
 # Rounding in a secure sum stays below this share of a value.
@@ -39,18 +39,14 @@ def from_floats(mean: NDArray[Any], kind: str) -> NDArray[Any]:
     return np.asarray(mean > _ROUNDING if kind == "b" else np.rint(mean).astype(np.int64))
 
 
-def own_names(weights: Weights) -> set[str]:
-    """Returns the constants for which each site has its own value. The pulled file lacks them."""
-    if MARKS not in weights:
-        return set()
-    marks = zip(_in_order(weights), weights[MARKS] > 0, strict=True)
-    return {name for name, row in marks if row[_OWN] and not row[_CHANGED]}
-
-
 def as_pulled(weights: Weights) -> Weights:
-    """Returns the tensors that `murmur pull` writes."""
-    left_out = {MARKS, *own_names(weights)}
-    return {name: tensor for name, tensor in weights.items() if name not in left_out}
+    """Returns the tensors that `murmur pull` writes. It lacks the constants for which each site has its own value."""
+    if MARKS not in weights:
+        return dict(weights)
+    rows = dict(zip(_in_order(weights), weights[MARKS] > 0, strict=True))
+    kinds = {name: "i" if row[_INTEGER] else "b" if row[_FLAG] else "f" for name, row in rows.items()}
+    common = [name for name in weights if name in rows and (rows[name][_CHANGED] or not rows[name][_OWN])]
+    return {name: to_floats(from_floats(weights[name], kinds[name])) for name in common}
 
 
 class Merging:
@@ -63,7 +59,9 @@ class Merging:
         """`shapes` has all tensors as floats, and `observed` the first values of some. `fix` ends an error."""
         self._first = {name: tensor.copy() for name, tensor in observed.items()}
         self._rows = {name: at for at, name in enumerate(_in_order(shapes))}
-        self._marks = np.zeros((len(shapes), 2), bool)
+        self._marks = np.zeros((len(shapes), 4), bool)
+        for name, tensor in observed.items():
+            self._marks[self._rows[name], [_INTEGER, _FLAG]] = tensor.dtype.kind in "iu", tensor.dtype.kind == "b"
         self._common = {name: np.where(np.isfinite(one), one, 0) for name, one in _all_to_floats(observed).items()}
         self._fix = fix
         self.shapes = {**shapes, MARKS: self._marks.shape} if observed else dict(shapes)

@@ -46,4 +46,4 @@ export async function writeResult(out: string, simulated: Simulated, scratch: st
   }
 }
 
-const EARLIER = ['outputs', 'logs', 'adapter_model.safetensors', 'adapter_config.json'];
+const EARLIER = ['outputs', 'logs', 'tensorboard', 'adapter_model.safetensors', 'adapter_config.json'];

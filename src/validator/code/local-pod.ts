@@ -16,7 +16,7 @@ export interface LocalPod extends LocalAccess {
   close(): Promise<void>;
 }
 
-export async function openLocalPod(more: Pick<Caller, 'kept'> = {}): Promise<LocalPod> {
+export async function openLocalPod(more: Pick<Caller, 'kept' | 'knownTensors'> = {}): Promise<LocalPod> {
   const token = randomBytes(32).toString('hex');
   const digest = createHash('sha256').update(token).digest('hex');
   const pod = new TrainingPod(systemClock);

@@ -90,7 +90,8 @@ export class SiteRecord {
   trained(round: number, { rows, usesGpu, finished, idle }: Result, metrics: Readonly<Record<string, number>>): void {
     const { endedAfter, end: _end, metrics: _metrics, ...rest } = this.#record;
     const last = idle ? Math.min(round - 1, endedAfter ?? round) : round;
-    const told = defined({ rows: rows ?? undefined, usesGpu: usesGpu ?? undefined });
+    // A site that sits a round out still has its rows.
+    const told = defined({ rows: rows === 0 ? (rest.rows ?? 0) : (rows ?? undefined), usesGpu: usesGpu ?? undefined });
     this.#record = { ...rest, ...told, ...(finished && { endedAfter: last }) };
     if (!idle) this.ofTraining = metrics;
   }

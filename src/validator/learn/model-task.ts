@@ -452,7 +452,12 @@ export class ModelTask {
       hasGivenUp: (manifest) => this.runs?.hasGivenUp(manifest) === true,
       rowsAge: () => this.ownData?.findings.age ?? 0,
       isFailing: () => this.#progress.isFailing,
-      onTaken: (taken) => this.#progress.set({ ...taken, divergence: 0 }),
+      onTaken: (taken) => {
+        this.#progress.set({ ...taken, divergence: 0 });
+        // The run may end before the next evaluation. An error of the learner ends the rounds too.
+        const isLast = taken.age - (this.runs?.epochsFrom?.age ?? 0) === taken.rounds;
+        if (isLast) this.#evaluate(learner).catch(() => undefined);
+      },
       onTrained: ({ age }) => {
         widenHeap();
         this.#progress.trained(age);
@@ -514,7 +519,9 @@ export class ModelTask {
     const figures = { loss: reportedLoss(loss), accuracy, metrics, alone, otherMetrics };
     this.#evaluatedRevision = revision;
     shared?.evaluated(figures, age, milliseconds);
-    this.#show({ ...figures, evaluation: shared && { age, milliseconds: Math.round(milliseconds) } });
+    // Code is asked after the calls that are under way, which may have ended a round.
+    const ofCode = learner.code && { measuredAge: this.progress.age };
+    this.#show({ ...figures, ...ofCode, evaluation: shared && { age, milliseconds: Math.round(milliseconds) } });
     return shared === undefined ? pauseAfter(milliseconds) : EVALUATE_MS;
   }
 

@@ -35,6 +35,8 @@ export interface ModelProgress {
   /** With `code`: its metrics with other names than the known ones, and the number of rounds of the run. */
   readonly otherMetrics?: Readonly<Record<string, number>> | undefined;
   readonly rounds?: number | undefined;
+  /** With `code`: the age of the weights that these figures are of. */
+  readonly measuredAge?: number | undefined;
   readonly divergence?: number | undefined;
   readonly problem?: ProblemReport | undefined;
   readonly backend?: TrainingBackend | undefined;

@@ -142,6 +142,17 @@ describe('a loop of PyTorch', () => {
     expect(code).toBe(1);
   });
 
+  test('between owners must name a frozen tensor that changes, and keeps its flags through a secure sum', async () => {
+    const torch = await torchPython();
+    const words = ['simulate', WHOLE_STATE, '--python', torch, '--owners', '3', '--secure-sum', '--out', 'masked'];
+    expect((await home.murmur(...words)).err).toContain("Give join or Join shared=['codes']");
+    await home.done(...words, '--config', 'shared=codes');
+    const env = { ...home.env, PYTHONPATH: resolve('python') };
+    const show = "import murmuration as m; w = m.load_weights('masked'); print(*sorted(w), w['is_set'], w['offset'])";
+    const { stdout } = await run(torch, ['-c', show], { env, cwd: home.folder });
+    expect(stdout.trim()).toBe('codes decoder.bias decoder.weight is_set offset scale 1.0 0.0');
+  });
+
   test('ends when its privacy budget is spent', async () => {
     const flags = ['--privacy', 'epsilon=3', '--privacy', 'steps=25', '--local-steps', '10', '-o', 'json'];
     const sample = resolve('samples/code/private/train.py');

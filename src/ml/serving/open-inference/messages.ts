@@ -8,6 +8,8 @@ import { inputSchema, tensorsIn } from './tensors.ts';
 /** The name of the only output. */
 const OUTPUT = 'outputs';
 const MAX_INPUTS = 100_000;
+/** A string may lack its end, so that no text is searched twice. */
+const STRING_OR_NAN = /"[^"\\]*(?:\\.[^"\\]*)*"?|NaN/g;
 
 const outputSchema = z.object({
   name: z.literal(OUTPUT, `the only output is "${OUTPUT}"`),
@@ -55,7 +57,11 @@ export function inferenceIn(bytes: Buffer, jsonBytes: string | undefined): Infer
 
 function jsonIn(bytes: Buffer): unknown {
   try {
-    return JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
+    const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes);
+    // Clients in Python write NaN, which JSON lacks.
+    return JSON.parse(
+      text.includes('NaN') ? text.replace(STRING_OR_NAN, (one) => (one === 'NaN' ? 'null' : one)) : text,
+    );
   } catch (error) {
     throw new BadInputError(`The request is not valid JSON in UTF-8 (${errorMessage(error)}).`);
   }

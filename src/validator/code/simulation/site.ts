@@ -75,7 +75,9 @@ export class SimulatedSite {
     this.#stepsLeft = options.model.spec.learning.privacy?.steps ?? Number.POSITIVE_INFINITY;
     this.#record = new SiteRecord(path.join(folder, 'record.json'), scratchDisk, RUN);
     this.files = new SiteFiles({ folder, disk: scratchDisk, room: () => Number.POSITIVE_INFINITY });
-    this.local = openLocalPod({ kept: { files: this.files, run: RUN } });
+    // Owners agree on the tensors before they train.
+    const knownTensors = async () => ({ names: [], fixed: options.fleet().seats !== undefined });
+    this.local = openLocalPod({ kept: { files: this.files, run: RUN }, knownTensors });
   }
 
   get rounds(): CommonRounds | undefined {

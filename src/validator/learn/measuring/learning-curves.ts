@@ -59,7 +59,7 @@ export class LearningCurves {
       this.#kept.set(model.uid, kept);
       const point = {
         at: this.#options.now(),
-        updates: progress.age,
+        updates: progress.measuredAge ?? progress.age,
         loss: finiteOrNull(progress.loss),
         accuracy: finiteOrNull(progress.accuracy),
         divergence: finiteOrNull(progress.divergence),

@@ -53,7 +53,8 @@ if len(sys.argv) > 1:
     sys.exit()
 
 optimizer = torch.optim.SGD(model.decoder.parameters(), lr=0.02)
-run = murmuration.join(model, optimizer, evaluate=lambda: {"loss": loss(rows(SITE, 9))}, rows=320)
+shared = CONFIG.get("shared", "").split()
+run = murmuration.join(model, optimizer, evaluate=lambda: {"loss": loss(rows(SITE, 9))}, rows=320, shared=shared)
 for _ in run.epochs(10):
     for batch in rows(SITE, SITE).split(16):
         optimizer.zero_grad()

@@ -9,10 +9,16 @@ const tensor = (name: string, ...values: number[]) => ({
 const [a, b, z] = [tensor('a', 1), tensor('b', 2), tensor('z', 3)];
 
 it('the pulled file lacks the marks, and the constants in which the sites differ', () => {
-  const marks = tensor('murmuration.marks', ...[0, 0], ...[1e-4, 1e-3], ...[0, 1e-4]);
+  const marks = tensor('murmuration.marks', ...[0, 0, 0, 0], ...[1e-4, 1e-3, 0, 0], ...[0, 1e-4, 0, 0]);
   expect(commonTensors([a, b, marks, z])).toEqual({ tensors: [a, b], hasOwn: true });
 });
 
 it('weights without marks are pulled as they are', () => {
   expect(commonTensors([a, b, z])).toEqual({ tensors: [a, b, z], hasOwn: false });
+});
+
+it('integers are rounded as NumPy does, and a flag is set if any site has set it', () => {
+  const marks = tensor('murmuration.marks', ...[1, 0, 1, 0], ...[1, 0, 0, 1]);
+  const { tensors } = commonTensors([tensor('a', 24.6, 0.5, 1.5, -2.5, -0.3), tensor('b', 0, 1e-7, 0.1), marks]);
+  expect(tensors).toEqual([tensor('a', 25, 0, 2, -2, 0), tensor('b', 0, 0, 1)]);
 });

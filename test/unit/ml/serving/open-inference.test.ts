@@ -66,6 +66,11 @@ describe('the Open Inference Protocol', () => {
     expect([answer.statusCode, answer.json().error]).toEqual([400, expect.stringContaining(said)]);
   });
 
+  it('takes NaN in JSON for an empty cell, and leaves texts as they are', () => {
+    const json = '{"inputs": [{"name": "NaN \\" NaN", "datatype": "FP32", "shape": [2], "data": [NaN, 1]}]}';
+    expect(JSON.parse(inferenceIn(Buffer.from(json), undefined).body).inputs).toEqual({ 'NaN " NaN': [null, 1] });
+  });
+
   it('lets no other version answer for the one that is named', async () => {
     const statusOf = async (version: number) =>
       (await post('images', { inputs: [IMAGE] }, `/v2/models/digits/versions/${version}/infer`)).statusCode;

@@ -5,7 +5,7 @@ import { keepsPlain, shorteningOf } from './defence.ts';
 import { commonLoss, type Figures, isBetter, isMeasured } from './figures.ts';
 import { type Average, type Part, type Pooled, pool } from './parts.ts';
 import { afterRecall, isRecalling, recalled, withNextContest } from './recall.ts';
-import { limitShares, sharesByRows } from './shares.ts';
+import { limitShares, sharesByRows, sum } from './shares.ts';
 import {
   idOf,
   isAtPlateau,
@@ -176,5 +176,24 @@ function participationAfter(state: State, members: readonly Member[], trainers: 
     };
   });
   const away = state.members.filter(({ name }) => !members.some((one) => one.name === name));
-  return [...present, ...away].slice(0, MAX_ROUND_VOTERS);
+  return [...inProportion(present, state.members, trainers), ...away].slice(0, MAX_ROUND_VOTERS);
+}
+
+/**
+ * A member that sits a round out still measures, by its last share. So the trainers divide what they had before, and not the whole.
+ * For example, of [.6, .3, .1], the last one trains alone: it keeps .1, and does not get 1.
+ */
+function inProportion(
+  present: readonly Participation[],
+  before: readonly Participation[],
+  trainers: readonly Trainer[],
+): readonly Participation[] {
+  const trains = ({ name }: Participation): boolean => trainers.some((one) => one.name === name);
+  const earlierShare = ({ name }: Trainer): number => before.find((one) => one.name === name)?.share ?? 0;
+  const known = trainers.filter((one) => earlierShare(one) > 0);
+  if (known.length === 0 || present.every((one) => trains(one) || !one.share)) return present;
+  const factor = sum(known.map(earlierShare)) / sum(known.map(({ share }) => share));
+  const scaled = present.map((one) => (trains(one) ? factor : 1) * (one.share ?? 0));
+  const total = sum(scaled);
+  return present.map((one, at) => ({ ...one, share: (scaled[at] ?? 0) / total }));
 }

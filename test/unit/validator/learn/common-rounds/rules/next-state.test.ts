@@ -53,6 +53,19 @@ async function stateAfter(results: readonly number[], rules = FLEET, more: Parti
   return state;
 }
 
+test('the figures of members that sit rounds out count by their rows', async () => {
+  const rules = { ...FLEET, rounds: 3, stopsEarly: false, everyAge: 5 };
+  let state = FIRST;
+  for (const rows of [
+    [60, 30, 10],
+    [0, 0, 10],
+    [60, 30, 0],
+  ])
+    state = await next(state, trained([1, 1, 1], rows), rules);
+  const losses = [10, 20, 100].flatMap((loss, at) => measured(loss, loss, 'abc'[at]));
+  expect((await next(state, losses, rules)).best?.loss).toBeCloseTo(0.6 * 10 + 0.3 * 20 + 0.1 * 100, 9);
+});
+
 describe('the average', () => {
   test('counts rows as they are in a fleet, and leaves out a member with none', async () => {
     const state = await next(FIRST, trained([1, 11, 1000], [9000, 1000, 0]));
