@@ -66,7 +66,8 @@ def known_tensors() -> KnownTensors:
     if not is_in_pod():
         return KnownTensors()
     ranks = ranks_of_process()
-    known = ranks.share(json.loads(Connection().request("GET", "tensors") or "{}") if ranks.is_first else {})
+    answer = ranks.share(Connection().request("GET", "tensors") if ranks.is_first else None)
+    known = json.loads(answer or "{}")
     return KnownTensors(known.get("names", ()), known.get("fixed", False))
 
 

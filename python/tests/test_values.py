@@ -4,6 +4,7 @@ from pathlib import Path
 
 import numpy as np
 import pytest
+
 from murmuration import CodeError, load_weights
 from murmuration.errors import describe_in_full
 from murmuration.metrics import evaluation_result

@@ -8,6 +8,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 import pytest
+
 from murmuration.flower import check
 
 Edit = Callable[[str, str, str], None]

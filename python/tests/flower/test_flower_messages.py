@@ -2,10 +2,11 @@
 
 from typing import Any
 
-import murmuration
 import numpy as np
 import pytest
 from scripted_validator import COMMON, Result, ScriptedValidator, train_alone, write_pulled
+
+import murmuration
 
 APP = """
 import numpy as np

@@ -9,6 +9,7 @@ from types import SimpleNamespace
 
 import numpy as np
 import pytest
+
 from murmuration import flower
 from murmuration.errors import CodeError
 from murmuration.protocol import Start, Trainer

@@ -114,8 +114,9 @@ def test_lightning_ends_with_the_result_beside_a_moving_average(validator: Scrip
 
 
 def test_lightning_counts_the_rows_that_its_loaders_draw() -> None:
-    from murmuration.lightning import _rows_of
     from torch.utils import data
+
+    from murmuration.lightning import _rows_of
 
     rows = torch.zeros(100)
     some = data.DataLoader(rows, 4, sampler=data.SubsetRandomSampler(range(30)))

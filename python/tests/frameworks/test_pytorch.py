@@ -1,10 +1,11 @@
 import re
 from pathlib import Path
 
-import murmuration
 import numpy as np
 import pytest
 from scripted_validator import SAMPLES, ScriptedValidator, write_pulled
+
+import murmuration
 
 torch = pytest.importorskip("torch")
 nn = torch.nn

@@ -5,12 +5,13 @@ import random
 from pathlib import Path
 from typing import Any
 
-import murmuration
 import numpy as np
 import pytest
+from scripted_validator import COMMON, ScriptedValidator, begin, train_alone, write_pulled
+
+import murmuration
 from murmuration.merging import MARKS
 from murmuration.tensors import Weights, encode
-from scripted_validator import COMMON, ScriptedValidator, begin, train_alone, write_pulled
 
 torch = pytest.importorskip("torch")
 

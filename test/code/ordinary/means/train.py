@@ -2,8 +2,9 @@
 
 import os
 
-import murmuration
 import numpy as np
+
+import murmuration
 
 settings = murmuration.settings()
 site = int(settings.node_config.get("site", settings.index))

@@ -6,8 +6,9 @@ site moves its codes.
 
 import sys
 
-import murmuration
 import torch
+
+import murmuration
 
 SITE = murmuration.settings().index
 CONFIG = murmuration.settings().config
