@@ -181,8 +181,14 @@ it('notices a connection that has stalled, and makes another', async () => {
 it('gives a new Model nothing of a deleted one of the same name', async () => {
   const namespace = await api.namespace('page');
   await makeUp(api, namespace, { validators: 2 });
-  await browser.open((await serve(namespace, undefined, async () => [])).url, desk);
-  await browser.until("document.querySelector('.chart .hint')?.textContent === 'No measurements yet.'");
+  const firstReading = Promise.withResolvers<void>();
+  const read = async () => {
+    firstReading.resolve();
+    return [];
+  };
+  await browser.open((await serve(namespace, undefined, read)).url, desk);
+  // A curve needs two points, so the first status must have been seen.
+  await firstReading.promise;
   await patchStatus(namespace, { accuracy: '0.96' });
   await browser.until("document.querySelector('.chart .mean')");
   await api.call('DELETE', `/apis/${API_VERSION}/namespaces/${namespace}/models/digits`);

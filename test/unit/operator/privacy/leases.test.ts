@@ -164,7 +164,7 @@ describe('the status of a Model with privacy', () => {
 
   it('says that the budget is spent once the last leased step is taken', () => {
     const reason = (leased: number, seen: number, left: number) =>
-      partOf(leased).learning?.({ reports: [{ report: waiting('a', seen, left) }] } as never)?.reason;
+      partOf(leased).learning?.({ reports: [{ report: waiting('a', seen, left) }], versions: {} } as never)?.reason;
     expect([reason(45, 45, 0), reason(48, 45, 0), reason(48, 48, 3)]).toEqual([undefined, undefined, undefined]);
     expect(reason(48, 48, 0)).toBe('PrivacyBudgetSpent');
   });
