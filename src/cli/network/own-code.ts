@@ -68,7 +68,11 @@ export async function checkOwnCode(model: AgreedModel, source: CodeSource, flags
   const agreed = defined({ rounds: code?.rounds, best: code?.best, localSteps: learning.localSteps, privacy });
   const secureSum = learning.secureSum === true;
   const commonRounds = learning.commonRounds !== undefined;
-  const { tensors } = await startHere(source, { ...withScoreAsBest(flags), ...agreed, commonRounds, secureSum }, io);
+  const { tensors } = await startHere(
+    source,
+    { ...withScoreAsBest(flags), ...agreed, commonRounds, secureSum, tensors: code?.tensors },
+    io,
+  );
   const difference = code?.tensors && tensorsDifference(code.tensors, tensors);
   if (difference === undefined) return;
   throw failed(
@@ -81,7 +85,7 @@ export async function checkOwnCode(model: AgreedModel, source: CodeSource, flags
  * Runs the code on this machine until it has its first weights.
  * @param countsRounds whether a script that names no rounds goes on to its loop, whose length gives them
  */
-async function startHere(found: CodeSource, flags: OwnCodeFlags, io: Io, countsRounds = false) {
+async function startHere(found: CodeSource, flags: Parameters<typeof localSpecOf>[0], io: Io, countsRounds = false) {
   const source = await withRoot(found, { given: flags.root, workingFolder: io.folder });
   const python = await findPython(flags.python, io);
   const { startOnce } = await import('../../validator/index.ts');

@@ -1,6 +1,7 @@
 /** Lets a command learn the tensors of some code, in any language: it plays the validator up to the result of `start`. */
 import { type CodeTensors, codeTensorsOf, type ModelCode, type TrainingSpec } from '../../api/index.ts';
 import { codeOverLink } from './code-over-link.ts';
+import { knownTensorsOf } from './known-tensors.ts';
 import { type LocalAccess, openLocalPod, roomOfMachine } from './local-pod.ts';
 
 export interface StartedOnce {
@@ -18,7 +19,8 @@ export async function startOnce(
   spec: TrainingSpec & { readonly code: ModelCode },
   run: (validator: LocalAccess, signal: AbortSignal) => Promise<never>,
 ): Promise<StartedOnce> {
-  const local = await openLocalPod();
+  const known = knownTensorsOf({ agreed: spec.code.tensors, restored: undefined, trained: [] });
+  const local = await openLocalPod({ knownTensors: async () => known });
   const [link, warnings] = [local.pod.connect(), [] as string[]];
   const ask: typeof link.ask = async (...given) => {
     const answer = await link.ask(...given);

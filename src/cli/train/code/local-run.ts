@@ -9,8 +9,10 @@ import { defined } from '../../../lib/base/index.ts';
 import { type CodeFlags, learningOf } from './new-model.ts';
 
 /** The spec that these flags would give a Model. @throws CommandError */
-export function localSpecOf(flags: CodeFlags): TrainingSpec & { readonly code: ModelCode } {
-  const { config, nodeConfig, rounds, loss, best, ignoreStrategy, secureSum, roundTimeout } = flags;
+export function localSpecOf(
+  flags: CodeFlags & Pick<ModelCode, 'tensors'>,
+): TrainingSpec & { readonly code: ModelCode } {
+  const { config, nodeConfig, rounds, loss, best, ignoreStrategy, secureSum, roundTimeout, tensors } = flags;
   const timeoutSeconds = roundTimeout && Math.ceil(roundTimeout / 1000);
   const code = {
     runtime: 'local',
@@ -27,7 +29,7 @@ export function localSpecOf(flags: CodeFlags): TrainingSpec & { readonly code: M
   const parsed = WrittenSpec.safeParse(written);
   if (!parsed.success)
     throw usageError(`The Model would be invalid: ${parsed.error.issues[0]?.message}`, 'Correct the flags.');
-  return { ...TrainingSpec.parse(completeSpec(parsed.data)), code };
+  return { ...TrainingSpec.parse(completeSpec(parsed.data)), code: { ...code, ...defined({ tensors }) } };
 }
 
 /**
