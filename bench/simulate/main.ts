@@ -30,7 +30,14 @@ const { values: flags } = commandLine(HELP, {
 });
 const [app, python, runs] = [resolve(flags.app), flags.python ?? (await rayPython()), wholeNumber('runs', flags.runs)];
 const folder = await mkdtemp(join(tmpdir(), 'murmur-bench-'));
-const env = { ...process.env, ...QUIET, FLWR_HOME: folder, PATH: `${dirname(python)}:${process.env.PATH}` };
+const env = {
+  ...process.env,
+  ...QUIET,
+  FLWR_DISABLE_RUNTIME_DEPENDENCY_INSTALLATION: '1',
+  FLWR_HOME: folder,
+  PYTHONDONTWRITEBYTECODE: '',
+  PATH: `${dirname(python)}:${process.env.PATH}`,
+};
 
 /** @param ending what it prints only if it has trained all rounds */
 async function secondsOf([program = '', ...words]: readonly string[], ending: RegExp): Promise<number[]> {

@@ -22,6 +22,8 @@ export function localSpecOf(
     code,
     learning: defined({
       ...learningOf(flags),
+      // The shortest that a Model allows. The usual pause between rounds spares the machines of a cluster.
+      waitMilliseconds: 10,
       ...(flags.commonRounds === false ? { strategy: 'gossip' } : { commonRounds: {} }),
       secureSum,
     }),
