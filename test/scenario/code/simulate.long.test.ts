@@ -97,8 +97,8 @@ describe('a script', () => {
   test.each([
     [
       'raise',
-      `site-1    File "${MEANS}", line 18, in train`,
-      'site-1: The code has failed in round 2: KeyError at train.py:18',
+      `site-1    File "${MEANS}", line 19, in train`,
+      'site-1: The code has failed in round 2: KeyError at train.py:19',
     ],
     ['crash', 'round 1 of 5', 'site-1: The code has ended with exit code 7'],
   ])('that does %s ends the command, which writes nothing', async (does, line, error) => {
