@@ -68,7 +68,7 @@ export { DEFAULT_OPTIMIZER, EXPLICIT_PATHS } from './model/defaults/encoding.ts'
 export { CODE_DEFAULTS, everyAgeOf, settingsOf } from './model/defaults/settings.ts';
 export { shownDefaults, withSettings } from './model/defaults/shown.ts';
 export { isImplied } from './model/defaults/spelling.ts';
-export { bareSpecOf, withForm, writtenFormOf } from './model/defaults/written-form.ts';
+export { withForm, writtenFormOf } from './model/defaults/written-form.ts';
 export * from './model/evaluation.ts';
 export { conflictsOf } from './model/features.ts';
 export { fieldsWhere, RELEASES, type Release } from './model/fields.ts';

@@ -1,6 +1,5 @@
 import type { ZodError } from 'zod';
 import {
-  bareSpecOf,
   conflictsOf,
   encoded,
   fieldAt,
@@ -158,7 +157,7 @@ export function signedModelOf(
   const merged = LOCAL_FIELDS.filter((path) => fieldAt(local, path) !== undefined).reduce<Json>((before, path) => {
     const after = withValue(before, path, fieldAt(local, path));
     return known === undefined || WrittenSpec.safeParse(after).success ? after : before;
-  }, bareSpecOf(signed));
+  }, writtenFormOf(signed).spec);
   const served = changesSharedRows(signed, merged) ? withValue(merged, 'serving.version', 'best') : merged;
   const written = quorum === undefined ? served : withValue(served, 'versions.quorum', quorum);
   return writtenFormOf(signed, known === undefined ? (written as WrittenSpec) : WrittenSpec.parse(written));

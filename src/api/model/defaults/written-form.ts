@@ -8,8 +8,8 @@ import { completeSpec, without } from './complete-spec.ts';
 import { EXPLICIT_PATHS } from './encoding.ts';
 import { meaningOf, SPLIT_SIZES, spellingOf } from './spelling.ts';
 
-/** Without what a complete spec has although nobody need have written it. */
-export function bareSpecOf(signed: ModelSpec): WrittenSpec {
+/** Without what a complete spec has although nobody need have written it. It may break a rule until its settings are put back. */
+function bareSpecOf(signed: ModelSpec): WrittenSpec {
   const usual = Object.entries(LEARNING_DEFAULTS).flatMap(([name, value]) =>
     deepEqual(value, signed.learning[name as keyof typeof LEARNING_DEFAULTS]) ? `learning.${name}` : [],
   );
