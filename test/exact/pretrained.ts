@@ -27,6 +27,7 @@ import type { Case } from './case.ts';
 /** They have different lengths, which fill no tile of a product. */
 const TEXTS = ['the red cat and the blue dog', 'money'];
 const LORA = { rank: 3 };
+const ADAPTED = ModelSpec.shape.architecture.parse({ pretrained: { hub: 'tiny/model', lora: LORA } });
 const LONGEST = 32;
 
 const checkpointOf = (name: string) => openCheckpoint(join(import.meta.dirname, '../unit/ml/pretrained/models', name));
@@ -53,7 +54,7 @@ async function adapt<Example>(
     session: await loadAdapterSession(network, LONGEST, await optionsOf(isExact)),
     columns: 1,
     exampleOf: ([index]) => examples[index!]!,
-    settings: loraSettingsOf({ architecture: {}, learning: ModelSpec.shape.learning.parse({}) }),
+    settings: loraSettingsOf({ architecture: ADAPTED, learning: ModelSpec.shape.learning.parse({}) }),
   });
   const rows = Float32Array.from(examples.keys());
   const losses = Float64Array.of(1, 2).map((age) => model.step(rows, new Int32Array(rows.length), age));
