@@ -41,7 +41,7 @@ export { isFiniteResult, maxStartBytesOf, rowsOfTask } from './rounds/task-forma
 export * from './rounds/types.ts';
 export { startTaskThread, type TaskThread } from './runner/task-thread.ts';
 export { reportedBackend, webGpuModeOf } from './runtime/gpu-state.ts';
-export { maxLossOf } from './spec.ts';
+export { describesPrivateRows, maxLossOf } from './spec.ts';
 export { CONFIDENCE } from './task/bootstrap.ts';
 export { type Estimate, wilsonInterval } from './task/estimates.ts';
 export { BY_ROW, type Resampling, resamplingAt, resamplingBy } from './task/resampling.ts';
@@ -61,7 +61,6 @@ export { heldOutRows } from './thread/held-out-rows.ts';
 export { createLearner, type Learner } from './thread/learner.ts';
 export { memoryOf } from './thread/protocol.ts';
 export { TrainingThreads } from './thread/sharing.ts';
-export { describesPrivateRows } from './thread/vet-tables.ts';
 export { LEARNING_ERRORS } from './thread-errors.ts';
 export type {
   AloneResult,

@@ -13,6 +13,14 @@ export type LearnableModelSpec = Pick<ModelSpec, 'task' | 'architecture' | 'lear
   readonly code?: ModelSpec['code'];
 };
 
+/** Whether versions describe rows that not everybody may read. Beside private rows, those of `data.source` are public by contract. */
+export const describesPrivateRows = ({
+  data,
+  learning,
+  task,
+}: Pick<LearnableModelSpec, 'data' | 'task' | 'learning'>): boolean =>
+  task !== 'generation' && (data.schema ?? data.source?.builtin ?? learning.privacy) === undefined;
+
 /**
  * The highest loss that a proposed version may have, which is the same for any number of classes. The task itself is not exported: its type
  * would make programs that use the library load TensorFlow.js's types.

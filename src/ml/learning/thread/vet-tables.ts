@@ -14,17 +14,9 @@ import {
   vetColumns,
 } from '../../data/index.ts';
 import { vocabularyOf } from '../model/topology.ts';
-import type { LearnableModelSpec } from '../spec.ts';
+import { describesPrivateRows } from '../spec.ts';
 import type { TargetScaling } from '../types.ts';
 import { type EngineOptions, withProgress } from './prepared.ts';
-
-/** Whether versions describe rows that not everybody may read. Beside private rows, those of `data.source` are public by contract. */
-export const describesPrivateRows = ({
-  data,
-  learning,
-  task,
-}: Pick<LearnableModelSpec, 'data' | 'task' | 'learning'>): boolean =>
-  task !== 'generation' && (data.schema ?? data.source?.builtin ?? learning.privacy) === undefined;
 
 export const isVetting = ({ model, isPublic }: EngineOptions): boolean =>
   isPublic !== true && describesPrivateRows(model.spec);

@@ -2,9 +2,9 @@ import type { Opening } from '../../../../../network/audit/index.ts';
 import { DataError } from '../../../../data/index.ts';
 import { OTHER_TERMS } from '../../../audit/terms.ts';
 import type { Repeated } from '../../../audit/types.ts';
+import { describesPrivateRows } from '../../../spec.ts';
 import type { LearnerInit } from '../../../types.ts';
 import { createLearner } from '../../learner.ts';
-import { describesPrivateRows } from '../../vet-tables.ts';
 
 /** The model and its files, as a validator has them. */
 export type OfflineModel = Pick<LearnerInit, 'model' | 'data' | 'base' | 'start' | 'split' | 'scratch' | 'onProgress'>;
