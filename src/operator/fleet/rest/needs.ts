@@ -116,12 +116,15 @@ function whyTrained(world: FleetWorld, { model, members }: Duty): string | undef
 }
 
 /** What is left to do with the last version once training has ended. */
-function whyUnsettled({ fleet }: FleetWorld, { model }: Duty): string | undefined {
+function whyUnsettled(world: FleetWorld, { model }: Duty): string | undefined {
+  const { fleet, members } = world;
   const { metadata, spec, status } = model;
   const ready = findCondition(model, 'Ready');
   const isExcused = isSuspended(model) || ready?.reason === REASONS.ScaledToZero;
   if (status?.observedGeneration !== metadata.generation || (ready?.status !== 'True' && !isExcused))
     return 'is not ready.';
+  // A command that has woken a suspended Model waits for this too.
+  if (members.some((member) => reportOf(world, member, model)?.loading !== undefined)) return 'is being loaded.';
   if (isServer(fleet.spec.template) || status?.version === undefined) return undefined;
   if (spec.backup !== undefined && !isTrue(model, 'BackedUp')) return 'is not backed up yet.';
   const { serving, bestVersion, servedVersion } = status;

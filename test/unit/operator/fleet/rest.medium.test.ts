@@ -125,6 +125,7 @@ describe('validators with sleep', () => {
   it.each([
     ['is being trained', TO_ZERO, { isAtRest: undefined }],
     ['is being trained', TO_ZERO, { generation: 0 }],
+    ['is being loaded', { ...TO_ZERO, suspend: true }, { loading: 'reading rows.csv' }],
     ['files that can change', TO_ZERO, { watchesData: true }],
     ['no other pod that answers', {}, {}],
     ['not backed up', { ...TO_ZERO, backup: { url: 's3://lake/loans' } }, {}],
