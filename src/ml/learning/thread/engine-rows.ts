@@ -68,11 +68,8 @@ export function engineRowsOf(prepared: Prepared): EngineRows {
   const unseen = (table: Dataset): Dataset =>
     split.summary.hasRepeats ? table : withoutRepeats(table, shared, concatRows(split.test, validation));
   const own = tables.own && unseen(tables.own);
-  if (own?.rows === 0)
-    throw new DataError(
-      'DataMalformed',
-      safe`All rows of the validator's own data are test or validation rows of data.source, so nothing is left to train on. Add other rows.`,
-    );
+  const repeats = (tables.own?.rows ?? 0) - (own?.rows ?? 0);
+  if (own !== undefined && repeats > 0) checkRowsLeft(own.rows, repeats, spec.data.minRows);
   const trained = {
     model: options.model,
     scaling,
@@ -86,9 +83,12 @@ export function engineRowsOf(prepared: Prepared): EngineRows {
     const ofTables = modelInputOf(tables, spec.architecture, scaling, task.output.scaling, isPulled);
     return notes.length === 0 ? ofTables : { ...ofTables, notes: [...notes.map(notData), ...(ofTables.notes ?? [])] };
   };
+  const read = input ?? { ...described(), ...(options.encoding && { encoding: options.encoding }) };
+  const leftOut = `${repeats} of ${tables.own?.rows} rows are not trained on, since data.source holds them out for tests and validation.`;
   return {
     input: {
-      ...(input ?? { ...described(), ...(options.encoding && { encoding: options.encoding }) }),
+      ...read,
+      ...(repeats > 0 && { ownNotes: [...(read.ownNotes ?? []), leftOut] }),
       ...(isVetted && { isVetted }),
     },
     areInput: input === undefined,
@@ -113,4 +113,18 @@ export function engineRowsOf(prepared: Prepared): EngineRows {
     testRows: split.test,
     validation: validation.length > 0 ? sampleOf(validation) : undefined,
   };
+}
+
+/** The file had enough rows when it was read, but those that repeat held-out ones do not count. @throws DataError */
+function checkRowsLeft(left: number, repeats: number, minRows = 0): void {
+  if (left === 0)
+    throw new DataError(
+      'DataMalformed',
+      safe`All rows of the validator's own data are test or validation rows of data.source, so nothing is left to train on. Add other rows.`,
+    );
+  if (left < minRows)
+    throw new DataError(
+      'DataMalformed',
+      safe`data.minRows is ${minRows}, but ${repeats} of the validator's own rows are test or validation rows of data.source, which leaves ${left} to train on. Add other rows, or agree on a lower minimum.`,
+    );
 }

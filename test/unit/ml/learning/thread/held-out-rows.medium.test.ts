@@ -52,6 +52,27 @@ describe('the accuracy on coin flips stays near one half', () => {
   });
 });
 
+describe('own rows that repeat held-out ones', () => {
+  /** 160 test rows and 100 validation rows leave 540 of the 800. */
+  async function repeating(minRows: number): Promise<Engine> {
+    const split = { testRows: 160, validationRows: 100 };
+    const data = { source: { configMap: { name: 'rows' } }, split, partition: 'own', minRows };
+    const engine = await createEngine(wasm, optionsOf(TrainingSpec.parse({ data }), { ownData: FIRST }));
+    onTestFinished(() => engine.dispose());
+    return engine;
+  }
+
+  it('do not count for data.minRows', async () => {
+    await expect(repeating(541)).rejects.toThrow(/data.minRows is 541, but 260 of .* leaves 540 to train on/);
+  });
+
+  it('are counted in a note that others do not get', async () => {
+    const { input, inputWithNotes } = await repeating(540);
+    expect(inputWithNotes.ownNotes).toContainEqual(expect.stringContaining('260 of 800 rows are not trained on'));
+    expect(input.ownNotes).toBeUndefined();
+  });
+});
+
 describe('a language model', () => {
   async function splitOf(rows: readonly object[]) {
     const base = { cid: 'llama', folder: modelFolder('llama'), cache: scratch };
