@@ -72,15 +72,18 @@ export const followTraining = (
     'training',
     io,
     (report) => untilDone(connection, model, options, report, io),
-    ({ model }) =>
-      `${endText(model)} after ${plural(model.status?.updates || (model.status?.version?.age ?? 0), 'update')}`,
+    ({ model }) => endText(model),
   );
 
 function endText(model: Model): string {
   const reason = findCondition(model, MODEL_CONDITIONS.Learning)?.reason;
-  if (reason === REASONS.PrivacyBudgetSpent) return 'has spent its privacy budget';
-  if (reason === REASONS.TargetReached) return 'has reached its target';
-  return model.spec.learning.epochs === undefined ? 'no longer improves' : 'has ended';
+  const { updates, version, privacy } = model.status ?? {};
+  // A short common round adds as many updates as a whole one, so they can exceed the steps.
+  if (reason === REASONS.PrivacyBudgetSpent && privacy !== undefined)
+    return `has spent its privacy budget of ${plural(privacy.spentSteps, 'step')}`;
+  const after = `after ${plural(updates || (version?.age ?? 0), 'update')}`;
+  if (reason === REASONS.TargetReached) return `has reached its target ${after}`;
+  return `${model.spec.learning.epochs === undefined ? 'no longer improves' : 'has ended'} ${after}`;
 }
 
 async function untilDone(

@@ -177,6 +177,14 @@ describe('following a Model', () => {
     expect(io.written.err()).toContain('no longer improves after 900 updates');
   });
 
+  it('names the steps of a spent privacy budget, and not the updates of its rounds', async () => {
+    const privacy = { spentEpsilon: '8', spentSteps: 210, noiseMultiplier: '1.2' };
+    const conditions = [condition('Learning', 'False', 'PrivacyBudgetSpent')];
+    const { connected, io } = await clusterWith([modelWith({}, { version, conditions, privacy, updates: 220 })]);
+    await connected((connection) => followTraining(connection, modelWith({}), { timeout: 5000 }, io));
+    expect(io.written.err()).toContain('has spent its privacy budget of 210 steps');
+  });
+
   it('takes updates for progress, unless versions are overdue', async () => {
     const follow = async (first: number): Promise<unknown> => {
       const slow = [0, 1, 2, 3].map((step) => modelWith({}, { updates: first + step }));
