@@ -11,7 +11,8 @@ const SITES = [ROWS.slice(0, 800), ROWS.slice(800, 1100), ROWS.slice(1100, 1300)
 const NEW_ROWS = ROWS.slice(1300).map((row) => row.split(',').map(Number));
 const STEPS = 200;
 
-// With such long steps, the noise makes the model far too sure. Short ones would leave too little for a test to tell from chance.
+// The public rows are the same digits and hold out most of them, so the sites train on a ninth of their rows.
+// With so few rows and such long steps, the noise makes the model far too sure. Short steps would leave too little to tell from chance.
 test.each([false, true])(
   'unequal owners serve one version that is as sure as it is right; secureSum: %s',
   async (secureSum) => {

@@ -51,12 +51,16 @@ export const sleep: World['sleep'] = (ms, signal) =>
   setTimeout(ms === POLL_MS || (ms > POLL_MS && !Number.isInteger(ms)) ? 200 : ms, undefined, { signal });
 
 /** Starts an owner for each file. All but the first only dial out. */
-export async function startOwners(consortium: Consortium, files: readonly string[]): Promise<[Owner, ...Owner[]]> {
+export async function startOwners(
+  consortium: Consortium,
+  files: readonly string[],
+  world: Partial<World> = {},
+): Promise<[Owner, ...Owner[]]> {
   const owners = await Promise.all(
     files.map((file, at) => consortium.owner('abcd'[at]!, at === 0 ? 'exposed' : 'dials', [file])),
   );
   await consortium.agree(owners);
-  for (const owner of owners) await consortium.start(owner, { sleep });
+  for (const owner of owners) await consortium.start(owner, { sleep, ...world });
   return owners as [Owner, ...Owner[]];
 }
 
