@@ -74,12 +74,14 @@ export { conflictsOf } from './model/features.ts';
 export { fieldsWhere, RELEASES, type Release } from './model/fields.ts';
 export {
   Comparison,
+  canBeReversed,
   compareLeads,
   type Gate,
   isGoodEnough,
   Lead,
   leadOf,
   leadShareOf,
+  reversalOf,
   type Score,
 } from './model/gate.ts';
 export * from './model/held-out.ts';

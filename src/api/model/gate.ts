@@ -108,3 +108,21 @@ export function compareLeads(served: Lead, score: Score, { minLead = DEFAULT_MIN
 
 export const isGoodEnough = ({ served, value, needed }: Comparison): boolean =>
   isHigherBetter(served.metric) ? value >= needed : value <= needed;
+
+/** How far below the baseline a version must be at least, as a share of the baseline, to show reversed labels. Less can be noise. */
+const MIN_REVERSAL = 0.2;
+
+/**
+ * Reversed labels are learned as well as the right ones, so only the served version can show them: it does clearly worse than guessing.
+ * For example, a version that had 0.86 where guessing has 0.5 has 0.14 on reversed labels. The limit for it is 0.32.
+ * @param now the served version on the present test rows
+ * @returns its figures there, if they show that
+ */
+export function reversalOf(served: Lead, now: Score): Lead | undefined {
+  const lead = canBeReversed(served) ? leadIn(served.metric, now) : undefined;
+  const share = Math.max(MIN_REVERSAL, leadShareOf(served) / 2);
+  return lead !== undefined && lead.value <= lead.baseline * (1 - share) ? lead : undefined;
+}
+
+/** A quantity can be far off after an ordinary drift too, which is just when the new version is needed. */
+export const canBeReversed = (served: Lead | undefined): served is Lead => served?.metric === 'balancedAccuracy';

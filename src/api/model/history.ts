@@ -101,4 +101,9 @@ export const heldBackVersion = z.object({
     })
     .optional()
     .describe('Its figures beside those of the served version. Absent until both are measured.'),
+  reversed: lead
+    .optional()
+    .describe(
+      'The served version on the new test rows, if it is so far below the baseline that their labels seem reversed.',
+    ),
 });

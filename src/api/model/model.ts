@@ -363,7 +363,11 @@ const modelStatus = z.object({
     .describe('Voters that skip versions after a crash or a long stop, while none can be certified without them.'),
   privacy: privacyStatus.optional().describe('How much of the budget of learning.privacy is spent.'),
   workers: workersStatus.optional().describe('With learning.workers: where workers connect, and what they do.'),
-  updates: count.optional().describe('Largest number of training updates on any validator.'),
+  updates: count
+    .optional()
+    .describe(
+      'Largest number of training updates on any validator. A common round adds learning.localSteps, even if a privacy budget has cut it short.',
+    ),
   accuracy: measured.optional().describe('Accuracy on the held-out rows, from 0 to 1: the lowest of all validators.'),
   loss: measured.optional().describe('Loss on the held-out rows: the mean of all validators.'),
   metrics: metrics

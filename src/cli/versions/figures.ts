@@ -30,7 +30,7 @@ export function versionText(model: Model, version: Pick<StoredVersionStatus, 'ci
 export function heldBackJson(model: Model): object | undefined {
   const { heldBack } = model.status ?? {};
   if (heldBack === undefined) return undefined;
-  const { cid, age, comparison } = heldBack;
+  const { cid, age, comparison, reversed } = heldBack;
   return defined({
     cid,
     age,
@@ -42,6 +42,7 @@ export function heldBackJson(model: Model): object | undefined {
       needed: Number(comparison.needed),
       served: { value: Number(comparison.served.value), baseline: Number(comparison.served.baseline) },
     },
+    reversed: reversed && { ...reversed, value: Number(reversed.value), baseline: Number(reversed.baseline) },
   });
 }
 
@@ -49,10 +50,19 @@ export function heldBackJson(model: Model): object | undefined {
 export function heldBackText(model: Model): readonly string[] {
   const { heldBack, servedVersion } = model.status ?? {};
   if (heldBack === undefined) return [];
-  const { age, comparison } = heldBack;
+  const { age, comparison, reversed } = heldBack;
   const verdict = `Version ${age} ${verdictText(model)}.`;
   const isCode = model.spec.code !== undefined;
   const answers = isCode ? stillPulledText(servedVersion) : `${stillAnswersText(servedVersion)}${whenText(model)}`;
+  if (reversed !== undefined) {
+    const [value, baseline] = [reversed.value, reversed.baseline].map((text) =>
+      metricValue(reversed.metric, Number(text)),
+    );
+    return [
+      `${verdict} The labels of its data seem to be reversed.`,
+      `${answers}. On the new test rows, its balanced accuracy is ${value}, where guessing has ${baseline}.`,
+    ];
+  }
   if (comparison === undefined) return [verdict, `${answers}.`];
   const { metric, value, baseline, needed, served } = comparison;
   const shown = (text: string): string => metricValue(metric, Number(text));

@@ -29,6 +29,7 @@ export type { EmbeddingKeeper, EmbeddingPart, EmbeddingPlan, EmbeddingWork } fro
 export { headOf } from './head/predict-with-head.ts';
 export { convertWeights, needsConversion, takesOtherWidth } from './model/convert-weights.ts';
 export { describeModel, descriptionOf, type ModelDescription } from './model/description.ts';
+export { classNamesOf } from './model/earlier-places.ts';
 export { graphOf } from './model/graph.ts';
 export { layersModelOf } from './model/layers-model.ts';
 export { MANIFEST_FILE, pulledField, weightFilesOf } from './model/pulled-files.ts';

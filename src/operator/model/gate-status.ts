@@ -87,7 +87,8 @@ function stanceOf(
 function heldBackOf(majority: FindMajority, recorded: HeldBack | undefined): HeldBack | undefined {
   const version = majority(({ heldBack }) => heldBack && { cid: heldBack.cid, age: heldBack.age })?.claim;
   if (version === undefined) return recorded;
-  return { ...version, short: shortCid(version.cid), ...defined({ comparison: comparisonOf(majority) }) };
+  const reversed = medianLead(majority, ({ heldBack }) => heldBack?.reversed);
+  return { ...version, short: shortCid(version.cid), ...defined({ comparison: comparisonOf(majority), reversed }) };
 }
 
 /** Each figure is the median by stake, since trainers may have test rows of their own. */
@@ -103,7 +104,7 @@ function comparisonOf(majority: FindMajority): HeldBack['comparison'] {
 
 function heldCondition(
   model: Model,
-  { age, comparison }: HeldBack,
+  { age, comparison, reversed }: HeldBack,
   majority: FindMajority,
   options: GateOptions,
 ): DesiredCondition {
@@ -118,7 +119,8 @@ function heldCondition(
   if (!isMeasured) return undecided(`Trainers are measuring version ${age}.${answers}`);
   if (state === 'passed') return undecided(`Version ${age} has passed the gate, and is about to answer.`);
 
-  const figures = comparison === undefined ? '' : `: ${figuresOf(comparison, approved)}`;
+  const cause = reversed ? reversalText(reversed, approved) : comparison && figuresOf(comparison, approved);
+  const figures = cause === undefined ? '' : `: ${cause}`;
   const rest = `${answers}${aboutStaleNumber(options) || aboutPastNumber(model)}`;
   const promote = `murmur promote ${model.metadata.name} -n ${model.metadata.namespace}`;
   const anyway = `Check the new ${changed}, or serve it anyway: ${promote}`;
@@ -147,6 +149,9 @@ function figuresOf(
     `It needs ${limit}, since ${approved} has ${served.value} against ${served.baseline}`
   );
 }
+
+const reversalText = ({ value, baseline }: NonNullable<HeldBack['reversed']>, approved: string): string =>
+  `the labels seem to be reversed. On the new test rows, ${approved} has a balanced accuracy of ${value}, where guessing has ${baseline}`;
 
 function aboutStaleNumber({ stalePromotion: stale, newest }: GateOptions): string {
   if (stale === undefined) return '';

@@ -1,6 +1,6 @@
 /** Keeps the history of each model up to date, and tells the other members about it. */
 import type { CID } from 'multiformats/cid';
-import { hasCommonRounds, hasOwnProbe, historyLengthOf, servingPolicyOf } from '../../api/index.ts';
+import { everyAgeOf, hasCommonRounds, hasOwnProbe, historyLengthOf, servingPolicyOf } from '../../api/index.ts';
 import { dropOldest } from '../../lib/base/index.ts';
 import { sha256OfJson } from '../../ml/learning/index.ts';
 import { type Manifest, parseBlockCid } from '../../network/chunks/index.ts';
@@ -84,6 +84,7 @@ export function buildHistory(components: HistoryComponents): Service {
     const [candidate, pinned] = [isUnchosen ? undefined : stored.candidate(uid), stored.pinned(model)];
     const trainers = roster.trainersOf(uid);
     const task = tasks.get(uid);
+    const newestAge = stored.newest(uid)?.manifest.age ?? 0;
     return {
       ...hearTrainers(model, {
         self: trainers.self()?.peerId,
@@ -96,16 +97,18 @@ export function buildHistory(components: HistoryComponents): Service {
       }),
       // Validators never see the rows of code, so they cannot wait to hear whether these have changed.
       hasOwnProbe: hasOwnProbe(spec.data) && spec.code === undefined,
+      hasUnseenRows: spec.code !== undefined,
       isPinned: kind === 'pinned',
       gate: spec.serving?.gate,
       length: historyLengthOf(spec),
       candidate: candidate && candidateOf(uid, candidate.cid),
+      presentScoreOf: (cid) => (spec.code === undefined ? measured.earlierScoreOf(uid, cid) : 'none'),
       isOfPresentData:
         task?.model.generation === model.generation &&
         awaitedBy(model, candidate?.cid) === undefined &&
-        !awaitsRounds(task, candidate?.age ?? 0),
+        !awaitsTraining(task, candidate?.age ?? 0, newestAge),
       pinned: pinned && describeVersion(uid, pinned.cid, sources),
-      newestAge: stored.newest(uid)?.manifest.age ?? 0,
+      newestAge,
       ownDataAge: task?.ownData?.findings.age,
       chartered: model.history,
       isReadingManifests: !stored.hasReadManifests(uid),
@@ -173,11 +176,14 @@ export function buildHistory(components: HistoryComponents): Service {
   };
 }
 
-/** A version that a bad file has spoiled may look good enough on the repaired one. It must wait until the rounds have found no better one. */
-function awaitsRounds({ model: { spec }, ownData, loop }: ModelTask, version: number): boolean {
-  // At a target that the version meets, no round follows.
-  if (!hasCommonRounds(spec) || spec.learning.stopAtTarget || version > (ownData?.findings.age ?? -1)) return false;
-  return !(loop?.common?.isAtPlateau || loop?.common?.isFinal);
+/** A version that a bad file has spoiled may look good enough on the repaired one. It must wait until training has found no better one. */
+function awaitsTraining({ model: { spec }, ownData, loop }: ModelTask, version: number, newestAge: number): boolean {
+  const rowsAge = ownData?.findings.age ?? -1;
+  // At a target that the version meets, no training follows.
+  if (spec.learning.stopAtTarget || version > rowsAge) return false;
+  if (hasCommonRounds(spec)) return !(loop?.common?.isAtPlateau || loop?.common?.isFinal);
+  // Epochs and a privacy budget do not count anew with new rows, so no further version may come.
+  return (spec.learning.epochs ?? spec.learning.privacy) === undefined && newestAge <= rowsAge + everyAgeOf(spec);
 }
 
 const runDigests = new WeakMap<Manifest, string>();

@@ -39,7 +39,9 @@ export function nextHistory(saved: History, world: HistoryWorld): History {
   // Example: version 100 had .86 on the first file, and has .50 on a shuffled one. If the task then restarts, it does not know for a moment
   // since when it has its rows, but the .50 is still remembered. So an unknown age counts as later, and the .86 stays.
   const rowsFrom = world.ownDataAge ?? (world.hasOwnProbe ? Number.POSITIVE_INFINITY : -1);
-  const isOnLaterRows = recordedLead !== undefined && chosen.age <= rowsFrom;
+  // The rows of code may have changed whenever a version is measured for the second time.
+  const isMeasuredAgain = world.hasUnseenRows === true && recorded?.metrics !== undefined;
+  const isOnLaterRows = recordedLead !== undefined && (chosen.age <= rowsFrom || isMeasuredAgain);
   const { metrics: _metrics, lead: _lead, ...unmeasured } = chosen;
   const { until: _until, ...approved } = {
     ...recorded,
@@ -114,7 +116,7 @@ function choose(before: Version | undefined, present: Present, world: HistoryWor
   const held = heldByMost(world.opinions, world.totalWeight, world);
   const approved = held === undefined || (held.cid === before.cid && before.lead !== undefined) ? before : held;
   const isPromoted = gate.promoted !== undefined && run.from <= gate.promoted && gate.promoted <= newestAge;
-  const isOwnVote = verdictOn(run, approved, gate, world.isOfPresentData).state === 'passed';
+  const isOwnVote = verdictOn(run, approved, gate, world).state === 'passed';
   const passing = world.opinions.filter(({ approves = 0 }) => run.from <= approves && approves <= newestAge);
   const hasPassed = 2n * (weightOf(passing) + (isOwnVote ? world.ownWeight : 0n)) > world.totalWeight;
   const goesOn = approved.age >= run.from && world.runDigestOf(approved.cid) === run.digest;

@@ -23,6 +23,8 @@ export interface HistoryWorld {
   /** Maximum number of earlier versions. */
   readonly length: number;
   readonly candidate: Candidate | undefined;
+  /** A version of an earlier run on the test rows of the candidate. Undefined until it is measured, and `none` if it cannot be. */
+  readonly presentScoreOf: (cid: string) => Score | 'none' | undefined;
   /** Whether this validator has read the data of the present spec, and the candidate was trained on them. */
   readonly isOfPresentData: boolean;
   readonly isPinned: boolean;
@@ -36,6 +38,8 @@ export interface HistoryWorld {
   readonly otherOwnDataAges: readonly number[];
   /** Whether each trainer measures versions on rows of its own. */
   readonly hasOwnProbe: boolean;
+  /** Whether the rows can change unnoticed, as those of code do. */
+  readonly hasUnseenRows?: boolean;
   readonly opinions: readonly Opinion[];
   /** Of this validator among the trainers; 0 if it does not train the model. */
   readonly ownWeight: bigint;

@@ -1,17 +1,17 @@
 /** What one validator thinks of the candidate. Pure. */
-import { compareLeads, type Gate, isGoodEnough } from '../../api/index.ts';
+import { canBeReversed, compareLeads, type Gate, isGoodEnough, reversalOf } from '../../api/index.ts';
 import type { HeldBackReport, ModelReport, StoredVersionReport } from '../../network/overlay/index.ts';
 import type { History, Run } from '../volume/history-store.ts';
 import type { HistoryWorld } from './types.ts';
 
-type Verdict = Pick<HeldBackReport, 'state' | 'comparison'>;
+type Verdict = Pick<HeldBackReport, 'state' | 'comparison' | 'reversed'>;
 
 /** Compares the present run with the approved version. */
 export function verdictOn(
   { score }: Run,
-  { lead, metrics }: StoredVersionReport,
+  { cid, lead, metrics }: StoredVersionReport,
   gate: Gate,
-  isOfPresentData: boolean,
+  { isOfPresentData, presentScoreOf }: HistoryWorld,
 ): Verdict {
   if (score === undefined) return { state: 'measuring' };
   const comparison = lead && compareLeads(lead, score, gate);
@@ -19,9 +19,14 @@ export function verdictOn(
   const hasNoMetric = lead === undefined && Object.keys({ ...metrics, ...score.metrics }).length === 0;
   if (comparison === undefined && !hasNoMetric) return { state: 'incomparable' };
   if (comparison !== undefined && !isGoodEnough(comparison)) return { state: 'worse', comparison };
+  const now = canBeReversed(lead) ? presentScoreOf(cid) : 'none';
+  const reversed = lead && typeof now === 'object' ? reversalOf(lead, now) : undefined;
+  if (reversed !== undefined) return { state: 'worse', reversed };
   if (gate.promotion === 'Manual') return { state: 'manual', ...(comparison && { comparison }) };
   // One edit can end a rollback and bring new data. The run that was rolled back must not answer again in the meantime.
-  return isOfPresentData ? { state: 'passed', ...(comparison && { comparison }) } : { state: 'measuring' };
+  return isOfPresentData && now !== undefined
+    ? { state: 'passed', ...(comparison && { comparison }) }
+    : { state: 'measuring' };
 }
 
 /** The best version of the saved run, while a validator that has restarted has not read its manifest again. */
@@ -31,15 +36,14 @@ export function unreadBestOf(run: Run | undefined, { candidate, isReadingManifes
 
 /** What a trainer tells the other members about the gate. */
 export function opinionOf({ approved, run }: History, world: HistoryWorld): Pick<ModelReport, 'approves' | 'heldBack'> {
-  const { gate, isPinned, isOfPresentData } = world;
+  const { gate, isPinned } = world;
   const candidate = unreadBestOf(run, world) ?? world.candidate?.version;
   if (gate === undefined || approved === undefined) return {};
   if (isPinned || run === undefined || candidate === undefined || candidate.cid === approved.cid)
     return { approves: approved.age };
   const { cid, age } = candidate;
   // The figures of a run say nothing about a version that may belong to the next one.
-  const verdict: Verdict =
-    run.best?.cid === cid ? verdictOn(run, approved, gate, isOfPresentData) : { state: 'measuring' };
+  const verdict: Verdict = run.best?.cid === cid ? verdictOn(run, approved, gate, world) : { state: 'measuring' };
   return {
     approves: verdict.state === 'passed' ? age : approved.age,
     heldBack: {

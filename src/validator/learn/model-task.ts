@@ -34,7 +34,7 @@ import type { TrainingLoop } from './loops/training-loop.ts';
 import { EVALUATE_MS, pauseAfter } from './measuring/evaluation-turns.ts';
 import { movedDivergence, reportedLoss } from './measuring/measurements.ts';
 import { canShareEvaluations, SharedEvaluation } from './measuring/shared-evaluation.ts';
-import type { RunKeeper } from './run/run-keeper.ts';
+import { type RunKeeper, RunOutdatedError } from './run/run-keeper.ts';
 import { dataSha256Of, runOfLearner, type TrainingRun, withAdopted, withRollbacks } from './run/training-run.ts';
 import type { ModelTaskOptions } from './task-options.ts';
 import { type ModelProgress, TaskProgress } from './task-progress.ts';
@@ -45,7 +45,7 @@ const FIRST_FIGURES_MS = 250;
 /** How soon a checkpoint that could not be written is written again, if that is sooner than the next. */
 const SAVE_RETRY_MS = 15 * second;
 /** After these, the next learner starts at once. */
-const OUTDATED = [SplitOutdatedError, AgeOutdatedError, VettingOutdatedError];
+const OUTDATED = [SplitOutdatedError, AgeOutdatedError, VettingOutdatedError, RunOutdatedError];
 const UNMEASURED = {
   loss: undefined,
   accuracy: undefined,
@@ -173,6 +173,13 @@ export class ModelTask {
     return spec.learning.baseline === true && hasCommonRounds(spec) ? (this.#alone ?? 'unfinished') : 'none';
   }
 
+  /** With own data: the latest age at which this validator or a colleague has got new rows. */
+  get rowsAge(): number | undefined {
+    if (this.ownData === undefined) return undefined;
+    const ages = this.#options.reports(this.#model.uid).map(({ ownDataAge = 0 }) => ownDataAge);
+    return Math.max(this.ownData.findings.age ?? 0, ...ages);
+  }
+
   get origin(): Origin | undefined {
     return this.#origin;
   }
@@ -287,7 +294,14 @@ export class ModelTask {
       this.#origin = await skipLostAges(learner, this.#origin, this.#ageToSkipTo(trainedAge), this.#log);
       const base = loaded.base?.cid;
       const dataSha256 = withAdopted(ofData, learner);
-      const entering = { learner, origin: this.#origin, dataSha256, base, trained: slot.trained };
+      const entering = {
+        learner,
+        origin: this.#origin,
+        dataSha256,
+        base,
+        trained: slot.trained,
+        rowsAge: this.rowsAge,
+      };
       const {
         age = this.#origin.age,
         manifest,
@@ -353,6 +367,7 @@ export class ModelTask {
         throw error;
       }),
       this.#every(EVALUATE_MS, end, () => this.#evaluate(learner)),
+      ...(this.ownData ? [this.#followRows(learner, end)] : []),
       ...(endsByVersions(this.model.spec) ? [this.#keepEnd(save, end)] : []),
       ...(this.alone === 'unfinished' ? [this.#every(EVALUATE_MS, end, () => this.#finishAlone(learner))] : []),
       ...(this.sameData.mayChange ? [this.#every(POLL_MS, end, () => this.sameData.poll(end))] : []),
@@ -382,6 +397,19 @@ export class ModelTask {
       if (pausedAt !== undefined && isDue) {
         savedAt = age;
         await save();
+      }
+      return EVALUATE_MS;
+    });
+  }
+
+  #followRows(learner: Learner, end: AbortSignal): Promise<void> {
+    return this.#every(0, end, async () => {
+      try {
+        await this.runs?.checkRows(this.rowsAge ?? 0, end);
+      } catch (error) {
+        // The next learner must have the present age.
+        await this.#checkpoints.save(learner);
+        throw error;
       }
       return EVALUATE_MS;
     });

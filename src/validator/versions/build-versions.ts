@@ -1,3 +1,5 @@
+import { canBeReversed } from '../../api/index.ts';
+import { parseBlockCid } from '../../network/chunks/index.ts';
 import { wireName } from '../../network/membership/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
 import type { Tasks } from '../learn/model-tasks.ts';
@@ -64,6 +66,10 @@ export function buildVersions(components: VersionsComponents): Versions {
         .trainersOf(uid)
         .others()
         .map(({ peerId }) => neighbours.report(peerId)?.models.find((one) => one.uid === uid)),
+    challenged(uid) {
+      const { approved, run } = state.history.of(uid);
+      return canBeReversed(approved?.lead) && approved.cid !== run?.best?.cid ? parseBlockCid(approved.cid) : undefined;
+    },
     manifestFormat: () => topology().manifestFormat(),
     times: state.times,
     evidence: state.evidence,

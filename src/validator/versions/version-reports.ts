@@ -10,9 +10,9 @@ import {
   weighsByRows,
 } from '../../api/index.ts';
 import { dropOldest } from '../../lib/base/index.ts';
-import type { Learner, Snapshot } from '../../ml/learning/index.ts';
+import { type Learner, LearnerStoppedError, type Snapshot } from '../../ml/learning/index.ts';
 import { updatesOf } from '../../network/chunks/index.ts';
-import type { CharterModel } from '../../network/membership/index.ts';
+import { type CharterModel, hasData } from '../../network/membership/index.ts';
 import type { ModelReport, VersionReport } from '../../network/overlay/index.ts';
 import type { VersionMeasurement } from '../learn/measuring/evaluation-turns.ts';
 import type { SharedEvaluation } from '../learn/measuring/shared-evaluation.ts';
@@ -20,6 +20,7 @@ import type { ModelTask } from '../learn/model-task.ts';
 import { isComparable, type TrainingRun } from '../learn/run/training-run.ts';
 import type { Outcome } from '../learn/stopping/target-verdict.ts';
 import type { StoredVersions } from '../replicas/stored-versions.ts';
+import { earlierMetricsOf } from './earlier-score.ts';
 import type { OwnBest } from './own-best.ts';
 import { withWeightsOf } from './round-versions.ts';
 
@@ -41,6 +42,8 @@ export interface VersionReportsOptions {
   ) =>
     | (Pick<ModelTask, 'learner' | 'run' | 'sharedEvaluation'> & Partial<Pick<ModelTask, 'loop' | 'alone'>>)
     | undefined;
+  /** The approved version, while the gate must know how it does on the present test rows. */
+  readonly challenged?: (uid: string) => CID | undefined;
   /** Whether a model has stopped training, so that measuring its other versions slows nothing down. */
   readonly hasStopped?: (uid: string) => boolean;
   /** Called when a version has got its metrics, or another one is chosen as the best. */
@@ -67,6 +70,8 @@ export class VersionReports {
   readonly #metrics = new Map<string, Measured>();
   /** The metrics of the trivial baseline on the test rows of each run. */
   readonly #baselines = new WeakMap<TrainingRun, Metrics>();
+  /** The metrics of the challenged version on the test rows of each run. */
+  readonly #earlier = new WeakMap<TrainingRun, { readonly cid: string; readonly metrics: Metrics | undefined }>();
   /** The versions that could not be measured, by CID. */
   readonly #failed = new Map<string, true>();
   /** When this validator first saw a version as the best one, by CID. */
@@ -106,6 +111,17 @@ export class VersionReports {
     return metrics && baseline && { metrics, baseline };
   }
 
+  /** See HistoryWorld.presentScoreOf. */
+  earlierScoreOf(uid: string, cid: string): Score | 'none' | undefined {
+    const { stored, task } = this.#options;
+    const [run, candidate] = [task(uid)?.run, stored.candidate(uid)?.cid];
+    const earlier = run && this.#earlier.get(run);
+    // After new own rows, the candidate has the figures of the earlier rows for a moment.
+    if (run === undefined || earlier?.cid !== cid || !candidate || !this.#isScored(candidate, run)) return undefined;
+    const [{ metrics }, baseline] = [earlier, this.#baselines.get(run)];
+    return metrics && baseline ? { metrics, baseline } : 'none';
+  }
+
   /** Whether the best version is chosen, and nothing is left to measure. Then the learner is no longer needed. */
   isComplete(model: CharterModel): boolean {
     const { ownBest, task } = this.#options;
@@ -133,7 +149,25 @@ export class VersionReports {
           log.debug({ err: error, version: cid.toString() }, 'a version cannot be measured yet');
         });
       }
+      await this.#measureChallenged(model, signal);
     }
+  }
+
+  async #measureChallenged(model: CharterModel, signal: AbortSignal): Promise<void> {
+    const { stored, challenged, task, onMeasured, log } = this.#options;
+    const { learner, run } = task(model.uid) ?? {};
+    const cid = challenged?.(model.uid);
+    if (!cid || !hasData(model) || !learner?.input || !run || this.#earlier.get(run)?.cid === cid.toString()) return;
+    let metrics: Metrics | undefined;
+    try {
+      if (!stored.isLost(cid))
+        metrics = await earlierMetricsOf(await stored.read(cid, signal), { learner, spec: model.spec, run });
+    } catch (error) {
+      if (error instanceof LearnerStoppedError || signal.aborted) return;
+      log.info({ err: error, model: model.name }, 'the served version cannot be measured on the new rows');
+    }
+    this.#earlier.set(run, { cid: cid.toString(), metrics });
+    onMeasured?.();
   }
 
   /** Whether nothing is left to measure for a version. One that was trained on other data has no metrics. */

@@ -15,6 +15,7 @@ import type { EmbeddingStore } from '../volume/embedding-store.ts';
 import type { World } from '../world.ts';
 import type { CatchUpOptions } from './catch-up.ts';
 import type { OwnBestOptions } from './own-best.ts';
+import type { VersionReportsOptions } from './version-reports.ts';
 
 /** The stake key of this validator. */
 export interface VotingKey {
@@ -30,7 +31,7 @@ export interface VotingKey {
   readonly sign: (vote: Vote) => Promise<Uint8Array>;
 }
 
-export interface VersionsOptions extends Pick<OwnBestOptions, 'colleagues'> {
+export interface VersionsOptions extends Pick<OwnBestOptions, 'colleagues'>, Pick<VersionReportsOptions, 'challenged'> {
   readonly overlay: ServiceOverlay;
   readonly charter: () => Charter | undefined;
   /** The name in votes and manifests. Read each time, since it changes when the network becomes joint, or names a chain. */

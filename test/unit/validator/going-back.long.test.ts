@@ -23,7 +23,8 @@ test('a run that was held back leaves no trace, also with a late validator, and 
   const birds = await Promise.all(names.map((name) => flock.hatch(name)));
   const members = birds.map(({ member }) => member);
   const placements = [{ model: digits().uid, index: 0, of: 1, holders: members.map(({ peerId }) => peerId) }];
-  const files = { good: table(1), shuffled: table(2, true), fixed: table(3) };
+  const reversed = table(4).replace(/crow|finch/g, (bird) => (bird === 'crow' ? 'finch' : 'crow'));
+  const files = { good: table(1), shuffled: table(2, true), reversed, fixed: table(3) };
   for (const { folder } of birds) {
     await mkdir(path.join(folder, 'mounts/claim/birds'), { recursive: true });
     for (const [name, rows] of Object.entries(files))
@@ -59,9 +60,20 @@ test('a run that was held back leaves no trace, also with a late validator, and 
   await apply('shuffled');
   const held = await until('a bad version', ({ best, serves }) => best?.metrics?.accuracy < 0.7 && serves !== best.cid);
 
+  await apply('reversed');
+  const learned = await until(
+    'reversed labels',
+    ({ best }) => best?.metrics?.accuracy > 0.9 && best.age > held.best.age,
+  );
+  const later = await until('later versions', ({ certified }) => certified.age >= learned.certified.age + 900);
+  expect(later.serves).toBe(held.serves);
+
   await flock.stop('flock-2');
   await apply('fixed', IDLE);
-  await until('a version of the third run', ({ best }) => best?.metrics?.accuracy > 0.9 && best.age > held.best.age);
+  await until(
+    'a version of the third run',
+    ({ best }) => best?.metrics?.accuracy > 0.9 && best.age > later.certified.age,
+  );
   await flock.start(birds[2]!);
   const late = await until('the late validator', ({ accuracy }) => typeof accuracy === 'number', 'flock-2');
   expect(late.accuracy).toBeGreaterThan(0.9);

@@ -3235,6 +3235,35 @@ spec:
                         - baseline
                         - needed
                         - served
+                    reversed:
+                      description: The served version on the new test rows, if it is so far below the baseline that their labels seem reversed.
+                      type: object
+                      properties:
+                        metric:
+                          type: string
+                          enum:
+                            - accuracy
+                            - loss
+                            - balancedAccuracy
+                            - f1
+                            - auc
+                            - rmse
+                            - mae
+                            - r2
+                            - perplexity
+                          description: The metric that the gate compares.
+                        value:
+                          type: string
+                          maxLength: 32
+                          description: Its value for the version, on the test rows of its own data.
+                        baseline:
+                          type: string
+                          maxLength: 32
+                          description: Its value for the trivial baseline, on the same rows.
+                      required:
+                        - metric
+                        - value
+                        - baseline
                   required:
                     - cid
                     - short
@@ -3946,7 +3975,7 @@ spec:
                     - replays
                     - peers
                 updates:
-                  description: Largest number of training updates on any validator.
+                  description: Largest number of training updates on any validator. A common round adds learning.localSteps, even if a privacy budget has cut it short.
                   type: integer
                   minimum: 0
                   format: int64

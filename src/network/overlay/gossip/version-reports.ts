@@ -39,7 +39,7 @@ export const HeldBackReport = z.object({
   age: count,
   /**
    * - `measuring`: it has no figures yet.
-   * - `worse`: it has lost too much of the served version's lead.
+   * - `worse`: it has lost too much of the served version's lead, or its labels are `reversed`.
    * - `incomparable`: the served version has no figures, since its data were replaced before it was measured.
    * - `manual`: the spec requires a promotion.
    * - `passed`: the sender lets it pass, and waits until most trainers do.
@@ -48,5 +48,7 @@ export const HeldBackReport = z.object({
   /** The version that answers instead. */
   approved: z.object({ cid: cidText, age: count, lead: Lead.exactOptional() }),
   comparison: Comparison.exactOptional(),
+  /** See reversalOf. */
+  reversed: Lead.exactOptional(),
 });
 export type HeldBackReport = Readonly<z.output<typeof HeldBackReport>>;

@@ -2,16 +2,19 @@ import path from 'node:path';
 import type { TrainingModel } from '../../../network/membership/index.ts';
 import type { ValidatorContext } from '../../context/context.ts';
 import type { StoredVersions } from '../../replicas/stored-versions.ts';
+import { EVALUATE_MS } from '../measuring/evaluation-turns.ts';
 import { RunKeeper } from './run-keeper.ts';
 import { runFile } from './run-record.ts';
 
 /** How long a validator with an empty volume waits to hear which version is approved. The history decides alone after 10 s. */
 const APPROVED_WAIT_MS = 30_000;
 const POLL_MS = 200;
+/** A colleague needs the next report, and its own next look at the rows. */
+const GO_BACK_MS = 3 * EVALUATE_MS;
 
 /** @returns what makes the keeper of a task. It is given the task's model, as in the newest charter */
 export function buildRuns(
-  { state, charter, world, log }: Pick<ValidatorContext, 'world' | 'log' | 'state' | 'charter'>,
+  { state, charter, roster, world, log }: Pick<ValidatorContext, 'world' | 'log' | 'state' | 'charter' | 'roster'>,
   stored: StoredVersions,
 ): (model: () => TrainingModel) => RunKeeper {
   const approvedInstead = async (model: TrainingModel, signal: AbortSignal) => {
@@ -37,6 +40,7 @@ export function buildRuns(
       },
       approvedInstead: (signal) => approvedInstead(model(), signal),
       isJoint: () => charter()?.joint !== undefined,
+      untilOthersGoBack: (signal) => world.sleep(roster.trainersOf(uid).others().length > 0 ? GO_BACK_MS : 0, signal),
       log: log.child({ model: name }),
     });
   };

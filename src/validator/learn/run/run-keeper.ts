@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import { countsEpochsAnew, type EpochsStart, hasCommonRounds, type TrainedRows } from '../../../api/index.ts';
-import { deepEqual } from '../../../lib/base/index.ts';
+import { deepEqual, defined } from '../../../lib/base/index.ts';
 import { describeModel, type Learner, specSha256Of } from '../../../ml/learning/index.ts';
 import type { Manifest } from '../../../network/chunks/index.ts';
 import { restoredPointsOf, rollbacksOf, type TrainingModel } from '../../../network/membership/index.ts';
@@ -43,6 +43,8 @@ export interface RunKeeperOptions {
   /** The approved version, if later weights were held back or rolled back. It waits until that is known. */
   readonly approvedInstead: (signal: AbortSignal) => Promise<ReturnType<StoredVersions['approved']>>;
   readonly isJoint: () => boolean;
+  /** Resolves when the colleagues have had time to notice new rows, so that none of them sends weights that were given up. */
+  readonly untilOthersGoBack: (signal: AbortSignal) => Promise<void>;
   readonly log: Logger;
 }
 
@@ -54,6 +56,8 @@ export interface Entering {
   /** CID of the pretrained model, if there is one. */
   readonly base: string | undefined;
   readonly trained: TrainedRows | undefined;
+  /** With own data: the latest age at which a validator of this owner has got new rows. */
+  readonly rowsAge?: number | undefined;
 }
 
 export interface Entered {
@@ -64,6 +68,11 @@ export interface Entered {
   readonly isReplaced: boolean;
   /** Whether a checkpoint is due at once, so that a restart does not begin the run again. */
   readonly needsCheckpoint: boolean;
+}
+
+/** The learner must be started again. */
+export class RunOutdatedError extends Error {
+  override readonly name = 'RunOutdatedError';
 }
 
 /** The rounds of `code` count from where epochs would. */
@@ -78,7 +87,7 @@ const isRedescribed = (
 
 /**
  * Knows which run the weights of one task belong to, and gives each learner the weights that the run goes on from. Call `enter` for each
- * learner before it trains, `save` after each checkpoint, and `agree` now and then.
+ * learner before it trains, `save` after each checkpoint, and `agree` and `checkRows` now and then.
  */
 export class RunKeeper {
   readonly #options: RunKeeperOptions;
@@ -122,8 +131,8 @@ export class RunKeeper {
 
   /** @throws ResumeError, VolumeFullError, LearnerStoppedError */
   async enter(entering: Entering, signal: AbortSignal): Promise<Entered> {
-    const { model, stored, findNewest, approvedInstead } = this.#options;
-    const { learner, origin, dataSha256, trained } = entering;
+    const { model, stored, findNewest, approvedInstead, untilOthersGoBack } = this.#options;
+    const { learner, origin, dataSha256, trained, rowsAge = 0 } = entering;
     const { spec } = model();
     const rollbacks = rollbacksOf(model());
     const run = { spec: digestAfter(rollbacks, specSha256Of(spec)), data: dataSha256 };
@@ -138,12 +147,14 @@ export class RunKeeper {
     const isGoingBack = rollbacks > 0 && !isResumed && model().rollback?.done.at(-1)?.resumedAt === undefined;
     if (isGoingBack && origin.from !== 'checkpoint') return this.#goBack(entering, run, newest, signal);
     const asksGate = this.#isGated() && spec.learning.resumeFrom === undefined && entryOf(worldOf(newest)) === 'begins';
-    const approved = asksGate ? await approvedInstead(signal) : undefined;
+    const hasNewRows = this.#followsRows() && rowsAge > (record?.rowsAge ?? rowsAge);
+    const approved = asksGate || hasNewRows ? await approvedInstead(signal) : undefined;
     // The others may have certified a version of the run during that wait.
     if (asksGate) newest = await findNewest(signal);
     const world = worldOf(newest);
     const first = await this.#firstWeights(entering, { world, newest, approved }, signal);
     this.note = first.note;
+    if (hasNewRows && first.hasGoneBack) await untilOthersGoBack(signal);
 
     const isAnew = beginsEpochs(world, first.hasGoneBack === true);
     const counts = countsAnew(spec);
@@ -155,6 +166,7 @@ export class RunKeeper {
     this.#record = {
       ...run,
       ...(rollbacks > 0 && { rollbacks }),
+      ...defined({ rowsAge: hasNewRows ? rowsAge : record?.rowsAge }),
       hasGoneBack: first.hasGoneBack ?? (entryOf(world) === 'continues' && record?.hasGoneBack === true),
       epochsFrom: counts ? agreedEpochsStart(withRows(from, trained), run, world.newest) : { age: from.age },
     };
@@ -174,6 +186,21 @@ export class RunKeeper {
     if (deepEqual(epochsFrom, own)) return false;
     this.#record = { ...record, epochsFrom };
     return true;
+  }
+
+  /**
+   * New own rows begin no run, since no digest shows them. If they come while a version is held back, they are taken for its repair.
+   * For example, a site sends shuffled labels at age 500, and the gate holds version 700 back. When any site sends another file at age 900,
+   * all go on from the version that answers.
+   * @param rowsAge see {@link Entering}
+   * @throws RunOutdatedError if the next learner has to do that
+   */
+  async checkRows(rowsAge: number, signal: AbortSignal): Promise<void> {
+    const record = this.#record;
+    if (record === undefined || !this.#followsRows() || rowsAge <= (record.rowsAge ?? -1)) return;
+    if (record.rowsAge !== undefined && (await this.#options.approvedInstead(signal)) !== undefined)
+      throw new RunOutdatedError('a validator has new rows, so training goes back to the version that answers');
+    this.#record = { ...record, rowsAge };
   }
 
   /** Takes the start that common rounds have agreed on. */
@@ -228,7 +255,7 @@ export class RunKeeper {
     const options: FirstWeightsOptions = { learner, uid, spec, base, age: origin.age, stored, signal, log };
     // Only a change of the release describes a run in another way. Losses are then compared anew, and the last weights may have overfitted.
     if (isSameRun(world.newest, world.run) && isRedescribed(newest?.manifest, spec, learner)) return fromBest(options);
-    if (entry === 'continues') return {};
+    if (entry === 'continues') return approved === undefined ? {} : fromApproved(approved, options);
     const { resumeFrom, earlyStopping } = spec.learning;
     if (entry === 'joins') {
       const joined = newest !== undefined && this.#mayGiveUp() ? await fromNewest(newest, origin, options) : {};
@@ -241,10 +268,17 @@ export class RunKeeper {
     return earlyStopping !== undefined && hasNewData ? fromBest(options) : {};
   }
 
-  /** The gate of one owner cannot undo what a joint network has trained. */
+  /** The gate of one owner cannot undo what a joint network has trained. In common rounds of code it is a vote on the start: see openingState. */
   #isGated(): boolean {
     const model = this.#options.model();
-    return model.spec.serving?.gate !== undefined && canGoBack(model) && !this.#options.isJoint();
+    const { spec } = model;
+    const hasSay = !this.#options.isJoint() || (spec.code !== undefined && hasCommonRounds(spec));
+    return spec.serving?.gate !== undefined && canGoBack(model) && hasSay;
+  }
+
+  /** In common rounds, the rows choose among earlier weights instead: see recall.ts. */
+  #followsRows(): boolean {
+    return this.#isGated() && !hasCommonRounds(this.#options.model().spec);
   }
 
   #mayGiveUp(): boolean {

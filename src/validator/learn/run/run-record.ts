@@ -14,6 +14,8 @@ const schema = z.object({
   hasGoneBack: z.boolean(),
   /** As in manifests. */
   rollbacks: count.exactOptional(),
+  /** With gossip on own data: the age at which a validator last got new rows, as far as these weights have taken note of it. */
+  rowsAge: count.exactOptional(),
   /** See EpochsStart. Rows are counted only while the spec has `learning.epochs`. */
   epochsFrom: z.object({ age: count, rows: count.exactOptional() }),
 });

@@ -8,7 +8,7 @@ import type { Tasks } from '../model-tasks.ts';
 import type { TrainingRun } from '../run/training-run.ts';
 
 export function earlyStopping(
-  { charter, neighbours, topology }: Pick<ValidatorContext, 'charter' | 'neighbours' | 'topology'>,
+  { charter, topology }: Pick<ValidatorContext, 'charter' | 'topology'>,
   tasks: Tasks,
   stored: StoredVersions,
 ): TrainingGate & { readonly isAtPlateau: (uid: string) => boolean } {
@@ -17,9 +17,14 @@ export function earlyStopping(
     // Common rounds find their plateau themselves.
     if (task === undefined || hasCommonRounds(task.model.spec) || stored.needsNewVersion(uid)) return false;
     const isJoint = charter()?.joint !== undefined;
-    const ages = [task.ownData?.findings.age, ...neighbours.reportsOf(uid).map(({ ownDataAge }) => ownDataAge)];
-    const newRowsAge = task.ownData && Math.max(...ages.map((age = 0) => age));
-    return showsPlateau(task.model.spec, task.run, stored.newest(uid)?.manifest, stored.best(uid), isJoint, newRowsAge);
+    return showsPlateau(
+      task.model.spec,
+      task.run,
+      stored.newest(uid)?.manifest,
+      stored.best(uid),
+      isJoint,
+      task.rowsAge,
+    );
   };
   const isDone = (uid: string): boolean =>
     tasks.get(uid)?.model.spec.learning.earlyStopping !== undefined && isAtPlateau(uid);

@@ -148,6 +148,14 @@ it.each([
   ]);
 });
 
+it('condition Promoted names reversed labels', () => {
+  const report = holding('incomparable');
+  const heldBack = { ...report.heldBack!, state: 'worse', reversed: { ...LEAD, value: 0.14 } } as const;
+  expect(messageOf(judged(open, four({ ...report, heldBack })), 'Promoted')).toContain(
+    'held back: the labels seem to be reversed. On the new test rows, version 700 has a balanced accuracy of 0.14, where guessing has 0.5.',
+  );
+});
+
 it('a version is held back while the trainers are evenly divided', () => {
   const model = judged(open, [...four(holding('worse')).slice(0, 2), ...four(holding('passed')).slice(2)]);
   expect(messageOf(model, 'Promoted')).toContain('have no majority');

@@ -5,6 +5,7 @@ import { TrainingSpec } from '../../../../src/api/index.ts';
 import { agreedSpecOf } from '../../../../src/network/joint/index.ts';
 import { codeAddress } from '../../../../src/validator/code/server.ts';
 import { withLocalFields } from '../../network/joint/signed-spec.ts';
+import { agreedModel, startOwners } from '../common-rounds/members.ts';
 import { digits, eventually } from '../flock.ts';
 import { Consortium, type Owner } from '../joint/consortium.ts';
 import { runPod, type Script, TOKEN, vector } from './scripted-pod.ts';
@@ -117,3 +118,58 @@ test('three of four owners go on without the fourth, also if the code of one fin
     expect(state.best.metrics.loss).toBeCloseTo(2 * (2 / 3) ** 12 + (2 / 3) ** 8, 4);
   }
 });
+
+test.each([
+  ['plain', 'ab', 5, {}],
+  ['plain', 'abc', 4, {}],
+  ['masked', 'abc', 5, { secureSum: true }],
+])(
+  'in %s common rounds of the owners %s, repaired rows go on from the weights before a bad export',
+  async (_, names, length, more) => {
+    const modelWith = (runs: number) => {
+      const code = { rounds: runs * length, tensors: { shapes: { w: [1] } } };
+      const learning = { commonRounds: {}, waitMilliseconds: 10, clip: 'none', ...more };
+      const local = { code: { runtime: 'local' }, serving: { version: 'best', gate: {} } };
+      return { ...agreedModel({ code, learning }, local, runs), code: { tokenDigest } };
+    };
+    await using consortium = new Consortium(modelWith(1));
+    const owners = await startOwners(
+      consortium,
+      [...names].map(() => ''),
+    );
+    // Good rows move the weight towards 1. Bad ones move it down, where the loss is hardly better.
+    let isBad = false;
+    const given: number[] = [];
+    const script =
+      (isSpoiled: () => boolean): Script =>
+      (task, [weights]) => {
+        if (task.do === 'start') return { tensors: vector(0) };
+        const w = weights!.data[0]!;
+        if (task.do === 'evaluate') return { result: { loss: isSpoiled() ? 1 + w / 1000 : Math.abs(1 - w) } };
+        given.push(w);
+        return { tensors: vector(isBad ? w - 1 : (w + 1) / 2), result: { rows: 10 } };
+      };
+    // Of two owners, the second one finds all weights of the bad run good.
+    const trusting: Script = (task, weights) =>
+      isBad && task.do === 'evaluate'
+        ? { result: { loss: weights[0]!.data[0] === 0 ? 1 : 0.01 } }
+        : script(() => false)(task, weights);
+    for (const [at, owner] of owners.entries())
+      startPod(owner, 0, names === 'ab' && at === 1 ? trusting : script(() => isBad));
+    const run = async (runs: number, above: number) => {
+      for (const { name } of owners) consortium.models.set(name, modelWith(runs));
+      if (runs > 1) await consortium.agree(owners);
+      const [shown] = await until('the end', owners, ({ hasEnded, certified }) => hasEnded && certified.age > above);
+      return shown.certified.age;
+    };
+
+    const first = await run(1, 0);
+    isBad = true;
+    const second = await run(2, first);
+    expect(given.at(-1)).toBeLessThan(0);
+    given.length = 0;
+    isBad = false;
+    await run(3, second);
+    expect(given[0]).toBeCloseTo(1 - 0.5 ** length, 3);
+  },
+);

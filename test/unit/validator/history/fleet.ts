@@ -31,6 +31,8 @@ export class Fleet {
   chartered: HistoryWorld['chartered'];
   /** Data that the spec names, and that no version was trained on yet. */
   nextData: string | undefined;
+  /** The served version on the rows of the newest one. */
+  servedNow: ReturnType<HistoryWorld['presentScoreOf']> = 'none';
   length = 3;
   readonly #versions: Version[] = [];
 
@@ -104,6 +106,7 @@ export class Fleet {
         score: isMeasured ? { metrics: { balancedAccuracy: value }, baseline: { balancedAccuracy: 0.5 } } : undefined,
       },
       pinned: this.pinned === undefined ? undefined : { cid: `v${this.pinned}`, age: this.pinned },
+      presentScoreOf: () => this.servedNow,
       isOfPresentData: (this.nextData ?? newest.data) === newest.data,
       newestAge: newest.age,
       isPinned: this.pinned !== undefined,

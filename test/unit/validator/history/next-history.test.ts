@@ -48,12 +48,38 @@ describe('a gate', () => {
     });
   });
 
+  it.each([
+    ['holds a good version back if the served one is wrong on most of its rows', 0.14, 100],
+    ['takes a served version that only guesses on the new rows for no sign of reversed labels', 0.42, 200],
+    ['waits until the served version is measured on the new rows', undefined, 100],
+  ])('%s', (_, value, approved) => {
+    const fleet = new Fleet({});
+    fleet.certify('good', 0.86);
+    fleet.servedNow =
+      value === undefined ? value : { metrics: { balancedAccuracy: value }, baseline: { balancedAccuracy: 0.5 } };
+    fleet.certify('next', 0.86);
+    expect([fleet.approved, fleet.heldBack?.reversed?.value]).toEqual([[approved], value === 0.14 ? value : undefined]);
+  });
+
   it('lets the run pass once it is good enough, and then follows its better versions', () => {
     const fleet = holding();
     fleet.certify('shuffled', 0.7);
     expect([fleet.approved, fleet.earlier]).toEqual([[300], [100]]);
     fleet.certify('shuffled', 0.8, false);
     expect([fleet.approved, fleet.earlier, fleet.heldBack]).toEqual([[400], [100], undefined]);
+  });
+
+  it('keeps the lead of a version of code, which is measured again on rows that may be others', () => {
+    const fleet = new Fleet({}, 1, 0);
+    fleet.certify('good', 0.86);
+    const member = fleet.members[0]!;
+    member.history = {
+      ...member.history,
+      approved: { ...member.history.approved!, metrics: { balancedAccuracy: 0.86 } },
+    };
+    member.accuracy = 0.5;
+    fleet.step(member, { hasUnseenRows: true });
+    expect(member.history.approved?.lead?.value).toBe(0.86);
   });
 
   it('compares the next export with the served version, and not with the held-back one', () => {

@@ -2,8 +2,10 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout } from 'node:timers/promises';
+import { pino } from 'pino';
 import { expect, test } from 'vitest';
 import { seeded } from '../../../../src/lib/base/index.ts';
+import { startValidator } from '../../../../src/validator/index.ts';
 import { POLL_MS } from '../../../../src/validator/learn/data/data-watch.ts';
 import { patients, WARD_DATA } from '../../ml/learning/wards.ts';
 import { digits, eventually, Flock } from '../flock.ts';
@@ -89,6 +91,45 @@ test('shuffled labels in the own data of a single validator are held back, and c
   );
 });
 
+const inverted = (seed: number) =>
+  patients(seed, 600).replace(/(ill|well)$/gm, (label) => (label === 'ill' ? 'well' : 'ill'));
+
+test.each([
+  ['gossip', {}],
+  ['common rounds', { commonRounds: {} }],
+])(
+  'with %s, reversed labels at all sites never answer, and the repaired files do not begin with their weights',
+  async (_, rounds) => {
+    await using flock = await Flock.make();
+    const birds = await Promise.all(['flock-0', 'flock-1'].map((name) => flock.hatch(name)));
+    const write = (rows: (seed: number) => string) =>
+      Promise.all(birds.map(({ folder }, at) => writeFile(path.join(folder, 'own.csv'), rows(at + 1))));
+    await write((seed) => patients(seed, 600));
+    const learning = { waitMilliseconds: 100, localSteps: 40, ...rounds };
+    const members = birds.map(({ member }) => member);
+    await flock.charter(members, [modelWith(1, {}, { learning })]);
+    const lines: string[] = [];
+    const log = pino({}, { write: (line) => void lines.push(line) });
+    for (const bird of birds) await flock.start(bird, { sleep }, (options) => startValidator({ ...options, log }));
+    const client = clientOf(flock, 'flock-0');
+    await client.untilGood();
+
+    await write(inverted);
+    const held = await client.until(
+      'the reversed labels to be learned',
+      ({ best, startedAtAge }) => startedAtAge > 0 && best?.age > startedAtAge && best.metrics?.accuracy > 0.85,
+    );
+    await client.until('later versions', ({ certified }) => certified.age >= held.certified.age + 1000);
+    expect((await client.status()).servedAge).toBeLessThanOrEqual(held.startedAtAge + 200);
+
+    await write((seed) => patients(seed + 10, 600));
+    const repaired = await client.until('the repaired rows', ({ startedAtAge }) => startedAtAge > held.startedAtAge);
+    await client.until('a version of them to answer', ({ servedAge }) => servedAge > repaired.startedAtAge);
+    const sentence = `goes on from ${'commonRounds' in rounds ? 'earlier weights' : 'the approved version'}`;
+    expect(lines.filter((line) => line.includes(sentence)).length).toBeGreaterThanOrEqual(birds.length);
+  },
+);
+
 test('each owner of a joint network promotes for itself, and both decisions outlast a restart', async () => {
   const manual = { promotion: 'Manual' };
   await using consortium = new Consortium(modelWith(1, manual));
@@ -102,8 +143,6 @@ test('each owner of a joint network promotes for itself, and both decisions outl
   await Promise.all([atA.untilGood(), atB.untilGood()]);
 
   // Both get a new export. It has another rule, so that a version of the new run becomes the best one.
-  const inverted = (seed: number) =>
-    patients(seed, 600).replace(/(ill|well)$/gm, (label) => (label === 'ill' ? 'well' : 'ill'));
   await Promise.all(owners.map(({ birds }, at) => writeFile(path.join(birds[0].folder, 'own.csv'), inverted(at + 3))));
   const [heldAtA, heldAtB] = await Promise.all([atA.untilJudged(), atB.untilJudged()]);
   for (const { servedAge, startedAtAge } of [heldAtA, heldAtB]) expect(servedAge).toBeLessThanOrEqual(startedAtAge);

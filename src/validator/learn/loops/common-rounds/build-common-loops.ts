@@ -131,13 +131,14 @@ function overOverlay(
 function withVersions(
   { model: { uid }, run, hasGivenUp }: CommonTask,
   { versions, charter }: CommonLoopComponents,
-): Pick<CommonLoopOptions, 'newest' | 'readVersion' | 'certifiedHeight' | 'certify'> {
+): Pick<CommonLoopOptions, 'newest' | 'hasGoneBack' | 'readVersion' | 'certifiedHeight' | 'certify'> {
   const { stored } = versions;
   return {
     newest() {
       const manifest = stored.newest(uid)?.manifest;
       return stored.needsNewVersion(uid) || hasGivenUp(manifest) ? undefined : certifiedOf(manifest, run);
     },
+    hasGoneBack: () => charter()?.joint !== undefined && hasGivenUp(stored.newest(uid)?.manifest),
     async readVersion(which, signal) {
       const version = stored[which](uid);
       if (version === undefined) throw new RangeError(`The model has no ${which} version.`);

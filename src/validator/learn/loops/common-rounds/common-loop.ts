@@ -52,6 +52,8 @@ export interface CommonLoopOptions
   readonly readVersion: (which: 'newest' | 'best', signal: AbortSignal) => ReturnType<StartOptions['readVersion']>;
   /** The age from which the learner counts the rounds of `code`. */
   readonly firstAge: () => number;
+  /** Whether the learner has begun with the approved version, since the run of the newest one was held back. */
+  readonly hasGoneBack?: () => boolean;
   /** See {@link rulesOf}. */
   readonly pinsFirst: boolean;
 }
@@ -169,6 +171,7 @@ export class CommonLoop implements TrainingLoop {
       isMasked: hasSecureSum(model.spec),
       isRestored: learner.code === undefined && model.spec.architecture.from !== undefined,
     });
+    if (this.#options.hasGoneBack?.()) return { state: { ...state, hasGoneBack: true }, isSure: false };
     const settled = [certified?.weights, certified?.state.best, earlier?.isOwn ? undefined : earlier?.state.result];
     const isOwn = !settled.some((one) => one?.digest === state.result.digest);
     return { state, isSure: false, ...(isOwn && { isOwn }) };

@@ -23,7 +23,7 @@ const WATCH_MS = 500;
 
 export interface SessionOptions
   extends Omit<MemberOptions, 'exchange' | 'onSettled' | 'onAttempt'>,
-    Omit<TrainerOptions, 'member' | 'site' | 'store' | 'calibrates'> {
+    Omit<TrainerOptions, 'member' | 'site' | 'store' | 'calibrates' | 'knowsOthers'> {
   readonly site: Site;
   readonly heading: Heading;
   /** False if the members divide one file. */
@@ -80,6 +80,7 @@ export class Session implements CommonRounds {
     this.#trainer = new Trainer({
       ...options,
       member: this.#member,
+      knowsOthers: () => this.#calibrating.isKnown,
       calibrates: () => this.#calibrating.isAgreed((peer) => this.#member.isPresent(peer)),
     });
   }

@@ -55,7 +55,7 @@ export class Site {
     this.#options = options;
   }
 
-  /** Code must get the results that its own framework would compute, so it never goes back to earlier weights. */
+  /** Code must get the results that its own framework would compute, so it goes back only between runs, by its gate. */
   get mayRecall(): boolean {
     return this.#options.learner.code === undefined;
   }

@@ -3,6 +3,7 @@ import { Wakeup } from '../../../wakeup.ts';
 import type { World } from '../../../world.ts';
 import type { Member } from './agreement/member.ts';
 import type { Contribution } from './rules/parts.ts';
+import { isRecalling } from './rules/recall.ts';
 import {
   digestsOf,
   hasEnded,
@@ -38,6 +39,8 @@ export interface TrainerOptions extends Pick<World, 'sleep' | 'monotonic'> {
   readonly isSpent: () => boolean;
   /** Whether the others take a factor for calibration with the losses, and `recalls`. */
   readonly calibrates: () => boolean;
+  /** Whether a false `calibrates` is an answer, and does not only mean that nobody has been heard yet. */
+  readonly knowsOthers: () => boolean;
   /** Of the newest version, or 0. */
   readonly certifiedHeight: () => number;
   /** Lets the code count its rounds from this age. */
@@ -84,13 +87,17 @@ export class Trainer {
     const { attempt } = member;
     const isEnd = hasEnded(state, rules, member.rowsAge);
     if (attempt !== undefined && attempt !== this.#attempt) await this.#beginAgain(attempt);
-    if (state !== this.#taken && (state.contest === undefined || isEnd)) await this.#take(state);
+    // New rows get the age of the learner. If that were still the age of a colleague's new rows, they would not be compared again.
+    const needsResult = state.contest === undefined || isRecalling(state) || isEnd;
+    if (state !== this.#taken && needsResult) await this.#take(state);
     if (attempt === undefined || member.decision?.state !== state || !member.wantsContribution)
       return RECHECK_AT_REST_MS;
     const give = (contribution: Contribution): void => member.contribute(state, attempt, contribution);
     if (isEnd && state.best && lacksTotals(state, rules)) give({ totals: await site.totalsOf(state.best) });
     if (isEnd) return RECHECK_AT_REST_MS;
     if (this.#awaitsCertificate(state)) return RECHECK_MS;
+    // All sites may get their files at once. The first one to be back must not bring its new rows in an offer without `recalls`.
+    if (site.mayRecall && member.rowsAge > state.rowsAge && !this.#options.knowsOthers()) return RECHECK_MS;
     const canTrain = this.#hasRoundsLeft && !isSpent() && !isClosing(state, rules) && state.contest === undefined;
     if (canTrain && isPaused()) return RECHECK_AT_REST_MS;
     const harm = (await site.isHarmed(state)) && ({ isHarmed: true } as const);

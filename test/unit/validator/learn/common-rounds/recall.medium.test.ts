@@ -17,22 +17,25 @@ test.for([
     for (const [at, node] of nodes.entries()) node.rows = [400, 300, 200, 100][at]!;
 
     /** Gives rows that move the first weight by 0.4 steps a round, and on which it is better the further it has come. */
-    const giveRows = (step: number): void => {
+    const giveRows = async (step: number): Promise<void> => {
       const age = ageOf(first);
       for (const node of nodes) {
         node.stop();
         node.lossOf = ([weight = 0]) => 1 - (Math.sign(step) * weight) / 1000;
       }
       Object.assign(first, { step, options: { rowsAge: () => age } });
-      simulation.start(...nodes);
+      // It has read its file long before the others.
+      simulation.start(first);
+      await simulation.until(() => false, 5000);
+      simulation.start(...nodes.slice(1));
     };
 
-    giveRows(1);
+    await giveRows(1);
     expect(await simulation.until(() => ageOf(first) >= 10)).toBe(true);
-    giveRows(-5);
+    await giveRows(-5);
     expect(await simulation.until(() => ageOf(first) >= 20)).toBe(true);
     expect(first.weights[0]).toBeLessThan(-10);
-    giveRows(1);
+    await giveRows(1);
     expect(await simulation.until(() => second.state?.untried?.length === 1)).toBe(true);
     second.stop();
     simulation.start(second);

@@ -56,6 +56,7 @@ function validator(versions: Version[], known: { approved?: Version; isJoint?: b
       findNewest: async () => versions.at(-1),
       approvedInstead: async () => known.approved,
       isJoint: () => known.isJoint === true,
+      untilOthersGoBack: async () => undefined,
       log: silent,
     });
     const load = async (snapshot: Snapshot): Promise<void> => {

@@ -8,6 +8,8 @@ export class Calibrating {
   readonly #group: Group;
   readonly #self: string;
   readonly #told = new Map<string, string>();
+  /** Those whose headings have no marks. */
+  readonly #earlier = new Set<string>();
 
   constructor(group: Group, self: string) {
     this.#group = group;
@@ -20,8 +22,14 @@ export class Calibrating {
   }
 
   hear(peer: string, marks: string | undefined): void {
-    if (marks === undefined) this.#told.delete(peer);
+    for (const peers of [this.#told, this.#earlier]) peers.delete(peer);
+    if (marks === undefined) this.#earlier.add(peer);
     else this.#told.set(peer, marks);
+  }
+
+  /** False after a start, until enough voters have been heard to tell. */
+  get isKnown(): boolean {
+    return this.#earlier.size > 0 || this.isAgreed(() => false);
   }
 
   /** Whether all voters that are present take it, and are a quorum. */

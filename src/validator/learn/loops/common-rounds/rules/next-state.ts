@@ -36,7 +36,8 @@ export interface Start {
 
 /**
  * The result of round 0: the most advanced start that more members have reached than are distrusted. Of several with that age, it is the one
- * that most have. First weights that differ are not averaged, since that would shrink them.
+ * that most have. In a tie, one that has gone back wins: one of two owners is enough to undo a run that its gate has held back.
+ * First weights that differ are not averaged, since that would shrink them.
  */
 export function openingState(starts: readonly Start[], { distrusted }: RunRules): State | undefined {
   const ageOf = ({ state }: Start): number => state.result.age;
@@ -46,13 +47,16 @@ export function openingState(starts: readonly Start[], { distrusted }: RunRules)
   // Where all have other first weights, one member must still not be able to say that the run is over.
   const alike = mostCommon(reached, (state) => ({ ...state, result: { ...state.result, digest: '' } }));
   const [chosen] = mostCommon(alike, (state) => state);
-  return chosen && { ...chosen.state, round: 1 };
+  if (chosen === undefined) return undefined;
+  const { hasGoneBack: _hasGoneBack, ...state } = chosen.state;
+  return { ...state, round: 1 };
 }
 
 function mostCommon(starts: readonly Start[], viewOf: (state: State) => State): readonly Start[] {
   const support = (alike: readonly Start[]): number => new Set(alike.map(({ name }) => name)).size;
   const groups = [...Map.groupBy(starts, ({ state }) => idOf({ ...viewOf(state), round: 0 })).values()];
-  return groups.sort((a, b) => support(b) - support(a))[0] ?? [];
+  const goneBack = ([one]: readonly Start[]): number => Number(one?.state.hasGoneBack === true);
+  return groups.sort((a, b) => support(b) - support(a) || goneBack(b) - goneBack(a))[0] ?? [];
 }
 
 /** @param parts in an order that all share */

@@ -94,6 +94,8 @@ export const stateSchema = z.object({
     .array(earlier)
     .max(MAX_EARLIER + 1)
     .exactOptional(),
+  /** Only in a start: its member has given up a run that its gate had held back. */
+  hasGoneBack: z.literal(true).exactOptional(),
   /** No member had anything left to train. */
   isOver: z.literal(true).exactOptional(),
   members: z.array(participation).max(MAX_ROUND_VOTERS),
