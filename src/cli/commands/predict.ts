@@ -29,13 +29,14 @@ export interface PredictFlags extends InferenceOptions, PredictOptions {
 export async function predict(flags: PredictFlags, io: Io): Promise<void> {
   checkVersionFlag(flags);
   if (flags.file === undefined && flags.text === undefined)
-    throw usageError('There is nothing to predict.', 'Give --file, or --text for a pretrained model.');
+    throw usageError('There is nothing to predict.', 'Give --file, or --text for a model that takes texts.');
   if (flags.authority !== undefined && flags.verify !== true)
     throw usageError('--authority has no effect without --verify.', 'Add --verify.');
   const keep = keepOf(flags);
   const threshold = flags.threshold === undefined ? undefined : readThreshold(flags.threshold);
   const printer = new PredictionPrinter({ ...flags, threshold }, io);
-  const input = flags.file === undefined ? { texts: flags.text ?? [] } : await openInput(flags.file, io);
+  const input =
+    flags.file === undefined ? { texts: flags.text ?? [] } : await openInput(flags.file, io, { isLazy: true });
   try {
     const last = await withConnection(flags, io, async (connection): Promise<Answer> => {
       const { pods, ...served } = await findServed('predict', flags, connection, io);

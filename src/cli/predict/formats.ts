@@ -3,17 +3,9 @@ import { EventEmitter, once } from 'node:events';
 import type { Answer } from '../../client/predict/instances.ts';
 import { Spool } from '../../client/predict/spool.ts';
 import type { Io } from '../io.ts';
-import {
-  type AnswerLayout,
-  csvHeader,
-  csvLines,
-  rowFields,
-  rowsOf,
-  summaryFields,
-  textColumns,
-} from '../render/answer.ts';
 import { jsonText } from '../render/json.ts';
 import { table } from '../render/table.ts';
+import type { View } from './view.ts';
 
 export interface Format {
   /** Prints a file that has only this part. */
@@ -45,17 +37,16 @@ function lineFormat(io: Out, linesOf: (part: Answer) => readonly string[]): Form
   return { isStreamed: true, add, whole: add };
 }
 
-export const csvFormat = (io: Out, layout: AnswerLayout): Format =>
-  lineFormat(io, (part) => [csvHeader(layout), ...csvLines(part, layout)]);
+export const csvFormat = <Row>(io: Out, view: View<Row>): Format => lineFormat(io, view.csv);
 
 /** One long cell does not make its column wider than this in later parts. */
 const MAX_KEPT_WIDTH = 80;
 
 /** A column is as wide as its cells so far. */
-export function textFormat(io: Out, layout: AnswerLayout): Format {
-  let columns = textColumns(layout);
+export function textFormat<Row>(io: Out, view: View<Row>): Format {
+  let { columns } = view;
   return lineFormat(io, (part) => {
-    const rows = rowsOf(part, layout);
+    const rows = view.rows(part);
     const lines = table(columns, rows);
     columns = columns.map(({ head, cell }) => {
       const width = rows.reduce((most, row) => Math.max(most, [...cell(row)].length), 0);
@@ -66,15 +57,15 @@ export function textFormat(io: Out, layout: AnswerLayout): Format {
 }
 
 /** The document has several lists with an item for each row. They wait in temporary files until the last row is answered. */
-export function jsonFormat(io: Out, layout: AnswerLayout, model: string): Format {
+export function jsonFormat<Row>(io: Out, view: View<Row>, model: string): Format {
   const lists = new Map<string, Spool>();
   const document = (answer: Answer, fields = {}): string =>
-    jsonText('Prediction', { model, ...summaryFields(answer, layout), ...fields });
+    jsonText('Prediction', { model, ...view.summaryFields(answer), ...fields });
   return {
     isStreamed: false,
-    whole: (answer) => write(io, document(answer, rowFields(answer, layout))),
+    whole: (answer) => write(io, document(answer, view.rowFields(answer))),
     async add(part) {
-      for (const [name, items] of Object.entries(rowFields(part, layout))) {
+      for (const [name, items] of Object.entries(view.rowFields(part))) {
         if (items.length === 0) continue;
         const list = lists.get(name) ?? new Spool('the predictions');
         lists.set(name, list);

@@ -7,7 +7,9 @@ import type { Receiver } from '../../client/predict/predict.ts';
 import type { Threshold } from '../../client/predict/threshold.ts';
 import type { Io } from '../io.ts';
 import { answerNotes, layoutOf } from '../render/answer.ts';
+import { codeView } from './code-view.ts';
 import { csvFormat, type Format, jsonFormat, textFormat } from './formats.ts';
+import { builtInView, type View } from './view.ts';
 
 /** So many rows are held back. If they fail, nothing is printed, and another version can start the file again. */
 const HELD_ROWS = 10_000;
@@ -49,10 +51,12 @@ export class PredictionPrinter implements Receiver {
     const counts = this.#counts;
     // A wrong threshold is refused with the first batch.
     if (counts.rows === 0) layoutOf(part, this.#options.threshold);
+    // A part that cannot be printed is not counted.
+    await this.#format?.add(part);
     counts.rows += part.predictions.length;
     counts.dropped += part.predictions.filter((outputs) => outputs === null).length;
     this.#lastPlace = printable(part.files?.at(-1) ?? `row ${part.rows?.at(-1)}`);
-    if (this.#format !== undefined) return this.#format.add(part);
+    if (this.#format !== undefined) return;
     this.#held.push(part);
     // Only a prediction shows how many columns the output has.
     if (counts.rows <= HELD_ROWS || counts.dropped === counts.rows) return;
@@ -86,8 +90,10 @@ export class PredictionPrinter implements Receiver {
 
   #formatFor(first: Answer): Format {
     const { output, threshold, model } = this.#options;
-    const layout = layoutOf(first, threshold);
-    if (output === 'json') return jsonFormat(this.#io, layout, model);
-    return output === 'csv' ? csvFormat(this.#io, layout) : textFormat(this.#io, layout);
+    const formatOf = <Row>(view: View<Row>): Format => {
+      if (output === 'json') return jsonFormat(this.#io, view, model);
+      return output === 'csv' ? csvFormat(this.#io, view) : textFormat(this.#io, view);
+    };
+    return first.outputs === undefined ? formatOf(builtInView(layoutOf(first, threshold))) : formatOf(codeView(first));
   }
 }

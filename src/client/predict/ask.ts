@@ -1,5 +1,4 @@
 import { TRUNCATED_HEADER } from '../../api/index.ts';
-import type { Instance } from '../../ml/data/index.ts';
 import {
   errorIn,
   exchange,
@@ -11,7 +10,7 @@ import {
   unanswered,
 } from '../pod/exchange.ts';
 import { IN_MODEL_TERMS, modelPath } from './describe.ts';
-import { type Predictions, type ReceiptReader, readPredictions } from './instances.ts';
+import { type CodeValue, type Predictions, type ReceiptReader, readOutputs, readPredictions } from './instances.ts';
 import { INFERENCE_TIMEOUT_MS } from './servers.ts';
 
 /** A prediction request and the pod to send it to. */
@@ -19,8 +18,10 @@ export interface PredictRequest extends Pod {
   readonly model: string;
   /** The number of the version to ask, or `base`. Default: what the Model serves. */
   readonly age?: number | 'base' | undefined;
-  readonly instances: readonly (Instance | string)[];
+  readonly instances: readonly CodeValue[];
   readonly isPretrained?: boolean;
+  /** Whether the Model's own code answers. */
+  readonly hasCode?: boolean;
   /** With it, a receipt is asked for, and the answer counts only if this accepts it. */
   readonly acceptReceipt?: ReceiptReader<undefined> | undefined;
   readonly signal: AbortSignal;
@@ -32,20 +33,21 @@ export type Reply = Predictions | (Refused & { readonly blames: 'request' | 'val
 /** Asks one pod. Throws as `fetchJson` does. */
 export async function askValidator(request: PredictRequest): Promise<Reply> {
   const { model, age, instances, acceptReceipt, signal } = request;
+  const isBuiltIn = !request.isPretrained && !request.hasCode;
   // The answer names the unknown values, and the caller decides on them, since it knows their rows.
-  const sent = JSON.stringify({ instances, ...(!request.isPretrained && { allow_unknown: true }) });
+  const sent = JSON.stringify({ instances, ...(isBuiltIn && { allow_unknown: true }) });
   try {
     const { status, headers, bytes } = await exchange(request, {
       path: `${modelPath(model, age)}:predict${IN_MODEL_TERMS}`,
       accept: 'application/json',
       ...(acceptReceipt && { headers: { [acceptReceipt.header]: 'required' } }),
-      ...(request.isPretrained && { isSlow: true, timeoutMs: INFERENCE_TIMEOUT_MS }),
+      ...(!isBuiltIn && { isSlow: true, timeoutMs: INFERENCE_TIMEOUT_MS }),
       body: sent,
       maxBytes: MAX_JSON_BYTES,
       signal,
     });
     const body = status < 300 ? parseJson(bytes) : undefined;
-    const answer = readPredictions(body);
+    const answer = request.hasCode ? readOutputs(body) : readPredictions(body);
     if (answer !== undefined) {
       const header = acceptReceipt && headers?.[acceptReceipt.header]?.toString();
       const refusal = acceptReceipt?.read(header, { input: new TextEncoder().encode(sent), output: bytes }, answer);

@@ -10,16 +10,17 @@ const MAX_OUTPUTS = 500_000;
 export const maxRowsFor = (outputs: number, limit: number = MAX_BATCH.rows): number =>
   Math.max(1, Math.min(limit, Math.floor(MAX_OUTPUTS / outputs)));
 
-/** Groups records into requests. */
+/** Groups records into requests. @param maxRows a function is asked again for each record */
 export async function* batchesOf(
   records: AsyncIterable<InputRecord> | Iterable<InputRecord>,
-  maxRows: number,
+  maxRows: number | (() => number),
 ): AsyncGenerator<readonly InputRecord[]> {
   let batch: InputRecord[] = [];
   let characters = 0;
   for await (const record of records) {
     const size = JSON.stringify(record.instance ?? '').length;
-    if (batch.length >= maxRows || (batch.length > 0 && characters + size > MAX_BATCH.characters)) {
+    const limit = typeof maxRows === 'number' ? maxRows : maxRows();
+    if (batch.length >= limit || (batch.length > 0 && characters + size > MAX_BATCH.characters)) {
       yield batch;
       [batch, characters] = [[], 0];
     }
@@ -37,6 +38,7 @@ export function joined(parts: readonly Answer[], last: Answer): Answer {
     rows: parts.flatMap(({ rows = [] }) => rows),
     ...(parts.some(({ filled }) => filled) && { filled: parts.flatMap(({ filled = [] }) => filled) }),
     ...(parts.some(({ unknown }) => unknown) && { unknown: parts.flatMap(({ unknown = [] }) => unknown) }),
+    ...(last.outputs && { outputs: parts.flatMap(({ outputs = [] }) => outputs) }),
     ...(last.files && { files: parts.flatMap(({ files = [] }) => files) }),
     ...(last.kept && { kept: { names: last.kept.names, cells: parts.flatMap(({ kept }) => kept?.cells ?? []) } }),
   };

@@ -5,6 +5,7 @@ import { usageError } from '../errors.ts';
 import { fetchJson, type Pod, type Result } from '../pod/exchange.ts';
 import { type AnsweringVersion, answeringVersion } from './instances.ts';
 
+/** For a Model with its own code, it has only the version: validators do not know what the code takes. */
 export interface Description {
   readonly version?: AnsweringVersion | undefined;
   readonly task?: string | undefined;
@@ -29,7 +30,8 @@ export const pretrainedMetadata = answering.extend({
   dimensions: size.optional(),
   contextLength: z.int().min(1).optional(),
 });
-const metadata = z.union([pretrainedMetadata, inputs.extend(answering.shape)]);
+const codeMetadata = answering.extend({ code: z.literal(true) });
+const metadata = z.union([codeMetadata, pretrainedMetadata, inputs.extend(answering.shape)]);
 
 /** The path of a model, or of one of its versions. */
 export const modelPath = (model: string, version?: number | string): string =>
@@ -67,15 +69,16 @@ export async function describeVersion(
   model: string,
   wanted: string | undefined,
   signal: AbortSignal,
-  isPretrained = false,
+  isSlowToLoad = false,
 ): Promise<Result<Description>> {
   const path = `${modelPath(model, wanted)}/metadata${IN_MODEL_TERMS}`;
-  const found = await fetchJson(pod, path, metadata, signal, isPretrained ? LOAD_TIMEOUT_MS : undefined);
+  const found = await fetchJson(pod, path, metadata, signal, isSlowToLoad ? LOAD_TIMEOUT_MS : undefined);
   if ('refusal' in found) return found;
   const { version, task, ...described } = found.value;
   const age = wanted === 'base' ? 0 : Number(wanted);
   const isWanted = wanted === undefined || ('cid' in version && (version.cid === wanted || version.age === age));
   if (!isWanted) return { refusal: `version ${wanted} is not stored` };
+  if ('code' in described) return { value: { version } };
   const takes = 'modality' in described ? { raw: { version, ...described } } : { inputs: described };
   return { value: { version, task, ...takes } };
 }

@@ -36,11 +36,13 @@ export interface InputFile {
 export interface InputOptions {
   /** Whether JSON can be a request with instances. Default: true. */
   readonly readsRequests?: boolean;
+  /** Whether JSON is checked only when `instances` is read, since a Model's own code takes more than rows. Default: false. */
+  readonly isLazy?: boolean;
   /** What to do if the file cannot be read. Default: what to give --file. */
   readonly advice?: string;
 }
 
-const HEAD_BYTES = 4096;
+export const HEAD_BYTES = 4096;
 /** Larger files are read in parts, unless they are the JSON of a request. */
 const MEMORY_BYTES = 16 * 1024 * 1024;
 
@@ -48,14 +50,21 @@ const MEMORY_BYTES = 16 * 1024 * 1024;
 export async function openInput(
   name: string,
   io: InputIo,
-  { readsRequests = true, advice }: InputOptions = {},
+  { readsRequests = true, isLazy = false, advice }: InputOptions = {},
 ): Promise<InputFile> {
-  const inMemory = (bytes: Uint8Array): InputFile => ({
-    name,
-    bytes,
-    instances: readsRequests ? instancesIn(bytes, name) : undefined,
-    close: async () => undefined,
-  });
+  const inMemory = (bytes: Uint8Array): InputFile => {
+    const read = () => ({ instances: readsRequests ? instancesIn(bytes, name) : undefined });
+    let found = isLazy ? undefined : read();
+    return {
+      name,
+      bytes,
+      get instances() {
+        found ??= read();
+        return found.instances;
+      },
+      close: async () => undefined,
+    };
+  };
   try {
     if (name === '-') {
       const read = await standardInput(io, readsRequests);

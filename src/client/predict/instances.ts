@@ -16,10 +16,13 @@ const body = z.union([
   list.transform((one) => [one]),
 ]);
 
+/** What a Model's own code takes or gives for one record. Null is NaN. */
+export type CodeValue = Cell | readonly CodeValue[] | { readonly [name: string]: CodeValue };
+
 /** A record to send. Pretrained models take a text as a string. */
 export interface InputRecord extends Omit<UnlabelledRecord, 'instance'> {
   /** Absent if `data.missing` drops the row, or if the image is unreadable. */
-  readonly instance?: Instance | string | undefined;
+  readonly instance?: NonNullable<CodeValue> | undefined;
 }
 
 /** The field `version` of a validator's answers. */
@@ -33,6 +36,8 @@ export type AnsweringVersion = z.output<typeof answeringVersion>;
 export interface Predictions {
   /** For each row the probability of each class, or its value. */
   readonly predictions: readonly (readonly number[])[];
+  /** What a Model's own code has given for each row. The lists in `predictions` are empty then. */
+  readonly outputs?: readonly CodeValue[];
   /** Names of the classes, if they have some. */
   readonly classes?: readonly string[];
   readonly version?: AnsweringVersion;
@@ -155,6 +160,15 @@ const answer = z.object({
   filled: filledCells.optional(),
   unknown: unknownCells.optional(),
 });
+
+const codeValue: z.ZodType<CodeValue> = z.json();
+const codeAnswer = z.object({ predictions: z.array(codeValue), version: answeringVersion });
+
+/** The outputs in an answer of a Model's own code, or undefined if it is not one. */
+export function readOutputs(value: unknown): Predictions | undefined {
+  const { data } = codeAnswer.safeParse(value);
+  return data && { predictions: data.predictions.map(() => []), outputs: data.predictions, version: data.version };
+}
 
 /** The predictions in an answer, or undefined if it is not one. */
 export function readPredictions(value: unknown): Predictions | undefined {

@@ -1,6 +1,5 @@
 /** Has one version of a model answer batch after batch. If its validator fails, another one goes on with the same version. */
 import type { Model } from '../../api/index.ts';
-import type { Instance } from '../../ml/data/index.ts';
 import { API_KEY_ADVICE } from '../cluster/api-key.ts';
 import type { Connection } from '../cluster/connection.ts';
 import { CommandError, usageError, withSource } from '../errors.ts';
@@ -19,6 +18,11 @@ import {
 } from './instances.ts';
 import { RAW_BATCH_ROWS } from './raw-inputs.ts';
 import { RejectedError, whenFree } from './servers.ts';
+
+/** The speed of a Model's own code is not known, so its batches are smaller than those of built-in models. */
+const MAX_CODE_BATCH_ROWS = 256;
+/** Half the length of a number in JSON, so that later outputs may be twice as long as those so far. */
+const CHARACTERS_PER_OUTPUT = 10;
 
 /** Whom to ask, and how. */
 export interface Asking {
@@ -66,6 +70,8 @@ export class VersionUnavailable extends CommandError {
 const cidOf = (version: AnsweringVersion | undefined): string | undefined =>
   version !== undefined && 'cid' in version ? version.cid : undefined;
 const isPretrained = ({ model }: Asking): boolean => model.spec.architecture?.pretrained !== undefined;
+const hasCode = ({ model }: Asking): boolean => model.spec.code !== undefined;
+const isSlowToLoad = (asking: Asking): boolean => isPretrained(asking) || hasCode(asking);
 const podOf = ({ connection: { transport, namespace }, apiKey }: Asking, pod: string): Pod => ({
   transport,
   namespace,
@@ -78,8 +84,8 @@ const patiently = <T extends object>({ time, signal }: Asking, waits: boolean, a
   waits && time !== undefined ? whenFree(ask, { ...time, signal }) : ask();
 
 const describeAt = (asking: Asking, pod: string, wanted: string | undefined): Promise<Result<Description>> =>
-  patiently(asking, isPretrained(asking), () =>
-    describeVersion(podOf(asking, pod), asking.model.metadata.name, wanted, asking.signal, isPretrained(asking)),
+  patiently(asking, isSlowToLoad(asking), () =>
+    describeVersion(podOf(asking, pod), asking.model.metadata.name, wanted, asking.signal, isSlowToLoad(asking)),
   );
 
 /** One entry for each cell, with the number of its row in the file. */
@@ -106,6 +112,8 @@ export class PinnedVersion<Receipt = unknown> {
   #answered = 0;
   /** How many of them were texts that were cut. */
   #truncated = 0;
+  /** The characters of the longest output of the Model's own code, in JSON. */
+  #longestOutput = 0;
 
   private constructor(validator: string, description: Description, options: PinOptions<Receipt>) {
     const { version } = description;
@@ -142,6 +150,11 @@ export class PinnedVersion<Receipt = unknown> {
 
   /** The most records of a batch. */
   get maxRows(): number {
+    // Only an answer shows how much the code gives for a record.
+    if (hasCode(this.#options))
+      return this.#answered === 0
+        ? RAW_BATCH_ROWS
+        : maxRowsFor(this.#longestOutput / CHARACTERS_PER_OUTPUT, MAX_CODE_BATCH_ROWS);
     const { raw, inputs } = this.description;
     const outputs = (raw ?? inputs?.schema)?.classes?.length ?? this.#options.model.spec.data?.classes ?? 1;
     return maxRowsFor(outputs, raw && RAW_BATCH_ROWS);
@@ -154,15 +167,20 @@ export class PinnedVersion<Receipt = unknown> {
   async predict(batch: readonly InputRecord[]): Promise<Answer> {
     const asked = batch.filter(({ instance }) => instance !== undefined);
     const reply = asked.length === 0 ? undefined : await this.#askAny(asked);
-    const { predictions: answered = [], filled, unknown } = reply ?? {};
+    const { predictions: answered = [], outputs = [], filled, unknown } = reply ?? {};
+    for (const output of outputs) this.#longestOutput = Math.max(this.#longestOutput, JSON.stringify(output).length);
     this.#answered += asked.length;
     const files = batch.flatMap(({ file }) => file ?? []);
     const names = batch[0]?.kept?.names;
     const { task, version } = this.description;
-    let next = 0;
+    const forEachRecord = <T>(given: readonly T[]): (T | null)[] => {
+      let next = 0;
+      return batch.map(({ instance }) => (instance === undefined ? null : (given[next++] ?? null)));
+    };
     return {
       ...this.#last,
-      predictions: batch.map(({ instance }) => (instance === undefined ? null : (answered[next++] ?? null))),
+      predictions: forEachRecord(answered),
+      ...(hasCode(this.#options) && { outputs: forEachRecord(outputs) }),
       rows: batch.map(({ row }) => row),
       ...(files.length > 0 && { files }),
       ...(names && { kept: { names, cells: batch.map(({ kept }) => kept?.cells ?? []) } }),
@@ -212,16 +230,21 @@ export class PinnedVersion<Receipt = unknown> {
         return typeof read === 'string' ? read : void receipts.push(read);
       },
     };
-    const instances = records.map(({ instance = [] }): Instance | string => instance);
+    const instances = records.map(({ instance = [] }) => instance);
     const request = { model: model.metadata.name, age: this.#age, instances, acceptReceipt, signal };
-    const reply = await patiently(options, isPretrained(options) || this.#answered > 0, () =>
-      askValidator({ ...podOf(options, pod), ...request, isPretrained: isPretrained(options) }),
+    const reply = await patiently(options, isSlowToLoad(options) || this.#answered > 0, () =>
+      askValidator({
+        ...podOf(options, pod),
+        ...request,
+        isPretrained: isPretrained(options),
+        hasCode: hasCode(options),
+      }),
     );
     if ('refusal' in reply) {
       if (reply.blames === 'request') throw this.#rejected(reply, records);
       return { refusal: reply.refusal, blames: 'validator' };
     }
-    const { predictions, truncated = 0, filled: _, unknown: __, ...about } = reply;
+    const { predictions, truncated = 0, filled: _, unknown: __, outputs: ___, ...about } = reply;
     if (cidOf(reply.version) !== cidOf(this.description.version))
       return { refusal: 'another version has answered', blames: 'version' };
     if (predictions.length !== records.length)

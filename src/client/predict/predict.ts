@@ -6,6 +6,7 @@ import { mappingNote, type OwnMapping } from '../cluster/own-mapping.ts';
 import { failed, usageError, withSource } from '../errors.ts';
 import { printable } from '../pod/exchange.ts';
 import { batchesOf, joined } from './batches.ts';
+import { codeRecords } from './code/records.ts';
 import type { Description } from './describe.ts';
 import { type InputFile, recordsOf, withDecimalFlag } from './input-file.ts';
 import type { Answer, InputRecord, ReceiptReader } from './instances.ts';
@@ -127,7 +128,7 @@ async function startAt<Receipt>(
     const unknown = new UnknownValues(inputs?.schema, unknownPolicyOf(question), file);
     let last: Answer | undefined;
     try {
-      for await (const batch of batchesOf(records, version.maxRows)) {
+      for await (const batch of batchesOf(records, () => version.maxRows)) {
         checkKept(question, batch);
         last = inOwnUnit(unknown.judged(await version.predict(batch)), factor);
         await receiver.add(last, batch);
@@ -163,6 +164,7 @@ function recordsFor(
   onNote: (note: string) => void,
 ): AsyncIterable<InputRecord> {
   const { model, input, options, keep, own } = question;
+  if (model.spec.code !== undefined) return codeRecords(input, { ...options, keep, onNote });
   const { label, ignore, missing, missingValues, dialect, classLabels } = specOf(model).data ?? {};
   const ownLabel = own?.label === label ? undefined : own?.label;
   const labelled = question.labelled && { ...question.labelled, column: question.labelled.column ?? ownLabel };

@@ -22,7 +22,7 @@ import type { InputRecord } from './instances.ts';
 /** Inputs of one request. A transformer answers them within seconds. */
 export const RAW_BATCH_ROWS = 32;
 /** In base64, this fits into the 4 MiB of a request. Larger files are scaled down. */
-const MAX_IMAGE_BYTES = 3_000_000;
+export const MAX_IMAGE_BYTES = 3_000_000;
 const MAX_LINE_LENGTH = 1024 * 1024;
 const TABLE_NAME = /\.(csv|tsv|jsonl?|ndjson|parquet|xlsx)(\.gz)?$/i;
 
@@ -84,7 +84,6 @@ async function recordOf({ input, ...place }: UnlabelledExample): Promise<InputRe
   return { ...place, instance: { b64: Buffer.from(file).toString('base64') } };
 }
 
-/** Empty lines are left out. */
 async function* lineRecords(bytes: DataBytes, name: string): AsyncGenerator<InputRecord> {
   const notLines = () =>
     usageError(
@@ -92,6 +91,15 @@ async function* lineRecords(bytes: DataBytes, name: string): AsyncGenerator<Inpu
       'For a table, name the column with the texts: --column NAME',
     );
   if ('folder' in bytes || TABLE_NAME.test(name)) throw notLines();
+  for await (const { row, line } of linesOf(bytes, MAX_LINE_LENGTH, notLines)) yield { row, instance: line };
+}
+
+/** The lines of a file that are not empty. @param notLines the error for a longer line, or for a file that is not text */
+export async function* linesOf(
+  bytes: Exclude<DataBytes, { readonly folder: string }>,
+  maxLength: number,
+  notLines: () => Error,
+): AsyncGenerator<{ readonly row: number; readonly line: string }> {
   const parts: AsyncIterable<string> | readonly string[] =
     bytes instanceof Uint8Array
       ? [decodeText(bytes)]
@@ -99,12 +107,12 @@ async function* lineRecords(bytes: DataBytes, name: string): AsyncGenerator<Inpu
   let [row, rest] = [0, ''];
   for await (const part of parts) {
     const lines = (rest + part).split('\n');
-    if (part.includes('\0') || lines.some((line) => line.length > MAX_LINE_LENGTH)) throw notLines();
+    if (part.includes('\0') || lines.some((line) => line.length > maxLength)) throw notLines();
     rest = lines.pop() ?? '';
     for (const line of lines) {
       row++;
-      if (line.trim() !== '') yield { row, instance: line.replace(/\r$/, '') };
+      if (line.trim() !== '') yield { row, line: line.replace(/\r$/, '') };
     }
   }
-  if (rest.trim() !== '') yield { row: row + 1, instance: rest };
+  if (rest.trim() !== '') yield { row: row + 1, line: rest };
 }

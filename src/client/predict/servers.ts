@@ -13,6 +13,7 @@ import { listAwake } from '../cluster/wake.ts';
 import { CommandError, failed, usageError, withSource } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import { fetchJson, type Pod, type Refused, type Result } from '../pod/exchange.ts';
+import { type CodeFlags, checkCodeFlags } from './code/flags.ts';
 import { checkVersionFlag, LOAD_TIMEOUT_MS, modelId, modelPath, pretrainedMetadata } from './describe.ts';
 import { awaitRestart, type NextPods, podsToAsk } from './restart.ts';
 
@@ -36,15 +37,29 @@ export async function whenFree<T extends object>(
   }
 }
 
+/** A Model with its own code is served only if a script has given a function for predictions. */
+function isServed({ spec, status }: Model): boolean {
+  const code: object = status?.code ?? {};
+  const predictors = 'predictors' in code ? code.predictors : undefined;
+  return spec.code === undefined || (Array.isArray(predictors) && predictors.length > 0);
+}
+
 type Verb = 'embed' | 'chat' | 'predict' | 'evaluate';
 
 /** Refuses a model that this command cannot ask. @throws CommandError */
-export function checkCommand({ metadata: { name }, spec }: Model, command: Verb): void {
-  if (spec.code !== undefined)
+export function checkCommand(model: Model, command: Verb): void {
+  const [{ name }, { spec }] = [model.metadata, model];
+  if (spec.code !== undefined && command !== 'predict')
     throw usageError(
-      `murmur ${command} cannot use model ${name}: a Model with its own code answers no requests.`,
-      `Download its weights, and load them in your code: murmur pull ${name}`,
+      `murmur ${command} cannot use model ${name}: a Model with its own code answers only murmur predict.`,
+      `Use murmur predict ${name}, or download its weights and load them in your code: murmur pull ${name}`,
     );
+  if (!isServed(model))
+    throw usageError(
+      `murmur ${command} cannot use model ${name}: it answers no requests, since its script gives no predict function.`,
+      `Give predict= to join, serve or the callback, and train again. Or download its weights: murmur pull ${name}`,
+    );
+  if (spec.code !== undefined) return;
   const { task = 'classification' } = spec;
   const right = task === 'embedding' ? 'embed' : task === 'generation' ? 'chat' : 'predict';
   if (right === (command === 'evaluate' ? 'predict' : command)) return;
@@ -67,7 +82,7 @@ export interface InferenceOptions extends ClusterOptions, MappingChoice {
 /** A Model, its owner's mapping, the pods to ask in this order, and its API key. @throws CommandError */
 export async function findServed(
   command: Verb,
-  options: InferenceOptions,
+  options: InferenceOptions & CodeFlags,
   connection: Connection,
   io: ClientIo,
 ): Promise<
@@ -76,8 +91,9 @@ export async function findServed(
   const listed = await listFleets(connection.client, connection.namespace, io.signal);
   const model = chooseModel(listed, options.model, connection);
   checkCommand(model, command);
-  const readsTables = command === 'predict' || command === 'evaluate';
-  const own = readsTables ? ownMappingOf(model, listed.nodes, options) : undefined;
+  checkCodeFlags(model, options);
+  const isMapped = model.spec.code === undefined && (command === 'predict' || command === 'evaluate');
+  const own = isMapped ? ownMappingOf(model, listed.nodes, options) : undefined;
   const isOtherVersion = 'version' in options && options.version !== undefined;
   // Another version, or the base of an adapter, may still be there.
   if (!isOtherVersion) checkNotLost(model, 'Serving');
