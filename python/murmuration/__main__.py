@@ -16,8 +16,9 @@ from .errors import CodeError, describe_in_full, log_error
 from .log_relay import needs_relay, run_with_relay
 from .loop import Loop
 from .noise import protect_opacus
-from .script import end_after_training, known_settings, script_session
+from .script import end_after_training, known_settings, script_session, settings
 from .seeding import begin_in_secret
+from .serving import is_serving
 from .session import Session
 from .torchrun import run_ranks
 
@@ -53,12 +54,12 @@ def main(arguments: Sequence[str]) -> int:
 def _run(path: Path, arguments: Sequence[str], processes: int) -> int:
     # Under torchrun, only the first rank speaks to the validator.
     is_first_rank = os.environ.get("RANK", "0") == "0"
-    has_validator = is_in_pod() and is_first_rank
+    has_validator = is_in_pod() and is_first_rank and not is_serving()
     try:
         if processes != 1:
             if processes < 1 or path.is_dir():
                 raise CodeError("--processes needs a number of at least 1, and a script instead of a Flower app.")
-            return run_ranks(path, arguments, processes)
+            return run_ranks(path, arguments, 1 if is_serving() else processes)
         if not path.is_dir():
             _run_script(path, arguments, has_validator)
         elif arguments:
@@ -77,7 +78,7 @@ def _run(path: Path, arguments: Sequence[str], processes: int) -> int:
         log_error(error)
         if end_after_training(error) or is_over:
             return 0
-        if is_in_pod():
+        if is_in_pod() and not is_serving():
             (Session.latest or Session()).fail(error)
         return 1
     return 0
@@ -86,7 +87,7 @@ def _run(path: Path, arguments: Sequence[str], processes: int) -> int:
 def _run_script(path: Path, arguments: Sequence[str], has_validator: bool) -> None:
     _compile(path)
     session = script_session() if has_validator else None
-    start = known_settings() if session is None else session.start
+    start = settings() if is_serving() else known_settings() if session is None else session.start
     if start is not None:
         begin_in_secret(start.seed, _import_folders(path.resolve()))
         protect_opacus()
@@ -99,6 +100,8 @@ def _run_script(path: Path, arguments: Sequence[str], has_validator: bool) -> No
             if session is None or session.is_closed:
                 raise
             raise _exit_error(end) from None
+    if is_serving():
+        raise CodeError("The script has ended without joining. A serving pod needs join, serve or the callback too.")
     if Loop.joined is not None:
         Loop.joined.finish()
     elif session is not None and not session.is_closed and session.task.do != "finish":

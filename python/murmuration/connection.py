@@ -77,9 +77,9 @@ class Connection:
     def exchange(self, result: Mapping[str, Any], body: Sequence[memoryview] = ()) -> Answer:
         """Delivers a result and waits for the next task, however long the validator is away."""
         faulthandler.cancel_dump_traceback_later()
-        answer = self._until_accepted(lambda: self._post(result, body, is_last=False))
+        answer = self.until_accepted(lambda: self._post(result, body, is_last=False))
         while answer is None:
-            answer = self._until_accepted(lambda: self._post({}, (), is_last=False))
+            answer = self.until_accepted(lambda: self._post({}, (), is_last=False))
         if "timeoutSeconds" in answer.fields:
             # Code that hangs would keep its pod and its GPU. This shows where it is and ends it, even within C code.
             faulthandler.dump_traceback_later(answer.fields["timeoutSeconds"], exit=True, file=_STANDARD_ERROR)
@@ -88,7 +88,7 @@ class Connection:
     def send_last(self, result: Mapping[str, Any]) -> None:
         """Delivers a result after which the process takes no further task."""
         faulthandler.cancel_dump_traceback_later()
-        self._until_accepted(lambda: self._post(result, (), is_last=True))
+        self.until_accepted(lambda: self._post(result, (), is_last=True))
 
     def request(
         self, method: str, route: str, body: Sequence[memoryview] = (), is_quiet: bool = False
@@ -96,7 +96,7 @@ class Connection:
         """Asks another route below `/v1`. Returns the body of the answer, or None if there is no such thing."""
 
         def send() -> bytearray | None:
-            with self._sent(method, route, self._headers(), body) as client, client.getresponse() as response:
+            with self._sent(method, route, self.headers(), body) as client, client.getresponse() as response:
                 # Waiting would not make room on a full volume.
                 if response.status != 507:
                     _check_available(response)
@@ -104,9 +104,10 @@ class Connection:
                     raise RefusedError(_refusal_of(response))
                 return _filled(bytearray(response.length or 0), response) if response.status == 200 else None
 
-        return self._until_accepted(send, is_quiet)
+        return self.until_accepted(send, is_quiet)
 
-    def _until_accepted(self, send: Callable[[], T], is_quiet: bool = False) -> T:
+    def until_accepted(self, send: Callable[[], T], is_quiet: bool = False) -> T:
+        """Repeats a request while the validator is away."""
         delay = _FIRST_RETRY_SECONDS
         logged = ""
         while True:
@@ -123,7 +124,29 @@ class Connection:
             time.sleep(delay)
             delay = min(2 * delay, _MAX_RETRY_SECONDS)
 
-    def _headers(self) -> dict[str, str]:
+    def open(self, silence_seconds: float = _SILENCE_SECONDS) -> http.client.HTTPConnection:
+        """Connects to the validator. The caller closes the connection."""
+        client = http.client.HTTPConnection(self._url.netloc, timeout=_CONNECT_SECONDS)
+        client.connect()
+        client.sock.settimeout(silence_seconds)
+        # It would connect again by itself, with the short time limit.
+        client.auto_open = 0
+        return client
+
+    def path(self, route: str) -> str:
+        return f"{self._url.path.rstrip('/')}/v1/{route}"
+
+    @staticmethod
+    def body_of(response: http.client.HTTPResponse) -> memoryview | None:
+        """Returns None if the validator has no task."""
+        if response.status == 204:
+            return None
+        _check_available(response)
+        if response.status != 200:
+            raise RefusedError(_refusal_of(response))
+        return _body_of(response)
+
+    def headers(self) -> dict[str, str]:
         return {
             # Kubernetes replaces the file when its Secret changes.
             "Authorization": f"Bearer {self._token_file.read_text().strip()}",
@@ -137,16 +160,14 @@ class Connection:
         headers = {**headers, "Content-Length": str(sum(len(piece) for piece in body))}
         if body:
             headers["Content-Type"] = "application/octet-stream"
-        with contextlib.closing(http.client.HTTPConnection(self._url.netloc, timeout=_CONNECT_SECONDS)) as client:
-            client.connect()
-            client.sock.settimeout(_SILENCE_SECONDS)
+        with contextlib.closing(self.open()) as client:
             # A validator that refuses a request may close before it has read the body. Its answer says why.
             with contextlib.suppress(BrokenPipeError, ConnectionResetError):
-                client.request(method, f"{self._url.path.rstrip('/')}/v1/{route}", body or None, headers)
+                client.request(method, self.path(route), body or None, headers)
             yield client
 
     def _post(self, result: Mapping[str, Any], body: Sequence[memoryview], is_last: bool) -> Answer | None:
-        headers = self._headers()
+        headers = self.headers()
         self._presence.renew(self._url, headers, _CONNECT_SECONDS)
         headers["Murmuration-Result"] = json.dumps(result, separators=(",", ":"), allow_nan=False)
         with self._sent("POST", "next", headers, body) as client:
@@ -170,8 +191,12 @@ def _read(response: http.client.HTTPResponse) -> Answer | None:
     if response.status != 200 or task is None:
         text = response.read(300).decode(errors="replace")
         raise RefusedError(f"The validator answered with the status {response.status} instead of a task: {text}")
+    return Answer(json.loads(task), _body_of(response))
+
+
+def _body_of(response: http.client.HTTPResponse) -> memoryview:
     # NumPy asks for huge pages, which are much quicker to fill than those of a bytearray.
-    return Answer(json.loads(task), _filled(np.empty(response.length or 0, np.uint8).data, response))
+    return _filled(np.empty(response.length or 0, np.uint8).data, response)
 
 
 def _check_available(response: http.client.HTTPResponse) -> None:

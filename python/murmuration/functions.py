@@ -2,14 +2,17 @@
 
 import copy
 from collections.abc import Callable, Mapping
+from functools import partial
 from typing import Any
 
 from .connection import is_in_pod
 from .errors import log
 from .metrics import evaluation_text
 from .protocol import Start, Trained, Trainer, serve_until_finish
+from .pulled import SERVED, misfit
 from .script import ALONE, needs_restart, restart, script_session
-from .tensors import Weights, as_float32
+from .serving import Batch, call_with, check_predict, is_serving, serve_requests
+from .tensors import Weights, as_float32, first_difference, shapes_of
 
 Train = Callable[[Weights, int], Weights | Trained]
 Evaluate = Callable[[Weights], Mapping[str, float] | float | None]
@@ -21,16 +24,21 @@ def serve(
     evaluate: Evaluate,
     rounds: int | None = None,
     state: dict[str, Any] | None = None,
+    predict: Callable[..., Any] | None = None,
 ) -> Weights:
     """Trains from `weights`, and returns the best ones after the last round.
 
     `train(weights, round)` returns the weights after one round, or a `Trained`. Rounds are counted from 1.
     `evaluate(weights)` returns a loss, or metrics such as `{"loss": 0.3, "accuracy": 0.9}`.
     `state` is a dict of arrays and numbers that `train` changes, such as a momentum. A replaced pod gets it back.
+    `predict(weights, inputs)` returns the outputs for a batch. With it, the Model answers requests.
 
     Outside a training pod, this trains alone for `rounds` rounds, or for one, and returns the weights.
     """
     trainer = _Functions(_copy(as_float32(weights)), train, evaluate, rounds, state)
+    trainer.facts = check_predict(predict)
+    if predict is not None and is_serving():
+        serve_requests(_Predictor(trainer.weights, predict))
     if not is_in_pod():
         return _train_alone(trainer)
     first = script_session().start
@@ -79,6 +87,25 @@ class _Functions:
 
     def evaluate(self, weights: Weights, round: int) -> Any:
         return self.measure(weights)
+
+
+class _Predictor:
+    def __init__(self, first: Weights, predict: Callable[..., Any]) -> None:
+        self._weights = first
+        self._predict = predict
+
+    def check(self, weights: Weights, own: list[str], frozen: str | None) -> None:
+        if difference := first_difference(shapes_of(self._weights), weights):
+            raise misfit(SERVED, difference)
+
+    def use(self, weights: Weights) -> None:
+        self._weights = _copy(weights)
+        # What one batch changed would change the answers to all later ones.
+        for tensor in self._weights.values():
+            tensor.flags.writeable = False
+
+    def predict(self, inputs: Batch) -> Any:
+        return call_with(partial(self._predict, self._weights), inputs)
 
 
 def _train_alone(trainer: _Functions) -> Weights:

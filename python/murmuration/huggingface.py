@@ -17,6 +17,7 @@ from .loop import Loop
 from .pytorch.model import TorchModel
 from .pytorch.optimizers import plain_optimizer, refuse_own_weights
 from .pytorch.optimizing import TorchOptimizing
+from .pytorch.predictor import serve_if_asked
 from .pytorch.steps import follow_steps
 from .script import settings
 
@@ -30,8 +31,8 @@ class Join(transformers.TrainerCallback):  # type: ignore[misc]
     """Exchanges weights after `local_epochs` epochs, or else after every `learning.localSteps` steps.
 
     Add it with `trainer.add_callback(Join(trainer))`. Without `evaluate`, it measures the Trainer's `eval_dataset`.
-    When `trainer.train` returns, the model has the best weights of the run. `local` and `shared` are those of
-    `murmuration.join`.
+    When `trainer.train` returns, the model has the best weights of the run. `local`, `shared` and `predict` are those
+    of `murmuration.join`.
     """
 
     def __init__(
@@ -42,7 +43,10 @@ class Join(transformers.TrainerCallback):  # type: ignore[misc]
         local_epochs: int | None = None,
         local: Sequence[Any] = (),
         shared: Sequence[Any] = (),
+        predict: Callable[..., Any] | None = None,
     ) -> None:
+        # The Trainer has put the model on its device by now.
+        self._facts = serve_if_asked(trainer.model, predict)
         has_dataset = trainer.eval_dataset is not None and not isinstance(trainer.eval_dataset, dict)
         if evaluate is None and not has_dataset and (trainer.eval_dataset or not settings().common_rounds):
             raise CodeError("Validators vote by a loss. Give the Trainer one eval_dataset, or give Join an evaluate.")
@@ -95,7 +99,8 @@ class Join(transformers.TrainerCallback):  # type: ignore[misc]
     def _join(self) -> Loop:
         trainer = self._trainer
         rows = len(trainer.train_dataset) if isinstance(trainer.train_dataset, Sized) else None
-        model = TorchModel(trainer.model, self._evaluate, self._local, settings().common_rounds, self._shared)
+        is_common = settings().common_rounds
+        model = TorchModel(trainer.model, self._evaluate, self._local, is_common, self._shared, self._facts)
         optimizing = _OfTrainer(trainer.model, model.parameters(), [plain_optimizer(trainer.optimizer)])
         follow_steps(optimizing)
         loop = Loop(model, optimizing, self._rounds, rows)

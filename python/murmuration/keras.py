@@ -14,8 +14,10 @@ from .errors import CodeError
 from .layout import adopt, choose_layout, known_tensors
 from .loop import Loop
 from .merging import Merging, from_floats
-from .pulled import frozen_digest_in, load_with_local, misfit, other_base
+from .pulled import SERVED, frozen_digest_in, load_with_local, misfit, other_base
 from .script import settings
+from .seeding import end_of_building
+from .serving import Batch, call_with, check_predict, is_serving, serve_requests
 from .tensors import Weights, digest_of, first_difference, shapes_of
 
 
@@ -25,6 +27,7 @@ class Join(keras.callbacks.Callback):  # type: ignore[misc]
     `evaluate()` returns a loss or metrics, for example from `model.evaluate(..., return_dict=True)`. `rows` is the
     number of this validator's training rows. `local` has the layers, or classes of layers, that stay at this site.
     `shared` has frozen ones that will change. When `fit` returns, the model has the best weights of the run.
+    With `predict`, the Model answers requests. It is the model itself, or a function of a batch that calls it.
     """
 
     def __init__(
@@ -35,6 +38,7 @@ class Join(keras.callbacks.Callback):  # type: ignore[misc]
         local_epochs: int | None = None,
         local: Sequence[Any] = (),
         shared: Sequence[Any] = (),
+        predict: Callable[..., Any] | None = None,
     ) -> None:
         super().__init__()
         self._evaluate = evaluate
@@ -43,8 +47,13 @@ class Join(keras.callbacks.Callback):  # type: ignore[misc]
         self._local_epochs = local_epochs
         self._local = local
         self._shared = shared
+        self._predict = predict
 
     def on_train_begin(self, logs: object = None) -> None:
+        facts = check_predict(self._predict)
+        if self._predict is not None and is_serving():
+            end_of_building()
+            serve_requests(_Predictor(self.model, self._predict))
         if self.model.steps_per_execution != 1 and self._local_epochs is None:
             raise CodeError("Rounds are counted in single batches. Compile the model without steps_per_execution.")
         if getattr(self.model.optimizer, "use_ema", False) and self.model.optimizer.ema_overwrite_frequency:
@@ -53,6 +62,7 @@ class Join(keras.callbacks.Callback):  # type: ignore[misc]
                 "so each site would train alone. Remove it."
             )
         model = _KerasModel(lambda: self.model, self._evaluate, self._local, settings().common_rounds, self._shared)
+        model.more_facts = facts
         self._optimizing = _KerasOptimizing(lambda: self.model, model, self.params.get("steps"), self._local_epochs)
         loop = self._loop = Loop(model, self._optimizing, self._rounds, self._rows)
         batches, epochs = self.params.get("steps"), self.params["epochs"]
@@ -97,7 +107,12 @@ def load(model: Any, path: str | os.PathLike[str], *, check_frozen: bool = True,
     The weights that the file lacks must be those of the training, which is checked unless `check_frozen` is false.
     If the training had local layers, `site` names the validator whose ones are loaded.
     """
-    weights, frozen = load_with_local(path, site), frozen_digest_in(path)
+    _check_and_assign(model, load_with_local(path, site), frozen_digest_in(path), path, check_frozen)
+
+
+def _check_and_assign(
+    model: Any, weights: Weights, frozen: str | None, path: str | os.PathLike[str], check_frozen: bool = True
+) -> None:
     named = _weights_of(model)
     floats = {name: weight for name, weight in named.items() if "float" in weight.dtype}
     expected = {name: one for name, one in named.items() if name in weights or (frozen is None and name in floats)}
@@ -106,6 +121,27 @@ def load(model: Any, path: str | os.PathLike[str], *, check_frozen: bool = True,
     if check_frozen and _digest({name: weight for name, weight in floats.items() if name not in weights}) != frozen:
         raise other_base(path)
     _assign(model, named, weights)
+
+
+class _Predictor:
+    def __init__(self, model: Any, predict: Callable[..., Any]) -> None:
+        self._model = model
+        self._predict = predict
+
+    def check(self, weights: Weights, own: list[str], frozen: str | None) -> None:
+        named = _weights_of(self._model)
+        kept = {name: _to_numpy(named[name]) for name in own if name in named}
+        _check_and_assign(self._model, {**weights, **kept}, frozen, SERVED)
+
+    def use(self, weights: Weights) -> None:
+        _assign(self._model, _weights_of(self._model), weights)
+
+    def predict(self, inputs: Batch) -> Any:
+        if not isinstance(self._predict, keras.Model):
+            return call_with(self._predict, inputs)
+        # A model of Keras takes several inputs as one dict, and has a list for several outputs.
+        outputs = self._predict.predict_on_batch(next(iter(inputs.values())) if len(inputs) == 1 else inputs)
+        return tuple(outputs) if isinstance(outputs, list) else outputs
 
 
 def _assign(model: Any, variables: Mapping[str, Any], weights: Weights) -> None:
@@ -168,6 +204,7 @@ class _KerasModel:
         # With JAX, the variables are out of date during `fit` until a callback asks for the model.
         self._model = model
         self._evaluate = evaluate
+        self.more_facts: Mapping[str, Any] = {}
         named, layers = _weights_of(model()), _layers_of(model())
         if not model().trainable_weights:
             raise CodeError("The model has no trainable weights. Set trainable on the layers that should learn.")
@@ -195,7 +232,7 @@ class _KerasModel:
 
     def facts(self) -> dict[str, Any]:
         frozen = self.frozen_digest()
-        return {**({} if frozen is None else {"frozen": frozen}), **self._layout.facts()}
+        return {**({} if frozen is None else {"frozen": frozen}), **self._layout.facts(), **self.more_facts}
 
     def local_weights(self) -> Weights:
         self._model()

@@ -15,6 +15,7 @@ from .loop import Loop
 from .pytorch.model import TorchModel
 from .pytorch.optimizers import plain_optimizer
 from .pytorch.optimizing import TorchOptimizing
+from .pytorch.predictor import serve_if_asked
 from .pytorch.steps import follow_steps
 from .script import settings
 
@@ -30,7 +31,8 @@ class Join(*_CALLBACKS):  # type: ignore[misc]
     """Exchanges weights after `local_epochs` epochs, or else after every `learning.localSteps` steps.
 
     Without `evaluate`, it reports what the module logs in its validation. `rows` defaults to those that the loaders
-    draw. `local` and `shared` are those of `murmuration.join`. When `fit` returns, the module has the best weights.
+    draw. `local`, `shared` and `predict` are those of `murmuration.join`. When `fit` returns, the module has the best
+    weights.
     """
 
     def __init__(
@@ -41,6 +43,7 @@ class Join(*_CALLBACKS):  # type: ignore[misc]
         local_epochs: int | None = None,
         local: Sequence[Any] = (),
         shared: Sequence[Any] = (),
+        predict: Callable[..., Any] | None = None,
     ) -> None:
         super().__init__()
         self._evaluate = evaluate
@@ -49,6 +52,10 @@ class Join(*_CALLBACKS):  # type: ignore[misc]
         self._local_epochs = local_epochs
         self._local = local
         self._shared = shared
+        self._predict = predict
+
+    def on_fit_start(self, trainer: Any, module: Any) -> None:
+        self._facts = serve_if_asked(module, self._predict)
 
     def on_train_start(self, trainer: Any, module: Any) -> None:
         if any(name in type(trainer.strategy).__name__ for name in ("DeepSpeed", "FSDP", "ModelParallel")):
@@ -59,7 +66,7 @@ class Join(*_CALLBACKS):  # type: ignore[misc]
                 "pull one, keep it in the module, as a torch.optim.swa_utils.AveragedModel, and validate that."
             )
         evaluate = self._evaluate or (lambda: _validate(trainer))
-        model = TorchModel(module, evaluate, self._local, settings().common_rounds, self._shared)
+        model = TorchModel(module, evaluate, self._local, settings().common_rounds, self._shared, self._facts)
         optimizers = [plain_optimizer(one) for one in trainer.optimizers]
         optimizing = TorchOptimizing(module, model.parameters(), optimizers)
         follow_steps(optimizing)

@@ -15,6 +15,7 @@ import threading
 from pathlib import Path
 
 from .connection import ENDING_VARIABLE, Connection, RefusedError, is_in_pod
+from .serving import is_serving
 
 _SEND_SECONDS = 0.5
 # While the validator is away, only so much of the newest output waits for it.
@@ -23,7 +24,8 @@ _PR_SET_PDEATHSIG = 1
 
 
 def needs_relay() -> bool:
-    return is_in_pod() and ENDING_VARIABLE not in os.environ
+    """The log that the validator keeps is that of the training."""
+    return is_in_pod() and not is_serving() and ENDING_VARIABLE not in os.environ
 
 
 def run_with_relay() -> int:

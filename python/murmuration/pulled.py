@@ -11,6 +11,9 @@ from .tensors import Weights, digest_of, encode, load_weights
 _LENGTH_BYTES = 8
 _LOCAL_FILE = "local.safetensors"
 
+SERVED = "The version"
+"""Stands for the path in the errors of a serving pod."""
+
 
 def frozen_digest_in(path: str | os.PathLike[str]) -> str | None:
     """Returns the digest of the frozen tensors that `murmur pull` has put into a file, if the training had any."""

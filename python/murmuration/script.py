@@ -5,14 +5,15 @@ import json
 import multiprocessing
 import os
 import sys
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from types import TracebackType
 from typing import NoReturn
 
 from .connection import is_in_pod
 from .errors import CodeError, describe, log, warn
 from .ranks import ranks_of_process
-from .session import Session, Start
+from .serving.channel import is_serving, serving_settings
+from .session import Session, Start, start_of
 
 ALONE = "There is no validator, so this script trains alone. Use murmur train to run it on a fleet."
 
@@ -38,7 +39,10 @@ def settings() -> Start:
     start = known_settings()
     if start is None:
         ranks = ranks_of_process()
-        start = ranks.share(script_session().start if ranks.is_first else Start())
+        if is_serving():
+            start = replace(start_of(serving_settings()), serving=True)
+        else:
+            start = ranks.share(script_session().start if ranks.is_first else Start())
         os.environ[_SETTINGS_VARIABLE] = json.dumps(asdict(start))
     return start
 

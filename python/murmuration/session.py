@@ -44,6 +44,8 @@ class Start:
     best_metric: str | None = None
     secure_sum: bool = False
     privacy: Mapping[str, float] | None = None
+    serving: bool = False
+    """Whether the script runs only to answer requests. It needs its model then, but no rows."""
 
 
 @dataclass
@@ -253,7 +255,7 @@ class Session:
             self.is_closed = True
         elif do == "start":
             self.task = Task("start")
-            self.start = _start_of(fields)
+            self.start = start_of(fields)
             self.max_weights = fields.get("maxWeights", math.inf)
             self._use_storage(fields.get("maxOutputBytes"))
         elif do in ("train", "evaluate", "finish") and self._first is not None:
@@ -307,7 +309,7 @@ def _copied(pieces: Sequence[memoryview]) -> list[memoryview]:
     return [np.concatenate([np.frombuffer(piece, np.uint8) for piece in pieces]).data.toreadonly()]
 
 
-def _start_of(fields: Mapping[str, Any]) -> Start:
+def start_of(fields: Mapping[str, Any]) -> Start:
     return Start(
         seed=fields["seed"],
         index=fields["index"],

@@ -369,6 +369,8 @@ export const REASONS = {
   CodeFailed: 'CodeFailed',
   /** A fresh copy of the code's model does not give the figures of the run with the pulled file. */
   NotReproduced: 'NotReproduced',
+  /** No pod can run the function predict of the code with the version that is to answer. */
+  ServingFailed: 'ServingFailed',
   /** Training has stopped for good, since all steps of learning.privacy are spent. */
   PrivacyBudgetSpent: 'PrivacyBudgetSpent',
   /** The Model gets no steps, since its rows would spend more than is allowed, together with those of other Models. */

@@ -25,10 +25,24 @@ export { BackupReport, backupFolderOf, MAX_BACKUP_MESSAGE, SavedVersion } from '
 export { isCalibrated } from './model/calibration.ts';
 export type { ClassWeights } from './model/class-weights.ts';
 export * from './model/classes.ts';
-export { DEFAULT_CODE_TIMEOUT_SECONDS, MAX_LEFT_OUT, type ModelCode } from './model/code.ts';
+export {
+  DEFAULT_CODE_TIMEOUT_SECONDS,
+  MAX_LEFT_OUT,
+  type ModelCode,
+  nodeConfigOf,
+  type Predictor,
+} from './model/code.ts';
 export { type CodeBest, isChosenByLoss, isNameOfScore, rankedMetricOf, rankOf } from './model/code-best.ts';
 export { CodeAdapter, CodeMethod, ServerOptimizer } from './model/code-method.ts';
 export { MAX_EARLIER_RUNS, roundOfVersion } from './model/code-rounds.ts';
+export {
+  isServed,
+  JoinedCode,
+  MAX_PREDICTORS,
+  PROGRAM_FIELDS,
+  predictorId,
+  predictorIdOf,
+} from './model/code-serving.ts';
 export * from './model/code-sites.ts';
 export { codeMemoryBytes, codeVolumeBytes, MAX_CODE_WEIGHTS, type StoringSpec } from './model/code-size.ts';
 export { type CodeTensors, codeTensorsOf, tensorsDifference, weightsIn } from './model/code-tensors.ts';

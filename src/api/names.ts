@@ -25,10 +25,14 @@ export const LABELS = {
   templateHash: 'murmuration.dev/template-hash',
   /** `true` on the pod of a seat that other owners connect to, so that a NetworkPolicy can open its port. */
   exposedSeat: 'murmuration.dev/exposed-seat',
-  /** On a training pod: name of the Model whose code it runs. */
+  /** On a training pod or a serving pod: name of the Model whose code it runs. */
   trainingModel: 'murmuration.dev/training-model',
   /** On a training pod: name of the ValidatorNode that it trains for. */
   trainingFor: 'murmuration.dev/training-for',
+  /** On a serving pod: name of the ValidatorNode for which it computes answers. */
+  servingFor: 'murmuration.dev/serving-for',
+  /** On a serving pod: the id of its entry in `status.code.predictors`. */
+  predictor: 'murmuration.dev/predictor',
 } as const;
 
 /** Annotations that the operator reads or writes. */

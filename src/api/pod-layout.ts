@@ -58,6 +58,9 @@ export const CODE_VARIABLES = {
   url: 'MURMURATION_URL',
   tokenFile: 'MURMURATION_TOKEN_FILE',
   validator: 'MURMURATION_VALIDATOR',
+  /** Only in a serving pod: the id of its code, and that code's `config` and `nodeConfig` as JSON. */
+  predictor: 'MURMURATION_PREDICTOR',
+  config: 'MURMURATION_CONFIG',
 } as const;
 
 /** Keys of the data of the Secrets that hold a validator's keys, and so the names of the mounted files. */

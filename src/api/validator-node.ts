@@ -204,6 +204,24 @@ const runtime = z.object({
     .optional()
     .describe('LocalQueue of Kueue that admits the training pods of a Model, all at once. Default: none.'),
   podTemplate: podTemplate.optional().describe('Changes to the training pod: scheduling, labels, env, volumes.'),
+  serving: z
+    .object({
+      resources: z
+        .object({
+          requests: amountsInList.optional().describe('Resource requests of the code.'),
+          limits: amountsInList.optional().describe('Resource limits of the code.'),
+          gpu: gpu
+            .optional()
+            .describe('GPUs to answer on. They are held as long as the Model is served. Default: none.'),
+        })
+        .optional()
+        .describe('CPU, memory and GPUs of a serving pod. Default: those of the training pod, without its GPUs.'),
+      podTemplate: podTemplate
+        .optional()
+        .describe('Changes to a serving pod. Default: those to the training pod, without its GPUs.'),
+    })
+    .optional()
+    .describe('How the pods differ that compute the answers of code with a function predict.'),
 });
 export type Runtime = z.output<typeof runtime>;
 

@@ -133,7 +133,7 @@ export interface ShownModel extends VersionsOfModel {
   };
   /** Set if it has no data, so that it is only stored and served. */
   readonly isServingOnly?: true;
-  /** Set if it trains with its own code. Its updates are rounds then, and it answers no requests. */
+  /** Set if it trains with its own code. Its updates are rounds then, and the page has no form to ask it. */
   readonly code?: {
     readonly isCompleted: boolean;
     /** Absent while there is no version to pull. */

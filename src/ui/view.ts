@@ -10,6 +10,7 @@ import {
   heldOutWarnings,
   isConverged,
   isJointNetwork,
+  isServed,
   isTrained,
   isTrainingServed,
   MODEL_CONDITIONS,
@@ -164,7 +165,7 @@ function modelOf(
   const { version, target: standing } = status ?? {};
   const isReady = findCondition(model, 'Ready')?.status === 'True';
   const { target, earlyStopping } = specOf(model).learning;
-  const serving = spec.code === undefined ? status?.serving : undefined;
+  const serving = isServed(model) ? status?.serving : undefined;
   const unaudited = whyUnaudited(model);
   const improving = findCondition(model, MODEL_CONDITIONS.Improving);
   const own = problems.filter(({ kind, name }) => kind === 'Model' && name === metadata.name);

@@ -10,6 +10,8 @@ export interface ValidatorEventMap {
   certified: [];
   /** A certified version has got its metrics, or another one is chosen as the best. */
   measured: [];
+  /** A process that computes the answers of own code has joined or gone. */
+  servingPods: [];
   /** The weights of a peer were judged for a merge. */
   weightsJudged: [uid: string, peer: string, isAccepted: boolean];
   /** This validator will not vote for the version that a peer has proposed. */

@@ -110,6 +110,7 @@ def join(
     local: Sequence[Any] = (),
     keep: Sequence[Any] = (),
     shared: Sequence[Any] = (),
+    predict: Callable[..., Any] | None = None,
 ) -> Run:
     """Waits for the first round. Weights are then exchanged by `run.epochs`, or after `learning.localSteps` steps.
 
@@ -123,10 +124,14 @@ def join(
     with a `state_dict` that a replaced pod gets back, such as a GradScaler. Optimizers and schedulers always are.
     `shared` names frozen tensors that will change, in the same way as `local`.
 
+    With `predict`, the Model answers requests. It is the model itself, or a function from a batch of inputs to outputs
+    that calls it. In a serving pod, `join` answers those requests and never returns.
+
     Outside a training pod, the loop trains alone.
     """
     from .model import TorchModel, without_opacus
     from .optimizing import TorchOptimizing
+    from .predictor import serve_if_asked
     from .steps import count_steps
 
     given = [] if optimizer is None else optimizer if isinstance(optimizer, list | tuple) else [optimizer]
@@ -134,7 +139,7 @@ def join(
     # With a plain optimizer, release 0.5.0 has stored the names of the wrapper, and such runs must go on.
     if any(is_of_opacus(one) for one in given):
         model = without_opacus(model)
-    exchanged = TorchModel(model, evaluate, local, settings().common_rounds, shared)
+    exchanged = TorchModel(model, evaluate, local, settings().common_rounds, shared, serve_if_asked(model, predict))
     check_parameters(model, optimizers)
     optimizing = TorchOptimizing(model, exchanged.parameters(), optimizers, keep)
     loader = take_loader()

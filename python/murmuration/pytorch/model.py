@@ -4,7 +4,7 @@ import contextlib
 import dataclasses
 import os
 import random
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from typing import Any
 
 import numpy as np
@@ -40,6 +40,7 @@ class TorchModel:
         local: Sequence[Any] = (),
         common_rounds: bool = True,
         shared: Sequence[Any] = (),
+        more_facts: Mapping[str, Any] | None = None,
     ) -> None:
         """Without `common_rounds`, the tensors are those of release 0.5.0, since Models of it must go on."""
         if not isinstance(model, torch.nn.Module):
@@ -49,6 +50,7 @@ class TorchModel:
             raise CodeError("FSDP is not supported, since no rank has all weights. Use DistributedDataParallel.")
         self._model = model
         self._evaluate = evaluate
+        self._more_facts = more_facts or {}
         self._was_evaluated = False
         tensors, packed, counters = tensors_of(model), packed_ids(model), counter_ids(model)
         self._names = set(tensors)
@@ -72,7 +74,7 @@ class TorchModel:
                 if any(tensors[name].requires_grad for name in self._local)
                 else "The model has no trainable parameter. Set requires_grad on those that should learn."
             )
-        buffers = {name: _to_numpy(free[name]) for name in self._exchanged if _is_buffer(free[name])}
+        buffers = {name: to_numpy(free[name]) for name in self._exchanged if _is_buffer(free[name])}
         shapes = _shapes_as_floats({name: free[name] for name in self._exchanged})
         self._merging = Merging(shapes, buffers if layout.has_marks else {}, _NOT_MERGED)
         self.shapes = self._merging.shapes
@@ -89,7 +91,7 @@ class TorchModel:
         return _digest(_base_of(self._model, {*self._exchanged, *self._local}, self._packed))
 
     def facts(self) -> dict[str, Any]:
-        facts = {"frozen": self.frozen_digest(), "adapter": adapter_of(self._model, self.shapes)}
+        facts = {"frozen": self.frozen_digest(), "adapter": adapter_of(self._model, self.shapes), **self._more_facts}
         return {**{name: value for name, value in facts.items() if value is not None}, **self._layout.facts()}
 
     def parameters(self) -> dict[str, Any]:
@@ -99,7 +101,7 @@ class TorchModel:
 
     def local_weights(self) -> Weights:
         tensors = tensors_of(self._model) if self._local else {}
-        return {name: _to_numpy(tensors[name]) for name in self._local}
+        return {name: to_numpy(tensors[name]) for name in self._local}
 
     def own_constants(self) -> Weights:
         return self._merging.own()
@@ -116,7 +118,7 @@ class TorchModel:
             changed = self._watch.changed(tensors)
         if changed:
             adopt(changed, self._sizes, self._layout, self._known)
-        return self._merging.give({name: _to_numpy(tensors[name]) for name in self._exchanged})
+        return self._merging.give({name: to_numpy(tensors[name]) for name in self._exchanged})
 
     def set_weights(self, weights: Weights) -> None:
         with _as_in_training(self._model):
@@ -171,7 +173,13 @@ def _shapes_as_floats(tensors: dict[str, Any]) -> dict[str, tuple[int, ...]]:
 
 def load_into(model: Any, path: str | os.PathLike[str], check_frozen: bool, site: str | None) -> None:
     """Copies pulled weights into a model. Which of its parameters are frozen now does not matter."""
-    weights, frozen = load_with_local(path, site), frozen_digest_in(path)
+    check_and_copy(model, load_with_local(path, site), frozen_digest_in(path), path, check_frozen)
+
+
+def check_and_copy(
+    model: Any, weights: Weights, frozen: str | None, path: str | os.PathLike[str], check_frozen: bool = True
+) -> None:
+    """`frozen` is the digest of the tensors that the training has not exchanged."""
     if weights.keys().isdisjoint(tensors_of(model)):
         model = without_opacus(model)
     # A Flower app may have sent tied weights under each of their names.
@@ -194,8 +202,12 @@ def load_into(model: Any, path: str | os.PathLike[str], check_frozen: bool, site
         raise misfit(path, difference)
     if check_frozen and _digest(base) != frozen:
         raise other_base(path)
+    copy_pulled(model, weights)
+
+
+def copy_pulled(model: Any, weights: Weights) -> None:
     with _as_in_training(model):
-        _copy_into(by_any_name, weights)
+        _copy_into(dict(_walk(model)), weights)
 
 
 def without_opacus(model: Any) -> Any:
@@ -280,7 +292,7 @@ def _is_exchanged(name: str, tensor: Any) -> bool:
     return bool(tensor.requires_grad)
 
 
-def _to_numpy(tensor: Any) -> NDArray[Any]:
+def to_numpy(tensor: Any) -> NDArray[Any]:
     """Floats become float32, which also widens bfloat16, a type that NumPy lacks."""
     on_cpu = tensor.detach().cpu()
     array: NDArray[Any] = (on_cpu.float() if on_cpu.is_floating_point() else on_cpu).numpy()

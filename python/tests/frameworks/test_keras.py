@@ -5,6 +5,7 @@ import numpy as np
 import pytest
 from repeated import assert_drawn, run_twice, shown_at_start
 from scripted_validator import ScriptedValidator, begin, distance, with_and_without_restart, write_pulled
+from served_layer import assert_serves_linear_layer
 
 pytestmark = pytest.mark.skipif("KERAS_PYTHON" not in os.environ, reason="KERAS_PYTHON names no Python with Keras")
 
@@ -141,3 +142,19 @@ def test_owners_build_the_same_model_without_a_seed_and_draw_other_numbers(tmp_p
     one, other = (shown_at_start(tmp_path, script, "a", owner, os.environ["KERAS_PYTHON"]) for owner in "ns")
     assert one["first"] == other["first"]
     assert one["rows"] != other["rows"]
+
+
+SERVED = """
+import os
+os.environ["KERAS_BACKEND"] = "jax"
+import keras, numpy as np, murmuration.keras
+model = keras.Sequential([keras.Input((3,)), keras.layers.Dense(2), keras.layers.Dropout(0.5)])
+model.compile("sgd", "mse")
+join = murmuration.keras.Join(lambda: 1.0, local_epochs=1, predict=model)
+model.fit(np.ones((8, 3)), np.ones((8, 2)), epochs=2, callbacks=[join])
+"""
+
+
+def test_the_model_serves_each_version(validator: ScriptedValidator) -> None:
+    use_keras(validator)
+    assert_serves_linear_layer(validator, SERVED, "outputs", lambda kernel: kernel)

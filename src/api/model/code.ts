@@ -5,6 +5,7 @@ import { label, uploadCid } from '../metadata.ts';
 import { has, integer, type Rule, type Transition, withRules } from '../rules.ts';
 import { codeBest, codeBestRules } from './code-best.ts';
 import { MAX_EARLIER_RUNS } from './code-rounds.ts';
+import { MAX_PREDICTORS, PROGRAM_FIELDS, predictorId } from './code-serving.ts';
 import { shownSite } from './code-sites.ts';
 import { codeTensors, codeTensorsRules, imageDigest } from './code-tensors.ts';
 import { hasSource } from './data.ts';
@@ -86,10 +87,35 @@ const fields = z.object({
 export const code = withRules(fields, codeTensorsRules);
 export type ModelCode = z.output<typeof code>;
 
+/** The settings for all validators, and then those for this one. */
+export const nodeConfigOf = (
+  { nodeConfig = [] }: Pick<ModelCode, 'nodeConfig'>,
+  name: string | undefined,
+): Record<string, string> =>
+  Object.fromEntries(
+    [undefined, name].flatMap((wanted) =>
+      nodeConfig.flatMap(({ node, config }) => (node === wanted ? Object.entries(config) : [])),
+    ),
+  );
+
 /** How many names `status.code.leftOut`, `limited` and `sites` have at most. */
 export const MAX_LEFT_OUT = 16;
 
+const predictor = z.object({
+  id: predictorId.describe('data.digest of the versions that it has trained.'),
+  isRunning: z.boolean().optional().describe('true: it has serving pods.'),
+  code: fields.pick(PROGRAM_FIELDS).describe('spec.code as it was then.'),
+});
+export type Predictor = z.output<typeof predictor>;
+
 export const codeStatus = z.object({
+  predictors: z
+    .array(predictor)
+    .max(MAX_PREDICTORS)
+    .optional()
+    .describe(
+      'The code that has given a function predict, oldest first. Each version is served by the code that has trained it.',
+    ),
   rounds: z.int().min(0).optional().describe('Number of rounds of the run.'),
   round: z.int().min(0).optional().describe('Number of finished rounds of the run. Absent until its code has joined.'),
   firstAge: z.int().min(0).optional().describe('The age at which the run began. Other code begins another run.'),
@@ -169,11 +195,7 @@ export const codeRules: readonly Rule[] = [
   ...refuse(['learning.epochs'], WITH_CODE, ': remove it, and set code.rounds.'),
   ...refuse(['learning.compression.partitions'], WITH_CODE, ', whose rounds merge all weights: remove it.'),
   ...refuse(['learning.tokens'], WITH_CODE, ', whose weights are sent once in each round: remove it.'),
-  ...refuse(
-    ['serving.validatorSelector', 'serving.prefixCache', 'serving.service', 'serving.apiKeySecretRef'],
-    WITH_CODE,
-    ', since such a Model answers no requests: remove it.',
-  ),
+  ...refuse(['serving.prefixCache'], WITH_CODE, ', which completes no prompts: remove it.'),
 ];
 
 export const codeTransition: Transition = {

@@ -256,8 +256,8 @@ export const PAIRS: readonly Pair[] = [
   {
     of: ['receipts', 'code'],
     is: 'refused',
-    says: 'serving.receipts cannot be always with code, since such a Model answers no requests: remove it.',
-    onRequest: 'is trained by its own code, and gives neither answers nor receipts. Get its weights with murmur pull.',
+    says: 'serving.receipts cannot be always with code, whose answers validators cannot repeat: remove it.',
+    onRequest: 'is computed by its own code, whose answers validators cannot repeat. Ask without a receipt.',
   },
   {
     of: ['pipeline', 'code'],

@@ -65,7 +65,7 @@ const withCode = ({ data }: ModelSpec): readonly Unused[] => [
       ...['data.split.testRows', 'data.split.findGroups', 'learning.batchSize', OPTIMIZER],
     ],
   ],
-  ['with code, since such a Model answers no requests', ['serving.receipts']],
+  ['with code, whose answers get no receipts', ['serving.receipts']],
 ];
 
 function inOptimizer({ architecture, learning: { optimizer } }: ModelSpec): Unused {

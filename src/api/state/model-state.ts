@@ -1,6 +1,8 @@
 /** Says what a Model is doing, and why. Commands, the web page and the operator's metrics all ask here. Pure. See ADR 131. */
+
 import { compareNames } from '../../lib/base/index.ts';
 import { type Condition, findCondition, isTrue, REASONS } from '../conditions.ts';
+import { isServed } from '../model/code-serving.ts';
 import { isTrained } from '../model/data.ts';
 import type { Model } from '../model/model.ts';
 import { selectable, serves, trains } from '../model/selectors.ts';
@@ -111,7 +113,7 @@ const stateOf = (phase: ModelPhase, { reason, message }: Condition): ModelState 
 function membersFor({ type, reason }: Condition, model: Subject, nodes: readonly Member[]): readonly Member[] {
   const { metadata, spec } = model;
   const needsTrainers = type !== 'Serving' || spec.pipeline !== undefined;
-  const needsServers = type !== 'Learning' && reason !== REASONS.QuorumLost && spec.code === undefined;
+  const needsServers = type !== 'Learning' && reason !== REASONS.QuorumLost && isServed(model);
   return nodes
     .filter((node) => node.metadata.namespace === metadata.namespace && node.spec.network === spec.network)
     .filter(

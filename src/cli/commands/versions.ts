@@ -1,5 +1,5 @@
 /** The commands `versions`, `rollback` and `promote`. They read the status of a Model, and change only its spec. */
-import { absenceOf, type Model, modelStateOf } from '../../api/index.ts';
+import { absenceOf, isServed, type Model, modelStateOf } from '../../api/index.ts';
 import { chooseModel } from '../../client/cluster/choose.ts';
 import { type Connection, unlessForbidden, withConnection } from '../../client/cluster/connection.ts';
 import { listedKinds, listFleets } from '../../client/cluster/list.ts';
@@ -118,14 +118,14 @@ async function readObservedModel(
 
 const follow = (connection: Connection, options: GoalOptions, io: Io): Promise<Model> =>
   runStep(
-    options.written.spec.code === undefined ? 'serving' : 'to pull',
+    isServed(options.written) ? 'serving' : 'to pull',
     io,
     (report) => awaitGoal(connection, options, report, io),
     (model) => {
       const served = model.status?.servedVersion;
       if (isUnattended(model)) return 'no validator runs';
       if (served === undefined) return 'the weights in training';
-      if (model.spec.code !== undefined) return `version ${served.age}`;
+      if (!isServed(model)) return `version ${served.age}`;
       return `version ${served.age} on ${servingText(model) ?? 'most validators'}`;
     },
   );
@@ -134,7 +134,7 @@ const patchText = ({ metadata }: Model, patch: object): string =>
   `# Merge this into the Model ${metadata.name}. null removes a field.\n${yamlText(patch)}`;
 
 function resultText(model: Model, { where }: Connection, now: number): string {
-  const effect = model.spec.code === undefined ? 'answers' : 'can be pulled';
+  const effect = isServed(model) ? 'answers' : 'can be pulled';
   const lines = isUnattended(model)
     ? [`The Model is changed, but no validator runs. The version ${effect} once one is started.`]
     : situationText(model, where, now);

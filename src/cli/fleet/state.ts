@@ -13,6 +13,7 @@ import {
   hasSecureSum,
   heldOutWarnings,
   isJointNetwork,
+  isServed,
   isTrained,
   isTrainingServed,
   type MetricName,
@@ -101,8 +102,8 @@ export interface ModelLine extends VersionsOfModel {
   readonly budgetSpent?: true;
   /** Set once training has ended after `learning.epochs`. */
   readonly epochsCompleted?: true;
-  /** Set if it trains with its own code. Its updates are rounds then, and it answers no requests. */
-  readonly code?: Omit<NonNullable<ModelStatus['code']>, 'finished'> & { readonly completed: boolean };
+  /** Set if it trains with its own code. Its updates are rounds then. Without `serving`, it answers no requests. */
+  readonly code?: Omit<NonNullable<ModelStatus['code']>, 'finished' | 'predictors'> & { readonly completed: boolean };
   readonly serving?: {
     /** best, latest or pinned. */
     readonly policy: string;
@@ -261,8 +262,8 @@ function modelLine(model: Model, { nodes, shards }: Listed, now: number): ModelL
   const improving = findCondition(model, MODEL_CONDITIONS.Improving)?.status ?? 'Unknown';
   const warnings = [...(model.status?.warnings ?? []), ...heldOutWarnings(model)];
   const isStopped = isCurrent && improving === 'False' && specOf(model).learning.earlyStopping !== undefined;
-  const serving = model.spec.code === undefined ? status?.serving : undefined;
-  const { finished: _, ...run } = status?.code ?? {};
+  const serving = isServed(model) ? status?.serving : undefined;
+  const { finished: _, predictors: _predictors, ...run } = status?.code ?? {};
   const completed = isCurrent && findCondition(model, MODEL_CONDITIONS.Learning)?.reason === REASONS.RoundsCompleted;
   return defined({
     ...objectKeyOf(model),

@@ -27,7 +27,7 @@ export function addPredict(program: Command, io: Io): void {
       'a table, an array, an image, a folder or archive of images, or JSON such as {"instances": [[..], ..]}; - reads standard input',
     )
     .addOption(
-      new Option('--text <text>', 'a text for a pretrained model, instead of --file; can be repeated')
+      new Option('--text <text>', 'a text for a pretrained model or own code, instead of --file; can be repeated')
         .argParser((text, earlier: readonly string[] = []) => [...earlier, text])
         .conflicts(['file', 'column', 'sheet', 'decimal']),
     )

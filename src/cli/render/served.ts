@@ -25,7 +25,8 @@ export function servedText(model: ModelLine): readonly string[] {
   const { servedVersion, heldBack, passedOver, lostVersion, serving } = model;
   const { ready = 0, total = 0 } = serving?.validators ?? {};
   const answering = answeringText(model);
-  const lines: string[] = answering === undefined ? [] : [`  ${model.code ? 'to pull' : 'serving'}   ${answering}`];
+  const lines: string[] =
+    answering === undefined ? [] : [`  ${model.code && !serving ? 'to pull' : 'serving'}   ${answering}`];
   if (model.code !== undefined && model.version !== undefined) lines.push(`  download  murmur pull ${model.name}`);
   if (servedVersion !== undefined && ready < total)
     lines.push(`  loaded    on ${count(ready)} of ${plural(total, 'validator')}`);

@@ -4,7 +4,7 @@
  * Validators keep cells out of their messages, but those of release 0.6.0 did not, and events and statuses outlast an upgrade. Specs have
  * values that their owner has written down for the cluster, and not for whoever reads a bundle.
  */
-import { REASONS } from '../../api/index.ts';
+import { CODE_VARIABLES, REASONS } from '../../api/index.ts';
 import { isRecord } from '../../lib/base/index.ts';
 import { REMOVED } from './redact.ts';
 
@@ -15,7 +15,7 @@ const OF_DATA: ReadonlySet<unknown> = new Set([
   ...[REASONS.DataUnreachable, REASONS.DataMalformed, REASONS.DataTruncated, REASONS.DataShapeMismatch],
   ...[REASONS.DataFormatUnknown, REASONS.DataTooLarge, REASONS.LabelOutOfRange, REASONS.ArchitectureInvalid],
   ...[REASONS.OwnDataMismatch, REASONS.OwnDataOutdated, REASONS.TrainerCrashed, REASONS.CannotHost],
-  ...[REASONS.CodeFailed, REASONS.EngineUnavailable],
+  ...[REASONS.CodeFailed, REASONS.ServingFailed, REASONS.EngineUnavailable],
 ]);
 
 /** Of such a message, only where the fault is: `Row 12, column 3: (removed)`. */
@@ -49,7 +49,7 @@ const BLANKED = new RegExp(
   `\\.(?:${[
     ...['notes', 'sites.warnings', 'site.warnings', 'classes.positive', 'loading', 'models.data.file'],
     ...['missingValues', 'schema.classes', 'schema.columns.(?:categories|fill)', 'mapping.columns.(?:unknown|values)'],
-    ...['code.config', 'nodeConfig.config', 'terminated.message'],
+    ...['code.config', 'nodeConfig.config', 'terminated.message', 'servingProblem'],
   ].join('|')})$`,
 );
 
@@ -64,7 +64,7 @@ export function withoutCells(value: unknown, path = ''): unknown {
     if (BLANKED.test(inner)) return blanked(field);
     if (typeof field === 'string' && (name === 'message' || name === 'note') && OF_DATA.has(value.reason))
       return placeOf(field);
-    if (name === 'byClass') return REMOVED;
+    if (name === 'byClass' || (name === 'value' && value.name === CODE_VARIABLES.config)) return REMOVED;
     if (name === 'annotations' && isRecord(field))
       return mapValues(field, (text, key) => (isOwnAnnotation(text, key) ? text : REMOVED));
     if (isCode && (name === 'command' || name === 'args') && Array.isArray(field)) return upToScript(field);

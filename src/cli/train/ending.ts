@@ -3,6 +3,7 @@ import {
   findCondition,
   hasCommonRounds,
   hasSecureSum,
+  isServed,
   MODEL_CONDITIONS,
   type Model,
   REASONS,
@@ -64,7 +65,7 @@ export function endingOf(model: Model): Ending {
   return isDecided ? { is: 'heldBack' } : { is: 'waiting', text: `the gate is comparing version ${best.age}` };
 }
 
-/** For a Model with code, whose versions no validator loads. Undefined while it trains. */
+/** For a Model with code. Undefined while it trains. */
 export function codeEndingOf(model: Model): Ending | undefined {
   const { version, heldBack } = model.status ?? {};
   const { reason } = findCondition(model, MODEL_CONDITIONS.Learning) ?? {};
@@ -74,9 +75,17 @@ export function codeEndingOf(model: Model): Ending | undefined {
   if (reason !== REASONS.RoundsCompleted && reason !== REASONS.StoppedForHarm && !isStopped) return undefined;
   if (pinOf(model) !== undefined) return { is: 'pinned' };
   const { status = 'True' } = findCondition(model, MODEL_CONDITIONS.Promoted) ?? {};
-  if (status === 'True') return { is: 'served' };
+  if (status === 'True') return isServed(model) ? servedEndingOf(model) : { is: 'served' };
   const best = candidateOf(model);
   return status === 'False' && heldBack?.cid === best?.cid
     ? { is: 'heldBack' }
     : { is: 'waiting', text: `the gate is comparing version ${best?.age}` };
+}
+
+/** The status counts the validators that answer only from the moment at which the Model has its condition Serving. */
+function servedEndingOf(model: Model): Ending {
+  const ending = endingOf(model);
+  const isLoading = ending.is === 'served' && findCondition(model, MODEL_CONDITIONS.Serving)?.status !== 'True';
+  const answers = model.status?.serving?.validators?.total !== 0;
+  return isLoading && answers ? { is: 'waiting', text: 'the serving pods of the code are starting' } : ending;
 }

@@ -1,6 +1,14 @@
 /** Waits until all validators answer with the version that a rollback or a promotion has chosen. */
 
-import { findCondition, isTrue, MODEL_CONDITIONS, type Model, REASONS, unattendedStateOf } from '../../api/index.ts';
+import {
+  findCondition,
+  isServed,
+  isTrue,
+  MODEL_CONDITIONS,
+  type Model,
+  REASONS,
+  unattendedStateOf,
+} from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { listedKinds } from '../../client/cluster/list.ts';
 import { readState, WaitNotes } from '../../client/cluster/wait-notes.ts';
@@ -27,7 +35,7 @@ export interface GoalOptions {
 
 /** Whether all validators that could answer are stopped, so that waiting would not help. */
 export const isUnattended = (model: Model): boolean =>
-  model.spec.code === undefined
+  isServed(model)
     ? model.status?.serving?.validators?.total === 0 && !isAsleep(model, 'serving')
     : findCondition(model, MODEL_CONDITIONS.Ready)?.reason === REASONS.ScaledToZero;
 
@@ -91,6 +99,7 @@ function isReached({ status }: Model, goal: Goal): boolean {
 
 function throwIfNotFound(model: Model, where: string): void {
   const serving = findCondition(model, MODEL_CONDITIONS.Serving);
-  if (serving?.reason === REASONS.VersionNotFound && serving.observedGeneration === model.metadata.generation)
+  const isHopeless = serving?.reason === REASONS.VersionNotFound || serving?.reason === REASONS.ServingFailed;
+  if (isHopeless && serving.observedGeneration === model.metadata.generation)
     throw failed(serving.message, `See which versions are stored: murmur versions ${model.metadata.name} ${where}`);
 }

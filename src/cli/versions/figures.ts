@@ -2,6 +2,7 @@
 import {
   findCondition,
   isHigherBetter,
+  isServed,
   MODEL_CONDITIONS,
   type Model,
   mainMetricOf,
@@ -53,7 +54,9 @@ export function heldBackText(model: Model): readonly string[] {
   const { age, comparison, reversed } = heldBack;
   const verdict = `Version ${age} ${verdictText(model)}.`;
   const isCode = model.spec.code !== undefined;
-  const answers = isCode ? stillPulledText(servedVersion) : `${stillAnswersText(servedVersion)}${whenText(model)}`;
+  const answers = !isServed(model)
+    ? stillPulledText(servedVersion)
+    : `${stillAnswersText(servedVersion)}${whenText(model)}`;
   if (reversed !== undefined) {
     const [value, baseline] = [reversed.value, reversed.baseline].map((text) =>
       metricValue(reversed.metric, Number(text)),

@@ -2,6 +2,7 @@
 import {
   commonFigureName,
   hasCommonRounds,
+  isServed,
   isTrained,
   type MetricName,
   type Model,
@@ -136,7 +137,7 @@ function answeringText(model: Model, where: string): readonly string[] {
         ? `The pretrained model of ${name} is not stored yet. ${seeWhy}`
         : `The Model ${name} has no data, so its pretrained model is its only version.`,
     ];
-  if (model.spec.code !== undefined) return pullingText(model, where);
+  if (!isServed(model)) return pullingText(model, where);
   const pin = pinOf(model);
   if (pin !== undefined) return pinnedText(model, pin, where);
   if (heldBack !== undefined)
@@ -154,7 +155,7 @@ function answeringText(model: Model, where: string): readonly string[] {
   return [`Version ${servedVersion.age} answers${whenText(model)}.${back}`];
 }
 
-/** A Model with code answers no requests. Its pin and its gate choose the version that `murmur pull` downloads. */
+/** For code that answers no requests. Its pin and its gate choose the version that `murmur pull` downloads. */
 function pullingText(model: Model, where: string): readonly string[] {
   const { name } = model.metadata;
   const { version, heldBack } = model.status ?? {};
@@ -167,7 +168,7 @@ function pullingText(model: Model, where: string): readonly string[] {
     return [`Version ${numberOf(model, pin)} is pinned. To download it: ${pull}`, `To remove the pin: ${promote}`];
   if (heldBack !== undefined)
     return [...heldBackText(model), `To accept it: murmur promote ${name} ${heldBack.age} ${where}`];
-  return [`A Model with code answers no requests. To download its weights: ${pull}`];
+  return [`Its code has no function predict, so it answers no requests. To download its weights: ${pull}`];
 }
 
 function pinnedText(model: Model, pin: string, where: string): readonly string[] {

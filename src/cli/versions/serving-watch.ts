@@ -1,5 +1,5 @@
 /** Tells when the version in a Model's status has reached all validators. */
-import type { Model } from '../../api/index.ts';
+import { isServed, type Model } from '../../api/index.ts';
 import { count, plural } from '../../client/numbers.ts';
 
 /** A Model counts as changing all the time once this many versions have been served while a command waited. */
@@ -21,9 +21,9 @@ export function servingText({ status }: Model): string | undefined {
 }
 
 /** Whether all validators answer with the served version, as far as the status tells. */
-export function isServedByAll({ spec, status }: Model): boolean {
-  // No validator loads the versions of code, so there is nothing to wait for.
-  if (spec.code !== undefined) return true;
+export function isServedByAll(model: Model): boolean {
+  const { status } = model;
+  if (!isServed(model)) return true;
   const { ready = 0, total = 0 } = status?.serving?.validators ?? {};
   if (status?.servedVersion !== undefined) return ready >= total;
   // The first version is certified some seconds before validators have loaded it.

@@ -11,6 +11,8 @@ import { MAX_ARCHIVE_BYTES } from './limits.ts';
 export interface ValidatorAccess {
   readonly url: URL;
   readonly tokenFile: string;
+  /** In a serving pod: the id of its code. */
+  readonly predictor?: string | undefined;
 }
 
 const FIRST_RETRY_MS = 250;
@@ -34,18 +36,24 @@ export async function downloadCode(
 }
 
 /** The archive, or why it is worth trying again. */
-async function attempt({ url, tokenFile }: ValidatorAccess, signal: AbortSignal): Promise<Uint8Array | string> {
+async function attempt(
+  { url, tokenFile, predictor }: ValidatorAccess,
+  signal: AbortSignal,
+): Promise<Uint8Array | string> {
   // It is read each time, since the Secret can be replaced.
   const token = await readFile(tokenFile, 'utf8').catch((error: unknown) => {
     throw failed(`Could not read the token in ${tokenFile}: ${fileReason(error)}.`);
   });
   try {
-    const { statusCode, body } = await request(new URL('/v1/code', url), {
-      headers: { authorization: `Bearer ${token.trim()}` },
-      headersTimeout: SILENCE_MS,
-      bodyTimeout: SILENCE_MS,
-      signal,
-    });
+    const { statusCode, body } = await request(
+      new URL(predictor ? `/v1/predictors/${predictor}/code` : '/v1/code', url),
+      {
+        headers: { authorization: `Bearer ${token.trim()}` },
+        headersTimeout: SILENCE_MS,
+        bodyTimeout: SILENCE_MS,
+        signal,
+      },
+    );
     if (statusCode === 200) return await readArchive(body);
     await body.dump();
     if (statusCode === 401) return 'the validator does not know the token of this Model yet';

@@ -2,6 +2,7 @@
 
 import type { z } from 'zod';
 import type { Model } from '../../api/index.ts';
+import { isServed } from '../../api/index.ts';
 import { API_KEY_ADVICE, apiKeyOf } from '../cluster/api-key.ts';
 import { chooseModel, chooseValidators, runningIn } from '../cluster/choose.ts';
 import type { Connection } from '../cluster/connection.ts';
@@ -35,13 +36,6 @@ export async function whenFree<T extends object>(
     if (!isBusy || now() - startedAt >= MAX_BUSY_MS) return reply;
     await wait(RETRY_MS, signal);
   }
-}
-
-/** A Model with its own code is served only if a script has given a function for predictions. */
-function isServed({ spec, status }: Model): boolean {
-  const code: object = status?.code ?? {};
-  const predictors = 'predictors' in code ? code.predictors : undefined;
-  return spec.code === undefined || (Array.isArray(predictors) && predictors.length > 0);
 }
 
 type Verb = 'embed' | 'chat' | 'predict' | 'evaluate';

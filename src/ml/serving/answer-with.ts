@@ -3,6 +3,7 @@ import { BadInputError } from '../data/index.ts';
 import { BaseUnusableError, InferenceUnavailableError, OverloadedError } from '../inference/index.ts';
 import { LearnerStoppedError, TrainingDivergedError } from '../learning/index.ts';
 import { errorAnswer, labelOf, metadataAnswer, predictAnswer, statusAnswer } from './answers.ts';
+import { codeAnswer } from './code/answer.ts';
 import { pretrainedAnswer, refusalOf } from './pretrained/pretrained-answer.ts';
 import { signedAnswer } from './receipts/answer-twice.ts';
 import { isReceiptVerb } from './receipts/signable.ts';
@@ -24,6 +25,7 @@ export async function answerWith(
   const unavailable = (message: string, isTransient: boolean) =>
     ({ kind: 'unavailable', status: 503, message, isTransient, cid }) as const;
   try {
+    if ('compute' in selected) return await codeAnswer(selected, model.name, call);
     if ('copies' in selected && isReceiptVerb(verb))
       return await signedAnswer(selected, model, { ...call, verb }, { sign, usage: pretrained.usage, clock });
     const servable = 'copies' in selected ? selected.copies[0] : selected;

@@ -85,11 +85,11 @@ export function metadataAnswer(name: string, { version, description }: LayersSer
 export function signatureOf(
   name: string,
   version: VersionName,
-  predict?: { readonly inputs: object; readonly units: number },
+  predict?: { readonly inputs: object; readonly units?: number },
 ): object {
   const signature = predict && {
     inputs: predict.inputs,
-    outputs: { outputs: tensorInfo('outputs', 'DT_FLOAT', [predict.units]) },
+    outputs: predict.units === undefined ? {} : { outputs: tensorInfo('outputs', 'DT_FLOAT', [predict.units]) },
     method_name: 'tensorflow/serving/predict',
   };
   return {

@@ -11,9 +11,13 @@ const BACKOFF_MS = 500;
 const MAX_BACKOFF_MS = 10_000;
 
 /** A version as it was read. */
-export interface StoredWeights extends TrainedWeights {
+export interface ReadVersion extends Pick<TrainedWeights, 'tensors'> {
   readonly version: Extract<VersionName, VersionId>;
   readonly manifest: Manifest;
+}
+
+/** The same of a model that validators compute themselves. */
+export interface StoredWeights extends ReadVersion, TrainedWeights {
   /** Another copy, from the chunks. */
   readAgain(): Promise<StoredWeights>;
 }
@@ -30,6 +34,8 @@ export interface LoadedVersionsOptions {
   readonly name: string;
   readonly store: Pick<VersionStore, 'read'>;
   readonly load: (weights: StoredWeights) => LoadedVersion | Promise<LoadedVersion>;
+  /** Takes the place of `load` for a model with code, whose versions describe no layers. */
+  readonly loadInPod?: ((version: ReadVersion, signal: AbortSignal) => Promise<LoadedVersion>) | undefined;
   /** The description of the model in training, for manifests of format 1, which have none. */
   readonly presentDescription: () => ModelDescription | undefined;
   /** Called when an attempt to load a version is over. */
@@ -114,23 +120,35 @@ export class LoadedVersions {
     }
   }
 
+  /** Forgets the versions that were loaded and no longer are. */
+  dropEvicted(onDropped: (cid: string) => void): void {
+    for (const [cid, { loaded, loading }] of this.#entries) {
+      if (loading !== undefined || loaded?.isLoaded() !== false) continue;
+      this.drop((one) => one === cid);
+      onDropped(cid);
+    }
+  }
+
   async #attempt({ cid, age }: VersionId, entry: Entry): Promise<void> {
-    const { name, store, load, presentDescription, clock, log } = this.#options;
+    const { name, store, load, loadInPod, presentDescription, clock, log } = this.#options;
     const limit = deadline(clock, [entry.dropped.signal], READ_MS);
-    const read = async (): Promise<StoredWeights> => {
+    const readBare = async (): Promise<ReadVersion> => {
       const { manifest, tensors } = await store.read(cid, limit.signal);
-      const description = descriptionOf(manifest) ?? presentDescription();
+      return { version: { cid, age, updates: updatesOf(manifest) }, manifest, tensors };
+    };
+    const read = async (): Promise<StoredWeights> => {
+      const bare = await readBare();
+      const description = descriptionOf(bare.manifest) ?? presentDescription();
       if (description === undefined) {
         throw new Error("it has no description of its own, and the model's data are not loaded");
       }
-      const version = { cid, age, updates: updatesOf(manifest) };
-      return { version, manifest, description, tensors, readAgain: read };
+      return { ...bare, description, readAgain: read };
     };
     try {
       // Part of it may be left after an eviction.
       entry.loaded?.unload();
       entry.loaded = undefined;
-      const loaded = await load(await read());
+      const loaded = await (loadInPod ? loadInPod(await readBare(), limit.signal) : load(await read()));
       if (entry.dropped.signal.aborted) return loaded.unload();
       entry.loaded = loaded;
       entry.failure = undefined;

@@ -13,9 +13,9 @@ import { type Forwarder, isLong } from './routing/forwarder.ts';
 import { PRETRAINED_ATTEMPT_MS } from './routing/messages.ts';
 import type { Selection, Unavailable } from './selection.ts';
 import type { ServedModelOptions } from './served-model.ts';
-import { isPretrained, ServedModels } from './served-models.ts';
+import { ServedModels } from './served-models.ts';
 import type { Answer, Call, Servable } from './types.ts';
-import { wrongRoute } from './verbs.ts';
+import { computesLong, isServable, wrongRoute } from './verbs.ts';
 import { isByPolicy, isUnstored, versionNamed, withWarning } from './version-names.ts';
 import { waitAtMost } from './wait-at-most.ts';
 
@@ -91,13 +91,18 @@ export class ModelServer {
     return model && this.#models.problem(model);
   }
 
+  /** For reports: why the version that is to answer cannot be loaded, also while an earlier one answers. */
+  whyNotLoaded(model: CharterModel): string | undefined {
+    return this.#models.whyNotLoaded(model);
+  }
+
   /** Answers the call of a client. */
   async answer(model: CharterModel, asked: Call): Promise<Answer> {
     const call = this.#completed(model, asked);
     const refusal = refusalFor(model, call);
     if (refusal !== undefined) return refusal;
     const answer = await this.#admitted(call, () => this.#answerSomewhere(model, call));
-    if (answer === undefined) return errorAnswer(isPretrained(model) ? 429 : 503, BUSY);
+    if (answer === undefined) return errorAnswer(computesLong(model) ? 429 : 503, BUSY);
     const { version } = call;
     return version !== undefined && isByPolicy(model, call) ? withWarning(answer, model.name, version) : answer;
   }
@@ -109,7 +114,7 @@ export class ModelServer {
     const call = this.#completed(model, asked);
     if (refusalFor(model, call) !== undefined) return undefined;
     const answer = await this.#admitted(call, () => this.#answerHere(model, call));
-    if (answer === undefined) return isPretrained(model) ? errorAnswer(429, BUSY) : undefined;
+    if (answer === undefined) return computesLong(model) ? errorAnswer(429, BUSY) : undefined;
     return 'kind' in answer ? undefined : answer;
   }
 
@@ -293,9 +298,6 @@ export class ModelServer {
     return this.#options.models().find((one) => one.uid === uid);
   }
 }
-
-/** Validators do not know how to compute the model of `code`. */
-const isServable = ({ spec }: CharterModel): boolean => spec.code === undefined;
 
 /** The answer to a call that no validator takes. */
 function refusalFor(model: CharterModel, call: Call): Answer | undefined {

@@ -1,14 +1,14 @@
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { ProblemReport } from '../../network/overlay/index.ts';
 import type { BaseModel, ModelDescription } from '../learning/index.ts';
-import type { LoadedVersion, StoredWeights } from './loaded-versions.ts';
+import type { LoadedVersion, LoadedVersionsOptions, StoredWeights } from './loaded-versions.ts';
 import type { Call, Servable, Training, VersionName } from './types.ts';
 
-/** What differs between serving a pretrained model and serving another one. The optional members are about the base. */
-export interface ModelWeights {
+/** What differs between serving layers, a pretrained model and own code. Most optional members are about the base. */
+export interface ModelWeights extends Pick<LoadedVersionsOptions, 'loadInPod'> {
   /** Why nothing can answer. */
   readonly problem?: ProblemReport | undefined;
-  /** The base has not been loaded yet, so it is not known whether it can answer. */
+  /** The base has not been loaded yet, or no pod of the code has joined, so it is not known whether it can answer. */
   readonly isUnchecked?: boolean | undefined;
   /** Whether it can still be used after the charter or the base may have changed. */
   fits(model: CharterModel, base: BaseModel | undefined): boolean;

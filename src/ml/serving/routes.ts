@@ -10,13 +10,14 @@ import type { Drain } from './drain.ts';
 import { shownMetadata } from './shown-metadata.ts';
 import { inSiteTerms, termsOf, unclearTerms } from './site-terms.ts';
 import type { Answer, Call } from './types.ts';
-import { openAiModelOf } from './verbs.ts';
+import { computesLong, openAiModelOf } from './verbs.ts';
 import { splitName } from './version-names.ts';
 
 /** Has the CID of the version that answered, or `training`. */
 const VERSION_HEADER = 'murmuration-version';
 const WARNING_HEADER = 'murmuration-warning';
 const RETRY_AFTER_SECONDS = 2;
+const CLOSED = new DOMException('This operation was aborted', 'AbortError');
 
 export interface RoutesOptions {
   readonly model: (name: string) => CharterModel | undefined;
@@ -178,13 +179,14 @@ export function sendAnswer(reply: FastifyReply, answer: Answer, drain: RoutesOpt
 export function closeSignalOf({ raw }: FastifyReply): AbortSignal {
   const closed = new AbortController();
   if (raw.destroyed) closed.abort();
-  else raw.once('close', () => closed.abort());
+  // With a reason, it does not have to make an error with a stack for each request.
+  else raw.once('close', () => closed.abort(CLOSED));
   return closed.signal;
 }
 
-/** Only for a pretrained model. Others answer too quickly to be cancelled. */
-export const signalFor = ({ spec }: CharterModel, reply: FastifyReply): AbortSignal | undefined =>
-  spec.architecture.pretrained && closeSignalOf(reply);
+/** Undefined for a model that answers too quickly to be cancelled. */
+export const signalFor = (model: CharterModel, reply: FastifyReply): AbortSignal | undefined =>
+  computesLong(model) ? closeSignalOf(reply) : undefined;
 
 function targetOf({ params: { name, call = '' } }: Request): {
   readonly name: string;

@@ -4,6 +4,7 @@ import { type CharterModel, hasData } from '../../network/membership/index.ts';
 import type { ProblemReport } from '../../network/overlay/index.ts';
 import type { ModelCache } from '../inference/index.ts';
 import type { BaseModel, ModelDescription } from '../learning/index.ts';
+import { type CodePods, CodeWeights } from './code/code-weights.ts';
 import { LoadedVersions } from './loaded-versions.ts';
 import type { ModelWeights } from './model-weights.ts';
 import { PretrainedWeights, useOf } from './pretrained/pretrained-weights.ts';
@@ -33,6 +34,8 @@ export interface ServedModelOptions {
   readonly training: (uid: string) => Training | undefined;
   readonly cache: Pick<ModelCache, 'load'>;
   readonly pretrained: PretrainedOptions;
+  /** Absent: no model with code answers. */
+  readonly codePods?: CodePods;
   readonly sign: Sign;
   /** Called when an attempt to load a version is over. */
   readonly onLoaded?: () => void;
@@ -75,6 +78,7 @@ export class ServedModel {
     this.#options = options;
     this.#learnerSeenAt = clock.monotonic();
     const weightsOf = (copy?: number): ModelWeights => {
+      if (model.spec.code !== undefined && options.codePods) return new CodeWeights(uid, options.codePods);
       if (base === undefined) return new TrainingWeights(name, isSigning ? exactLayers(cache) : cache, log);
       const use = { ...useOf(model, base), isExact: isSigning, copy };
       return new PretrainedWeights(model, use, pretrained.engineOf(model), clock, log);
@@ -91,6 +95,7 @@ export class ServedModel {
       ...options,
       name,
       load: (stored) => this.#weights.load(stored),
+      loadInPod: this.#weights.loadInPod,
       presentDescription: () => this.#weights.description(options.training(uid)),
       log,
     });
@@ -104,6 +109,12 @@ export class ServedModel {
     const failure = current === undefined && next !== undefined ? this.#versions.failure(next.cid) : undefined;
     const ofVersion = failure?.reason === undefined ? undefined : { reason: failure.reason, message: failure.message };
     return this.#weights.problem ?? ofVersion;
+  }
+
+  /** Why the version that is to answer cannot be loaded, also while an earlier one answers. */
+  get whyNotLoaded(): string | undefined {
+    const { next } = this.#served;
+    return next && this.#versions.failure(next.cid)?.message;
   }
 
   /** Whether its base has never been loaded. */
@@ -170,13 +181,18 @@ export class ServedModel {
     const { training, clock } = this.#options;
     if (training(model.uid)?.learner !== undefined) this.#learnerSeenAt = clock.monotonic();
     this.#weights.check?.();
+    // The successor of a pod must get the version again, and prove that it can take it.
+    if (this.#weights.loadInPod !== undefined)
+      this.#versions.dropEvicted((cid) => this.#served.withdraw((one) => one.cid === cid));
     const selection = this.#byPolicy(model);
     const { next } = this.#served;
     const isBaseUsable = !this.isUnchecked && this.#weights.problem === undefined;
     // An evicted version is loaded again only by a request: models that do not fit into the cache together would evict each other.
     if (next !== undefined && ((mayPrepare && isBaseUsable) || !this.isIdle)) void this.#versions.load(next);
     if (this.isPreparing) this.#preparedAt = clock.monotonic();
-    this.#versions.drop((cid, idleMs) => cid !== next?.cid && (this.isResting || idleMs > IDLE_MS));
+    // A pod of code has its model in memory anyway.
+    const kept = [next?.cid, this.#weights.loadInPod && this.#served.current?.cid];
+    this.#versions.drop((cid, idleMs) => !kept.includes(cid) && (this.isResting || idleMs > IDLE_MS));
     const answering = selection.kind === 'ready' ? selection.servable.version : undefined;
     if (this.isIdle) this.#weights.unload();
     else void this.#weights.refresh(training(model.uid), answering);

@@ -33,6 +33,10 @@ export class ServedModels {
     return (signsAlways(model) ? this.#signing : this.#plain).get(model.uid)?.problem;
   }
 
+  whyNotLoaded({ uid }: CharterModel): string | undefined {
+    return this.#plain.get(uid)?.whyNotLoaded;
+  }
+
   /** Whether the base of a pretrained model is here, but has never been loaded. */
   isUnchecked(model: CharterModel): boolean {
     return (signsAlways(model) ? this.#signing : this.#plain).get(model.uid)?.isUnchecked === true;

@@ -6,6 +6,8 @@ import type { CharterModel } from '../../network/membership/index.ts';
 import type { Instance } from '../data/index.ts';
 import type { BaseInfo, PretrainedPredictor, Repeatable, TrainedWeights } from '../inference/index.ts';
 import type { Learner, ModelDescription } from '../learning/index.ts';
+import type { CodeInputs } from './code/answer.ts';
+import type { Tensor } from './code/tensors.ts';
 import type { Verb } from './verbs.ts';
 
 /** A certified version. */
@@ -61,7 +63,7 @@ export type VersionName =
   | { readonly training: true; readonly age: number };
 
 /** Weights that can answer now. */
-export type Servable = SingleServable | TwinServable;
+export type Servable = SingleServable | TwinServable | CodeServable;
 export type SingleServable = LayersServable | PretrainedServable;
 
 /** Two copies of a certified version that compute with exact arithmetic. Their answers get receipts. */
@@ -77,6 +79,13 @@ export interface LayersServable {
   readonly version: VersionName;
   readonly description: ModelDescription;
   predict(instances: readonly Instance[]): Promise<number[][]>;
+}
+
+/** A version in the serving pod of own code. */
+export interface CodeServable {
+  readonly version: VersionName;
+  /** @throws BadInputError if the code fails for these inputs, InferenceUnavailableError if the pod has gone */
+  compute(inputs: CodeInputs, signal?: AbortSignal): Promise<readonly Tensor[]>;
 }
 
 /** The pretrained weights that answer a call. */

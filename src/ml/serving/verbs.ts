@@ -26,11 +26,21 @@ export type Verb = (typeof VERBS)[number];
 
 export const isAboutTokens = (verb: Verb): boolean => verb === 'tokenize' || verb === 'detokenize';
 
+/** As `isServed` of its Model. */
+export const isServable = ({ spec, code }: CharterModel): boolean =>
+  spec.code === undefined || code?.predictors?.some(({ isRunning }) => isRunning) === true;
+
+/** Whether a request can take so long that it is worth cancelling, and has to be refused when too many wait. */
+export const computesLong = ({ spec }: CharterModel): boolean =>
+  (spec.architecture.pretrained ?? spec.code) !== undefined;
+
 /** Why a model does not take a verb, with the route that it does take; undefined if it does. */
 export function wrongRoute(model: CharterModel, verb: Verb, needsReceipt = false): string | undefined {
-  if (model.spec.code !== undefined)
-    return `Model "${model.name}" is trained by its own code, which validators cannot run for requests. Get its weights: murmur pull ${model.name}`;
+  if (!isServable(model))
+    return `Model "${model.name}" is trained by code that has given no function predict. Add predict= to its join, serve or callback, and train again. Or get its weights: murmur pull ${model.name}`;
   if (verb === 'metadata' || verb === 'status') return undefined;
+  if (model.spec.code !== undefined && verb !== 'predict')
+    return `Model "${model.name}" is computed by its own code. Use POST /v1/models/${model.name}:predict.`;
   if (verb === 'rerank') return cannotRerank(model, needsReceipt);
   const { name, spec } = model;
   const { task = 'classification' } = spec;

@@ -10,7 +10,7 @@ import { cidOf, cidSchema, DAG_CBOR, RAW } from './cid.ts';
 /** Requests a block of an upload, with the messages of block-protocol.ts. */
 export const DATA_PROTOCOL = declareProtocol({
   id: '/murmuration/data/1.0.0',
-  callers: only(['validator'], 'only validators of this owner may read data'),
+  callers: only(['validator', 'server'], 'only validators of this owner may read data'),
   request: BLOCK_PROTOCOL.request,
   reply: BLOCK_PROTOCOL.reply,
   timeoutMs: 30_000,

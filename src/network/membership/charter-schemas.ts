@@ -6,9 +6,11 @@ import {
   LayerRange,
   Lead,
   MAX_HISTORY,
+  MAX_PREDICTORS,
   MAX_WORKERS,
   OwnReading,
   PretrainedPin,
+  predictorId,
   readSpec,
   requiredAfter,
   setFieldsOf,
@@ -170,6 +172,17 @@ export const modelsSchema = z
           tokenDigest: keyDigest,
           isFinished: z.literal(true).exactOptional(),
           best: z.object({ version: cidText, age: count }).exactOptional(),
+          predictors: z
+            .array(
+              z.object({
+                id: predictorId,
+                upload: cidText.exactOptional(),
+                isRunning: z.literal(true).exactOptional(),
+              }),
+            )
+            .max(MAX_PREDICTORS)
+            .readonly()
+            .exactOptional(),
         })
         .exactOptional(),
       trained: TrainedRows.exactOptional(),

@@ -117,6 +117,8 @@ export interface CharterModel {
     readonly isFinished?: true;
     /** The best version of the finished run. Validators that join later have no code to compare versions with. */
     readonly best?: { readonly version: string; readonly age: number };
+    /** As `status.code.predictors`, with the CID of each upload. */
+    readonly predictors?: readonly { readonly id: string; readonly upload?: string; readonly isRunning?: true }[];
   };
   /** Present if the spec has `learning.epochs`. */
   readonly trained?: TrainedRows;

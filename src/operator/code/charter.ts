@@ -13,14 +13,19 @@ export function codeCharterPart(
     const model = entry.spec.code && models.find((one) => modelUid(one) === entry.uid);
     const tokenDigest = model && tokenDigestOf(model);
     if (model === undefined || tokenDigest === undefined) return entry;
-    return { ...entry, code: { tokenDigest, ...charteredEnd(model) } };
+    return { ...entry, code: { tokenDigest, ...charteredCode(model) } };
   };
   return { content: (content) => ({ ...content, models: content.models.map(withCode) }) };
 }
 
-/** What the charter says about the end of a Model's run. */
-export function charteredEnd(model: Model): Omit<NonNullable<CharterModel['code']>, 'tokenDigest'> {
-  if (!isFinished(model)) return {};
+/** What the charter says about the end of a Model's run, and about the code that serves it. */
+export function charteredCode(model: Model): Omit<NonNullable<CharterModel['code']>, 'tokenDigest'> {
+  const predictors = model.status?.code?.predictors?.map(({ id, code: { upload }, isRunning }) => ({
+    ...{ id, ...(upload && { upload: upload.cid }) },
+    ...(isRunning && { isRunning }),
+  }));
+  const served = predictors && { predictors };
+  if (!isFinished(model)) return { ...served };
   const best = model.status?.bestVersion;
-  return { isFinished: true, ...(best && { best: { version: best.cid, age: best.age } }) };
+  return { ...served, isFinished: true, ...(best && { best: { version: best.cid, age: best.age } }) };
 }

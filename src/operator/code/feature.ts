@@ -18,23 +18,27 @@ import { learnersOf } from '../model/learners.ts';
 import type { ModelPart } from '../model/part.ts';
 import { effectiveSpec } from '../objects/effective-spec.ts';
 import { networkIdOf, networkKey } from '../objects/network-key.ts';
+import { isPresent } from '../objects/pod.ts';
+import { deletion } from '../reconcile/action.ts';
 import { checkUnchanged } from '../reconcile/check-unchanged.ts';
 import { perform } from '../reconcile/perform.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
 import { lookup, watched } from '../watch/watched.ts';
-import { charteredEnd, codeCharterPart } from './charter.ts';
+import { charteredCode, codeCharterPart } from './charter.ts';
 import { codeMetrics } from './metrics.ts';
-import { observeCode, tokenSecretOf, trainedModel, watchedPods } from './observe.ts';
+import { observeCode, podsOfModel, predictorOf, tokenSecretOf, trainedModel, watchedPods } from './observe.ts';
 import { planPods, untilNextPod } from './plan.ts';
+import { nextPredictors, wantedCode } from './predictors.ts';
+import { whyNotServing } from './serving-status.ts';
 import { codePart } from './status.ts';
 import { planToken, tokenDigestOf, tokenNameTaken, tokenSecretName } from './token.ts';
 
 /** No event tells a Model that the charter has its token. */
 const CHARTER_POLL_MS = 1_000;
 
-/** Training with a team's own code: gives each validator a training pod until the last version is certified. */
+/** Training with a team's own code: gives each validator a training pod until the last version is certified, and serving pods if the code predicts. */
 export function codeFeature(deps: Dependencies): Feature {
-  const whenFinished = { ...watched.models, on: (model: Model) => model.spec.code && charteredEnd(model) };
+  const whenChartered = { ...watched.models, on: (model: Model) => model.spec.code && charteredCode(model) };
   deps.metrics.addModelSeries(codeMetrics(deps.metrics.gauges));
   return {
     register(_, { model, network }) {
@@ -43,10 +47,10 @@ export function codeFeature(deps: Dependencies): Feature {
         .owns(Secret, watched.secrets)
         .reads(PersistentVolumeClaim, watched.volumes)
         .reads(Network, watched.networks)
-        .watches(Model, (one) => [keyOf(one)], whenFinished);
+        .watches(Model, (one) => [keyOf(one)], whenChartered);
       network
         .watches(Secret, networkOfToken, watched.secrets)
-        .watches(Model, ({ metadata, spec }) => [networkKey(metadata.namespace, spec.network)], whenFinished);
+        .watches(Model, ({ metadata, spec }) => [networkKey(metadata.namespace, spec.network)], whenChartered);
     },
     async charter(stores, { namespace, name }) {
       const models = lookup.modelsOf(stores, namespace, name);
@@ -82,18 +86,33 @@ async function reconcileCode(
   const received = (node: string) => deps.reports.received(networkIdOf(model), node);
   const listening = deps.reports.isListening(networkIdOf(model));
   const reported = { model, now: deps.now(), listening, ...learnersOf(effectiveSpec(model), nodes, received) };
-  const world = observeCode(stores, deps, reported, code);
-  const actions = isEnding ? [] : planPods(world);
+  const world = observeCode(stores, deps, reported, { code });
+  const predictors = nextPredictors(reported, code);
+  const serving = predictors
+    .filter(({ isRunning }) => isRunning)
+    .map((one) => observeCode(stores, deps, reported, one));
+  const worlds = [world, ...serving];
+  const unused = podsOfModel(stores, model).filter(
+    (pod) => isPresent(pod) && !worlds.some(({ predictor }) => predictor === predictorOf(pod)),
+  );
+  const actions = isEnding ? [] : [...worlds.flatMap(planPods), ...unused.map((pod) => deletion(Pod, pod))];
   if (actions.length > 0) await checkUnchanged(context, Model, model);
   const podRefusals = (await perform(context, actions)).map((refusal) => ({
     ...refusal,
     message: `${refusal.message} The spec of a training pod is runtime ${code.runtime} of its ValidatorNode.`,
   }));
   const isWaiting = authorityKey === undefined || (!world.isChartered && world.trainers.length > 0);
+  const wanted = wantedCode(reported);
+  const waits = worlds.flatMap((one) => untilNextPod(one) ?? []);
   return {
-    ...codePart(world, reported),
+    ...codePart(world, reported, predictors),
+    serving: (found) =>
+      whyNotServing(
+        serving.filter(({ predictor = '' }) => wanted.includes(predictor)),
+        found,
+      ),
     refusals: [...tokenRefusals, ...podRefusals],
-    requeueAfterMs: isWaiting ? CHARTER_POLL_MS : untilNextPod(world),
+    requeueAfterMs: isWaiting ? CHARTER_POLL_MS : waits.toSorted((a, b) => a - b)[0],
   };
 }
 

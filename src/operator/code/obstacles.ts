@@ -8,7 +8,7 @@ import { finalizerText, isImageMissing, schedulingFix, whyGated } from '../node/
 import { type EndedPod, endOf } from './ended-pod.ts';
 import { awaitedPredecessor, currentPod, isDismissed } from './plan.ts';
 import { chooseRuntime } from './runtime.ts';
-import type { CodeWorld, Trainer } from './world.ts';
+import { type CodeWorld, purposeOf, type Trainer } from './world.ts';
 
 export interface Obstacle {
   readonly reason: 'RuntimeRefused' | 'CodeFailed' | 'WaitingForCode';
@@ -26,7 +26,7 @@ export function obstacleOf(world: CodeWorld, trainer: Trainer, report: ModelRepo
   if (pod === undefined) return waiting(whyNoPod(world, trainer));
   if (isDismissed(trainer, pod)) return undefined;
   const end = endOf(pod);
-  if (end !== undefined) return endedObstacle(pod, end);
+  if (end !== undefined) return endedObstacle(world, pod, end);
   if (pod.status?.phase !== 'Running') return waiting(whyGated(pod) ?? whyNotRunning(pod));
   if (problem?.reason !== REASONS.WaitingForCode) return undefined;
   return waiting(`Pod ${pod.metadata.name} is running, but its code has not joined yet. ${logsOf(pod)}`);
@@ -42,21 +42,25 @@ const quoted = (message: string | undefined): string =>
   (message ?? 'no message').trim().slice(0, 300).replace(/\.$/, '');
 
 function whyNoPod(world: CodeWorld, trainer: Trainer): string {
-  const { node } = trainer;
-  if (node.spec.paused) return 'The ValidatorNode is paused, so it gets no training pod. Set its paused to false.';
+  const [{ node }, pod] = [trainer, `${purposeOf(world)} pod`];
+  if (node.spec.paused) return `The ValidatorNode is paused, so it gets no ${pod}. Set its paused to false.`;
   const last = awaitedPredecessor(world, trainer);
   if (last !== undefined)
     return `The next training pod waits until pod ${last.metadata.name} is gone.${finalizerText(last)}`;
   return isOutOfService(node)
-    ? 'The training pod is created once the validator is ready. See kubectl get vn.'
-    : 'The training pod is being created.';
+    ? `The ${pod} is created once the validator is ready. See kubectl get vn.`
+    : `The ${pod} is being created.`;
 }
 
 /** The words are those of pkg/kubelet/eviction/helpers.go. */
 const OUT_OF_DISK = /ephemeral[- ](local )?storage/;
 
 /** One pod can be evicted or killed for no fault of the code. */
-function endedObstacle(pod: Pod, { failures, replaceAt, exit, stopMessage }: EndedPod): Obstacle {
+function endedObstacle(
+  { predictor }: CodeWorld,
+  pod: Pod,
+  { failures, replaceAt, exit, stopMessage }: EndedPod,
+): Obstacle {
   const { name } = pod.metadata;
   const count = failures === 1 ? '' : ` ${failures} pods in a row have ended.`;
   const next = `${count} The next pod starts at ${new Date(replaceAt).toISOString().slice(11, 19)} UTC.`;
@@ -71,7 +75,7 @@ function endedObstacle(pod: Pod, { failures, replaceAt, exit, stopMessage }: End
     return waiting(`${stopped} See kubectl describe pod ${nameOf(pod)}`);
   const message = exit.isOutOfMemory
     ? `Container ${exit.container} of pod ${name} has run out of memory.${next} Raise resources.limits.memory of the runtime.`
-    : `Container ${exit.container} of pod ${name} has ended with exit code ${exit.code} before the training was over.${next} ${logsOf(pod, exit.container)}`;
+    : `Container ${exit.container} of pod ${name} has ended with exit code ${exit.code}${predictor ? '' : ' before the training was over'}.${next} ${logsOf(pod, exit.container)}`;
   return { reason, message };
 }
 

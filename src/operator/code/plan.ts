@@ -1,5 +1,5 @@
-/** Which training pods are created and deleted. Pure. */
-import { LABELS, type Runtime } from '../../api/index.ts';
+/** Which training pods or serving pods are created and deleted. Pure. */
+import type { Runtime } from '../../api/index.ts';
 import { controllerOf, type Existing, Pod } from '../../lib/kube/index.ts';
 import { isOutOfService } from '../model/learners.ts';
 import { isSuspended } from '../objects/effective-spec.ts';
@@ -14,7 +14,7 @@ import { earlierFailures, endOf, hasCodeSucceeded, planSidecarStop } from './end
 import { buildTrainingPod, trainingPodHash } from './pod.ts';
 import { isFinished } from './run.ts';
 import { chooseRuntime } from './runtime.ts';
-import type { CodeWorld, Trainer } from './world.ts';
+import { type CodeWorld, type Trainer, validatorOf } from './world.ts';
 
 interface Duty {
   readonly trainer: Trainer;
@@ -23,7 +23,7 @@ interface Duty {
 }
 
 /**
- * Gives each trainer one pod until the run is finished. A pod that has ended is deleted only once its successor exists, which
+ * Gives each trainer one pod until the run is finished, or while its predictor is served. A pod that has ended is deleted only once its successor exists, which
  * carries the number of failures on.
  */
 export function planPods(world: CodeWorld): readonly Action[] {
@@ -68,7 +68,8 @@ function planTrainer(world: CodeWorld, { trainer, runtime }: Duty, place: Place 
 }
 
 function runtimeToRun(world: CodeWorld, { node }: Trainer): Runtime | undefined {
-  if (isFinished(world.model) || isSuspended(world.model) || isStopped(node) || isConvicted(node)) return undefined;
+  const hasNoWork = world.predictor === undefined && (isFinished(world.model) || isSuspended(world.model));
+  if (hasNoWork || isStopped(node) || isConvicted(node)) return undefined;
   const choice = chooseRuntime(world, node);
   return choice.is === 'allowed' ? choice.runtime : undefined;
 }
@@ -116,7 +117,5 @@ const isLeaving = ({ node }: Trainer): boolean => mustStop(node) || node.metadat
 
 const podsOf = ({ pods }: CodeWorld, { node }: Trainer): readonly Existing<Pod>[] =>
   pods.filter((pod) => isPresent(pod) && validatorOf(pod) === node.metadata.name);
-
-const validatorOf = ({ metadata }: Pod): string | undefined => metadata.labels?.[LABELS.trainingFor];
 
 const orderOf = ({ metadata }: Pod): string => `${metadata.creationTimestamp} ${metadata.name}`;

@@ -1,6 +1,6 @@
-/** The training pod of one validator and Model. Pure. */
+/** The training pod of one validator and Model, and its serving pods. Pure. */
 import { posix } from 'node:path';
-import { ANNOTATIONS, CODE_FILES, CODE_VARIABLES, LABELS, PORTS, type Runtime } from '../../api/index.ts';
+import { ANNOTATIONS, CODE_FILES, CODE_VARIABLES, LABELS, nodeConfigOf, PORTS, type Runtime } from '../../api/index.ts';
 import { parseQuantity } from '../../lib/base/index.ts';
 import { ownerReference, type Pod } from '../../lib/kube/index.ts';
 import { APP_NAME, managed } from '../labels.ts';
@@ -13,7 +13,7 @@ import { digestOf } from '../reconcile/digest.ts';
 import { FAILURES } from './ended-pod.ts';
 import { claimsIn } from './runtime.ts';
 import { tokenSecretName } from './token.ts';
-import type { CodeWorld, Trainer } from './world.ts';
+import { type CodeWorld, purposeOf, type Trainer, validatorOf } from './world.ts';
 
 type PodSpec = NonNullable<Pod['spec']>;
 type Container = PodSpec['containers'][number];
@@ -37,9 +37,10 @@ const MOUNTS = [
 export const trainingPodHash = (world: CodeWorld, trainer: Trainer, runtime: Runtime): string =>
   digestOf({
     code: world.code,
-    localSteps: world.model.spec.learning.localSteps,
+    predictor: world.predictor,
+    localSteps: world.predictor === undefined ? world.model.spec.learning.localSteps : undefined,
     token: world.tokenDigest,
-    runtime: { ...runtime, allowCode: undefined },
+    runtime: { ...runtime, allowCode: undefined, serving: undefined },
     pullSecrets: [trainer.node.spec.imagePullSecrets, world.setting.pullSecrets ?? []],
     sharesClaim: sharesClaim(trainer, runtime),
   });
@@ -49,7 +50,7 @@ export const trainingPodHash = (world: CodeWorld, trainer: Trainer, runtime: Run
  * @param failures how many pods before it have ended in a row
  */
 export function buildTrainingPod(world: CodeWorld, trainer: Trainer, runtime: Runtime, failures: number): Pod {
-  const { model, setting } = world;
+  const { model, setting, predictor } = world;
   const validator = trainer.node.metadata.name;
   const { metadata: extra, spec: patch } = runtime.podTemplate ?? {};
   const hash = trainingPodHash(world, trainer, runtime);
@@ -64,12 +65,14 @@ export function buildTrainingPod(world: CodeWorld, trainer: Trainer, runtime: Ru
       labels: {
         ...extra?.labels,
         ...managed,
-        [APP_NAME]: 'murmuration-training',
+        [APP_NAME]: `murmuration-${purposeOf(world)}`,
         [LABELS.trainingModel]: model.metadata.name,
-        [LABELS.trainingFor]: validator,
+        ...(predictor === undefined
+          ? { [LABELS.trainingFor]: validator }
+          : { [LABELS.servingFor]: validator, [LABELS.predictor]: predictor }),
       },
       annotations: {
-        [DO_NOT_DISRUPT]: 'true',
+        ...(predictor === undefined && { [DO_NOT_DISRUPT]: 'true' }),
         ...extra?.annotations,
         [ANNOTATIONS.podHash]: hash,
         [FAILURES]: String(failures),
@@ -84,22 +87,26 @@ export function buildTrainingPod(world: CodeWorld, trainer: Trainer, runtime: Ru
  * A finalizer can hold a predecessor for long, so the name depends on the pods that are still there. Unlike with a random name, a
  * request that is repeated creates no second pod.
  */
-function generatedName({ model, pods }: CodeWorld, validator: string, hash: string): string {
-  const predecessors = pods
-    .filter(({ metadata }) => metadata.labels?.[LABELS.trainingFor] === validator)
-    .map(({ metadata }) => metadata.uid);
+function generatedName({ model, pods, predictor }: CodeWorld, validator: string, hash: string): string {
+  const predecessors = pods.filter((pod) => validatorOf(pod) === validator).map(({ metadata }) => metadata.uid);
   const suffix = digestOf([model.metadata.uid, validator, hash, predecessors.toSorted()]).slice(0, 8);
-  return `${`${model.metadata.name}-${validator}`.slice(0, MAX_PREFIX_LENGTH)}-${suffix}`;
+  return `${`${model.metadata.name}-${predictor === undefined ? '' : 'serving-'}${validator}`.slice(0, MAX_PREFIX_LENGTH)}-${suffix}`;
 }
 
-function podSpec({ model, code, setting }: CodeWorld, { node }: Trainer, runtime: Runtime): PodSpec {
+function podSpec({ model, code, setting, predictor }: CodeWorld, { node }: Trainer, runtime: Runtime): PodSpec {
   const { imagePullSecrets, imagePullPolicy } = node.spec;
   const { requests = {}, limits = {}, gpu } = runtime.resources ?? {};
   const command = code.command ?? runtime.command;
   const connection = [
     { name: CODE_VARIABLES.url, value: `http://${node.metadata.name}.${node.metadata.namespace}.svc:${PORTS.code}` },
     { name: CODE_VARIABLES.tokenFile, value: CODE_FILES.token },
+    ...(predictor === undefined ? [] : [{ name: CODE_VARIABLES.predictor, value: predictor }]),
   ];
+  // Validators know only the settings of the present code. Kubernetes would replace $(NAME).
+  const config = JSON.stringify({
+    config: code.config ?? {},
+    nodeConfig: nodeConfigOf(code, node.metadata.name),
+  }).replaceAll('$', '\\u0024');
   const prepare: Container = {
     name: 'prepare',
     image: node.spec.image ?? setting.image,
@@ -122,6 +129,7 @@ function podSpec({ model, code, setting }: CodeWorld, { node }: Trainer, runtime
     env: [
       ...connection,
       { name: CODE_VARIABLES.validator, value: node.metadata.name },
+      ...(predictor === undefined ? [] : [{ name: CODE_VARIABLES.config, value: config }]),
       { name: 'PYTHONPATH', value: CODE_FILES.python },
       { name: 'PYTHONUNBUFFERED', value: '1' },
       { name: 'HOME', value: '/tmp' },

@@ -2,6 +2,7 @@
 import type { Runtime } from '../../api/index.ts';
 import { isRecord } from '../../lib/base/index.ts';
 import type { ValidatorNode } from '../kinds.ts';
+import { servingRuntimeOf } from './serving-runtime.ts';
 import type { CodeWorld, Protected } from './world.ts';
 
 export type RuntimeChoice =
@@ -14,13 +15,14 @@ type TemplateSpec = Readonly<Record<string, unknown>>;
 const WHERE = 'of the ValidatorNode, or of the template of its fleet';
 
 export function chooseRuntime(
-  world: Pick<CodeWorld, 'model' | 'code' | 'protected'>,
+  world: Pick<CodeWorld, 'model' | 'code' | 'protected' | 'predictor'>,
   node: ValidatorNode,
 ): RuntimeChoice {
   const { code } = world;
   const { runtimes = [] } = node.spec;
   if (code.runtime === undefined) return { is: 'refused', message: howToGiveCode(world.model, runtimes) };
-  const runtime = runtimes.find(({ name }) => name === code.runtime);
+  const named = runtimes.find(({ name }) => name === code.runtime);
+  const runtime = named && world.predictor !== undefined ? servingRuntimeOf(named) : named;
   if (runtime === undefined) {
     const others = runtimes.map(({ name }) => name).join(' or ');
     const otherwise = others === '' ? '' : ` Or set code.runtime to ${others}.`;

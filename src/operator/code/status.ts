@@ -1,5 +1,5 @@
 /** What the status of a Model says about its code. Pure. */
-import { REASONS } from '../../api/index.ts';
+import { type Predictor, REASONS } from '../../api/index.ts';
 import { withEarlyEnd } from '../model/common-rounds-status.ts';
 import type { Findings } from '../model/findings.ts';
 import { whyNothingToPull } from '../model/lost-conditions.ts';
@@ -19,11 +19,11 @@ import type { CodeWorld } from './world.ts';
 /** Those that need a user come first. */
 const ORDER: readonly Obstacle['reason'][] = [REASONS.RuntimeRefused, REASONS.CodeFailed, REASONS.WaitingForCode];
 
-export function codePart(world: CodeWorld, reported: RunWorld): ModelPart {
+export function codePart(world: CodeWorld, reported: RunWorld, predictors: Predictor[] = []): ModelPart {
   const code = codeStatus(reported);
   const isOver = code.finished !== undefined;
   return {
-    status: { code },
+    status: { code: { ...code, ...(predictors.length > 0 && { predictors }) } },
     warning: unknownNodesWarning(world),
     condition: () => gpuCondition(world, code.sites ?? [], isOver),
     whyNotReady: (found) =>

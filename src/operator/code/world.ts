@@ -1,8 +1,9 @@
+import { LABELS } from '../../api/index.ts';
 import type { Existing, Pod } from '../../lib/kube/index.ts';
 import type { Model, ValidatorNode } from '../kinds.ts';
 import type { GlobalPodSetting } from '../node/pod-settings.ts';
 
-/** A validator that is selected to train the Model. */
+/** A validator that is selected to train the Model, or a validator or server that is to serve it. */
 export interface Trainer {
   readonly node: ValidatorNode;
   /** The claims that its own pod mounts, and that only one Node can mount at a time. */
@@ -19,12 +20,14 @@ export interface Protected {
   readonly serviceAccounts: ReadonlySet<string>;
 }
 
-/** Everything known about the training pods of one Model at one moment. */
+/** Everything known at one moment about the training pods of one Model, or about the serving pods of one of its predictors. */
 export interface CodeWorld {
   readonly model: Model;
   readonly code: NonNullable<Model['spec']['code']>;
+  /** The id of the predictor. Absent for training pods. */
+  readonly predictor?: string;
   readonly trainers: readonly Trainer[];
-  /** All pods with the label of the Model, also those that are being deleted. */
+  /** All such pods with the label of the Model, also those that are being deleted. */
   readonly pods: readonly Existing<Pod>[];
   /** Absent while the Model has no token. */
   readonly tokenDigest: string | undefined;
@@ -36,3 +39,9 @@ export interface CodeWorld {
   /** Unix ms. */
   readonly now: number;
 }
+
+export const purposeOf = ({ predictor }: Pick<CodeWorld, 'predictor'>) =>
+  predictor === undefined ? 'training' : 'serving';
+
+export const validatorOf = ({ metadata: { labels } }: Pod): string | undefined =>
+  labels?.[LABELS.trainingFor] ?? labels?.[LABELS.servingFor];

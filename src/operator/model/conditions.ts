@@ -1,6 +1,5 @@
-import { findCondition, isTrained, REASONS } from '../../api/index.ts';
+import { findCondition, isServed, isTrained, REASONS } from '../../api/index.ts';
 import type { ModelShard } from '../kinds.ts';
-import { isServed } from '../objects/effective-spec.ts';
 import {
   type DesiredCondition,
   falseCondition,
@@ -38,7 +37,7 @@ export function modelConditions(
   refused: readonly Refusal[],
   parts: readonly ModelPart[],
 ): readonly DesiredCondition[] {
-  const serving = servingCondition(found);
+  const serving = parts.flatMap((part) => part.serving?.(found) ?? []).at(0) ?? servingCondition(found);
   const replicated = replicatedCondition(found);
   const failure = failureOf(found, refused, serving);
   if (!isTrained(found.model.spec)) {
@@ -51,7 +50,7 @@ export function modelConditions(
     withEarlyEnd(withAwaitedMembers(withAwaitedVoters(learningCondition(found, parts), found), found), found),
     convergedCondition(found),
     replicated,
-    isServed(found.model.spec) ? serving : undefined,
+    isServed(found.model) ? serving : undefined,
     found.promoted,
     found.improving,
     ...parts.map((part) => part.condition?.(found)),
@@ -97,9 +96,14 @@ function notServing(found: Findings, serving: DesiredCondition): DesiredConditio
 }
 
 /** Condition Ready while a Model that enough validators report on cannot answer. */
-const notAnswering = (found: Findings, serving: DesiredCondition): DesiredCondition | undefined =>
-  (serving.reason === REASONS.VersionLost ? undefined : (awaitedOwnFiles(found) ?? stillLoading(found))) ??
-  notServing(found, serving);
+function notAnswering(found: Findings, serving: DesiredCondition): DesiredCondition | undefined {
+  // Validators load no data for code.
+  if (found.model.spec.code !== undefined) return notServing(found, serving);
+  return (
+    (serving.reason === REASONS.VersionLost ? undefined : (awaitedOwnFiles(found) ?? stillLoading(found))) ??
+    notServing(found, serving)
+  );
+}
 
 function trainingCondition(found: Findings, serving: DesiredCondition, parts: readonly ModelPart[]): DesiredCondition {
   const { model, isWaiting } = found;
@@ -128,7 +132,7 @@ function trainingCondition(found: Findings, serving: DesiredCondition, parts: re
   if (reports.length > 0 && reportingVotes(found, reports).isEnough)
     return (
       parts.flatMap((part) => part.whyNotReady?.(found) ?? []).at(0) ??
-      (isServed(model.spec) ? notAnswering(found, serving) : undefined) ??
+      (isServed(model) ? notAnswering(found, serving) : undefined) ??
       trueCondition(
         'Ready',
         REASONS.Reconciled,

@@ -1,4 +1,4 @@
-import { LABELS, type ModelStatus, modelUid, serviceName } from '../../api/index.ts';
+import { isServed, LABELS, type ModelStatus, modelUid, serviceName } from '../../api/index.ts';
 import {
   Controller,
   type Existing,
@@ -11,7 +11,7 @@ import {
 import { Model, ModelShard, ValidatorNode } from '../kinds.ts';
 import { migrateModel } from '../migrate/migrate-model.ts';
 import { needsMigration } from '../migrate/stored-model.ts';
-import { effectiveSpec, isServed } from '../objects/effective-spec.ts';
+import { effectiveSpec } from '../objects/effective-spec.ts';
 import { keeperOf } from '../objects/kept-volume.ts';
 import { networkKey } from '../objects/network-key.ts';
 import { isAsleep, isStopped } from '../objects/stopped.ts';
@@ -204,7 +204,7 @@ async function reconcileService(
   model: Existing<Model>,
   namespaceTerminating: boolean,
 ): Promise<Pick<ModelWorld, 'serviceRefusal'>> {
-  if (!isServed(model.spec)) return {};
+  if (!isServed(model)) return {};
   const key = { namespace: context.key.namespace, name: serviceName(model.metadata.name) };
   // Foreign Services are not in the cache.
   const service = context.stores.of(Service).get(key) ?? (await context.client.find(Service, key));

@@ -2,6 +2,7 @@
 import {
   findCondition,
   formatMeasurement,
+  isServed,
   type MetricName,
   type ModelStatus,
   REASONS,
@@ -11,7 +12,7 @@ import {
 import { defined } from '../../lib/base/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { Model } from '../kinds.ts';
-import { effectiveSpec, isServed } from '../objects/effective-spec.ts';
+import { effectiveSpec } from '../objects/effective-spec.ts';
 import { type DesiredCondition, falseCondition, trueCondition, unknownCondition } from '../reconcile/conditions.ts';
 import { unchangedCondition } from '../reconcile/reported-conditions.ts';
 import { type FindMajority, majorityAmong, medianOf } from './majority.ts';
@@ -114,7 +115,7 @@ function heldCondition(
     majority(({ heldBack }) => (heldBack && heldBack.state !== 'measuring') || undefined) !== undefined;
   const approvedAge = majority(({ heldBack }) => heldBack?.approved.age)?.claim ?? servedVersion?.age;
   const approved = approvedAge === undefined ? 'the served version' : `version ${approvedAge}`;
-  const [still, changed] = isServed(model.spec) ? ['still answers', 'data'] : ['is still pulled', 'code'];
+  const [still, changed] = [isServed(model) ? 'still answers' : 'is still pulled', model.spec.code ? 'code' : 'data'];
   const answers = servedVersion === undefined ? '' : ` Version ${servedVersion.age} ${still}.`;
   if (!isMeasured) return undecided(`Trainers are measuring version ${age}.${answers}`);
   if (state === 'passed') return undecided(`Version ${age} has passed the gate, and is about to answer.`);

@@ -26,6 +26,10 @@ export const isOutOfService = (node: ValidatorNode): boolean =>
 export const isOnServersAlone = (spec: ModelSpec, nodes: readonly ValidatorNode[]): boolean =>
   !isTrained(spec) && spec.pipeline === undefined && nodes.length > 0 && nodes.every(isServer);
 
+/** A fleet of servers may be meant for other Models only. */
+const lacksRuntime = (node: ValidatorNode, { code }: ModelSpec): boolean =>
+  code !== undefined && isServer(node) && node.spec.runtimes?.some(({ name }) => name === code.runtime) !== true;
+
 /** @param nodes the validators and servers of the network */
 export function learnersOf(
   spec: ModelSpec,
@@ -47,7 +51,7 @@ export function learnersOf(
     startsUntil: startsUntil(node),
     onlyHoldsChunks: onlyHoldsChunks(node, spec),
     isOutOfService: isOutOfService(node),
-    onlyForwards: !serves(selectable(node), spec),
+    onlyForwards: !serves(selectable(node), spec) || lacksRuntime(node, spec),
     received: received(node.metadata.name),
   });
   return { learners: learners.map(learnerOf), others: others.map(learnerOf) };

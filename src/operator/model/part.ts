@@ -18,6 +18,8 @@ export interface ModelPart extends RoomRule {
   readonly condition?: Judge;
   /** Condition Ready, if enough validators are reporting and the feature knows why the Model is not ready. */
   readonly whyNotReady?: Judge;
+  /** Condition Serving, if the feature computes the answers and knows why it cannot. */
+  readonly serving?: Judge;
   /** Condition Learning, if the feature has ended the training, or trains the Model in its own way. */
   readonly learning?: Judge;
   /** Condition Learning, if nobody trains and the feature is the cause. */

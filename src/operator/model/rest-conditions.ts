@@ -1,6 +1,6 @@
 /** The conditions of a Model that is suspended, or whose fleets have no pods. Pure. */
-import { REASONS, type Reason, wakeCommand } from '../../api/index.ts';
-import { isServed, isSuspended } from '../objects/effective-spec.ts';
+import { isServed, REASONS, type Reason, wakeCommand } from '../../api/index.ts';
+import { isSuspended } from '../objects/effective-spec.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import type { Findings } from './findings.ts';
 import { SUSPENDED } from './improving.ts';
@@ -42,7 +42,7 @@ export function servingAsleep(world: ModelWorld): DesiredCondition {
 
 /** Condition Ready while the trainers or the servers sleep. It is True if a request gets its answer (invariant 12). */
 export function readyAsleep(found: Findings, serving: DesiredCondition): DesiredCondition {
-  if (!isServed(found.model.spec)) return readyToPull(found, REASONS.Asleep, VALIDATORS_ASLEEP);
+  if (!isServed(found.model)) return readyToPull(found, REASONS.Asleep, VALIDATORS_ASLEEP);
   if (serving.status === 'True') return trueCondition('Ready', REASONS.Asleep, VALIDATORS_ASLEEP);
   const isHeld = serving.reason === REASONS.Asleep && holdsRequests(found);
   return { ...serving, type: 'Ready', status: isHeld ? 'True' : 'False' };
@@ -56,7 +56,7 @@ export function readySuspended(found: Findings): DesiredCondition | undefined {
     const message = 'Training goes on, since other owners or a buyer count on this Model. Remove spec.suspend.';
     return falseCondition('Ready', REASONS.SuspendRefused, message);
   }
-  return isServed(model.spec) ? undefined : readyToPull(found, REASONS.Suspended, SUSPENDED);
+  return isServed(model) ? undefined : readyToPull(found, REASONS.Suspended, SUSPENDED);
 }
 
 /** A Model that is neither served nor being trained is ready if it has a version to pull. */

@@ -1,9 +1,9 @@
 /** Which weights answer, as the validators and servers that are to answer say themselves. Pure. */
-import { type ModelStatus, modelUid, type ServingPolicy, type StoredVersionStatus } from '../../api/index.ts';
+import { isServed, type ModelStatus, modelUid, type ServingPolicy, type StoredVersionStatus } from '../../api/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import { cappedWeights, weightOf } from '../../network/trust/index.ts';
 import { isFresh, modelReport } from '../reports/received-report.ts';
-import { counts, currentReports, type Learner, type ModelWorld } from './world.ts';
+import { counts, currentReports, type Learner, type ModelWorld, recentReports } from './world.ts';
 
 /** The weights in training, or the bare base of an adapter. */
 export const UNCERTIFIED = 'training';
@@ -19,7 +19,7 @@ export function answerOf({ model, now }: ModelWorld, { received }: Learner): str
   if (!isFresh(received, now)) return undefined;
   const report = modelReport(received, modelUid(model));
   if (report === undefined) return undefined;
-  if (model.spec.code !== undefined) return pulledBy(report);
+  if (model.spec.code !== undefined) return isServed(model) ? report.serves : pulledBy(report);
   // Validators up to release 0.2.0 do not say what they serve. They answer once they have measured their weights.
   if (report.serves === undefined)
     return received.report.manifests === undefined && report.loss !== null ? UNCERTIFIED : undefined;
@@ -27,8 +27,8 @@ export function answerOf({ model, now }: ModelWorld, { received }: Learner): str
   return isBareBase ? UNCERTIFIED : report.serves;
 }
 
-/** No validator loads a version of code. The one that `murmur pull` downloads takes its place, and is kept as a served one is. */
-function pulledBy({ pinned, heldBack, approves, versions, best, certified }: ModelReport): string | undefined {
+/** The version of code that is to answer. While none does, it stands for the served one: `murmur pull` downloads it, and it is kept. */
+export function pulledBy({ pinned, heldBack, approves, versions, best, certified }: ModelReport): string | undefined {
   const approved = heldBack?.approved ?? versions?.find(({ age }) => age === approves);
   return (pinned ?? approved ?? best ?? certified)?.cid;
 }
@@ -43,7 +43,12 @@ export function servedAmong(
   policy: ServingPolicy,
 ): StoredVersionStatus | typeof UNCERTIFIED | undefined {
   if (policy.kind === 'latest') return UNCERTIFIED;
-  const groups = Map.groupBy(cappedWeights(answering(world)), (one) => answerOf(world, one));
+  const { model } = world;
+  const hasNoAnswer =
+    model.spec.code !== undefined && answering(world).every((one) => answerOf(world, one) === undefined);
+  const groups = hasNoAnswer
+    ? Map.groupBy(cappedWeights(recentReports(world)), ({ report }) => pulledBy(report))
+    : Map.groupBy(cappedWeights(answering(world)), (one) => answerOf(world, one));
   const recorded = known.find(({ cid }) => cid === world.model.status?.servedVersion?.cid);
   // With equal stakes, the first of these wins.
   const choices = [recorded ?? [], known.toSorted((a, b) => b.age - a.age), [UNCERTIFIED] as const].flat();

@@ -78,6 +78,8 @@ function whyNobody({ model: { spec }, policy }: Findings): string {
   const none = `No ValidatorNode of network ${spec.network} matches serving.validatorSelector`;
   if (policy.kind === 'latest' && isTrained(spec))
     return `${none} and trains the model, as serving.version latest requires. Set serving.version to best, or select trainers.`;
+  if (spec.code !== undefined)
+    return `${none} and has the runtime ${spec.code.runtime}. Add it to the runtimes of the servers.`;
   if (spec.serving?.receipts === 'always')
     return `${none} and has a stake key, as serving.receipts always requires. Select validators instead of servers.`;
   return `${none}. Compare it with kubectl get vn --show-labels.`;
@@ -86,6 +88,8 @@ function whyNobody({ model: { spec }, policy }: Findings): string {
 function whyUnanswered({ model: { spec }, reports, versions }: Findings): string {
   if (reports.some(({ report }) => report.serves !== undefined))
     return 'No validator that has loaded the model has a ready pod. See kubectl get vn.';
+  if (spec.code !== undefined)
+    return versions.version ? 'The serving pods of the code are starting.' : 'The code has no certified version yet.';
   return spec.serving?.receipts === 'always' && versions.version === undefined
     ? 'No version is certified yet, and only those give the receipts that serving.receipts asks for.'
     : 'No validator has loaded the model yet.';

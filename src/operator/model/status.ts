@@ -2,6 +2,7 @@ import {
   agreedUidOf,
   formatMeasurement,
   isHigherBetter,
+  isServed,
   isTrained,
   isVersionNumber,
   MODEL_CONDITIONS,
@@ -18,7 +19,7 @@ import {
 import { defined } from '../../lib/base/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import { faultTolerance } from '../../network/trust/index.ts';
-import { effectiveSpec, isServed } from '../objects/effective-spec.ts';
+import { effectiveSpec } from '../objects/effective-spec.ts';
 import { updateConditions } from '../reconcile/conditions.ts';
 import { mean } from '../reconcile/numbers.ts';
 import type { Refusal } from '../reconcile/refusal.ts';
@@ -123,7 +124,7 @@ export function modelStatus(
     serving: {
       policy: policy.kind,
       ...pinnedVersionOf(specOf(model), policy),
-      ...(isServed(model.spec) && { validators, ...address }),
+      ...(isServed(model) && { validators, ...address }),
     },
     ...defaultsStatus(model),
     ...(warnings.length === 0 ? {} : { warnings: warnings }),
@@ -167,8 +168,8 @@ function servedMetricsOf(
   const ofTraining = { ...metrics, ...defined({ accuracy, loss }) };
   const isMeasured = Object.keys(ofTraining).length > 0;
   if (isTrainingServed && isMeasured) return ofTraining;
-  // Nothing answers for such a Model, so the columns show the version that would be pulled.
-  if (!isServed(spec))
+  // Such a Model may not answer, so the columns show the version that would be pulled.
+  if (spec.code !== undefined)
     return (status.servedVersion ?? status.bestVersion)?.metrics ?? (isMeasured ? ofTraining : undefined);
   // Early in training, better versions follow each other faster than they are measured, and the columns would stay empty.
   const data = servedDataOf(status);

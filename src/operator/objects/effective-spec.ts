@@ -42,9 +42,6 @@ export function formPatchOf(model: Model, form: WrittenModel): object | undefine
   return mergePatchOf(partOf(model), partOf(withForm(model, form))) as object | undefined;
 }
 
-/** Validators cannot run a model that only a team's own code knows. It has no Service and no condition Serving. */
-export const isServed = (spec: WrittenSpec): boolean => spec.code === undefined;
-
 /** How long the code may take from one update to the next, in ms: a round, and evaluations before and after it. 0 without code. */
 export const longestRoundMs = ({ code }: WrittenSpec): number =>
   code === undefined ? 0 : 3 * 1000 * (code.timeoutSeconds ?? DEFAULT_CODE_TIMEOUT_SECONDS);

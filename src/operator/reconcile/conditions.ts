@@ -49,6 +49,7 @@ export function updateConditions(
 /** Reasons that need a user: nothing improves until the spec, a Secret or the cluster is changed. */
 const STALLED: ReadonlySet<string> = new Set<Reason>([
   REASONS.NotReproduced,
+  REASONS.ServingFailed,
   REASONS.KeyMissing,
   REASONS.KeyMalformed,
   REASONS.KeyInUse,

@@ -56,7 +56,12 @@ function shared<T>(value: T): T {
 type Metadata = Existing<KubeObject>['metadata'];
 type Texts = Readonly<Record<string, string>> | undefined;
 
-const TRAINING_LABELS: readonly string[] = [LABELS.trainingModel, LABELS.trainingFor];
+const TRAINING_LABELS: readonly string[] = [
+  LABELS.trainingModel,
+  LABELS.trainingFor,
+  LABELS.servingFor,
+  LABELS.predictor,
+];
 
 /** Labels by which objects find their validator. */
 const OWNER_LABELS: readonly string[] = [LABELS.node, LABELS.network, LABELS.fleet, LABELS.exposedSeat];

@@ -1,10 +1,8 @@
 import path from 'node:path';
-import type { FastifyInstance } from 'fastify';
 import type { Gauge, Registry } from 'prom-client';
-import { hasCommonRounds, REASONS, type TrainingSpec } from '../../api/index.ts';
-import { aborted, deepEqual, defined, errorMessage, systemClock } from '../../lib/base/index.ts';
+import { hasCommonRounds, predictorIdOf, REASONS, type TrainingSpec } from '../../api/index.ts';
+import { aborted, deepEqual, defined, systemClock } from '../../lib/base/index.ts';
 import { gauge } from '../../lib/metrics/index.ts';
-import type { OpenUpload } from '../../ml/data/index.ts';
 import { type LearnerInit, sha256OfJson, validationSha256Of } from '../../ml/learning/index.ts';
 import { type CharterModel, hasData } from '../../network/membership/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
@@ -19,7 +17,7 @@ import { codeRooms, serverBytesOf } from './code-room.ts';
 import { EndRuns } from './end-runs.ts';
 import { withFirstWeights } from './first-weights.ts';
 import { type KnownTensors, knownTensorsOf } from './known-tensors.ts';
-import { type Caller, codeAddress, createCodeServer } from './server.ts';
+import type { Caller } from './server.ts';
 import { SiteFiles } from './site-files.ts';
 import { SiteRecord } from './site-record.ts';
 import { offerSiteFiles } from './site-routes.ts';
@@ -36,7 +34,8 @@ export interface CodeComponents
   > {
   readonly tasks: Tasks;
   readonly versions: Pick<Versions, 'stored' | 'reports'>;
-  readonly uploads: OpenUpload;
+  /** See CodePort.problem. */
+  readonly portProblem: () => string | undefined;
   /** See Learning.isTrained. */
   readonly isTrained: (model: CharterModel) => boolean;
   /** See Privacy.takeSteps. */
@@ -44,6 +43,9 @@ export interface CodeComponents
 }
 
 export interface Code extends Service {
+  /** Whether training pods may come. */
+  readonly areExpected: () => boolean;
+  readonly callerOf: (model: CharterModel) => Caller | undefined;
   /** The metrics of the last training of a Model. */
   readonly ofTraining: (uid: string) => Readonly<Record<string, number>>;
 }
@@ -80,9 +82,9 @@ const runOf = (spec: TrainingSpec): string => {
   return sha256OfJson([validationSha256Of(spec), code]).slice(0, 16);
 };
 
-/** Connects the learners of Models with `code` to their training pods. Its port is open once the charter has such a Model. */
+/** Connects the learners of Models with `code` to their training pods. */
 export function buildCode(components: CodeComponents): Code {
-  const { options, world, state, charter, roster, tasks, versions, uploads, events, log } = components;
+  const { options, world, state, charter, roster, tasks, versions, events, log } = components;
   const pods = new Map<string, Trained>();
   const files = new Map<string, SiteFiles>();
   const modelOf = (uid: string) => charter()?.models.find((one) => one.uid === uid);
@@ -118,10 +120,9 @@ export function buildCode(components: CodeComponents): Code {
       for (const { record, isRead } of pods.values()) await isRead.then(() => record.save());
     });
 
-  const callerOf = (tokenDigest: string): Caller | undefined => {
-    const model = charter()?.models.find(({ code }) => code?.tokenDigest === tokenDigest);
-    const [known, ofSite] = model === undefined ? [] : [pods.get(model.uid), filesOf(model.uid)];
-    if (model === undefined || known === undefined || ofSite === undefined) return undefined;
+  const callerOf = (model: CharterModel): Caller | undefined => {
+    const [known, ofSite] = [pods.get(model.uid), filesOf(model.uid)];
+    if (known === undefined || ofSite === undefined) return undefined;
     const kept = { files: ofSite, run: known.record.run };
     const { pod, knownTensors } = known;
     const upload = model.spec.code?.upload?.cid;
@@ -140,22 +141,6 @@ export function buildCode(components: CodeComponents): Code {
       return knownTensorsOf({ agreed: spec.code?.tensors, restored, trained: [checkpoint, manifest] });
     };
   };
-  let http: FastifyInstance | undefined;
-  let cannotListen: string | undefined;
-  const wakeup = new Wakeup(world.sleep);
-  const listen = async (): Promise<void> => {
-    if (http !== undefined || pods.size === 0) return;
-    const server = createCodeServer({ callerOf, uploads });
-    const address = codeAddress(options.listen);
-    try {
-      await server.listen(address);
-      http = server;
-      cannotListen = undefined;
-    } catch (error) {
-      cannotListen = `The validator cannot open port ${address.port} for training pods: ${errorMessage(error).slice(0, 300)}`;
-      await server.close();
-    }
-  };
 
   /** Without a learner, the age and the metrics of a finished Model come from its versions. */
   const describeFinished = (model: CharterModel, age: number): Partial<ModelReport> => {
@@ -172,15 +157,18 @@ export function buildCode(components: CodeComponents): Code {
     const [task, pod] = [tasks.get(model.uid), pods.get(model.uid)?.pod];
     if (task === undefined || pod === undefined) return {};
     const { age, problem, rounds = model.spec.code?.rounds } = task.progress;
+    const predicts = recordOf(model.uid)?.predicts;
     const known = defined({
       rounds,
       firstAge: task.run && (task.runs?.epochsFrom?.age ?? 0),
       areRowsLimited: task.loop?.areRowsLimited || undefined,
       site: recordOf(model.uid)?.report,
+      joinedCode:
+        task.run && predicts !== undefined ? { id: predictorIdOf(task.run.sha256.data), predicts } : undefined,
     });
     if (isFinished(model.uid)) return { ...known, ...describeFinished(model, age) };
     if (pod.hasJoined || hasNoPod(model.uid) || problem !== undefined) return known;
-    return { ...known, problem: { reason: REASONS.WaitingForCode, message: cannotListen ?? WAITING } };
+    return { ...known, problem: { reason: REASONS.WaitingForCode, message: components.portProblem() ?? WAITING } };
   };
 
   /** It cannot wait for `stop`: other loops wait for learners, and these for a round of the code. */
@@ -205,8 +193,9 @@ export function buildCode(components: CodeComponents): Code {
         if (known?.record.run !== run)
           pods.set(model.uid, { pod, program: programOf(model), ...recordFor(model.uid, run) });
       }
-      if (pods.size > 0) wakeup.wake();
     },
+    callerOf,
+    areExpected: () => pods.size > 0,
     gate: { state: (uid) => (isFinished(uid) ? 'paused' : 'train'), isOver: hasNoPod },
     holdsEnd: (uid) => endRuns.isDue(uid),
     ofTraining: (uid) => pods.get(uid)?.record.ofTraining ?? {},
@@ -239,7 +228,6 @@ export function buildCode(components: CodeComponents): Code {
       },
     },
     loops: [
-      { what: 'open the port for training pods', everyMs: 2_000, wakeup, run: listen },
       { what: 'stop training through pods', run: stopTasks },
       { what: 'end runs of code', everyMs: 500, wakeup: ending, run: (until) => endRuns.look(until) },
       { what: 'save what code has told', everyMs: 5_000, run: saveRecords },
@@ -257,7 +245,6 @@ export function buildCode(components: CodeComponents): Code {
     },
     async stop() {
       for (const { pod } of pods.values()) pod.close();
-      await http?.close();
       await saveRecords();
     },
   };

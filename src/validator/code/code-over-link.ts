@@ -1,4 +1,10 @@
-import { DEFAULT_CODE_TIMEOUT_SECONDS, hasCommonRounds, hasSecureSum, type ModelCode } from '../../api/index.ts';
+import {
+  DEFAULT_CODE_TIMEOUT_SECONDS,
+  hasCommonRounds,
+  hasSecureSum,
+  type ModelCode,
+  nodeConfigOf,
+} from '../../api/index.ts';
 import { defined, seedOf } from '../../lib/base/index.ts';
 import {
   CodeFailedError,
@@ -19,19 +25,14 @@ import { inSharedMemory, type Place } from './weights-body.ts';
 /** The validator beside which the code runs. A command that only starts the code has none, and keeps no files. */
 export interface Site {
   readonly name: string;
-  readonly record: Pick<SiteRecord, 'warned' | 'trained' | 'took' | 'evaluated'>;
+  readonly record: Pick<SiteRecord, 'started' | 'warned' | 'trained' | 'took' | 'evaluated'>;
   readonly monotonic: () => number;
   /** With `learning.privacy`: see StepLease.next. */
   readonly takeSteps: (signal: AbortSignal) => Promise<number>;
 }
 
-/** Those for all validators, and then those for this one. */
-export const nodeConfigOf = ({ nodeConfig = [] }: ModelCode, name: string | undefined): Record<string, string> =>
-  Object.fromEntries(
-    [undefined, name].flatMap((wanted) =>
-      nodeConfig.flatMap(({ node, config }) => (node === wanted ? Object.entries(config) : [])),
-    ),
-  );
+/** Some libraries take only seeds of 31 bits. */
+export const seedOfCode = (uid: string): number => seedOf(uid) >>> 1;
 
 /** Turns the calls of a learner into tasks of the protocol. */
 export function codeOverLink(
@@ -71,8 +72,7 @@ export function codeOverLink(
         return inSharedMemory(tensors, weights);
       };
       const maxWeights = maxWeightsOf(room.now(slot.of));
-      // Some libraries take only seeds of 31 bits.
-      const settings = { seed: seedOf(uid) >>> 1, localSteps: spec.learning.localSteps, config, maxWeights };
+      const settings = { seed: seedOfCode(uid), localSteps: spec.learning.localSteps, config, maxWeights };
       const choices = {
         ...{ rounds, loss, ignoreStrategy, bestMetric: code.best?.metric, commonRounds: isCommon },
         ...(hasSecureSum(spec) && { secureSum: true }),
@@ -95,6 +95,7 @@ export function codeOverLink(
           ),
         );
       finishes = result.finishes === true;
+      site?.record.started(result);
       // The versions of a Model without common rounds keep the description that release 0.5.0 gives them.
       const method = isCommon ? defined({ server, adapter, hasLocal, adopted }) : undefined;
       return { tensors, rounds: rounds ?? result.rounds ?? undefined, frozen: result.frozen ?? undefined, method };

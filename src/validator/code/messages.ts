@@ -25,13 +25,14 @@ const METRIC_NAME = /^[\x20-\x7e]{1,64}$/;
 /** A report cannot carry larger numbers. */
 const MAX_VALUE = 1e12;
 
-const line = z.string().transform((text) => text.replace(/\p{C}/gu, ' ').slice(0, MAX_ERROR_LENGTH));
+export const line = z.string().transform((text) => text.replace(/\p{C}/gu, ' ').slice(0, MAX_ERROR_LENGTH));
 
 const resultSchema = CodeMethod.extend({
   id: z.string().max(64).optional(),
   error: line.optional(),
   warnings: z.array(line).nullish(),
   finishes: z.boolean().nullish(),
+  predicts: z.boolean().nullish(),
   mismatch: line.optional(),
   idle: z.boolean().nullish(),
   usesGpu: z.boolean().nullish(),
@@ -114,7 +115,13 @@ export function trainingMetricsOf(result: Result): Readonly<Record<string, numbe
 }
 
 /** Why the code cannot be trained as it says that it is; undefined if it can. */
-export function refusalOfMethod({ hasLocal, server }: Result, code: ModelCode, isCommon: boolean): string | undefined {
+export function refusalOfMethod(
+  { hasLocal, server, predicts }: Result,
+  code: ModelCode,
+  isCommon: boolean,
+): string | undefined {
+  if (hasLocal && predicts)
+    return 'With local tensors each site has a model of its own, and a request could reach any of them. Remove predict, and load the model of a site from murmur pull.';
   if (!isCommon && (hasLocal || server))
     return `${hasLocal ? 'Local tensors need' : 'A server optimizer needs'} common rounds. Train under a new name, without --no-common-rounds.`;
   if (hasLocal && code.best?.metric !== undefined)

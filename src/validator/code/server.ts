@@ -1,7 +1,7 @@
 /** The HTTP server of docs/reference/code-protocol.md. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { Readable } from 'node:stream';
-import type { FastifyInstance, FastifyRequest } from 'fastify';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { type ListenAddress, listenHost, PORTS } from '../../api/index.ts';
 import { errorMessage } from '../../lib/base/index.ts';
 import type { OpenUpload } from '../../ml/data/index.ts';
@@ -9,6 +9,7 @@ import { createServer, refuse } from '../json-server.ts';
 import type { KnownTensors } from './known-tensors.ts';
 import { asciiJson, MAX_BODY_BYTES, resultOf } from './messages.ts';
 import { servePresence } from './presence.ts';
+import { type ServingCaller, serveServingPods } from './serving/routes.ts';
 import { type CallerOfFiles, serveSiteFiles } from './site-routes.ts';
 import type { TrainingPod } from './training-pod.ts';
 import { bodyOf } from './weights-body.ts';
@@ -36,6 +37,8 @@ export interface Caller {
 export interface CodeServerOptions {
   /** @param tokenDigest SHA-256 in hex */
   readonly callerOf: (tokenDigest: string) => Caller | undefined;
+  /** @param id of the predictor. Absent: there are no serving pods */
+  readonly predictorOf?: (tokenDigest: string, id: string) => ServingCaller | undefined;
   readonly uploads: OpenUpload;
 }
 
@@ -45,15 +48,46 @@ export function codeAddress(listen: string): ListenAddress {
   return { host: listenHost(host), port: Number(port) === 0 ? 0 : Number(port) + PORTS.code - PORTS.p2p };
 }
 
-export function createCodeServer({ callerOf, uploads }: CodeServerOptions): FastifyInstance {
+export function createCodeServer(options: CodeServerOptions): FastifyInstance {
   const http = createServer();
   // Large weights may take long, and their task has a deadline of its own.
   http.server.requestTimeout = 0;
   http.server.timeout = SILENCE_MS;
-  const identify = ({ headers }: FastifyRequest): Caller | undefined => {
-    const [, token] = /^Bearer (\S+)$/.exec(headers.authorization ?? '') ?? [];
-    return token === undefined ? undefined : callerOf(createHash('sha256').update(token).digest('hex'));
-  };
+  http.register(async (scope) => serveTrainingPods(scope, options));
+  http.register(async (scope) => {
+    const identify = (request: FastifyRequest) =>
+      options.predictorOf?.(tokenDigestOf(request), (request.params as { readonly id: string }).id);
+    serveServingPods(scope, identify);
+    scope.get('/v1/predictors/:id/code', (request, reply) =>
+      sendUpload(identify(request)?.upload, options.uploads, reply),
+    );
+  });
+  return http;
+}
+
+function tokenDigestOf({ headers }: FastifyRequest): string {
+  const [, token] = /^Bearer (\S+)$/.exec(headers.authorization ?? '') ?? [];
+  return token === undefined ? '' : hash('sha256', token);
+}
+
+async function sendUpload(upload: string | undefined, uploads: OpenUpload, reply: FastifyReply): Promise<FastifyReply> {
+  if (upload === undefined) return refuse(reply, 404, 'The Model has no code.upload.');
+  const left = new AbortController();
+  reply.raw.once('close', () => left.abort());
+  const timer = setTimeout(() => left.abort(new Error('not all of it has arrived')), UPLOAD_MS);
+  try {
+    const { size, parts } = await uploads(upload, undefined, { signal: left.signal, onPart: () => undefined });
+    return reply.type(BYTES).header('content-length', size).send(Readable.from(parts));
+  } catch (error) {
+    const why = errorMessage(left.signal.aborted ? left.signal.reason : error);
+    return refuse(reply, 503, `The upload cannot be read yet: ${why}`);
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+function serveTrainingPods(http: FastifyInstance, { callerOf, uploads }: CodeServerOptions): void {
+  const identify = (request: FastifyRequest): Caller | undefined => callerOf(tokenDigestOf(request));
   const unknown = 'No Model of this validator has this token, or not yet.';
   const requests = new WeakMap<TrainingPod, number>();
   // Before a body is read.
@@ -77,22 +111,7 @@ export function createCodeServer({ callerOf, uploads }: CodeServerOptions): Fast
 
   http.get('/v1/tensors', async (request) => (await identify(request)?.knownTensors?.()) ?? {});
 
-  http.get('/v1/code', async (request, reply) => {
-    const upload = identify(request)?.upload;
-    if (upload === undefined) return refuse(reply, 404, 'The Model has no code.upload.');
-    const left = new AbortController();
-    reply.raw.once('close', () => left.abort());
-    const timer = setTimeout(() => left.abort(new Error('not all of it has arrived')), UPLOAD_MS);
-    try {
-      const { size, parts } = await uploads(upload, undefined, { signal: left.signal, onPart: () => undefined });
-      return reply.type(BYTES).header('content-length', size).send(Readable.from(parts));
-    } catch (error) {
-      const why = errorMessage(left.signal.aborted ? left.signal.reason : error);
-      return refuse(reply, 503, `The upload cannot be read yet: ${why}`);
-    } finally {
-      clearTimeout(timer);
-    }
-  });
+  http.get('/v1/code', (request, reply) => sendUpload(identify(request)?.upload, uploads, reply));
 
   http.post('/v1/next', async (request, reply) => {
     const caller = identify(request);
@@ -120,5 +139,4 @@ export function createCodeServer({ callerOf, uploads }: CodeServerOptions): Fast
     const length = task.body.reduce((sum, part) => sum + part.length, 0);
     return reply.type(BYTES).header('content-length', length).send(Readable.from(task.body));
   });
-  return http;
 }

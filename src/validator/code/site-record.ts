@@ -38,6 +38,8 @@ export class SiteRecord {
   #saved: Stored | undefined;
   /** Those of the last round, with `train_` before their names. */
   ofTraining: Readonly<Record<string, number>> = {};
+  /** Whether the code has a function predict. Undefined until it has joined. */
+  predicts: boolean | undefined;
 
   constructor(file: string, disk: Disk, run: string) {
     this.#file = file;
@@ -79,6 +81,10 @@ export class SiteRecord {
       await replaceFile(this.#disk, this.#file, Buffer.from(JSON.stringify(record)));
       this.#saved = record;
     });
+  }
+
+  started({ predicts }: Pick<Result, 'predicts'>): void {
+    this.predicts = predicts === true;
   }
 
   warned({ warnings }: Pick<Result, 'warnings'>): void {

@@ -78,6 +78,13 @@ export function createValidatorMetrics(release?: string) {
       name: 'murmuration_kv_cache_usage_ratio',
       help: 'Share of the memory for key-value caches that running completions need, 0..1. Cached prefixes and stages of pipelines do not count.',
     }),
+    codeBatchRows: new Histogram({
+      name: 'murmuration_code_batch_rows',
+      help: 'Rows that a serving pod of own code has computed together, of one request or several.',
+      labelNames: ['model'] as const,
+      buckets: [1, 2, 4, 8, 16, 32, 64],
+      registers,
+    }),
     batchInputs: new Histogram({
       name: 'murmuration_encoder_batch_inputs',
       help: 'Texts or images that a pretrained encoder has computed together, of one request or several.',

@@ -1,8 +1,9 @@
-import { systemClock as clock } from '../../lib/base/index.ts';
+import { systemClock as clock, defined } from '../../lib/base/index.ts';
 import { type Engine, PretrainedCache, type QueueState } from '../../ml/inference/index.ts';
 import type { BaseModel } from '../../ml/learning/index.ts';
 import {
   answerForwarded,
+  type CodePods,
   Demand,
   Drain,
   Forwarder,
@@ -66,6 +67,7 @@ export interface ServingComponents
   readonly bases: BaseSource;
   readonly engineOf: (model: CharterModel, cache: PretrainedCache) => Engine;
   readonly sidecarQueue?: (() => QueueState | undefined) | undefined;
+  readonly codePods: CodePods;
   readonly receipts: SignedAnswers;
 }
 
@@ -88,6 +90,7 @@ export function buildServing(components: ServingComponents): Serving {
   const wakeup = new Wakeup(world.sleep);
   events.on('certified', () => wakeup.wake());
   events.on('measured', () => wakeup.wake());
+  events.on('servingPods', () => wakeup.wake());
   const cache = world.createModelCache({ backend, clock, log });
   const pretrained = new PretrainedCache({
     backend,
@@ -135,6 +138,7 @@ export function buildServing(components: ServingComponents): Serving {
     onLoaded: () => wakeup.wake(),
     sign: (answer) => receipts.sign(answer),
     cache,
+    codePods: components.codePods,
     pretrained: {
       base: (uid) => baseOf(baseState({ uid })),
       engineOf: (model) => engineOf(model, pretrained),
@@ -207,6 +211,7 @@ export function buildServing(components: ServingComponents): Serving {
     report: () => ({ requested: demand.requested().slice(0, reportLimits.requested).map(requestTag) }),
     modelReport: (model) => ({
       ...(model.spec.architecture.pretrained !== undefined && { load: loadOf(model) }),
+      ...(model.spec.code && defined({ servingProblem: server.whyNotLoaded(model)?.slice(0, reportLimits.message) })),
       ...(!drain.isDraining && server.isPending(model.uid) && { isServingPending: true }),
     }),
     loops: [{ what: 'load the served versions', everyMs: 1_000, wakeup, run: refresh }],

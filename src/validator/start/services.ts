@@ -9,6 +9,8 @@ import { buildAdapters } from '../adapters/build-adapters.ts';
 import { buildAudits } from '../audit/build-audits.ts';
 import { buildBackup } from '../backup/build-backup.ts';
 import { buildCode, type Code } from '../code/build-code.ts';
+import { buildCodePort, type CodePort } from '../code/build-port.ts';
+import { buildPredictors } from '../code/serving/build-predictors.ts';
 import { openContext, type ValidatorContext } from '../context/context.ts';
 import type { ValidatorOptions } from '../context/options.ts';
 import { ServiceRegistry } from '../context/service-registry.ts';
@@ -100,7 +102,9 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
   const stored = buildStoredVersions({ ...context, chunks, gone });
   const inventory = buildInventory({ ...context, chunks, stored, gone });
   const stagesOf: BasesOptions['stagesOf'] = (model) => stagesOn(charter(), model, overlay.peerId);
-  const uploads = role.trains ? await buildUploads(context, opened) : undefined;
+  const allUploads = await buildUploads(context, opened);
+  // A server has only the uploads of the code that it serves.
+  const uploads = role.trains ? allUploads : undefined;
   const bases = buildBases({ ...context, fetcher: chunks.fetcher, stagesOf, uploads: uploads?.open }, opened);
   const adapters = buildAdapters({ ...context, bases, uploads: uploads?.open }, opened);
   const replicas = buildReplicas({ ...context, chunks, stored, bases });
@@ -127,9 +131,17 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
   const privacy = buildPrivacy({ ...context, tasks, versions });
   const { takeSteps } = privacy;
   const code: Code | undefined =
-    uploads &&
     learning &&
-    buildCode({ ...context, tasks, versions, uploads: uploads.open, isTrained: learning.isTrained, takeSteps });
+    buildCode({
+      ...context,
+      tasks,
+      versions,
+      portProblem: () => codePort.problem(),
+      isTrained: learning.isTrained,
+      takeSteps,
+    });
+  const predictors = buildPredictors({ ...context, tasks, stored });
+  const codePort: CodePort = buildCodePort({ ...context, code, predictors, uploads: allUploads.open });
   const pipelines = buildPipelines({ ...context, bases, tasks });
   const users = await buildUsers({ ...context, tasks });
 
@@ -161,6 +173,7 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
         ? (vllm?.engineOf(model, cache) ?? localEngine(cache))
         : pipelineEngine(cache, () => pipelines.of(model.uid)),
     sidecarQueue: vllm?.queue,
+    codePods: predictors,
   });
   const answerChecks = buildAnswerChecks({ ...context, tasks, serving, accusations });
 
@@ -201,13 +214,16 @@ export async function buildServices(options: ValidatorOptions, world: World, rol
     history: buildHistory({ ...context, chunks, replicas, versions, tasks }),
     replicas,
     inventory,
-    uploads,
+    uploads: allUploads,
     announcer,
     reporting,
     seat,
     evidence,
     pipelines,
     vllm,
+    // Before the servers, whose last requests need the serving pods.
+    codePort,
+    predictors,
     serving,
     evaluation: evaluationService({ tasks, stored, models: () => charter()?.models ?? [], clock: systemClock }),
     http,

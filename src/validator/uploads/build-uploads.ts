@@ -12,7 +12,7 @@ import { Replication } from './replication.ts';
 import { Retention } from './retention.ts';
 import { serveUploads } from './routes.ts';
 import { UploadStore } from './upload-store.ts';
-import { namesAllUploads, sharedUploadOf, wantedUploads } from './wanted.ts';
+import { namesAllUploads, servedUploadsOf, sharedUploadOf, wantedUploads } from './wanted.ts';
 
 const CHECK_MS = 2000;
 
@@ -42,7 +42,11 @@ export async function buildUploads(components: UploadsComponents, opened: AsyncD
     random: world.random,
     log,
   });
-  serve(overlay, DATA_PROTOCOL, (cid) => store.readShared(cid.toString()));
+  serve(overlay, DATA_PROTOCOL, (cid, from) => {
+    const among =
+      overlay.roleOf(from) === 'server' ? (components.charter()?.models ?? []).flatMap(servedUploadsOf) : undefined;
+    return store.readShared(cid.toString(), among);
+  });
   const sweep = async (): Promise<void> => {
     const blocks = await store.sweep();
     if (blocks > 0) log.info({ blocks }, 'deleted data that no model names');
@@ -57,7 +61,7 @@ export async function buildUploads(components: UploadsComponents, opened: AsyncD
     // The operator must know at once that this validator has the only copy, since it may be deleted in the next second.
     gatewayRoutes: (http) => serveUploads(http, store, () => events.emit('news')),
     modelReport({ uid, spec }) {
-      const cid = sharedUploadOf(spec);
+      const cid = roster.withServers.self()?.role === 'server' ? undefined : sharedUploadOf(spec);
       const own = store.wanted.find(({ model, from }) => model === uid && from === 'client');
       return {
         ...(cid !== undefined && { upload: { cid, state: stateOf(cid) } }),

@@ -108,9 +108,10 @@ export class UploadStore {
     return this.#blocks.get(CID.parse(name));
   }
 
-  /** For another validator. Own data are withheld even if a Model names them as shared data. */
-  async readShared(name: string): Promise<Uint8Array | undefined> {
+  /** For another validator. Own data are withheld even if a Model names them as shared data. @param among default: all uploads */
+  async readShared(name: string, among?: readonly string[]): Promise<Uint8Array | undefined> {
     const isShared = this.#wanted.some(({ cid, from }) => {
+      if (among?.includes(cid) === false) return false;
       const known = this.#known.get(cid);
       return from !== 'client' && known?.manifest.salt === undefined && known?.lengths.has(name) === true;
     });

@@ -1,5 +1,5 @@
 /** Which uploads a charter asks a validator to hold. Pure. */
-import { ownFileOf } from '../../api/index.ts';
+import { ownFileOf, serves } from '../../api/index.ts';
 import type { Charter, CharterModel } from '../../network/membership/index.ts';
 
 export interface WantedUpload {
@@ -17,18 +17,27 @@ export interface WantedUpload {
 export const sharedUploadOf = ({ data, code }: CharterModel['spec']): string | undefined =>
   (code?.upload ?? data?.source.upload)?.cid;
 
+/** The code that can serve a version, also an earlier one. These are the only uploads that a server may read. */
+export const servedUploadsOf = ({ code }: CharterModel): readonly string[] => [
+  ...new Set(code?.predictors?.flatMap(({ upload }) => upload ?? [])),
+];
+
 /** @param self peer id of the validator */
 export function wantedUploads({ members, models }: Charter, self: string): readonly WantedUpload[] {
   const member = members.find(({ peerId }) => peerId === self);
   if (member === undefined) return [];
-  return models.flatMap(({ uid, spec, configMapCid }) => {
+  return models.flatMap((model) => {
+    const { uid, spec, configMapCid } = model;
+    const served = servedUploadsOf(model).map((cid) => ({ model: uid, cid, from: 'validators' }) as const);
+    if (member.role === 'server') return serves(member, spec) ? served : [];
     const named = [
       ['validators', sharedUploadOf(spec)],
       ['validators', spec.architecture.pretrained?.adapter?.upload?.cid],
       ['operator', configMapCid],
       ['client', ownFileOf(spec.data, member.name)?.cid],
     ] as const;
-    return named.flatMap(([from, cid]) => (cid === undefined ? [] : { model: uid, cid, from }));
+    const present = named.flatMap(([from, cid]) => (cid === undefined ? [] : { model: uid, cid, from }));
+    return [...present, ...served.filter(({ cid }) => cid !== sharedUploadOf(spec))];
   });
 }
 

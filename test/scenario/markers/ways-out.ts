@@ -59,6 +59,7 @@ export const SERVERS = {
     'owner',
     ...['GET /v1/code', 'POST /v1/next', 'GET /v1/presence', 'GET /v1/state', 'PUT /v1/state', 'POST /v1/log'],
     ...['GET /v1/tensors', 'GET /v1/outputs', 'GET /v1/output', 'PUT /v1/output', 'DELETE /v1/output'],
+    ...['GET /v1/predictors/:id/code', 'GET /v1/predictors/:id/settings', 'POST /v1/predictors/:id/next'],
   ),
   'src/network/trust/signer/signer-server.ts': all(
     'owner',

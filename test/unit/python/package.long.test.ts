@@ -12,6 +12,7 @@ describe('the Python package', () => {
       '.',
       '../samples/code',
       '../test/code',
+      '../bench/code-serving',
       '../bench/code-speed',
       '../bench/flower',
       '../bench/privacy/code',

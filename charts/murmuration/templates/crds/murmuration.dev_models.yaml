@@ -240,18 +240,9 @@ spec:
                 - rule: "!has(self.code) || !(has(self.learning) && has(self.learning.tokens))"
                   message: "learning.tokens cannot be used with code, whose weights are sent once in each round: remove it."
                   fieldPath: .learning.tokens
-                - rule: "!has(self.code) || !(has(self.serving) && has(self.serving.validatorSelector))"
-                  message: "serving.validatorSelector cannot be used with code, since such a Model answers no requests: remove it."
-                  fieldPath: .serving.validatorSelector
                 - rule: "!has(self.code) || !(has(self.serving) && has(self.serving.prefixCache))"
-                  message: "serving.prefixCache cannot be used with code, since such a Model answers no requests: remove it."
+                  message: "serving.prefixCache cannot be used with code, which completes no prompts: remove it."
                   fieldPath: .serving.prefixCache
-                - rule: "!has(self.code) || !(has(self.serving) && has(self.serving.service))"
-                  message: "serving.service cannot be used with code, since such a Model answers no requests: remove it."
-                  fieldPath: .serving.service
-                - rule: "!has(self.code) || !(has(self.serving) && has(self.serving.apiKeySecretRef))"
-                  message: "serving.apiKeySecretRef cannot be used with code, since such a Model answers no requests: remove it."
-                  fieldPath: .serving.apiKeySecretRef
                 - rule: "!(has(self.learning) && has(self.learning.target)) || !((!has(self.task) || self.task == 'classification') && !has(self.code)) || (self.learning.target.metric == 'accuracy' || self.learning.target.metric == 'loss' || self.learning.target.metric == 'balancedAccuracy' || self.learning.target.metric == 'f1' || self.learning.target.metric == 'auc')"
                   message: "learning.target.metric does not fit task: classification: set it to one of accuracy, loss, balancedAccuracy, f1, auc, or set task: regression."
                   fieldPath: .learning.target.metric
@@ -706,7 +697,7 @@ spec:
                   message: "learning.workers cannot be used with code, since workers run no code of users: remove it."
                   fieldPath: .learning.workers
                 - rule: "!((has(self.serving) && has(self.serving.receipts)) && self.serving.receipts == 'always' && (has(self.code)))"
-                  message: "serving.receipts cannot be always with code, since such a Model answers no requests: remove it."
+                  message: "serving.receipts cannot be always with code, whose answers validators cannot repeat: remove it."
                   fieldPath: .serving.receipts
                 - rule: "!((has(self.pipeline)) && (has(self.code)))"
                   message: "pipeline cannot be used with code, which has its own model: remove it."
@@ -3277,6 +3268,99 @@ spec:
                   description: The run of spec.code.
                   type: object
                   properties:
+                    predictors:
+                      description: The code that has given a function predict, oldest first. Each version is served by the code that has trained it.
+                      maxItems: 24
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          id:
+                            type: string
+                            maxLength: 12
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[0-9a-f]{12}$')
+                                message: The id of a predictor has 12 hex digits.
+                            description: data.digest of the versions that it has trained.
+                          isRunning:
+                            description: "true: it has serving pods."
+                            type: boolean
+                          code:
+                            type: object
+                            properties:
+                              runtime:
+                                description: "Name of the entry in runtimes of the ValidatorNodes that runs the code. It is required, except with tensors: then no pod starts without it."
+                                type: string
+                                maxLength: 63
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
+                                    message: code.runtime must be lower-case letters, digits and "-", beginning with a letter, such as "default".
+                              upload:
+                                description: A folder that murmur train has sent. It is the working directory of the code. It requires allowCode.
+                                type: object
+                                properties:
+                                  cid:
+                                    type: string
+                                    maxLength: 59
+                                    x-kubernetes-validations:
+                                      - rule: self.matches(r'^bafyrei[a-h][a-z2-7]{50}[aeimquy4]$')
+                                        message: code.upload.cid must be the CID that murmur train --dry-run prints.
+                                    description: CID of the packed folder.
+                                  file:
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 255
+                                    description: Name of the folder or script that was sent.
+                                required:
+                                  - cid
+                                  - file
+                              image:
+                                description: Replaces the image of the runtime. It requires allowCode.
+                                type: string
+                                maxLength: 512
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[A-Za-z0-9][A-Za-z0-9._:/@-]*$')
+                                    message: image must be an image reference such as "registry.example/murmuration:0.1.0", without spaces.
+                              command:
+                                description: Replaces the command of the runtime. It requires allowCode.
+                                minItems: 1
+                                maxItems: 64
+                                type: array
+                                items:
+                                  type: string
+                                  maxLength: 4096
+                              config:
+                                description: Settings that the code receives. They override the run config of a Flower app.
+                                type: object
+                                additionalProperties:
+                                  type: string
+                                  maxLength: 1024
+                                maxProperties: 64
+                              nodeConfig:
+                                description: Settings that differ between sites, such as the path of their rows. A Flower app gets them as its node config.
+                                maxItems: 65
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    node:
+                                      description: "Name of a validator. Default: all."
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 253
+                                    config:
+                                      type: object
+                                      additionalProperties:
+                                        type: string
+                                        maxLength: 1024
+                                      maxProperties: 64
+                                      description: Its settings. Those for a named validator override those for all.
+                                  required:
+                                    - config
+                            description: spec.code as it was then.
+                        required:
+                          - id
+                          - code
                     rounds:
                       description: Number of rounds of the run.
                       type: integer

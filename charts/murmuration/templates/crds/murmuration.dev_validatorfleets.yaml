@@ -890,6 +890,133 @@ spec:
                                     properties: {}
                                     x-kubernetes-preserve-unknown-fields: true
                                 x-kubernetes-preserve-unknown-fields: true
+                              serving:
+                                description: How the pods differ that compute the answers of code with a function predict.
+                                type: object
+                                properties:
+                                  resources:
+                                    description: "CPU, memory and GPUs of a serving pod. Default: those of the training pod, without its GPUs."
+                                    type: object
+                                    properties:
+                                      requests:
+                                        description: Resource requests of the code.
+                                        type: object
+                                        additionalProperties:
+                                          anyOf:
+                                            - type: integer
+                                            - type: string
+                                          x-kubernetes-int-or-string: true
+                                          pattern: ^([0-9]+([.][0-9]*)?|[.][0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][-+]?[0-9]{1,2})?$
+                                          maxLength: 32
+                                          minimum: 0
+                                        maxProperties: 8
+                                      limits:
+                                        description: Resource limits of the code.
+                                        type: object
+                                        additionalProperties:
+                                          anyOf:
+                                            - type: integer
+                                            - type: string
+                                          x-kubernetes-int-or-string: true
+                                          pattern: ^([0-9]+([.][0-9]*)?|[.][0-9]+)([KMGTPE]i|[numkMGTPE]|[eE][-+]?[0-9]{1,2})?$
+                                          maxLength: 32
+                                          minimum: 0
+                                        maxProperties: 8
+                                      gpu:
+                                        description: "GPUs to answer on. They are held as long as the Model is served. Default: none."
+                                        type: object
+                                        properties:
+                                          count:
+                                            default: 1
+                                            description: Number of GPUs.
+                                            type: integer
+                                            minimum: 1
+                                            maximum: 16
+                                            format: int32
+                                          resourceName:
+                                            description: "Extended resource to request. Default: nvidia.com/gpu, unless resourceClaims is set."
+                                            type: string
+                                            maxLength: 253
+                                            x-kubernetes-validations:
+                                              - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
+                                                message: gpu.resourceName must be an extended resource such as "nvidia.com/gpu".
+                                          resourceClaims:
+                                            description: Request GPUs by dynamic resource allocation, instead of resourceName.
+                                            minItems: 1
+                                            maxItems: 8
+                                            type: array
+                                            items:
+                                              type: object
+                                              properties:
+                                                name:
+                                                  type: string
+                                                  maxLength: 63
+                                                  x-kubernetes-validations:
+                                                    - rule: self.matches(r'^[a-z]([-a-z0-9]*[a-z0-9])?$')
+                                                      message: resourceClaims.name must be lower-case letters, digits and "-", beginning with a letter, such as "default".
+                                                  description: Name of the claim within the pod.
+                                                resourceClaimName:
+                                                  description: Name of an existing ResourceClaim.
+                                                  type: string
+                                                  maxLength: 253
+                                                  x-kubernetes-validations:
+                                                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                                      message: 'resourceClaimName must be the name of an object: lower-case letters, digits, "-" and ".".'
+                                                resourceClaimTemplateName:
+                                                  description: Name of a ResourceClaimTemplate. Each pod gets a ResourceClaim made from it.
+                                                  type: string
+                                                  maxLength: 253
+                                                  x-kubernetes-validations:
+                                                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$')
+                                                      message: 'resourceClaimTemplateName must be the name of an object: lower-case letters, digits, "-" and ".".'
+                                              required:
+                                                - name
+                                              x-kubernetes-validations:
+                                                - rule: "(has(self.resourceClaimName) ? 1 : 0) + (has(self.resourceClaimTemplateName) ? 1 : 0) == 1"
+                                                  message: a resource claim must set exactly one of resourceClaimName and resourceClaimTemplateName.
+                                            x-kubernetes-validations:
+                                              - rule: self.all(one, self.exists_one(other, other.name == one.name))
+                                                message: "gpu.resourceClaims must not name a claim twice: give each a name of its own."
+                                        x-kubernetes-validations:
+                                          - rule: "(has(self.resourceName) ? 1 : 0) + (has(self.resourceClaims) ? 1 : 0) <= 1"
+                                            message: "gpu takes resourceName or resourceClaims, not both: remove one."
+                                  podTemplate:
+                                    description: "Changes to a serving pod. Default: those to the training pod, without its GPUs."
+                                    type: object
+                                    properties:
+                                      metadata:
+                                        description: Labels and annotations to add to the pod.
+                                        type: object
+                                        properties:
+                                          labels:
+                                            description: Labels of the pod.
+                                            type: object
+                                            additionalProperties:
+                                              type: string
+                                              maxLength: 63
+                                              x-kubernetes-validations:
+                                                - rule: self.matches(r'^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$')
+                                                  message: a label must be at most 63 letters, digits, "-", "_" and ".", beginning and ending with a letter or digit.
+                                            maxProperties: 64
+                                            x-kubernetes-validations:
+                                              - rule: self.all(name, !name.startsWith('murmuration.dev/'))
+                                                message: "names must not begin with murmuration.dev/, which the operator alone sets: choose another name."
+                                          annotations:
+                                            description: Annotations of the pod.
+                                            type: object
+                                            additionalProperties:
+                                              type: string
+                                              maxLength: 16384
+                                            maxProperties: 64
+                                            x-kubernetes-validations:
+                                              - rule: self.all(name, !name.startsWith('murmuration.dev/'))
+                                                message: "names must not begin with murmuration.dev/, which the operator alone sets: choose another name."
+                                      spec:
+                                        description: Partial pod spec that is merged into the generated one, as kubectl patch does it.
+                                        type: object
+                                        properties: {}
+                                        x-kubernetes-preserve-unknown-fields: true
+                                    x-kubernetes-preserve-unknown-fields: true
                             required:
                               - name
                               - image

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import { join, posix, resolve } from 'node:path';
-import { CODE_FILES } from '../../../api/pod-layout.ts';
+import { CODE_FILES, CODE_VARIABLES } from '../../../api/pod-layout.ts';
 import { copyPythonPackage } from '../../../client/code/python-package.ts';
 import { plural } from '../../../client/numbers.ts';
 import type { Io } from '../../io.ts';
@@ -24,7 +24,11 @@ export async function prepare(flags: PrepareFlags, io: Io): Promise<void> {
     io.note(`${code} exists already, and stays as it is.`);
     return;
   }
-  const access = { url: validatorUrl(io.env), tokenFile: resolve(io.folder, tokenFile(io.env)) };
+  const access = {
+    url: validatorUrl(io.env),
+    tokenFile: resolve(io.folder, tokenFile(io.env)),
+    predictor: io.env[CODE_VARIABLES.predictor],
+  };
   const { downloadCode } = await import('../../../client/code/download.ts');
   const { unpackCode } = await import('../../../client/code/unpack.ts');
   const archive = await downloadCode(access, io);

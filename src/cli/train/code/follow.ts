@@ -61,7 +61,7 @@ async function untilCompleted(
     if (watch.settle(ending) !== undefined) return model;
     const { updates = 0, version } = model.status ?? {};
     if (watch.reach(`${updates} ${version?.age}`)) failingSince = undefined;
-    const fault = faultOf(model);
+    const fault = faultOf(model) ?? (ending && servingFaultOf(model));
     if (fault !== undefined) {
       failingSince ??= io.now();
       // The operator replaces a failed pod, and its log goes with it.
@@ -90,6 +90,10 @@ const isWaitingForCode = ({ reason }: { readonly reason: string }): boolean => r
 const faultOf = ({ status }: Model): Condition | undefined =>
   status?.conditions?.find(({ reason }) => reason === REASONS.VolumeFull || UNTRAINABLE.some((one) => one === reason));
 
+/** It counts only at the end, since the training goes on. */
+const servingFaultOf = ({ status }: Model): Condition | undefined =>
+  status?.conditions?.find(({ reason }) => reason === REASONS.ServingFailed);
+
 /** A new Model that cannot be trained is removed, so its pod has no log to read, and the next one never starts. */
 const withoutPods = (fault: Condition): Condition => ({
   ...fault,
@@ -104,7 +108,11 @@ function failureOf(model: Model, { reason, message }: Condition, traceback: read
     (line) => !(line.startsWith(OF_PACKAGE) && said.includes(line.slice(OF_PACKAGE.length))),
   );
   const log = lines.length === 0 ? [] : ['The log of the code ends with:', ...lines.map((line) => `  ${line}`)];
-  const fix = reason === REASONS.CodeFailed ? fixOf(name, message, traceback) : 'Then run this again.';
+  const other =
+    reason === REASONS.ServingFailed
+      ? `Correct that, and run this again. The training has ended: murmur versions ${name}`
+      : 'Then run this again.';
+  const fix = reason === REASONS.CodeFailed ? fixOf(name, message, traceback) : other;
   const goesOn = reason === REASONS.CodeFailed && model.status?.version !== undefined && model.status.commonRounds;
   const others = goesOn ? ['If the code works on a quorum of the validators, they go on without the others.'] : [];
   return new Untrainable('failed', [`Model ${name}: ${reason}: ${said}`, ...log, ...others].join('\n'), fix);

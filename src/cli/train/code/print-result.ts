@@ -3,6 +3,7 @@ import { join, relative } from 'node:path';
 import {
   findCondition,
   hasCommonRounds,
+  isServed,
   MODEL_CONDITIONS,
   type Model,
   parseMetrics,
@@ -78,6 +79,7 @@ export function printCodeResult({ settings, source, cluster, earlier, owners }: 
   }
   if (settings.output === 'json') return;
   const next: (readonly [string, string])[] = [
+    ...(isServed(model) ? [[command(`predict ${name} --file FILE`), 'ask it'] as const] : []),
     [command(`pull ${name}`), 'download it, with the files and the log of the code'],
     [command(`versions ${name}`), 'compare its versions'],
   ];

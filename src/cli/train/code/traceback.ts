@@ -50,7 +50,10 @@ export async function readTraceback(
   const signal = AbortSignal.any([stop, AbortSignal.timeout(TIMEOUT_MS)]);
   const selector = { labels: { [LABELS.trainingModel]: model.metadata.name } };
   const { items } = await client.list(Pod, { namespace, selector, signal }).catch(() => ({ items: [] }));
+  // Serving pods have the label too.
+  const trains = ({ metadata }: Pod): number => Number(metadata.labels?.[LABELS.trainingFor] !== undefined);
   const requests = items
+    .toSorted((a, b) => trains(b) - trains(a))
     .slice(0, MAX_PODS)
     .flatMap(({ metadata }) => [false, true].map((previous) => ({ namespace, pod: metadata.name, previous })));
   const read = async (request: Omit<LogRequest, 'container'>): Promise<readonly string[]> => {

@@ -1,18 +1,19 @@
 /** Translates between the Open Inference Protocol and the bodies of TensorFlow Serving's API, which validators answer and forward. Pure. */
 import { z } from 'zod';
 import { errorMessage } from '../../../lib/base/index.ts';
-import { littleEndian } from '../../../lib/codec/index.ts';
 import { BadInputError } from '../../data/index.ts';
-import { inputSchema, tensorsIn } from './tensors.ts';
+import { decodeTensors, encodedTensors, encodeTensors, type Tensor, valuesOf } from '../code/tensors.ts';
+import { inputSchema, tensorsIn, typedTensorsIn } from './tensors.ts';
 
-/** The name of the only output. */
+/** The name of the only output of a model without code. */
 const OUTPUT = 'outputs';
 const MAX_INPUTS = 100_000;
+const MAX_OUTPUTS = 64;
 /** A string may lack its end, so that no text is searched twice. */
 const STRING_OR_NAN = /"[^"\\]*(?:\\.[^"\\]*)*"?|NaN/g;
 
 const outputSchema = z.object({
-  name: z.literal(OUTPUT, `the only output is "${OUTPUT}"`),
+  name: z.string().max(256),
   parameters: z
     .object({
       binary_data: z.boolean().optional(),
@@ -24,18 +25,24 @@ const requestSchema = z.object({
   id: z.string().max(1024).nullish(),
   parameters: z.object({ binary_data_output: z.boolean().optional(), allow_unknown: z.boolean().optional() }).nullish(),
   inputs: z.array(inputSchema).min(1).max(MAX_INPUTS),
-  outputs: z.array(outputSchema).max(1).nullish(),
+  outputs: z.array(outputSchema).max(MAX_OUTPUTS).nullish(),
 });
 
 export interface Inference {
   readonly id: string | undefined;
-  readonly wantsBinary: boolean;
+  /** The names of the outputs, or none for all. */
+  readonly wanted: readonly string[];
+  readonly isBinary: (output: string) => boolean;
   /** For `:predict`. */
   readonly body: string;
 }
 
-/** @param jsonBytes the header Inference-Header-Content-Length, if binary tensors follow the JSON @throws BadInputError */
-export function inferenceIn(bytes: Buffer, jsonBytes: string | undefined): Inference {
+/**
+ * @param jsonBytes the header Inference-Header-Content-Length, if binary tensors follow the JSON
+ * @param isForCode whether the tensors keep their types
+ * @throws BadInputError
+ */
+export function inferenceIn(bytes: Buffer, jsonBytes: string | undefined, isForCode = false): Inference {
   const length = jsonBytes === undefined ? bytes.length : Number(jsonBytes);
   if (!Number.isInteger(length) || length < 0 || length > bytes.length)
     throw new BadInputError('Inference-Header-Content-Length must be the number of bytes of the JSON in the body.');
@@ -45,13 +52,17 @@ export function inferenceIn(bytes: Buffer, jsonBytes: string | undefined): Infer
     throw new BadInputError(`The request is invalid at ${issue?.path.join('.') || 'its top'}: ${issue?.message}.`);
   }
   const { id, parameters, inputs, outputs } = data;
+  const binary = bytes.subarray(length);
   return {
     id: id ?? undefined,
-    wantsBinary: outputs?.[0]?.parameters?.binary_data ?? parameters?.binary_data_output ?? false,
-    body: JSON.stringify({
-      inputs: tensorsIn(inputs, bytes.subarray(length)),
-      allow_unknown: parameters?.allow_unknown,
-    }),
+    wanted: [...new Set(outputs?.map(({ name }) => name))],
+    isBinary: (output) =>
+      outputs?.find(({ name }) => name === output)?.parameters?.binary_data ?? parameters?.binary_data_output ?? false,
+    body: JSON.stringify(
+      isForCode
+        ? { tensors: encodeTensors(typedTensorsIn(inputs, binary)) }
+        : { inputs: tensorsIn(inputs, binary), allow_unknown: parameters?.allow_unknown },
+    ),
   };
 }
 
@@ -68,30 +79,51 @@ function jsonIn(bytes: Buffer): unknown {
 }
 
 const predictedSchema = z.looseObject({
-  outputs: z.array(z.array(z.number())),
+  outputs: z.array(z.array(z.number())).optional(),
+  /** From own code. */
+  tensors: encodedTensors.optional(),
   model_version: z.string(),
   version: z.unknown(),
 });
 
-/** @param predicted the answer to `:predict` @returns the JSON, and the bytes that follow it */
+/** @param predicted the answer to `:predict` @returns the JSON, and the bytes that follow it @throws BadInputError */
 export function responseOf(
   model: string,
-  { id, wantsBinary }: Inference,
+  { id, wanted, isBinary }: Inference,
   predicted: string,
-): { readonly json: Buffer; readonly binary?: Uint8Array } {
-  const { outputs, model_version, version: _, ...more } = predictedSchema.parse(JSON.parse(predicted));
-  const data = outputs.flat();
-  const binary = wantsBinary ? littleEndian(Float32Array.from(data)) : undefined;
-  const output = {
-    ...{ name: OUTPUT, datatype: 'FP32', shape: [outputs.length, outputs[0]?.length ?? 0] },
-    ...(binary === undefined ? { data } : { parameters: { binary_data_size: binary.length } }),
-  };
+): { readonly json: Buffer; readonly binary: readonly Uint8Array[] } {
+  const {
+    outputs: rows = [],
+    tensors,
+    model_version,
+    version: _,
+    ...more
+  } = predictedSchema.parse(JSON.parse(predicted));
+  const data = rows.flat();
+  const shape = [rows.length, rows[0]?.length ?? 0];
+  const all = tensors
+    ? decodeTensors(tensors)
+    : [{ name: OUTPUT, datatype: 'FP32', shape, bytes: Buffer.from(Float32Array.from(data).buffer) } as const];
+  const chosen =
+    wanted.length === 0 ? all : wanted.map((name) => all.find((one) => one.name === name) ?? refuseOutput(name, all));
+  const outputs = chosen.map((tensor) => {
+    const { bytes, ...head } = tensor;
+    if (isBinary(head.name)) return { ...head, parameters: { binary_data_size: bytes.length } };
+    return { ...head, data: tensors ? valuesOf(tensor) : data };
+  });
   // The protocol allows no lists there.
   const parameters = Object.fromEntries(
     Object.entries(more).map(([name, value]) => [name, typeof value === 'object' ? JSON.stringify(value) : value]),
   );
-  const json = Buffer.from(JSON.stringify({ model_name: model, model_version, id, parameters, outputs: [output] }));
-  return { json, ...(binary && { binary }) };
+  const json = Buffer.from(JSON.stringify({ model_name: model, model_version, id, parameters, outputs }));
+  return { json, binary: chosen.flatMap(({ name, bytes }) => (isBinary(name) ? [bytes] : [])) };
+}
+
+function refuseOutput(name: string, all: readonly Tensor[]): never {
+  const names = all.map((one) => `"${one.name}"`).join(', ');
+  throw new BadInputError(
+    `There is no output "${name}": the only ${all.length === 1 ? 'output is' : 'outputs are'} ${names}.`,
+  );
 }
 
 const DATATYPES = { DT_FLOAT: 'FP32', DT_BOOL: 'BOOL', DT_STRING: 'BYTES' } as const;

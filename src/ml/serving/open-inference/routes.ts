@@ -79,13 +79,15 @@ export function serveOpenInference(server: FastifyInstance, options: OpenInferen
     const call = inSiteTerms(model, asked, mappingChoiceOf(request));
     const given = 'status' in call ? call : await answer(model, call);
     if (given.status !== 200) return send(reply, given);
-    const { json, binary } = responseOf(model.name, inference, given.body);
+    const response = orRefusal(() => responseOf(model.name, inference, given.body));
+    if ('status' in response) return send(reply, response);
+    const { json, binary } = response;
     setHeaders(reply, given, drain);
-    if (binary === undefined) return reply.type('application/json').send(json);
+    if (binary.length === 0) return reply.type('application/json').send(json);
     return reply
       .header(JSON_BYTES_HEADER, json.length)
       .type('application/octet-stream')
-      .send(Buffer.concat([json, binary]));
+      .send(Buffer.concat([json, ...binary]));
   });
 
   server.register(async (http) => {
@@ -136,14 +138,18 @@ function inferenceOf(model: CharterModel, request: Request): Inference | Answer 
   const { body, headers, routeOptions } = request;
   if (asksForReceipt(request) || signsAlways(model))
     return errorAnswer(400, `This protocol gives no receipts. Use POST /v1/models/${model.name}:predict.`);
+  const isForCode = model.spec.code !== undefined;
+  const bytes = Buffer.isBuffer(body) ? body : Buffer.of();
+  const inference = orRefusal(() => inferenceIn(bytes, headers[JSON_BYTES_HEADER]?.toString(), isForCode));
+  // That is the most which one validator can forward to another. Bytes grow by a third in base64.
+  const limit = (isForCode ? 2 : 1) * routeOptions.bodyLimit;
+  if ('status' in inference || Buffer.byteLength(inference.body) <= limit) return inference;
+  return errorAnswer(413, `The inputs have more than ${limit} bytes as JSON. Split them into several requests.`);
+}
+
+function orRefusal<T>(compute: () => T): T | Answer {
   try {
-    const inference = inferenceIn(Buffer.isBuffer(body) ? body : Buffer.of(), headers[JSON_BYTES_HEADER]?.toString());
-    // That is the most which one validator can forward to another.
-    if (Buffer.byteLength(inference.body) <= routeOptions.bodyLimit) return inference;
-    return errorAnswer(
-      413,
-      `The inputs have more than ${routeOptions.bodyLimit} bytes as JSON. Split them into several requests.`,
-    );
+    return compute();
   } catch (error) {
     if (error instanceof BadInputError) return errorAnswer(400, error.message);
     throw error;

@@ -94,6 +94,7 @@ export class TwinWeights implements ModelWeights {
 
   #twin(first: Servable, second: Servable): TwinServable {
     if ('copies' in first || 'copies' in second) throw new TypeError('a copy has copies itself');
+    if ('compute' in first || 'compute' in second) throw new TypeError('code gives no receipts');
     return { version: first.version, copies: [first, second], onMismatch: this.#onMismatch };
   }
 }

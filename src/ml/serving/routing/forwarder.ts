@@ -5,9 +5,8 @@ import type { CharterModel } from '../../../network/membership/index.ts';
 import { type Overlay, RequestError } from '../../../network/overlay/index.ts';
 import { ask, askStreamed } from '../../../network/protocol/index.ts';
 import { checkedStream } from '../receipts/stream-receipt.ts';
-import { isPretrained } from '../served-models.ts';
 import type { Answer, Call } from '../types.ts';
-import { isAboutTokens } from '../verbs.ts';
+import { computesLong, isAboutTokens } from '../verbs.ts';
 import { bindingOf, type Policy } from './binding.ts';
 import { conversationOf, isCompletion } from './conversation.ts';
 import { decodeEvents, followedBy, uncollected } from './events.ts';
@@ -28,7 +27,7 @@ const ATTEMPT_MS = 5_000;
 const MAX_ATTEMPTS = 3;
 
 /** A long call goes on while the neighbour is alive and the client waits. */
-export const isLong = (model: CharterModel, { verb }: Call): boolean => isPretrained(model) && verb !== 'status';
+export const isLong = (model: CharterModel, { verb }: Call): boolean => computesLong(model) && verb !== 'status';
 
 export interface ForwarderOptions {
   readonly overlay: Pick<Overlay, 'peerId' | 'request' | 'requestStreamed'>;

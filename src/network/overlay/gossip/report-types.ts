@@ -5,6 +5,7 @@ import type {
   ClassSummary,
   CommonRoundsStatus,
   HeldOutReport,
+  JoinedCode,
   LayerRange,
   Metrics,
   PretrainedPin,
@@ -127,6 +128,10 @@ export interface ModelReport {
   readonly areRowsLimited?: true;
   /** With `code`, until the operator has recorded the end of the run. */
   readonly site?: SiteReport;
+  /** With `code`, once that of the present spec has joined. */
+  readonly joinedCode?: JoinedCode;
+  /** With `code`: why its serving pod cannot take the version that is to answer. */
+  readonly servingProblem?: string;
   /** With `learning.commonRounds`, while the model is loaded. */
   readonly commonRounds?: CommonRoundsStatus;
   /** The steps of `learning.epochs` or the rounds of `code` are taken, and a version was certified after them. */

@@ -4,6 +4,7 @@ import {
   findCondition,
   findVersion,
   hasCommonRounds,
+  isServed,
   isServer,
   isTrained,
   isTrue,
@@ -20,7 +21,7 @@ import type { NetworkMember } from '../../disruption/world.ts';
 import type { Model } from '../../kinds.ts';
 import { whyPaused } from '../../model/improving.ts';
 import { isCurrent } from '../../model/world.ts';
-import { effectiveSpec, isServed, isSuspended } from '../../objects/effective-spec.ts';
+import { effectiveSpec, isSuspended } from '../../objects/effective-spec.ts';
 import { hasRun, restOf } from '../../objects/rest.ts';
 import { isConvicted } from '../../objects/stake.ts';
 import { isAsleep, mustStop } from '../../objects/stopped.ts';
@@ -58,11 +59,11 @@ export function dutiesOf(world: FleetWorld, networkMembers: readonly NetworkMemb
   return world.models.flatMap((model) => {
     const spec = effectiveSpec(model);
     const runsStages = spec.pipeline !== undefined && !isOfServers;
-    const answers = isServed(spec) && (runsStages || own.some((one) => serves(one, spec)));
+    const answers = isServed(model) && (runsStages || own.some((one) => serves(one, spec)));
     if (!answers && !own.some((one) => trains(one, spec))) return [];
     const standIns = runsStages ? [] : dependable.filter(({ node }) => serves(selectable(node), spec));
     const takesRequests = answers && (isOfServers || standIns.length === 0);
-    const backsAnswers = answers || (isServed(spec) && standIns.length > 0);
+    const backsAnswers = answers || (isServed(model) && standIns.length > 0);
     return [{ model, members, standIns, backsAnswers, takesRequests }];
   });
 }

@@ -26,7 +26,8 @@ it('the Python package passes its tests with PyTorch and the Trainer of Hugging 
 });
 
 it('the Python package passes its tests with Lightning, and with libraries that keep weights in their own way', async () => {
-  const output = await runModule(await lightningPython(), ['pytest', '-q', 'tests/frameworks/test_libraries.py']);
+  const files = ['tests/frameworks/test_libraries.py', 'tests/frameworks/test_served_models.py'];
+  const output = await runModule(await lightningPython(), ['pytest', '-q', ...files]);
   expect(output).toMatch(ALL_PASSED);
 });
 

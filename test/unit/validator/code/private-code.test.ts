@@ -29,7 +29,13 @@ function setUp(privacy: Result['privacy'], { code = {}, learning = {}, data = {}
   };
   const unlimited = { memoryLimit: Number.POSITIVE_INFINITY, volumeSize: Number.POSITIVE_INFINITY };
   const room = { now: (validators: number) => ({ spec, validators, others: [], ...unlimited }), take() {} };
-  const record = { warned() {}, took() {}, evaluated() {}, trained: (...told: unknown[]) => recorded.push(told) };
+  const record = {
+    started() {},
+    warned() {},
+    took() {},
+    evaluated() {},
+    trained: (...told: unknown[]) => recorded.push(told),
+  };
   const takeSteps = (signal: AbortSignal) => lease.next(50, BUDGET, signal);
   const site = { name: 'a', record, monotonic: () => 0, takeSteps };
   const linked = codeOverLink(link, { uid: 'u', name: 'm', spec, probeSeed: 0 }, spec.code!, room, site);

@@ -1,0 +1,127 @@
+"""Answers requests in a serving pod, which runs the script up to where it would join the training. See ADR 158."""
+
+import os
+import signal
+import sys
+from collections.abc import Callable, Mapping
+from typing import Any, NoReturn, Protocol
+
+import numpy as np
+
+from ..errors import CodeError, describe, log, log_error
+from ..merging import MARKS, as_pulled
+from ..tensors import Weights, decode
+from .batches import Batch, decode_inputs, encode_outputs
+from .channel import Channel, Task, is_serving
+
+__all__ = ["Batch", "Predictor", "call_with", "check_predict", "is_serving", "serve_requests"]
+
+
+class Predictor(Protocol):
+    """The model of a framework, with the function `predict` of the script."""
+
+    def check(self, weights: Weights, own: list[str], frozen: str | None) -> None:
+        """Raises CodeError unless the model has been built as in training. It keeps its values of the `own` tensors."""
+
+    def use(self, weights: Weights) -> None:
+        """Makes these the weights of the next batches."""
+
+    def predict(self, inputs: Batch) -> Any: ...
+
+
+def check_predict(predict: object) -> dict[str, bool]:
+    """Returns the fact by which the validator learns that this code can be served."""
+    if predict is not None and not callable(predict):
+        raise CodeError(f"predict must be a model or a function of a batch, and is {type(predict).__name__}.")
+    if predict is None and is_serving():
+        raise CodeError("The script has given predict in training, but not in its serving pod. Always give it.")
+    return {} if predict is None else {"predicts": True}
+
+
+def call_with(predict: Callable[..., Any], inputs: Batch) -> Any:
+    """A single input is passed whatever its name is, and several by their names."""
+    return predict(*inputs.values()) if len(inputs) == 1 else predict(**inputs)
+
+
+def serve_requests(predictor: Predictor) -> NoReturn:
+    """Answers the validator until the pod is deleted."""
+    # As the first process of a container it has no default for this signal, and Lightning has its own handler.
+    signal.signal(signal.SIGTERM, lambda *_: os._exit(0))
+    log("The script serves requests from here on.")
+    channel, server = Channel(), _Server(predictor)
+    result: dict[str, Any] = {}
+    body: list[memoryview] = []
+    while True:
+        task = channel.exchange(result, body)
+        try:
+            result, body = server.load(task) if task.fields["do"] == "load" else server.predict(task)
+        except Exception as error:
+            log_error(error)
+            result, body = {"error": describe(error)}, []
+        result["id"] = task.fields["id"]
+        sys.stdout.flush()
+
+
+class _Server:
+    def __init__(self, predictor: Predictor) -> None:
+        self._predictor = predictor
+        self._versions: dict[str, Weights] = {}
+        self._present: str | None = None
+        self._integers: frozenset[str] = frozenset()
+        """The inputs that the code has taken only as integers."""
+
+    def load(self, task: Task) -> tuple[dict[str, Any], list[memoryview]]:
+        fields, stored = task.fields, decode(task.body)
+        weights = as_pulled(stored)
+        own = sorted(stored.keys() - weights.keys() - {MARKS})
+        if own and not fields["hasRows"]:
+            raise CodeError(
+                f"Each site has its own value of {own[0]}, which a server cannot know. "
+                "Let serving.validatorSelector choose validators that train the Model."
+            )
+        self._present = None
+        self._predictor.check(weights, own, fields.get("frozen"))
+        self._versions = {name: one for name, one in self._versions.items() if name in fields["keep"]}
+        self._versions[fields["version"]] = weights
+        return {}, []
+
+    def predict(self, task: Task) -> tuple[dict[str, Any], list[memoryview]]:
+        version = task.fields["version"]
+        if version != self._present:
+            self._present = None
+            self._predictor.use(self._versions[version])
+            self._present = version
+        inputs = decode_inputs(task.fields["inputs"], task.body)
+        outputs = self._predictor.predict(inputs) if task.fields["typed"] else self._predict_untyped(inputs)
+        heads, body = encode_outputs(outputs)
+        return {"outputs": heads}, body
+
+    def _predict_untyped(self, inputs: Batch) -> Any:
+        """JSON cannot tell 1 from 1.0. Numbers are floats, unless they are whole and the code refuses floats."""
+        try:
+            return self._predictor.predict(_with_integers(inputs, self._integers))
+        except Exception as error:
+            whole = frozenset(name for name, one in inputs.items() if _is_whole(one))
+            if whole <= self._integers:
+                raise
+            try:
+                outputs = self._predictor.predict(_with_integers(inputs, whole))
+            except Exception:
+                raise error from None
+            self._integers = whole
+            return outputs
+
+
+def _is_whole(tensor: Any) -> bool:
+    """Larger numbers have been rounded on their way as float32."""
+    is_float = isinstance(tensor, np.ndarray) and tensor.dtype.kind == "f"
+    return is_float and bool(((tensor == np.rint(tensor)) & (np.abs(tensor) < 2**24)).all())
+
+
+def _with_integers(inputs: Mapping[str, Any], names: frozenset[str]) -> Batch:
+    """The code gets copies, which it may change before it fails."""
+
+    def converted(name: str, one: Any) -> Any:
+        return one.astype(np.int64) if name in names and _is_whole(one) else one.copy()
+
+    return {name: converted(name, one) for name, one in inputs.items()}
