@@ -24,10 +24,11 @@ murmuration.serve(first, lambda weights, round: {"distance": weights["distance"]
 // biome-ignore lint/suspicious/noExplicitAny: an answer or an error
 export type Asked = { readonly status: number } & Record<string, any>;
 
-/** Runs `act` while eight clients ask. @returns the mark and the distance of their answers, or their errors, each once and in order */
+/** Runs `act` while clients ask. @returns the mark and the distance of their answers, or their errors, each once and in order */
 export async function answersDuring(
   ask: (rows: readonly number[]) => Promise<Asked>,
   act: () => Promise<unknown>,
+  count = 8,
 ): Promise<readonly string[]> {
   const seen = new Set<string>();
   let isOver = false;
@@ -38,7 +39,7 @@ export async function answersDuring(
       seen.add(status === 200 ? `${predictions[0].mark} ${predictions[0].scaled / row}` : error);
     }
   };
-  const clients = Promise.all([1, 2, 3, 4, 5, 6, 7, 8].map(client));
+  const clients = Promise.all(Array.from({ length: count }, (_, at) => client(at + 1)));
   await act().finally(() => {
     isOver = true;
   });
