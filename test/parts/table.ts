@@ -73,6 +73,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
       'src/cli/train/code',
       'src/client/code',
       'src/ml/learning/thread/code',
+      'src/ml/serving/code',
       'src/validator/code',
       'src/validator/learn/model-task.ts',
       'src/validator/learn/loops/code-rounds',
