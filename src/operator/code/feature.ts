@@ -82,7 +82,7 @@ async function reconcileCode(
   const authorityKey = deps.authority.current?.authorityKey;
   const tokenRefusals =
     isEnding || authorityKey === undefined ? [] : await reconcileToken(context, model, authorityKey);
-  const nodes = lookup.nodesOf(stores, key.namespace, model.spec.network);
+  const nodes = lookup.nodesWithServersOf(stores, key.namespace, model.spec.network);
   const received = (node: string) => deps.reports.received(networkIdOf(model), node);
   const listening = deps.reports.isListening(networkIdOf(model));
   const reported = { model, now: deps.now(), listening, ...learnersOf(effectiveSpec(model), nodes, received) };

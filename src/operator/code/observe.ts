@@ -72,7 +72,7 @@ export function observeCode(
     code,
     ...(predictor !== undefined && { predictor }),
     trainers: lookup
-      .nodesOf(stores, key.namespace, model.spec.network)
+      .nodesWithServersOf(stores, key.namespace, model.spec.network)
       .filter(({ metadata }) => selected.has(metadata.name))
       .map(trainerOf),
     pods: podsOfModel(stores, model).filter((pod) => predictorOf(pod) === predictor),
