@@ -10,10 +10,21 @@ ARG NODE_IMAGE=node:24-bookworm-slim
 # It needs no other file, and comes first because the classic builder makes all stages before its target:
 # docker build --target murmuration-python --build-arg REQUIREMENTS="$(cat requirements.txt)" --tag trainer - < Dockerfile
 FROM ${NODE_IMAGE} AS python-packages
+# Further packages of Debian, such as g++ and python3-dev for torch.compile.
+ARG PACKAGES=
 RUN apt-get update \
- && apt-get install -y --no-install-recommends ca-certificates libgomp1 python3-venv \
- && rm -rf /var/lib/apt/lists /usr/local/bin/node /usr/local/lib/node_modules /usr/local/include \
- && python3 -m venv /opt/python
+ && apt-get install -y --no-install-recommends ca-certificates libgomp1 python3-venv $PACKAGES \
+ && rm -rf /var/lib/apt/lists /usr/local/bin/node /usr/local/lib/node_modules /usr/local/include
+# A version such as 3.13, which comes from conda-forge. Without one, the Python is Debian's.
+ARG PYTHON=
+RUN if [ -z "$PYTHON" ]; then python3 -m venv /opt/python; else \
+      python3 -m venv /tmp/conda \
+      && /tmp/conda/bin/pip install --no-cache-dir py-rattler==0.30.2 \
+      && HOME=/tmp/conda /tmp/conda/bin/python -c "from asyncio import run; from rattler import VirtualPackage, install, solve; \
+found = run(solve(['conda-forge'], ['python=$PYTHON', 'pip'], virtual_packages=VirtualPackage.detect())); \
+run(install(found, '/opt/python', show_progress=False))" \
+      && rm -rf /tmp/conda; \
+    fi
 ARG REQUIREMENTS=
 RUN printf '%s\n' numpy "$REQUIREMENTS" > /tmp/requirements.txt \
  && /opt/python/bin/pip install --no-cache-dir --requirement /tmp/requirements.txt

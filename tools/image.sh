@@ -3,7 +3,7 @@
 # image.sh base                 pulls or builds the base image
 # image.sh build TARGET TAG     builds a target of the Dockerfile, unless TAG exists
 # image.sh anvil FOLDER TAG     builds an image of the program FOLDER/anvil, unless TAG exists
-# image.sh python TAG           builds an image with Python and the requirements on stdin, unless TAG exists
+# image.sh python TAG ARG=...   builds an image with Python and these build arguments, unless TAG exists
 # image.sh load TAG CLUSTER     loads TAG into the nodes of a kind cluster
 # image.sh push TAG NAME        pushes TAG under NAME, which begins with a registry
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -75,13 +75,15 @@ anvil_image() {
 python_image() {
   docker image inspect "$1" > /dev/null 2>&1 && return
   "$TOOLS/image.sh" base
-  local folder=$CACHE/image-python arguments=(--build-arg "REQUIREMENTS=$2") word
+  local folder=$CACHE/image-python arguments=(--tag "$1") word
+  for word in "${@:2}"; do arguments+=(--build-arg "$word"); done
   while read -r word; do arguments+=("$word"); done < <(build_arguments)
   mkdir -p "$folder"
   cp Dockerfile "$folder"
   DOCKER_BUILDKIT=0 patiently "building image $1" "$CACHE/log/image-python.log" \
-    docker build --network host --target murmuration-python --tag "$1" "${arguments[@]}" "$folder" ||
-    die "The image with the requirements of the code could not be built." "Correct requirements.txt, and run this again."
+    docker build --network host --target murmuration-python "${arguments[@]}" "$folder" ||
+    die "The image with the requirements of the code could not be built." \
+      "Correct requirements.txt. If it was made for another Python, write that version, such as 3.13, into .python-version beside it."
 }
 
 load() {
@@ -109,10 +111,10 @@ case ${1:-} in
   anvil) once image-anvil anvil_image "$2" "$3" ;;
   python)
     "$TOOLS/docker.sh" start > /dev/null
-    once image-python python_image "$2" "$(cat)"
+    once image-python python_image "${@:2}"
     ;;
   load) load "$2" "$3" ;;
   push) push "$2" "$3" ;;
   base) once base-image base_image ;;
-  *) die "usage: tools/image.sh tag | base | build TARGET TAG | anvil FOLDER TAG | python TAG | load TAG CLUSTER | push TAG NAME" ;;
+  *) die "usage: tools/image.sh tag | base | build TARGET TAG | anvil FOLDER TAG | python TAG ARG=... | load TAG CLUSTER | push TAG NAME" ;;
 esac

@@ -37,7 +37,7 @@ except (TimeoutError, ConnectionRefusedError):
 
 export function numpyImage(): void {
   test('an image with NumPy is built and loaded', async () => {
-    await command('tools/image.sh', ['python', NUMPY_IMAGE], 'safetensors==0.8.0');
+    await command('tools/image.sh', ['python', NUMPY_IMAGE, 'REQUIREMENTS=safetensors==0.8.0']);
     await command('tools/image.sh', ['load', NUMPY_IMAGE, process.env.MURMURATION_E2E_CLUSTER!]);
   });
 }

@@ -78,7 +78,17 @@ describe('the requirements of the image', () => {
     ['UTF-16', Buffer.from(`\uFEFF${listed}`, 'utf16le')],
   ])('are those of requirements.txt in %s', async (_, content) => {
     const { source } = await sourceIn({ 'scripts/requirements.txt': content });
-    expect((await imageOf(source)).requirements).toBe('torch>=2,<3');
+    expect((await imageOf(source)).arguments).toEqual({ REQUIREMENTS: 'torch>=2,<3', PACKAGES: 'g++ python3-dev' });
+  });
+
+  it.each([
+    ['3.13\n', '3.13'],
+    ['# was 3.10\r\ncpython-3.12.4\r\n', '3.12'],
+    ['3.9.18', undefined],
+    ['my-environment', undefined],
+  ])('are installed for the Python that .python-version names with %j', async (text, PYTHON) => {
+    const { source } = await sourceIn({ 'scripts/.python-version': text });
+    expect((await imageOf(source)).arguments).toEqual({ PYTHON });
   });
 
   it('are otherwise the dependencies of the project', () => {
@@ -101,7 +111,7 @@ describe('the requirements of the image', () => {
       encoding: 'utf8',
       cwd: join(source.folder),
     }).split('\0');
-    expect(words).toContain(`REQUIREMENTS=${requirements}`);
+    expect(words).toEqual(expect.arrayContaining([`REQUIREMENTS=${requirements}`, 'PACKAGES=g++ python3-dev']));
     expect(words.filter((word) => word === `r.example/${image.name}`)).toHaveLength(2);
     const runtimes = [{ name: 'python', image: `r.example/${image.name}`, allowCode: true }];
     expect(JSON.parse(words.at(-2)!)).toEqual({ spec: { template: { spec: { runtimes } } } });
