@@ -2,7 +2,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { API_VERSION, ModelSpec, tensorsDifference, weightsIn } from '../../api/index.ts';
+import { API_VERSION, type ModelCode, ModelSpec, tensorsDifference, weightsIn } from '../../api/index.ts';
 import { failed, usageError } from '../../client/errors.ts';
 import { plural } from '../../client/numbers.ts';
 import { defined } from '../../lib/base/index.ts';
@@ -33,7 +33,7 @@ export async function modelOfCode(
 ): Promise<ManifestObject> {
   const flags = withScoreAsBest(given);
   const countsRounds = (flags.rounds ?? roundsOfBudget(flags)) === undefined;
-  const { tensors, rounds = roundsOfBudget(flags) } = await startHere(source, flags, io, countsRounds);
+  const { tensors, rounds = roundsOfBudget(flags) } = await startHere(source, flags, io, { countsRounds });
   if (rounds === undefined)
     throw usageError(`${source.file} does not say how many rounds it trains.`, 'Name a number with --rounds.');
   const learning = learningOf(flags);
@@ -68,11 +68,9 @@ export async function checkOwnCode(model: AgreedModel, source: CodeSource, flags
   const agreed = defined({ rounds: code?.rounds, best: code?.best, localSteps: learning.localSteps, privacy });
   const secureSum = learning.secureSum === true;
   const commonRounds = learning.commonRounds !== undefined;
-  const { tensors } = await startHere(
-    source,
-    { ...withScoreAsBest(flags), ...agreed, commonRounds, secureSum, tensors: code?.tensors },
-    io,
-  );
+  const { tensors } = await startHere(source, { ...withScoreAsBest(flags), ...agreed, commonRounds, secureSum }, io, {
+    agreed: code?.tensors,
+  });
   const difference = code?.tensors && tensorsDifference(code.tensors, tensors);
   if (difference === undefined) return;
   throw failed(
@@ -81,18 +79,19 @@ export async function checkOwnCode(model: AgreedModel, source: CodeSource, flags
   );
 }
 
-/**
- * Runs the code on this machine until it has its first weights.
- * @param countsRounds whether a script that names no rounds goes on to its loop, whose length gives them
- */
-async function startHere(found: CodeSource, flags: Parameters<typeof localSpecOf>[0], io: Io, countsRounds = false) {
+interface Start {
+  /** Whether a script that names no rounds goes on to its loop, whose length gives them. */
+  readonly countsRounds?: boolean;
+  readonly agreed?: ModelCode['tensors'];
+}
+
+/** Runs the code on this machine until it has its first weights. */
+async function startHere(found: CodeSource, flags: CodeFlags, io: Io, { countsRounds, agreed }: Start) {
   const source = await withRoot(found, { given: flags.root, workingFolder: io.folder });
   const python = await findPython(flags.python, io);
   const { startOnce } = await import('../../validator/index.ts');
-  const spec = localSpecOf({
-    ...flags,
-    nodeConfig: flags.nodeConfig && [{ config: firstSiteConfig(flags.nodeConfig) }],
-  });
+  const nodeConfig = flags.nodeConfig && [{ config: firstSiteConfig(flags.nodeConfig) }];
+  const spec = localSpecOf({ ...flags, nodeConfig }, agreed);
   const folder = await mkdtemp(join(tmpdir(), 'murmuration-'));
   const output: string[] = [];
   const run: Parameters<typeof startOnce>[1] = async (access, signal) => {

@@ -10,9 +10,10 @@ import { type CodeFlags, learningOf } from './new-model.ts';
 
 /** The spec that these flags would give a Model. @throws CommandError */
 export function localSpecOf(
-  flags: CodeFlags & Pick<ModelCode, 'tensors'>,
+  flags: CodeFlags,
+  tensors?: ModelCode['tensors'],
 ): TrainingSpec & { readonly code: ModelCode } {
-  const { config, nodeConfig, rounds, loss, best, ignoreStrategy, secureSum, roundTimeout, tensors } = flags;
+  const { config, nodeConfig, rounds, loss, best, ignoreStrategy, secureSum, roundTimeout } = flags;
   const timeoutSeconds = roundTimeout && Math.ceil(roundTimeout / 1000);
   const code = {
     runtime: 'local',

@@ -124,7 +124,7 @@ function whyUnsettled(world: FleetWorld, { model }: Duty): string | undefined {
   const isExcused = isSuspended(model) || ready?.reason === REASONS.ScaledToZero;
   if (status?.observedGeneration !== metadata.generation || (ready?.status !== 'True' && !isExcused))
     return 'is not ready.';
-  // A command that has woken a suspended Model waits for this too.
+  // For example, `murmur pull` wakes the fleet of a suspended Model, which must not fall asleep again before it has read its data.
   if (members.some((member) => reportOf(world, member, model)?.loading !== undefined)) return 'is being loaded.';
   if (isServer(fleet.spec.template) || status?.version === undefined) return undefined;
   if (spec.backup !== undefined && !isTrue(model, 'BackedUp')) return 'is not backed up yet.';
