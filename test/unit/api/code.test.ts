@@ -99,9 +99,6 @@ describe('a field without effect on code', () => {
     ['learning.epochs', 2],
     ['learning.compression.partitions', 2],
     ['learning.tokens', {}],
-    ['serving.validatorSelector', { pool: 'web' }],
-    ['serving.service', {}],
-    ['serving.apiKeySecretRef', { name: 'key' }],
   ])('is refused: %s', (path, value) => {
     const { error } = ModelSpec.safeParse(withValue(WITH_DATA, path, value));
     expect(error?.issues.map(({ message }) => message).join()).toContain(`${path} cannot be used with code`);

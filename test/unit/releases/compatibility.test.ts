@@ -28,8 +28,8 @@ describe.each(readdirSync(RECORDED))('as in release %s', (release) => {
 
   test('the same specs are accepted and refused', () => {
     const changed = specs.filter((one) => (storedSpec(one) === undefined) !== (one.stored === undefined));
-    // LoRA with privacy is accepted since 0.4.0, and the restore of an adapter since 0.5.0.
-    const acceptedLater = /^with privacy and .*"lora"|^that restores an adapter$/;
+    // LoRA with privacy is accepted since 0.4.0, the restore of an adapter since 0.5.0, and a Service for code since 0.7.0.
+    const acceptedLater = /^with privacy and .*"lora"|^that restores an adapter$|^with code and a Service$/;
     expect(
       changed.filter(({ title, spec, stored }) => stored || !(acceptedLater.test(title) || isPrivateCode(spec))),
     ).toEqual([]);

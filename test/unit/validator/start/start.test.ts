@@ -100,7 +100,7 @@ it('stops at once when aborted before the start, and is ready only with a charte
 
 it('stops training before it saves and closes its servers, then the network, and then counts its bytes, also after a failed start', async () => {
   const order =
-    'audits workers forgeries privacy learning code versions adapters bases receipts curves reputation gateway http serving pipelines uploads replicas history network traffic';
+    'audits workers forgeries privacy learning code versions adapters bases receipts curves reputation gateway http serving predictors codePort pipelines uploads replicas history network traffic';
   const stopped: string[] = [];
   const write = (line: string): void => {
     const { msg, service } = JSON.parse(line);
