@@ -147,7 +147,10 @@ const compute = 'src/ml/learning/compute.ts';
 /** Entries besides a module's index.ts. The command line uses the first two to answer --help without loading the kinds. */
 /** Each thread of an embedded pod loads it from the sources. */
 const ownUser = 'src/lib/base/own-user.ts';
+/** The thread that trains own code needs only the errors of these modules. */
+const errors = ['src/ml/data/errors.ts', 'src/ml/pretrained/errors.ts'];
 const otherEntries = [
+  ...errors,
   ownUser,
   'src/api/pod-layout.ts',
   'src/api/listen-address.ts',

@@ -12,9 +12,9 @@ import { unpackCode } from '../../client/code/unpack.ts';
 import { errorCode } from '../../lib/disk/index.ts';
 import type { LocalAccess } from '../../validator/code/simulation/index.ts';
 import type { Io } from '../io.ts';
+import { launcherFilter } from '../train/code/launcher-frames.ts';
 import { localVariables } from '../train/code/local-run.ts';
 import type { CodeSource } from '../train/code/source.ts';
-import { launcherFilter } from '../train/code/traceback.ts';
 
 /** How long the last lines of code that has ended are awaited. Processes that it has left behind may keep the pipes open. */
 const LAST_LINES_MS = 1000;

@@ -1,6 +1,6 @@
 import type { ExpectedErrors } from '../../lib/threads/index.ts';
-import { BadInputError, DataError, ModelError } from '../data/index.ts';
-import { PretrainedError } from '../pretrained/index.ts';
+import { BadInputError, DataError, ModelError } from '../data/errors.ts';
+import { PretrainedError } from '../pretrained/errors.ts';
 import {
   BackendUnavailableError,
   CodeFailedError,

@@ -9,7 +9,7 @@ import { createServer, refuse } from '../json-server.ts';
 import type { KnownTensors } from './known-tensors.ts';
 import { asciiJson, MAX_BODY_BYTES, resultOf } from './messages.ts';
 import { servePresence } from './presence.ts';
-import { type ServingCaller, serveServingPods } from './serving/routes.ts';
+import type { ServingCaller } from './serving/routes.ts';
 import { type CallerOfFiles, serveSiteFiles } from './site-routes.ts';
 import type { TrainingPod } from './training-pod.ts';
 import { bodyOf } from './weights-body.ts';
@@ -55,6 +55,9 @@ export function createCodeServer(options: CodeServerOptions): FastifyInstance {
   http.server.timeout = SILENCE_MS;
   http.register(async (scope) => serveTrainingPods(scope, options));
   http.register(async (scope) => {
+    if (options.predictorOf === undefined) return;
+    // It loads the serving of all kinds of models, which takes longer than a small simulation.
+    const { serveServingPods } = await import('./serving/routes.ts');
     const identify = (request: FastifyRequest) =>
       options.predictorOf?.(tokenDigestOf(request), (request.params as { readonly id: string }).id);
     serveServingPods(scope, identify);

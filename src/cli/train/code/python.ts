@@ -9,10 +9,10 @@ import { count } from '../../../client/numbers.ts';
 import { parseJson, printable } from '../../../client/pod/exchange.ts';
 import type { Io } from '../../io.ts';
 import { tryTool } from '../../up/run-program.ts';
+import { withoutLauncher } from './launcher-frames.ts';
 import type { CodeFlags } from './new-model.ts';
 import { firstSiteConfig } from './node-config.ts';
 import type { CodeSource } from './source.ts';
-import { withoutLauncher } from './traceback.ts';
 
 const SHOWN_LINES = 20;
 

@@ -5,6 +5,7 @@ import { cut } from '../../../lib/base/index.ts';
 import { Pod } from '../../../lib/kube/index.ts';
 import { outputText } from '../../logs/line-text.ts';
 import { type LogRequest, readLines } from '../../logs/read-lines.ts';
+import { withoutLauncher } from './launcher-frames.ts';
 
 const MAX_PODS = 4;
 const READ_LINES = 200;
@@ -14,23 +15,6 @@ const TIMEOUT_MS = 10_000;
 
 const HEADER = 'Traceback (most recent call last):';
 const startsTraceback = (line: string): boolean => line.includes(HEADER);
-
-const LAUNCHER_FRAME = /^ {2}File "(<frozen runpy>|[^"]*\/(runpy|murmuration\/__main__)\.py)"/;
-const FOLDER_IN_POD = /(?<=^ {2}File ")[^"]*\/murmuration\/(code|python)\//;
-
-/** Makes a traceback look as if the user had run the script: without the frames that start it, and with paths within its folder. Pure. */
-export const withoutLauncher = (lines: readonly string[]): readonly string[] =>
-  lines.filter(launcherFilter()).map((line) => line.replace(FOLDER_IN_POD, ''));
-
-/** Is given the lines of one log in their order, and tells those that belong to no frame of the launcher. */
-export function launcherFilter(): (line: string) => boolean {
-  let isOfLauncher = false;
-  return (line) => {
-    // The lines of source below a frame are indented further.
-    if (!line.startsWith('    ')) isOfLauncher = LAUNCHER_FRAME.test(line);
-    return !isOfLauncher;
-  };
-}
 
 /** The last traceback in one of these logs, or else the end of the first that is not empty. Pure. */
 export function tracebackIn(logs: readonly (readonly string[])[]): readonly string[] {

@@ -1,4 +1,4 @@
-import { ModelError } from '../../data/index.ts';
+import { ModelError } from '../../data/errors.ts';
 import { mergeInto } from '../model/weight-layout.ts';
 import type { BlendTerms, MergeOutcome, Sender } from '../types.ts';
 import { ageAmongOwners, believableAge } from './believable-age.ts';

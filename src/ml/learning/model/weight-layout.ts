@@ -1,5 +1,5 @@
 import { allFinite, elementsOf } from '../../../lib/codec/index.ts';
-import { ModelError } from '../../data/index.ts';
+import { ModelError } from '../../data/errors.ts';
 import type { NamedTensor } from '../types.ts';
 
 type NamedShape = Pick<NamedTensor, 'name' | 'shape'>;

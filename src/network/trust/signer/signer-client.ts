@@ -1,4 +1,4 @@
-import { Client } from 'undici';
+import type { Client } from 'undici';
 import type { z } from 'zod';
 import { errorMessage } from '../../../lib/base/index.ts';
 import { type Vote, verifyVote } from '../votes/vote.ts';
@@ -45,18 +45,15 @@ export interface SignerClientOptions {
 export class SignerClient {
   readonly #socket: string;
   readonly #timeoutMs: number;
-  readonly #client: Client;
+  readonly #client: Promise<Client>;
 
   constructor({ socket, timeoutMs = 5_000 }: SignerClientOptions) {
     this.#socket = socket;
     this.#timeoutMs = timeoutMs;
-    this.#client = new Client('http://signer', {
-      socketPath: socket,
-      connect: { timeout: timeoutMs },
-      headersTimeout: timeoutMs,
-      bodyTimeout: timeoutMs,
-      maxResponseSize: MAX_REPLY_BYTES,
-    });
+    const limits = { connect: { timeout: timeoutMs }, headersTimeout: timeoutMs, bodyTimeout: timeoutMs };
+    this.#client = import('undici').then(
+      ({ Client }) => new Client('http://signer', { socketPath: socket, ...limits, maxResponseSize: MAX_REPLY_BYTES }),
+    );
   }
 
   /** The stake public key, and which record of its votes the signer has. Throws SignerRefusedError (NotReady) or SignerUnavailableError. */
@@ -92,7 +89,7 @@ export class SignerClient {
   }
 
   async close(): Promise<void> {
-    await this.#client.destroy();
+    await (await this.#client).destroy();
   }
 
   async #request<T>(
@@ -102,11 +99,12 @@ export class SignerClient {
     schema: z.ZodType<T>,
     signal: AbortSignal | undefined,
   ): Promise<T> {
+    const client = await this.#client;
     const deadline = AbortSignal.timeout(this.#timeoutMs);
     let status: number;
     let json: unknown;
     try {
-      const answer = await this.#client.request({
+      const answer = await client.request({
         method,
         path,
         signal: signal === undefined ? deadline : AbortSignal.any([signal, deadline]),

@@ -2,7 +2,7 @@
 import { hasCommonRounds, weighsByRows } from '../../../../api/index.ts';
 import { free } from '../../../../lib/base/index.ts';
 import { littleEndian } from '../../../../lib/codec/index.ts';
-import { ModelError } from '../../../data/index.ts';
+import { ModelError } from '../../../data/errors.ts';
 import type { Decoded } from '../../exchange/frame.ts';
 import { layoutOf, mergeInto } from '../../model/weight-layout.ts';
 import type { LearnerFacts, LearnerInit, MergeOutcome, Sender, Snapshot, Updated } from '../../types.ts';

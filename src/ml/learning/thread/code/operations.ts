@@ -1,4 +1,4 @@
-import { ModelError } from '../../../data/index.ts';
+import { ModelError } from '../../../data/errors.ts';
 import type { RunEnd } from '../../code-types.ts';
 import type { Snapshot } from '../../types.ts';
 import type { ExtensionFor } from '../core/feature.ts';

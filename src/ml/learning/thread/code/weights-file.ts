@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { littleEndian } from '../../../../lib/codec/index.ts';
 import { openStoredFile } from '../../../../lib/disk/index.ts';
-import { ModelError } from '../../../data/index.ts';
+import { ModelError } from '../../../data/errors.ts';
 
 const PART_BYTES = 256 * 1024;
 

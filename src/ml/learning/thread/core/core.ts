@@ -1,6 +1,7 @@
 import { hasCommonRounds, hasOwnProbe } from '../../../../api/index.ts';
 import { littleEndian } from '../../../../lib/codec/index.ts';
-import { ModelError, type PartitionSlot } from '../../../data/index.ts';
+import { ModelError } from '../../../data/errors.ts';
+import type { PartitionSlot } from '../../../data/index.ts';
 import { Participant } from '../../exchange/participant.ts';
 import { createStrategy, packingOf } from '../../exchange/strategies.ts';
 import type { Way } from '../../exchange/strategy.ts';
