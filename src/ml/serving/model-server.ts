@@ -5,6 +5,7 @@ import type { ProblemReport } from '../../network/overlay/index.ts';
 import { BadInputError } from '../data/index.ts';
 import { answerWith } from './answer-with.ts';
 import { errorAnswer, labelOf, statusAnswer } from './answers.ts';
+import { bytesOf } from './code/tensors.ts';
 import { refusalOf } from './pretrained/pretrained-answer.ts';
 import { checkSignable, isReceiptVerb, signsAlways } from './receipts/signable.ts';
 import { isCompletion } from './routing/conversation.ts';
@@ -166,15 +167,16 @@ export class ModelServer {
     return this.#models.isUnchecked(model) ? undefined : selection;
   }
 
-  async #admitted<T>({ body }: Call, answer: () => Promise<T>): Promise<T | undefined> {
-    if (this.#requests >= MAX_REQUESTS || this.#bodyBytes + body.length > MAX_BODY_BYTES) return undefined;
+  async #admitted<T>({ body, tensors }: Call, answer: () => Promise<T>): Promise<T | undefined> {
+    const bytes = body.length + bytesOf(tensors);
+    if (this.#requests >= MAX_REQUESTS || this.#bodyBytes + bytes > MAX_BODY_BYTES) return undefined;
     this.#requests += 1;
-    this.#bodyBytes += body.length;
+    this.#bodyBytes += bytes;
     try {
       return await answer();
     } finally {
       this.#requests -= 1;
-      this.#bodyBytes -= body.length;
+      this.#bodyBytes -= bytes;
     }
   }
 

@@ -115,6 +115,8 @@ export interface Call {
   readonly cid?: string | undefined;
   /** JSON that is not parsed yet; empty without a body. */
   readonly body: string;
+  /** For own code, instead of `body`. They are written as JSON only if the call is forwarded. */
+  readonly tensors?: readonly Tensor[] | undefined;
   readonly needsReceipt?: boolean | undefined;
   /** To repeat a signed answer. Neither clients nor peers can set it. Default: the current one. */
   readonly tokenization?: Tokenization | undefined;
@@ -131,6 +133,8 @@ export interface Answer extends Repeatable {
   readonly status: number;
   /** JSON. */
   readonly body: string;
+  /** The outputs, if the call had `tensors` and was answered here. `body` then has only the version. */
+  readonly tensors?: readonly Tensor[] | undefined;
   /** For a stream: its events, instead of `body`. */
   readonly events?: AsyncIterable<object> | Iterable<object> | undefined;
   /** CID of the version that answered, or `training`. */

@@ -26,7 +26,7 @@ const FORMS = 'The body must be {"instances": [...]} or {"inputs": ...}';
 const requestSchema = z.object({
   instances: z.custom<readonly unknown[]>(Array.isArray, 'instances must be a list').optional(),
   inputs: z.unknown().optional(),
-  /** From the Open Inference Protocol. */
+  /** From the Open Inference Protocol, through another validator. */
   tensors: encodedTensors.optional(),
 });
 
@@ -42,11 +42,16 @@ export interface CodeInputs {
 export async function codeAnswer(
   { version, compute }: CodeServable,
   name: string,
-  { verb, body, signal }: Call,
+  { verb, body, tensors: given, signal }: Call,
 ): Promise<Answer> {
   // Only the code knows what it takes and gives.
   if (verb === 'metadata')
     return versionedAnswer(version, { ...signatureOf(name, version, { inputs: {} }), code: true });
+  if (given !== undefined) {
+    checkNames(given.map((one) => one.name));
+    const tensors = await compute({ tensors: checked(given), isTyped: true }, signal);
+    return { ...versionedAnswer(version, {}), tensors };
+  }
   const { instances, inputs, tensors: typed } = requestIn(body);
   const tensors = typed ? decodeTensors(typed) : instances ? ofInstances(instances) : ofInputs(inputs);
   const outputs = await compute({ tensors: checked(tensors), isTyped: typed !== undefined }, signal);
@@ -73,10 +78,14 @@ const isNamed = (value: unknown): value is Readonly<Record<string, unknown>> => 
 
 function namesIn(named: object): readonly string[] {
   const names = Object.keys(named);
+  checkNames(names);
+  return names;
+}
+
+function checkNames(names: readonly string[]): void {
   if (names.length > MAX_INPUTS) throw new BadInputError(`A request may have ${MAX_INPUTS} inputs.`);
   if (names.some(({ length }) => length < 1 || length > 256))
     throw new BadInputError('The name of an input must have 1 to 256 characters.');
-  return names;
 }
 
 function ofInstances(instances: readonly unknown[]): readonly Tensor[] {

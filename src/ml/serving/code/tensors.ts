@@ -37,6 +37,8 @@ export interface Tensor extends TensorHead {
 
 export const rowsOf = ({ shape: [rows = 0] }: TensorHead): number => rows;
 const sizeOf = (shape: readonly number[]): number => shape.reduce((product, side) => product * side, 1);
+export const bytesOf = (tensors: readonly Tensor[] = []): number =>
+  tensors.reduce((sum, { bytes }) => sum + bytes.length, 0);
 
 export const badTensor = ({ name }: Pick<TensorHead, 'name'>, what: string): BadInputError =>
   new BadInputError(`The input "${name.slice(0, 80)}" ${what}.`);

@@ -2,7 +2,8 @@
 import { z } from 'zod';
 import { errorMessage } from '../../../lib/base/index.ts';
 import { BadInputError } from '../../data/index.ts';
-import { decodeTensors, encodedTensors, encodeTensors, type Tensor, valuesOf } from '../code/tensors.ts';
+import { decodeTensors, encodedTensors, type Tensor, valuesOf } from '../code/tensors.ts';
+import type { Answer, Call } from '../types.ts';
 import { inputSchema, tensorsIn, typedTensorsIn } from './tensors.ts';
 
 /** The name of the only output of a model without code. */
@@ -11,6 +12,7 @@ const MAX_INPUTS = 100_000;
 const MAX_OUTPUTS = 64;
 /** A string may lack its end, so that no text is searched twice. */
 const STRING_OR_NAN = /"[^"\\]*(?:\\.[^"\\]*)*"?|NaN/g;
+const UTF8 = new TextDecoder('utf-8', { fatal: true });
 
 const outputSchema = z.object({
   name: z.string().max(256),
@@ -28,13 +30,12 @@ const requestSchema = z.object({
   outputs: z.array(outputSchema).max(MAX_OUTPUTS).nullish(),
 });
 
-export interface Inference {
+/** `body` is that of `:predict`. */
+export interface Inference extends Pick<Call, 'body' | 'tensors'> {
   readonly id: string | undefined;
   /** The names of the outputs, or none for all. */
   readonly wanted: readonly string[];
   readonly isBinary: (output: string) => boolean;
-  /** For `:predict`. */
-  readonly body: string;
 }
 
 /**
@@ -58,17 +59,16 @@ export function inferenceIn(bytes: Buffer, jsonBytes: string | undefined, isForC
     wanted: [...new Set(outputs?.map(({ name }) => name))],
     isBinary: (output) =>
       outputs?.find(({ name }) => name === output)?.parameters?.binary_data ?? parameters?.binary_data_output ?? false,
-    body: JSON.stringify(
-      isForCode
-        ? { tensors: encodeTensors(typedTensorsIn(inputs, binary)) }
-        : { inputs: tensorsIn(inputs, binary), allow_unknown: parameters?.allow_unknown },
-    ),
+    body: isForCode
+      ? ''
+      : JSON.stringify({ inputs: tensorsIn(inputs, binary), allow_unknown: parameters?.allow_unknown }),
+    tensors: isForCode ? typedTensorsIn(inputs, binary) : undefined,
   };
 }
 
 function jsonIn(bytes: Buffer): unknown {
   try {
-    const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes);
+    const text = UTF8.decode(bytes);
     // Clients in Python write NaN, which JSON lacks.
     return JSON.parse(
       text.includes('NaN') ? text.replace(STRING_OR_NAN, (one) => (one === 'NaN' ? 'null' : one)) : text,
@@ -80,7 +80,7 @@ function jsonIn(bytes: Buffer): unknown {
 
 const predictedSchema = z.looseObject({
   outputs: z.array(z.array(z.number())).optional(),
-  /** From own code. */
+  /** From own code on another validator. */
   tensors: encodedTensors.optional(),
   model_version: z.string(),
   version: z.unknown(),
@@ -90,20 +90,21 @@ const predictedSchema = z.looseObject({
 export function responseOf(
   model: string,
   { id, wanted, isBinary }: Inference,
-  predicted: string,
+  predicted: Pick<Answer, 'body' | 'tensors'>,
 ): { readonly json: Buffer; readonly binary: readonly Uint8Array[] } {
   const {
     outputs: rows = [],
-    tensors,
+    tensors: encoded,
     model_version,
     version: _,
     ...more
-  } = predictedSchema.parse(JSON.parse(predicted));
+  } = predictedSchema.parse(JSON.parse(predicted.body));
+  const tensors = predicted.tensors ?? (encoded && decodeTensors(encoded));
   const data = rows.flat();
   const shape = [rows.length, rows[0]?.length ?? 0];
-  const all = tensors
-    ? decodeTensors(tensors)
-    : [{ name: OUTPUT, datatype: 'FP32', shape, bytes: Buffer.from(Float32Array.from(data).buffer) } as const];
+  const all = tensors ?? [
+    { name: OUTPUT, datatype: 'FP32', shape, bytes: Buffer.from(Float32Array.from(data).buffer) } as const,
+  ];
   const chosen =
     wanted.length === 0 ? all : wanted.map((name) => all.find((one) => one.name === name) ?? refuseOutput(name, all));
   const outputs = chosen.map((tensor) => {

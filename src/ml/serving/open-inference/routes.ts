@@ -6,6 +6,7 @@ import { errorAnswer } from '../answers.ts';
 import { checkApiKey } from '../api-key.ts';
 import { decompressed } from '../body-text.ts';
 import { admitOrigin } from '../browsers.ts';
+import { bytesOf } from '../code/tensors.ts';
 import { signsAlways } from '../receipts/signable.ts';
 import {
   asksForReceipt,
@@ -75,11 +76,11 @@ export function serveOpenInference(server: FastifyInstance, options: OpenInferen
   const infer = ofModel(async (model, request, reply) => {
     const inference = inferenceOf(model, request);
     if ('status' in inference) return send(reply, inference);
-    const asked = { ...callOf('predict', model, request, reply), body: inference.body };
+    const asked = { ...callOf('predict', model, request, reply), body: inference.body, tensors: inference.tensors };
     const call = inSiteTerms(model, asked, mappingChoiceOf(request));
     const given = 'status' in call ? call : await answer(model, call);
     if (given.status !== 200) return send(reply, given);
-    const response = orRefusal(() => responseOf(model.name, inference, given.body));
+    const response = orRefusal(() => responseOf(model.name, inference, given));
     if ('status' in response) return send(reply, response);
     const { json, binary } = response;
     setHeaders(reply, given, drain);
@@ -143,7 +144,8 @@ function inferenceOf(model: CharterModel, request: Request): Inference | Answer 
   const inference = orRefusal(() => inferenceIn(bytes, headers[JSON_BYTES_HEADER]?.toString(), isForCode));
   // That is the most which one validator can forward to another. Bytes grow by a third in base64.
   const limit = (isForCode ? 2 : 1) * routeOptions.bodyLimit;
-  if ('status' in inference || Buffer.byteLength(inference.body) <= limit) return inference;
+  if ('status' in inference) return inference;
+  if (Buffer.byteLength(inference.body) + (4 / 3) * bytesOf(inference.tensors) <= limit) return inference;
   return errorAnswer(413, `The inputs have more than ${limit} bytes as JSON. Split them into several requests.`);
 }
 

@@ -7,6 +7,7 @@ import { signedReceiptSchema } from '../../../network/audit/index.ts';
 import { cidText, uidText } from '../../../network/membership/index.ts';
 import { type Codec, declareProtocol, only, type StreamedProtocol } from '../../../network/protocol/index.ts';
 import { errorAnswer } from '../answers.ts';
+import { encodeTensors } from '../code/tensors.ts';
 import type { Answer, Call } from '../types.ts';
 import { VERBS } from '../verbs.ts';
 
@@ -92,9 +93,10 @@ export const STREAM_PROTOCOL: StreamedProtocol<ForwardedCall> = {
 };
 
 function encodeCall({ uid, call }: ForwardedCall): Uint8Array {
-  const { verb, version, cid, needsReceipt } = call;
+  const { verb, version, cid, needsReceipt, tensors } = call;
+  const text = tensors === undefined ? call.body : JSON.stringify({ tensors: encodeTensors(tensors) });
   // Decoding a text drops a byte order mark, and the receipt is for every byte.
-  const body = needsReceipt && call.body.startsWith('\uFEFF') ? Buffer.from(call.body) : call.body;
+  const body = needsReceipt && text.startsWith('\uFEFF') ? Buffer.from(text) : text;
   const fields = {
     ...(version === undefined ? {} : { version: version.slice(0, 128) }),
     ...(cid && { cid }),

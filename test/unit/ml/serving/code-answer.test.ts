@@ -3,14 +3,14 @@ import { expect, test } from 'vitest';
 import { BadInputError } from '../../../../src/ml/data/index.ts';
 import { codeAnswer } from '../../../../src/ml/serving/code/answer.ts';
 import { inferenceIn, responseOf } from '../../../../src/ml/serving/open-inference/messages.ts';
+import { PREDICT_PROTOCOL } from '../../../../src/ml/serving/routing/messages.ts';
+import type { Call } from '../../../../src/ml/serving/types.ts';
 
+const version = { cid: 'cid', age: 5, updates: 5 };
 /** Code that returns its inputs. */
-const echo = async (body: string): Promise<string> => {
-  const version = { cid: 'cid', age: 5, updates: 5 };
-  return (await codeAnswer({ version, compute: async ({ tensors }) => tensors }, 'mine', { verb: 'predict', body }))
-    .body;
-};
-const asked = async (request: unknown) => JSON.parse(await echo(JSON.stringify(request)));
+const echo = (call: Call) => codeAnswer({ version, compute: async ({ tensors }) => tensors }, 'mine', call);
+const asked = async (request: unknown) =>
+  JSON.parse((await echo({ verb: 'predict', body: JSON.stringify(request) })).body);
 
 test.each([
   [[[[1, 0.5]], [[null, 2]]]],
@@ -55,10 +55,19 @@ test('any JSON gets an answer or a refusal', async () => {
   );
 });
 
-async function inferred(request: object, binary: Uint8Array = Buffer.of()) {
+const forwarded = (call: Call): Call => {
+  const { encode, decode } = PREDICT_PROTOCOL.request;
+  return decode(encode({ uid: crypto.randomUUID(), call })).call;
+};
+
+async function inferred(request: object, binary: Uint8Array = Buffer.of(), passOn = (call: Call) => call) {
   const json = Buffer.from(JSON.stringify(request));
   const inference = inferenceIn(Buffer.concat([json, binary]), String(json.length), true);
-  const response = responseOf('mine', inference, await echo(inference.body));
+  const response = responseOf(
+    'mine',
+    inference,
+    await echo(passOn({ verb: 'predict', body: inference.body, tensors: inference.tensors })),
+  );
   return { outputs: JSON.parse(response.json.toString()).outputs, bytes: Buffer.concat(response.binary) };
 }
 
@@ -70,6 +79,8 @@ test('tensors of the Open Inference Protocol keep their types and bits, and a cl
   ];
   const outputs = [{ name: 'x' }, { name: 'ids', parameters: { binary_data: true } }];
   expect(await inferred({ inputs, outputs }, ids)).toEqual({ outputs: inputs.toReversed(), bytes: ids });
+  expect(await inferred({ inputs, outputs }, ids, forwarded)).toEqual({ outputs: inputs.toReversed(), bytes: ids });
+  await expect(inferred({ inputs: [{ ...inputs[1], name: '' }] })).rejects.toThrow('1 to 256 characters');
   await expect(inferred({ inputs, outputs: [{ name: 'y' }] }, ids)).rejects.toThrow('outputs are "ids", "x"');
   await expect(inferred({ inputs: [{ name: 'x', datatype: 'UINT8', shape: [1], data: [256] }] })).rejects.toThrow(
     'out of range',
