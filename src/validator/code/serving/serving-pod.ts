@@ -3,7 +3,15 @@ import { z } from 'zod';
 import { type Clock, untilAborted } from '../../../lib/base/index.ts';
 import { BadInputError } from '../../../ml/data/index.ts';
 import { InferenceUnavailableError } from '../../../ml/inference/index.ts';
-import { type CodeInputs, fitsShape, rowsOf, splitRows, type Tensor, tensorHead } from '../../../ml/serving/index.ts';
+import {
+  bytesOf,
+  type CodeInputs,
+  fitsShape,
+  rowsOf,
+  splitRows,
+  type Tensor,
+  tensorHead,
+} from '../../../ml/serving/index.ts';
 import { line } from '../messages.ts';
 
 /** A request without a task is answered after this time. */
@@ -13,6 +21,8 @@ const TASK_MS = 60_000;
 const GONE_MS = 10_000;
 /** A larger request runs alone. */
 const MAX_BATCH_ROWS = 64;
+/** A batch may exceed one of these, but not both. With large and slow rows, as of images on a CPU, more rows only cost memory and time. */
+const MAX_BATCH = { inputBytes: 1024 * 1024, expectedMs: 250 };
 /** A pod is replaced before its predecessor has ended, so there are two for a moment. */
 const MAX_PROCESSES = 4;
 
@@ -41,6 +51,7 @@ interface Request {
   readonly version: string;
   readonly inputs: CodeInputs;
   readonly rows: number;
+  readonly bytes: number;
   /** Requests with the same key can share a batch. One from a batch that has failed has none, and runs alone. */
   key: string | undefined;
   readonly signal: AbortSignal | undefined;
@@ -49,7 +60,9 @@ interface Request {
 
 interface Process {
   readonly versions: Set<string>;
-  open?: { readonly id: number; readonly work: Load | readonly Request[] } | undefined;
+  open?: { readonly id: number; readonly since: number; readonly work: Load | readonly Request[] } | undefined;
+  /** In its last batch. */
+  msPerRow?: number;
   /** Present while it waits for a task. */
   answer?: ((task: ServingTask | undefined) => void) | undefined;
   cancelTimeout?: () => void;
@@ -109,7 +122,15 @@ export class ServingPod {
       tensors.map(({ name, datatype, shape }) => [name, datatype, shape.slice(1)]),
     ]);
     const done = Promise.withResolvers<readonly Tensor[]>();
-    this.#queue.push({ version, inputs, rows: tensors[0] ? rowsOf(tensors[0]) : 0, key, signal, done });
+    this.#queue.push({
+      version,
+      inputs,
+      rows: tensors[0] ? rowsOf(tensors[0]) : 0,
+      bytes: bytesOf(tensors),
+      key,
+      signal,
+      done,
+    });
     this.#handOut();
     return done.promise;
   }
@@ -177,19 +198,19 @@ export class ServingPod {
   }
 
   #taskFor(process: Process): ServingTask | undefined {
-    const id = ++this.#tasks;
+    const [id, since] = [++this.#tasks, this.#options.clock.monotonic()];
     const load = this.#loads.shift();
     if (load !== undefined) {
       for (const version of process.versions) if (!this.#isNeeded(version)) process.versions.delete(version);
-      process.open = { id, work: load };
+      process.open = { id, since, work: load };
       const fields = { ...load.task.fields, id, do: 'load', version: load.version, keep: [...process.versions] };
       return { fields, body: load.task.body };
     }
     const batch = this.#takeBatch(process);
     const [first] = batch;
     if (first === undefined) return undefined;
-    process.open = { id, work: batch };
-    const rows = batch.reduce((sum, one) => sum + one.rows, 0);
+    process.open = { id, since, work: batch };
+    const rows = rowsIn(batch);
     this.#options.onBatch(rows);
     const parts = first.inputs.tensors.map((_, at) => batch.flatMap(({ inputs }) => inputs.tensors[at]?.bytes ?? []));
     const inputs = first.inputs.tensors.map(({ name, datatype, shape }, at) => ({
@@ -203,27 +224,32 @@ export class ServingPod {
   }
 
   /** The oldest request, and all that fit to it. No request waits for others: they gather while the last batch is computed. */
-  #takeBatch({ versions }: Process): readonly Request[] {
+  #takeBatch({ versions, msPerRow = 0 }: Process): readonly Request[] {
     const [batch, rest]: [Request[], Request[]] = [[], []];
-    let rows = 0;
+    let [rows, bytes] = [0, 0];
+    const hasRoomFor = (one: Request): boolean =>
+      rows + one.rows <= MAX_BATCH_ROWS &&
+      (bytes + one.bytes <= MAX_BATCH.inputBytes || (rows + one.rows) * msPerRow <= MAX_BATCH.expectedMs);
     for (const one of this.#queue) {
       const [first] = batch;
       const fits = first
-        ? one.key !== undefined && one.key === first.key && rows + one.rows <= MAX_BATCH_ROWS
+        ? one.key !== undefined && one.key === first.key && hasRoomFor(one)
         : versions.has(one.version);
       if (one.signal?.aborted) one.done.reject(new InferenceUnavailableError('The client has left.'));
       else (fits ? batch : rest).push(one);
-      if (batch.at(-1) === one) rows += one.rows;
+      if (batch.at(-1) === one) [rows, bytes] = [rows + one.rows, bytes + one.bytes];
     }
     this.#queue = rest;
     return batch;
   }
 
   #settle(process: Process, result: Result, body: Buffer): void {
-    const work = process.open?.id === result.id ? process.open?.work : undefined;
+    const { work, since = 0 } = (process.open?.id === result.id && process.open) || {};
     if (work === undefined) this.#putBack(process);
-    else if (!('task' in work)) this.#settleBatch(work, result, body);
-    else if (result.error !== undefined) work.done.reject(new Error(result.error));
+    else if (!('task' in work)) {
+      process.msPerRow = (this.#options.clock.monotonic() - since) / rowsIn(work);
+      this.#settleBatch(work, result, body);
+    } else if (result.error !== undefined) work.done.reject(new Error(result.error));
     else {
       for (const versions of [process.versions, this.#wanted]) versions.add(work.version);
       work.done.resolve();
@@ -259,6 +285,7 @@ export class ServingPod {
   }
 }
 
+const rowsIn = (batch: readonly Request[]): number => batch.reduce((sum, { rows }) => sum + rows, 0);
 const gone = (): Error => new InferenceUnavailableError('The serving pod of the code has gone.');
 
 function failureOf({ tensors }: CodeInputs, why: string): Error {
@@ -277,7 +304,7 @@ function outputsOf(
   batch: readonly Request[],
 ): readonly (readonly Tensor[])[] | string {
   const counts = batch.map(({ rows }) => rows);
-  const rows = counts.reduce((sum, count) => sum + count);
+  const rows = rowsIn(batch);
   let end = 0;
   const tensors = heads.map(({ bytes, ...head }) => {
     end += bytes;

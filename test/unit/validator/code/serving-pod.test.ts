@@ -13,7 +13,8 @@ async function busyPod() {
     timers.set(act, ms);
     return () => void timers.delete(act);
   };
-  const pod = new ServingPod({ clock: { after } as never, onChange: () => undefined, onBatch: () => undefined });
+  const clock = { after, now: 0, monotonic: () => clock.now };
+  const pod = new ServingPod({ clock: clock as never, onChange: () => undefined, onBatch: () => undefined });
   const ask = (rows: readonly unknown[], version = 'a', signal?: AbortSignal) =>
     pod
       .compute(version, { tensors: [tensorOfLists('x', rows)], isTyped: false }, signal)
@@ -31,7 +32,7 @@ async function busyPod() {
     task = await pod.next('one', { id, outputs: inputs, ...more }, Buffer.concat(task!.body));
     return fieldsOf(task);
   };
-  return { pod, ask, load, answer, first, timers };
+  return { pod, ask, load, answer, first, timers, clock };
 }
 
 test('requests that wait share a batch if their shapes fit, and each gets its own rows back', async () => {
@@ -51,6 +52,17 @@ test('a batch has at most 64 rows, and none of a client that has left', async ()
   void ask([1], 'a', left.signal);
   left.abort();
   expect([(await answer()).inputs[0].shape, (await answer()).inputs[0].shape]).toEqual([[64], [40]]);
+});
+
+test.each([
+  ['large and slow', 2 ** 16, 100, 4],
+  ['large and quick', 2 ** 16, 1, 8],
+  ['small and slow', 1, 100, 8],
+])('of eight %s rows of %i numbers and %i ms, a batch takes %i', async (_, numbers, ms, rows) => {
+  const { ask, answer, clock } = await busyPod();
+  for (let count = 0; count < 8; count++) void ask([Array(numbers).fill(1)]);
+  clock.now += ms;
+  expect((await answer()).inputs[0].shape[0]).toBe(rows);
 });
 
 test('after a batch has failed, each request runs alone', async () => {
