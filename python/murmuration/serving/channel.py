@@ -4,10 +4,14 @@ import faulthandler
 import http.client
 import json
 import os
+import re
+import socket
 import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
+
+import numpy as np
 
 from ..connection import Connection
 
@@ -19,6 +23,8 @@ _SILENCE_SECONDS = 45.0
 _HANG_SECONDS = 62
 _LENGTH_BYTES = 4
 _STANDARD_ERROR = 2
+_HEAD_BYTES = 1024
+_HEAD_OF_TASK = re.compile(rb"HTTP/1\.1 200 .*\n(?:.+\r\n)*?(?i:content-length): (\d+)\r\n(?:.+\r\n)*\r\n")
 
 
 def is_serving() -> bool:
@@ -45,8 +51,8 @@ class Task:
 class Channel:
     def __init__(self) -> None:
         self._connection = Connection()
-        self._client: http.client.HTTPConnection | None = None
-        self._headers: dict[str, str] = {}
+        self._socket: socket.socket | None = None
+        self._head = b""
         self._watched_at = 0.0
 
     def exchange(self, result: Mapping[str, Any], body: Sequence[memoryview]) -> Task:
@@ -67,16 +73,40 @@ class Channel:
     def _post(self, result: Mapping[str, Any], body: Sequence[memoryview]) -> memoryview | None:
         self._watch()
         text = json.dumps(result, separators=(",", ":")).encode()
-        data = b"".join([len(text).to_bytes(_LENGTH_BYTES, "little"), text, *body])
+        pieces: list[bytes | memoryview] = [len(text).to_bytes(_LENGTH_BYTES, "little"), text, *body]
+        length = _LENGTH_BYTES + len(text) + sum(piece.nbytes for piece in body)
         try:
-            if self._client is None:
-                self._client = self._connection.open(_SILENCE_SECONDS)
-                self._headers = {**self._connection.headers(), "Content-Type": "application/octet-stream"}
-            self._client.request("POST", self._connection.path(_route("next")), data, self._headers)
-            with self._client.getresponse() as response:
-                return self._connection.body_of(response)
+            if self._socket is None:
+                self._socket = self._open()
+            self._socket.sendall(b"".join([self._head, b"%d\r\n\r\n" % length, *pieces]))
+            return self._receive(self._socket)
         except BaseException:
-            if self._client is not None:
-                self._client.close()
-            self._client = None
+            if self._socket is not None:
+                self._socket.close()
+            self._socket = None
             raise
+
+    def _open(self) -> socket.socket:
+        headers = self._connection.headers()
+        client = self._connection.open(_SILENCE_SECONDS)
+        host = f"[{client.host}]" if ":" in client.host else client.host
+        headers |= {"Host": f"{host}:{client.port}", "Content-Type": "application/octet-stream"}
+        lines = "".join(f"{name}: {value}\r\n" for name, value in headers.items())
+        self._head = f"POST {self._connection.path(_route('next'))} HTTP/1.1\r\n{lines}Content-Length: ".encode()
+        opened: socket.socket = client.sock
+        return opened
+
+    def _receive(self, opened: socket.socket) -> memoryview | None:
+        """http.client takes as long for its headers as a small model for a batch. So it gets only unusual answers."""
+        head = _HEAD_OF_TASK.match(opened.recv(_HEAD_BYTES, socket.MSG_PEEK))
+        if head is None:
+            with http.client.HTTPResponse(opened) as response:
+                response.begin()
+                return self._connection.body_of(response)
+        rest = data = np.empty(head.end() + int(head[1]), np.uint8).data
+        while rest:
+            count = opened.recv_into(rest)
+            if count == 0:
+                raise ConnectionResetError("the connection ended within a task")
+            rest = rest[count:]
+        return data[head.end() :]
