@@ -39,6 +39,10 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     summary: 'Time of a round with 11 and 110 million weights, compared with Flower, NVFlare and Gloo',
     command: script('code-speed/sizes/main.ts'),
   },
+  'code-serving': {
+    summary: 'Requests a second and latency of a PyTorch script that is served, compared with KServe and LitServe',
+    command: script('code-serving/main.ts'),
+  },
   'code-size': {
     summary: 'Memory of validators that train all of BERT-base with a PyTorch loop',
     command: script('code-size/main.ts'),

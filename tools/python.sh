@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# python.sh [numpy|flower|oldest-flower|torch|trl|opacus|lightning|nvflare|ray|trackers|inference-clients]: installs a Python for the tests of python/
+# python.sh [numpy|flower|oldest-flower|torch|trl|opacus|lightning|nvflare|ray|trackers|inference-clients|model-servers]: installs a Python for the tests of python/
 # into the cache folder, once, and prints the path of its python3. All have NumPy. The
 # default, numpy, also has ruff and mypy.
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -29,12 +29,16 @@ case $kind in
     packages=(opacus==1.6.0)
     base=$("$TOOLS/python.sh" torch)
     ;;
+  model-servers)
+    packages=(kserve==0.21.0 litserve==0.2.19)
+    base=$("$TOOLS/python.sh" torch)
+    ;;
   lightning)
     packages=(pytest==9.2.0 transformers==5.27.1 lightning==2.6.6 loralib==0.1.2 peft==0.22.0 timm==1.0.32 torchao==0.18.0)
     # timm needs torchvision, whose wheel would bring CUDA too.
     from_conda='python=3.12 pip numpy==2.5.4 pytorch=2.13.0=cpu_generic* torchvision=*=cpu*'
     ;;
-  *) die "There is no Python \"$kind\". Choose numpy, flower, oldest-flower, torch, trl, opacus, lightning, nvflare, ray, trackers or inference-clients." ;;
+  *) die "There is no Python \"$kind\". Choose numpy, flower, oldest-flower, torch, trl, opacus, lightning, nvflare, ray, trackers, inference-clients or model-servers." ;;
 esac
 home=$CACHE/python-$kind-$(printf '%s' "${packages[*]}$from_conda$base" | "${sha256[@]}" | cut -c1-8)
 log=$CACHE/log/python-$kind.log

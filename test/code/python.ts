@@ -45,6 +45,9 @@ export const trackersPython = (): Promise<string> => installed('python.sh', 'tra
 /** The path of a Python with the clients of Triton and KServe. */
 export const inferenceClientsPython = (): Promise<string> => installed('python.sh', 'inference-clients');
 
+/** The path of a Python with PyTorch, and the servers of KServe and LitServe. */
+export const modelServersPython = (): Promise<string> => installed('python.sh', 'model-servers');
+
 /** The path of a Python with Keras and JAX. */
 export const kerasPython = (): Promise<string> => installed('python-runtimes.sh');
 
