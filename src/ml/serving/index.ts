@@ -3,9 +3,8 @@
 // Versions, bases, learners and neighbours are passed in. Other modules import only this file.
 export { checkApiKey, requireApiKeys } from './api-key.ts';
 export { admitOrigin, answerPreflights, namesOrigin } from './browsers.ts';
-export type { CodeInputs } from './code/answer.ts';
 export type { CodePods } from './code/code-weights.ts';
-export { bytesOf, fitsShape, rowsOf, splitRows, type Tensor, tensorHead } from './code/tensors.ts';
+export { bytesOf, type CodeInputs, fitsShape, rowsOf, splitRows, type Tensor, tensorHead } from './code/tensors.ts';
 export { Demand } from './demand.ts';
 export { Drain } from './drain.ts';
 export { ModelServer } from './model-server.ts';

@@ -6,8 +6,7 @@ import type { CharterModel } from '../../network/membership/index.ts';
 import type { Instance } from '../data/index.ts';
 import type { BaseInfo, PretrainedPredictor, Repeatable, TrainedWeights } from '../inference/index.ts';
 import type { Learner, ModelDescription } from '../learning/index.ts';
-import type { CodeInputs } from './code/answer.ts';
-import type { Tensor } from './code/tensors.ts';
+import type { CodeInputs, Tensor } from './code/tensors.ts';
 import type { Verb } from './verbs.ts';
 
 /** A certified version. */

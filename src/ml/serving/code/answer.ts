@@ -30,14 +30,6 @@ const requestSchema = z.object({
   tensors: encodedTensors.optional(),
 });
 
-/** What the function gets. */
-export interface CodeInputs {
-  /** In the order of their names. All have the same number of rows. */
-  readonly tensors: readonly Tensor[];
-  /** False if they come from JSON, whose numbers may be meant as integers. */
-  readonly isTyped: boolean;
-}
-
 /** @throws BadInputError, and what `predict` throws */
 export async function codeAnswer(
   { version, compute }: CodeServable,

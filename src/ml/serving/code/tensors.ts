@@ -35,6 +35,14 @@ export interface Tensor extends TensorHead {
   readonly bytes: Buffer;
 }
 
+/** What the function gets. */
+export interface CodeInputs {
+  /** In the order of their names. All have the same number of rows. */
+  readonly tensors: readonly Tensor[];
+  /** False if they come from JSON, whose numbers may be meant as integers. */
+  readonly isTyped: boolean;
+}
+
 export const rowsOf = ({ shape: [rows = 0] }: TensorHead): number => rows;
 const sizeOf = (shape: readonly number[]): number => shape.reduce((product, side) => product * side, 1);
 export const bytesOf = (tensors: readonly Tensor[] = []): number =>
