@@ -1,6 +1,8 @@
 /** Starts the servers, each on loopback. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LABELS } from '../../src/api/index.ts';
 import { Pod, Service } from '../../src/lib/kube/index.ts';
@@ -92,11 +94,14 @@ export async function startPeer(setting: PeerSetting, { network, python, threads
   const { script, request } = PEERS[peer];
   const port = await freePort();
   const words = [join(import.meta.dirname, 'peers', script), network, port, batch, waitMs, copies, mode].map(String);
-  const env = { PATH: process.env.PATH, PYTHONPATH: APP, PYTHONWARNINGS: 'ignore', ...envOf(threads) };
+  await using stack = new AsyncDisposableStack();
+  // A killed server leaves its sockets there.
+  const folder = await mkdtemp(join(tmpdir(), 'code-serving-'));
+  stack.defer(() => rm(folder, { recursive: true, force: true }));
+  const env = { PATH: process.env.PATH, TMPDIR: folder, PYTHONPATH: APP, PYTHONWARNINGS: 'ignore', ...envOf(threads) };
   const child = spawn(python, words, { env, stdio: ['ignore', 'ignore', 'inherit'] });
   await once(child, 'spawn');
   const processes = () => family(child.pid ?? Number.NaN);
-  await using stack = new AsyncDisposableStack();
   stack.defer(async () => {
     for (const { pid } of await processes()) process.kill(pid, 'SIGKILL');
   });
