@@ -34,6 +34,8 @@ const MAX_ALONE_FAILURES = 3;
 /** Limits for the requests that are being answered, including those that wait. */
 const MAX_REQUESTS = 2048;
 const MAX_BODY_BYTES = 32 * 1024 * 1024;
+/** Binary tensors are not parsed, so they take less memory than as much JSON. 64 images of 224 × 224 in FP32 have 37 MiB. */
+const TENSOR_BYTES_PER_BYTE = 4;
 
 const BUSY = 'This validator has too many requests. Try again later, or add validators.';
 const NEVER = new AbortController().signal;
@@ -168,7 +170,7 @@ export class ModelServer {
   }
 
   async #admitted<T>({ body, tensors }: Call, answer: () => Promise<T>): Promise<T | undefined> {
-    const bytes = body.length + bytesOf(tensors);
+    const bytes = body.length + bytesOf(tensors) / TENSOR_BYTES_PER_BYTE;
     if (this.#requests >= MAX_REQUESTS || this.#bodyBytes + bytes > MAX_BODY_BYTES) return undefined;
     this.#requests += 1;
     this.#bodyBytes += bytes;

@@ -295,11 +295,16 @@ describe('a validator that cannot answer', () => {
     expect(await stand.server.answerForwarded(stand.model.uid, { verb: 'status', body: '' })).toBeUndefined();
   });
 
-  it('holds a limited number of bytes', async () => {
+  const bytes = Buffer.alloc(4 * 1024 * 1024, ' ');
+  it.each([
+    ['JSON', 8, { body: bytes.toString() }],
+    ['binary tensors', 32, { body: '', tensors: [{ name: 'x', datatype: 'UINT8', shape: [1, bytes.length], bytes }] }],
+  ] as const)('holds a limited number of bytes of %s', async (_, count, call) => {
     const { stand, stopLearner } = setUp('latest', []);
     stopLearner();
-    const body = ' '.repeat(4 * 1024 * 1024);
-    for (let i = 0; i < 8; i++) void stand.ask({ body });
-    expect(await stand.ask()).toEqual({ status: 503, error: expect.stringContaining('too many requests') });
+    const held = Array.from({ length: count }, () => stand.ask(call));
+    const next = stand.ask();
+    expect(await Promise.race([...held, next.then(() => 'the next')])).toBe('the next');
+    expect(await next).toEqual({ status: 503, error: expect.stringContaining('too many requests') });
   });
 });

@@ -20,7 +20,7 @@ it('an agreement and a restored version fix the tensors', () => {
 });
 
 it('code that a command checks against an agreement is told its tensors, as on a validator', async () => {
-  const started = startOnce(localSpecOf({ tensors: { shapes: { agreed: [1] } } }), async ({ url, token }) => {
+  const started = startOnce(localSpecOf({}, { shapes: { agreed: [1] } }), async ({ url, token }) => {
     throw await (await fetch(`${url}/v1/tensors`, { headers: { authorization: `Bearer ${token}` } })).json();
   });
   await expect(started).rejects.toEqual({ names: ['agreed'], fixed: true });
