@@ -99,4 +99,4 @@ class ServingValidator:
 
 
 def _as_from_json(rows: Any) -> Any:
-    return rows if isinstance(rows[0], str | bytes) else np.asarray(rows, np.float32)
+    return rows if isinstance(rows[0], str | bytes) else np.asarray(rows, np.float64)

@@ -46,6 +46,23 @@ def test_whole_numbers_of_json_become_integers_only_if_the_code_needs_that(tmp_p
         assert "IndexError at served.py:6" in pod.predict("first", ids=[0.5], x=[1])
 
 
+def test_only_the_inputs_that_need_it_become_integers(tmp_path: Path) -> None:
+    picked = 'weights["w"][named["a"]] + weights["w"][named["b"]]'
+    with served(tmp_path, f'{picked} + np.divide(named["x"], 2, out=named["x"])') as pod:
+        assert pod.predict("first", a=[2], b=[0], x=[1])["outputs"].tolist() == [4.5]
+
+
+def test_many_inputs_become_integers_together(tmp_path: Path) -> None:
+    with served(tmp_path, 'sum(weights["w"][one] for one in named.values())') as pod:
+        assert pod.predict("first", **{f"id{at}": [1] for at in range(30)})["outputs"].tolist() == [60]
+
+
+def test_a_large_whole_number_is_not_rounded(tmp_path: Path) -> None:
+    with served(tmp_path, '{"same": single[0], "type": [str(single[0].dtype)]}') as pod:
+        large, small = (pod.predict("first", x=[[number, 0.5]]) for number in (123456789, 2**24))
+    assert (large["same"].tolist(), small["type"]) == ([[123456789, 0.5]], ["float32"])
+
+
 @pytest.mark.parametrize(
     ("result", "expected"),
     [

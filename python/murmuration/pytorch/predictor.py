@@ -1,5 +1,6 @@
 """Serves a PyTorch model, in evaluation mode and without gradients."""
 
+import math
 from collections.abc import Callable
 from typing import Any
 
@@ -18,7 +19,8 @@ def serve_if_asked(model: Any, predict: Callable[..., Any] | None) -> dict[str, 
     facts = check_predict(predict)
     if predict is not None and is_serving():
         end_of_building()
-        serve_requests(_Predictor(model, predict))
+        predictor = _Predictor(model, predict)
+        serve_requests(predictor, predictor.float_bits)
     return facts
 
 
@@ -28,6 +30,7 @@ class _Predictor:
         self._predict = predict
         first = next(one for one in tensors_of(model).values() if one.is_floating_point())
         self._device, self._dtype = first.device, first.dtype
+        self.float_bits = 1 - round(math.log2(torch.finfo(first.dtype).eps))
 
     def check(self, weights: Weights, own: list[str], frozen: str | None) -> None:
         if weights.keys().isdisjoint(tensors_of(self._model)):
@@ -48,7 +51,7 @@ class _Predictor:
             return call_with(self._predict, {name: self._tensor_of(one) for name, one in inputs.items()})
 
     def _tensor_of(self, given: Any) -> Any:
-        """Floats get the type of the model, since the clients of NumPy send float64 without meaning it."""
+        """Floats get the type of the model. They come as float64 only if that would round a whole number."""
         if not isinstance(given, np.ndarray):
             return given
-        return torch.from_numpy(given).to(self._device, self._dtype if given.dtype.kind == "f" else None)
+        return torch.from_numpy(given).to(self._device, self._dtype if given.dtype == np.float32 else None)

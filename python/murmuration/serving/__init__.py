@@ -3,16 +3,15 @@
 import os
 import signal
 import sys
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from typing import Any, NoReturn, Protocol
-
-import numpy as np
 
 from ..errors import CodeError, describe, log, log_error
 from ..merging import MARKS, as_pulled
 from ..tensors import Weights, decode
 from .batches import Batch, decode_inputs, encode_outputs
 from .channel import Channel, Task, is_serving
+from .number_types import NumberTypes
 
 __all__ = ["Batch", "Predictor", "call_with", "check_predict", "is_serving", "serve_requests"]
 
@@ -43,12 +42,15 @@ def call_with(predict: Callable[..., Any], inputs: Batch) -> Any:
     return predict(*inputs.values()) if len(inputs) == 1 else predict(**inputs)
 
 
-def serve_requests(predictor: Predictor) -> NoReturn:
-    """Answers the validator until the pod is deleted."""
+def serve_requests(predictor: Predictor, float_bits: int | None = None) -> NoReturn:
+    """Answers the validator until the pod is deleted.
+
+    `float_bits` is the precision to which the predictor rounds floats other than float64, if it does that.
+    """
     # As the first process of a container it has no default for this signal, and Lightning has its own handler.
     signal.signal(signal.SIGTERM, lambda *_: os._exit(0))
     log("The script serves requests from here on.")
-    channel, server = Channel(), _Server(predictor)
+    channel, server = Channel(), _Server(predictor, float_bits)
     result: dict[str, Any] = {}
     body: list[memoryview] = []
     while True:
@@ -63,12 +65,11 @@ def serve_requests(predictor: Predictor) -> NoReturn:
 
 
 class _Server:
-    def __init__(self, predictor: Predictor) -> None:
+    def __init__(self, predictor: Predictor, float_bits: int | None) -> None:
         self._predictor = predictor
         self._versions: dict[str, Weights] = {}
         self._present: str | None = None
-        self._integers: frozenset[str] = frozenset()
-        """The inputs that the code has taken only as integers."""
+        self._types = NumberTypes(predictor.predict, float_bits)
 
     def load(self, task: Task) -> tuple[dict[str, Any], list[memoryview]]:
         fields, stored = task.fields, decode(task.body)
@@ -92,36 +93,5 @@ class _Server:
             self._predictor.use(self._versions[version])
             self._present = version
         inputs = decode_inputs(task.fields["inputs"], task.body)
-        outputs = self._predictor.predict(inputs) if task.fields["typed"] else self._predict_untyped(inputs)
-        heads, body = encode_outputs(outputs)
+        heads, body = encode_outputs(self._types.predict(inputs, task.fields["typed"]))
         return {"outputs": heads}, body
-
-    def _predict_untyped(self, inputs: Batch) -> Any:
-        """JSON cannot tell 1 from 1.0. Numbers are floats, unless they are whole and the code refuses floats."""
-        try:
-            return self._predictor.predict(_with_integers(inputs, self._integers))
-        except Exception as error:
-            whole = frozenset(name for name, one in inputs.items() if _is_whole(one))
-            if whole <= self._integers:
-                raise
-            try:
-                outputs = self._predictor.predict(_with_integers(inputs, whole))
-            except Exception:
-                raise error from None
-            self._integers = whole
-            return outputs
-
-
-def _is_whole(tensor: Any) -> bool:
-    """Larger numbers have been rounded on their way as float32."""
-    is_float = isinstance(tensor, np.ndarray) and tensor.dtype.kind == "f"
-    return is_float and bool(((tensor == np.rint(tensor)) & (np.abs(tensor) < 2**24)).all())
-
-
-def _with_integers(inputs: Mapping[str, Any], names: frozenset[str]) -> Batch:
-    """The code gets copies, which it may change before it fails."""
-
-    def converted(name: str, one: Any) -> Any:
-        return one.astype(np.int64) if name in names and _is_whole(one) else one.copy()
-
-    return {name: converted(name, one) for name, one in inputs.items()}

@@ -92,3 +92,24 @@ def test_a_server_refuses_a_version_of_which_each_site_has_its_own_constants(val
     with ServingValidator(validator.folder, TORCH) as pod:
         assert "own value of of_site" in str(pod.load("one", weights, frozen=started.fields["frozen"], hasRows=False))
         assert pod.load("one", weights, frozen=started.fields["frozen"]) is None
+
+
+IDS = """
+import torch, murmuration
+model = torch.nn.Linear(1, 1).to(torch.DTYPE)
+predict = lambda id, amount: {"id": id.long(), "scaled": model(amount)}
+run = murmuration.join(model, torch.optim.SGD(model.parameters(), 0.1), evaluate=lambda: 1.0, predict=predict)
+"""
+
+
+@pytest.mark.parametrize("typed", [False, True])
+@pytest.mark.parametrize(("dtype", "number"), [("float32", 123456789.0), ("bfloat16", 1001.0)])
+def test_a_whole_number_is_rounded_only_for_a_layer_that_needs_that(
+    validator: ScriptedValidator, dtype: str, number: float, typed: bool
+) -> None:
+    pytest.importorskip("torch")
+    weights = {"weight": np.array([[2]], np.float32), "bias": np.zeros(1, np.float32)}
+    with ServingValidator(validator.folder, IDS.replace("DTYPE", dtype)) as pod:
+        assert pod.load("one", weights) is None
+        outputs = pod.predict("one", typed, id=np.array([number]), amount=np.array([[number]]))
+    assert (outputs["id"].item(), outputs["scaled"].item()) == (number, pytest.approx(2 * number, rel=0.01))

@@ -47,6 +47,7 @@ export async function logs(flags: LogsFlags, io: Io): Promise<void> {
     const logs = [...validators, ...(previous === true ? [] : await findTraining())];
     if (logs.length === 0) {
       const none = await whyNoTrainingLog(connection, training, io.signal);
+      if (training.areServing) throw failed(none, `See why: murmur status ${where}`);
       if (flags.follow !== true) return printKept(connection, { training, none }, flags, io);
       io.note(`${none} Waiting for a training pod.`);
     }
@@ -99,7 +100,9 @@ async function printKept(
   if (kept.length === 0) {
     const container = flags.container === 'code' ? ['--container code'] : [];
     const follow = ['murmur logs', ...flags.names, ...container, '--follow', connection.where].join(' ');
-    throw failed([none, ...refusals].join('\n'), `To see the output of the next run, start this before it: ${follow}`);
+    const why =
+      refusals.length > 0 ? refusals : ['The validators have no output of the code. It may have printed nothing.'];
+    throw failed([none, ...why].join('\n'), `To see the output of the next run, start this before it: ${follow}`);
   }
   if (flags.since !== undefined)
     throw usageError('The log that validators keep of a finished run has no times.', 'Use --tail instead of --since.');

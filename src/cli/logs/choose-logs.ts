@@ -10,7 +10,7 @@ import { Forbidden, NotFound } from '../../lib/kube/index.ts';
 import { chooseNodes } from '../fleet/choose-nodes.ts';
 import type { Log, TrainingChoice } from './training-logs.ts';
 
-export type LogContainer = 'validator' | 'signer' | 'vllm' | 'code';
+export type LogContainer = 'validator' | 'signer' | 'vllm' | 'code' | 'serving';
 
 interface ChosenLogs {
   readonly validators: readonly Log[];
@@ -24,7 +24,7 @@ const MAX_VALIDATORS = 64;
 
 /**
  * A name is a validator, a fleet, or else a Model. A Model with code stands for its training pods, and any other for the validators and
- * servers that work for it. With the container `code`, validators stand for their training pods.
+ * servers that work for it. With the container `code`, validators stand for their training pods, and with `serving`, all names stand for serving pods.
  * Without names, the training pods come with the validators.
  * @throws CommandError
  */
@@ -33,6 +33,10 @@ export async function chooseLogs(
   { names, container }: { readonly names: readonly string[]; readonly container: LogContainer },
   signal: AbortSignal,
 ): Promise<ChosenLogs> {
+  if (container === 'serving') {
+    const { training } = await chooseLogs(connection, { names, container: 'code' }, signal);
+    return { validators: [], training: { ...training, areServing: true } };
+  }
   const { client, namespace } = connection;
   const { items } = await client.list(listedKinds.nodes, { namespace, signal });
   const isOfNodes = (name: string): boolean =>
@@ -84,9 +88,11 @@ function nodesOfModel(
 /** Says why the chosen Models have no training pod, and so no output. */
 export async function whyNoTrainingLog(
   connection: Connection,
-  { models }: TrainingChoice,
+  { models, areServing }: TrainingChoice,
   signal: AbortSignal,
 ): Promise<string> {
+  if (areServing)
+    return 'There are no such serving pods. They run beside validators that are awake, for code that has given predict.';
   const chosen = (await listModels(connection, signal)).filter(({ metadata }) => models.includes(metadata.name));
   const reasons = chosen.flatMap((model) => {
     const { name } = model.metadata;

@@ -7,7 +7,6 @@ import type { Io } from '../io.ts';
 import { followLog, type Position } from './follow-log.ts';
 import type { LogRequest } from './read-lines.ts';
 
-const SELECTOR = { labels: { 'app.kubernetes.io/name': 'murmuration-training' } };
 const CONTAINER = 'code';
 /** How often new pods are looked for. */
 const POLL_MS = 1000;
@@ -23,6 +22,8 @@ export interface Log {
 export interface TrainingChoice {
   readonly models: readonly string[];
   readonly validators: readonly string[];
+  /** Selects their serving pods instead. */
+  readonly areServing?: boolean;
 }
 
 export const keyOf = ({ request }: Log): string => `${request.pod}/${request.container}`;
@@ -30,14 +31,16 @@ export const keyOf = ({ request }: Log): string => `${request.pod}/${request.con
 /** The logs of the chosen pods, named `model/validator`. Until the code starts, that of the init container says why. */
 export async function trainingLogs(
   { client, namespace }: Connection,
-  { models, validators }: TrainingChoice,
+  { models, validators, areServing }: TrainingChoice,
   signal: AbortSignal,
 ): Promise<readonly Log[]> {
   if (models.length + validators.length === 0) return [];
-  const { items } = await client.list(Pod, { namespace, selector: SELECTOR, signal });
+  const selector = { labels: { 'app.kubernetes.io/name': `murmuration-${areServing ? 'serving' : 'training'}` } };
+  const { items } = await client.list(Pod, { namespace, selector, signal });
+  const ofValidator = areServing ? LABELS.servingFor : LABELS.trainingFor;
   return items
     .flatMap(({ metadata: { name: pod, labels = {} }, status }): Log[] => {
-      const { [LABELS.trainingModel]: model = '', [LABELS.trainingFor]: validator = '' } = labels;
+      const { [LABELS.trainingModel]: model = '', [ofValidator]: validator = '' } = labels;
       if (!models.includes(model) && !validators.includes(validator)) return [];
       const preparing = status?.initContainerStatuses?.find(
         ({ state, started }) => state?.terminated?.exitCode !== 0 && (started !== true || status.phase === 'Pending'),

@@ -41,7 +41,7 @@ export function addLogs(program: Command, io: Io): void {
     )
     .addOption(
       new Option('-c, --container <name>', 'container to read')
-        .choices(['validator', 'signer', 'vllm', 'code'])
+        .choices(['validator', 'signer', 'vllm', 'code', 'serving'])
         .default('validator'),
     )
     .option('--raw', 'the original JSON lines, without names');
@@ -49,6 +49,7 @@ export function addLogs(program: Command, io: Io): void {
     ['murmur logs -f', 'all validators, with new lines as they come'],
     ['murmur logs flock-0 flock-2 --since 15m', 'two validators, the last 15 minutes'],
     ['murmur logs my-app -f', 'what the code of the Model my-app prints'],
+    ['murmur logs my-app -c serving', 'what it prints in its serving pods'],
   ]).action(async (names, flags) => (await import('../commands/logs.ts')).logs({ ...flags, names }, io));
 }
 

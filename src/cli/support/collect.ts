@@ -1,6 +1,6 @@
 /** Collects diagnostics of a fleet. It never reads Secrets or ConfigMaps. */
 
-import { findCondition, isTrue, KINDS, NODE_CONDITIONS, PORTS, type ValidatorNode } from '../../api/index.ts';
+import { findCondition, isServer, isTrue, KINDS, NODE_CONDITIONS, PORTS, type ValidatorNode } from '../../api/index.ts';
 import type { Connection } from '../../client/cluster/connection.ts';
 import { clientKind, listedKinds } from '../../client/cluster/list.ts';
 import { isStopped } from '../../client/cluster/stopped.ts';
@@ -108,7 +108,7 @@ export async function collect(connection: Connection, lines: number, io: Io): Pr
     } = node;
     if (isStopped(node)) return void missing.push(`${name} has no pod: ${findCondition(node, 'PodReady')?.message}`);
     const pod = status?.podName ?? name;
-    await Promise.all([logOf(namespace, pod, 'validator'), logOf(namespace, pod, 'signer')]);
+    await Promise.all([logOf(namespace, pod, 'validator'), isServer(node) || logOf(namespace, pod, 'signer')]);
     if (spec.vllm !== undefined) missing.push(`the log of vLLM in ${pod}, which can quote prompts`);
     await add(`validators/${name}.status.json`, async () => json(JSON.parse(await ask(pod, '/status'))));
     await add(`validators/${name}.metrics.txt`, async () => redactText(await ask(pod, '/metrics')));

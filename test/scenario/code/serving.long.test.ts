@@ -66,8 +66,10 @@ test('a script with predict answers when train ends, through the command and the
 test('rows that the code refuses fail only their own request, and its error text stays in its log', async () => {
   const answers = await Promise.all([1, 2, -1, 3, 4, 5, 6, 7].map((row) => ask([row])));
   expect(answers.map(({ status }) => status)).toEqual([200, 200, 400, 200, 200, 200, 200, 200]);
-  expect(answers[2]!.error).toMatch(/inputs FP32 \[1\]: ValueError at train.py:\d+/);
+  expect(answers[2]!.error).toMatch(/inputs numbers \[1\]: ValueError at train.py:\d+/);
   expect(answers[2]!.error).not.toContain('private');
+  const advice = answers[2]!.error.split('Read it with: murmur ')[1].split(' ');
+  expect((await home.done(...advice)).out).toContain('ValueError: a private remark');
 });
 
 test('no request fails while worse code is held back, better code takes over, and that is rolled back', async () => {
@@ -91,6 +93,7 @@ test('no request fails while worse code is held back, better code takes over, an
 
   expect(await underLoad(() => home.done('rollback', 'mine'))).toEqual(['3 0.0625', '1 0.25']);
   expect((await ask([4])).predictions).toEqual([{ mark: 1, scaled: 1, unit: '$(m)' }]);
+  expect((await ask([4], '@15')).error).toContain('roll back to it, or promote it');
   await home.done('promote', 'mine');
 });
 

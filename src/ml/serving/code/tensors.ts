@@ -136,7 +136,7 @@ export function nested(flat: readonly unknown[], [length = 0, ...inner]: readonl
   return Array.from({ length }, (_, at) => nested(flat.slice(at * size, (at + 1) * size), inner));
 }
 
-/** The tensor of nested lists. JSON has one type of number, so all become float32. @throws BadInputError */
+/** The tensor of nested lists. JSON has one type of number, which is float64. The code chooses theirs. @throws BadInputError */
 export function tensorOfLists(name: string, lists: readonly unknown[]): Tensor {
   const shape: number[] = [];
   for (let first: unknown = lists; Array.isArray(first) && shape.length < MAX_DIMENSIONS; first = first[0])
@@ -152,7 +152,20 @@ export function tensorOfLists(name: string, lists: readonly unknown[]): Tensor {
   const first = values.find((value) => value !== null) ?? 0;
   const isFlags = typeof first === 'boolean' && values.every((value) => typeof value === 'boolean');
   const isNumbers = typeof first === 'number' || typeof first === 'boolean';
-  return packed({ name, shape, datatype: isFlags ? 'BOOL' : isNumbers ? 'FP32' : 'BYTES' }, values);
+  const tensor = packed({ name, shape, datatype: isFlags ? 'BOOL' : isNumbers ? 'FP64' : 'BYTES' }, values);
+  if (isNumbers) for (const value of values) checkNumber(tensor, Math.abs(Number(value)));
+  return tensor;
+}
+
+function checkNumber(head: TensorHead, size: number): void {
+  if (Math.fround(size) === Number.POSITIVE_INFINITY)
+    throw badTensor(head, 'has a number that is out of range for FP32');
+  // It may be an id or a time of 64 bits, which reading the JSON has rounded.
+  if (size > Number.MAX_SAFE_INTEGER && size <= 2 ** 64)
+    throw badTensor(
+      head,
+      'has a number between 2^53 and 2^64, which JSON may have rounded. Send it as a text, or as a binary tensor',
+    );
 }
 
 /** Typed tensors within a JSON body, which is how validators pass them on. */

@@ -72,7 +72,7 @@ export function buildPredictors({ charter, roster, metrics, events, tasks, store
       // The operator starts the pods of the version that is to answer a moment after the validators have chosen it.
       const isExpected = model.code?.predictors?.some((one) => one.id === id && one.isRunning);
       if (!isExpected && stored.served(model)?.cid.toString() !== version.cid)
-        throw new Error('other code has trained it, and that runs only once you roll back to it');
+        throw new Error('other code has trained it, and that runs only once you roll back to it, or promote it');
       const frozen = isRecord(manifest.description.code) ? manifest.description.code.frozen : undefined;
       const fields = { frozen, hasRows: roster.trainersOf(uid).self() !== undefined };
       await pod.load(version.cid, { fields, body: safetensorsParts(tensors) }, signal).catch((error: unknown) => {

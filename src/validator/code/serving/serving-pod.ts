@@ -288,13 +288,14 @@ export class ServingPod {
 const rowsIn = (batch: readonly Request[]): number => batch.reduce((sum, { rows }) => sum + rows, 0);
 const gone = (): Error => new InferenceUnavailableError('The serving pod of the code has gone.');
 
-function failureOf({ tensors }: CodeInputs, why: string): Error {
+function failureOf({ tensors, isTyped }: CodeInputs, why: string): Error {
+  const typeOf = (datatype: string): string => (datatype === 'FP64' && !isTyped ? 'numbers' : datatype);
   const shown = tensors
     .slice(0, 4)
-    .map(({ name, datatype, shape }) => `${name.slice(0, 80)} ${datatype} [${shape.join(', ')}]`);
-  return new BadInputError(
-    `The function predict has failed for ${shown.join(', ')}${tensors.length > 4 ? ' and more' : ''}: ${why}`,
-  );
+    .map(({ name, datatype, shape }) => `${name.slice(0, 80)} ${typeOf(datatype)} [${shape.join(', ')}]`);
+  const named = tensors.length > 1 ? `${tensors.length > 4 ? ' and more' : ''}, which it got as keyword arguments` : '';
+  const where = why.includes('log of the code') ? ' Read it with: murmur logs --container serving' : '';
+  return new BadInputError(`The function predict has failed for ${shown.join(', ')}${named}: ${why}${where}`);
 }
 
 /** For each output, the parts of the requests; or what is wrong with them. */

@@ -16,6 +16,7 @@ test.each([
   [[[[1, 0.5]], [[null, 2]]]],
   [['ä', '', { b64: '/w==' }]],
   [[true, false]],
+  [[123_456_789, Number.MAX_SAFE_INTEGER, 0.1]],
   [
     [
       { age: 50, ids: [1, 2], sex: 'f' },
@@ -37,6 +38,7 @@ test.each([
   [{ instances: [1, 'a'] }, 'numbers and other values'],
   [{ instances: ['a', null] }, 'and other values'],
   [{ instances: [1e39] }, 'out of range for FP32'],
+  [{ instances: [-(2 ** 53)] }, 'which JSON may have rounded'],
   [{ instances: [[]] }, 'is empty'],
   [{ instances: [{ a: 1 }, { b: 1 }] }, 'Instance 1 has other names'],
   [{ inputs: { a: [1], b: [1, 2] } }, 'has 2 rows'],
