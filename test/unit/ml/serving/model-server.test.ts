@@ -298,7 +298,11 @@ describe('a validator that cannot answer', () => {
   const bytes = Buffer.alloc(4 * 1024 * 1024, ' ');
   it.each([
     ['JSON', 8, { body: bytes.toString() }],
-    ['binary tensors', 32, { body: '', tensors: [{ name: 'x', datatype: 'UINT8', shape: [1, bytes.length], bytes }] }],
+    [
+      'binary tensors',
+      32,
+      { body: '', tensors: [{ name: 'x', datatype: 'UINT8', shape: [1, bytes.length] as number[], bytes }] },
+    ],
   ] as const)('holds a limited number of bytes of %s', async (_, count, call) => {
     const { stand, stopLearner } = setUp('latest', []);
     stopLearner();
