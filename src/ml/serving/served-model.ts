@@ -210,7 +210,12 @@ export class ServedModel {
     const isStored = (cid: string): boolean => store.list(model.uid).some((one) => one.cid === cid);
     if (policy.kind === 'best' && model.rollback !== undefined)
       this.#served.withdraw((version) => store.isWithdrawn?.(model.uid, version) === true);
+    const before = this.#served.next?.cid;
     this.#served.follow(policy.kind, store.served(model), isStored);
+    const next = this.#served.next?.cid;
+    // A request for it may have failed only since its code did not run, which now starts.
+    if (this.#weights.loadInPod !== undefined && next !== before)
+      this.#versions.drop((cid) => cid === next && this.#versions.failure(cid) !== undefined);
     if (policy.kind === 'best') this.#served.withdraw((version) => store.isOutdated?.(model, version) === true);
     const pin = policy.kind === 'pinned' ? policy.cid : undefined;
     const base = pin === undefined ? undefined : this.#weights.named?.({ cid: pin });
