@@ -55,8 +55,8 @@ test('a batch has at most 64 rows, and none of a client that has left', async ()
 });
 
 test.each([
-  ['large and slow', 2 ** 16, 100, 4],
-  ['large and quick', 2 ** 16, 1, 8],
+  ['large and slow', 2 ** 15, 100, 4],
+  ['large and quick', 2 ** 15, 1, 8],
   ['small and slow', 1, 100, 8],
 ])('of eight %s rows of %i numbers and %i ms, a batch takes %i', async (_, numbers, ms, rows) => {
   const { ask, answer, clock } = await busyPod();
@@ -72,12 +72,12 @@ test('after a batch has failed, each request runs alone', async () => {
   await answer({ error: 'ValueError' });
   await answer();
   void answer({ error: 'ValueError' });
-  expect(await Promise.all(answers)).toEqual([[1], expect.stringContaining('failed for x FP32 [1]: ValueError')]);
+  expect(await Promise.all(answers)).toEqual([[1], expect.stringContaining('failed for x numbers [1]: ValueError')]);
 });
 
 test.each([
-  [{ name: 'y', datatype: 'FP16', shape: [2], bytes: 4 }, 'one entry for each row'],
-  [{ name: 'y', datatype: 'FP64', shape: [1], bytes: 4 }, 'do not fit their shapes'],
+  [{ name: 'y', datatype: 'FP32', shape: [2], bytes: 8 }, 'one entry for each row'],
+  [{ name: 'y', datatype: 'FP32', shape: [1], bytes: 8 }, 'do not fit their shapes'],
   [{ name: 'y', datatype: 'FP32', shape: [1, 2 ** 40, 0], bytes: 0 }, 'do not fit their shapes'],
 ])('an output such as %j reaches no client', async (output, words) => {
   const { answer, first } = await busyPod();
