@@ -34,7 +34,7 @@ it('each route of each server is classified', async () => {
   // Without a charter, it loads no Model and dials nobody.
   await using flock = await Flock.make();
   await flock.start(await flock.hatch('alone'));
-  await createCodeServer({} as never).ready();
+  await createCodeServer({ predictorOf: () => undefined } as never).ready();
   await (await serveHttp({} as never, { metrics: '0', health: '0' })).close();
   await (await serveLocalPage({ port: 0 } as never)).close();
   await sharedPage({} as never).ready();
