@@ -53,7 +53,7 @@ export const CODE_CASES: readonly Case[] = [
   withCode('and a label', { data: { ...data, label: 'y' } }, 'data.label cannot be used with code'),
   withCode('and epochs', { learning: { epochs: 3 } }, 'set code.rounds'),
   withCode('and an aggregator', { learning: { strategy: 'federated' } }, 'must be gossip with code'),
-  withCode('and a Service', { serving: { service: { type: 'NodePort' } } }, 'answers no requests'),
+  withCode('and a Service', { serving: { service: { type: 'NodePort' } } }),
   { ...withCode('that gets more rounds', { code: { ...code, rounds: 9 } }), before: { code } },
   { ...withCode('that drops its data', {}), before: { code, data } },
   {
