@@ -54,16 +54,18 @@ const CODE: Readonly<Record<string, Sample>> = {
   'ValidatorNode.runtimes.0.queue': { ...name, alongside: withRuntime },
   'ValidatorNode.runtimes.0.allowCode': { valid: [true], alongside: withRuntime },
   'ValidatorNode.runtimes.0.resources.gpu.count': { valid: [2], alongside: withRuntime },
+  'ValidatorNode.runtimes.0.serving.resources.gpu.count': { valid: [2], alongside: withRuntime },
 };
 
-/** The resources and the pod template of a runtime take the values of the validator's. */
+/** The resources and the pod template of a runtime, also those for serving, take the values of the validator's. */
 export function withCodeSamples(samples: Readonly<Record<string, Sample>>): Readonly<Record<string, Sample>> {
   const shared = Object.entries(samples)
     .filter(([path]) => /^ValidatorNode\.(resources|podTemplate)\./.test(path))
-    .map(([path, sample]) => {
-      const beside = Object.entries(sample.alongside ?? {}).map(([field, value]) => [`runtimes.0.${field}`, value]);
+    .flatMap((entry) => ['runtimes.0', 'runtimes.0.serving'].map((place) => [place, ...entry] as const))
+    .map(([place, path, sample]) => {
+      const beside = Object.entries(sample.alongside ?? {}).map(([field, value]) => [`${place}.${field}`, value]);
       const alongside = { ...withRuntime, ...Object.fromEntries(beside) };
-      return [path.replace('.', '.runtimes.0.'), { ...sample, alongside }];
+      return [path.replace('.', `.${place}.`), { ...sample, alongside }];
     });
   return { ...samples, ...Object.fromEntries(shared), ...CODE };
 }

@@ -31,7 +31,7 @@ describe('completion', () => {
     expect(words('')).not.toContain('__complete');
     expect(words('upgrade', 'p')).toEqual(['pause']);
     expect(words('-n', 'vision', 'logs', 'flock-0', '--con')).toEqual(['--container', '--context']);
-    expect(words('logs', '-c', '')).toEqual(['validator', 'signer', 'vllm', 'code']);
+    expect(words('logs', '-c', '')).toEqual(['validator', 'signer', 'vllm', 'code', 'serving']);
     expect(words('status', '--output', '=')).toEqual(['json']);
     expect(words('completion', '')).toEqual(['bash', 'zsh', 'fish']);
   });
