@@ -232,7 +232,12 @@ test('no route answers with a marker, and strangers get only those that are for 
     'src/validator/http/server.ts': ofModels(PORTS.http, () => [undefined]),
     'src/validator/http/block-gateway.ts': ofModels(PORTS.blocks, (model) => [undefined, uploadOf(model)]),
     'src/validator/code/server.ts': [
-      { name: 'the port of code', address: at(firstIn('default'), PORTS.code), stranger: STRANGER },
+      {
+        name: 'the port of code',
+        address: at(firstIn('default'), PORTS.code),
+        stranger: STRANGER,
+        parameters: { id: '0123456789ab' },
+      },
     ],
     'src/network/trust/signer/signer-server.ts': [{ name: 'a signer', address: () => ({ socketPath }) }],
     'src/operator/http.ts': [
