@@ -63,6 +63,21 @@ def test_a_large_whole_number_is_not_rounded(tmp_path: Path) -> None:
     assert (large["same"].tolist(), small["type"]) == ([[123456789, 0.5]], ["float32"])
 
 
+def test_an_id_stays_exact_among_many_amounts_that_must_be_rounded(tmp_path: Path) -> None:
+    amounts = 'sum(one.astype(np.float32, casting="no") for name, one in named.items() if name != "id")'
+    with served(tmp_path, f'{{"id": named["id"], "sum": {amounts}}}') as pod:
+        small = {f"x{at}": [0] for at in range(30)}
+        for _ in range(2):
+            answer = pod.predict("first", **small, a=[2**25], b=[2**25], id=[123456789])
+            assert (answer["id"].tolist(), answer["sum"].tolist()) == ([123456789], [2**26])
+
+
+def test_an_id_stays_exact_after_a_request_that_needed_it_rounded(tmp_path: Path) -> None:
+    with served(tmp_path, 'named["id"].astype(np.float32, casting="no") if named["odd"][0] else named["id"]') as pod:
+        pod.predict("first", id=[123456789], odd=[1])
+        assert pod.predict("first", id=[123456789], odd=[0])["outputs"].tolist() == [123456789]
+
+
 @pytest.mark.parametrize(
     ("result", "expected"),
     [

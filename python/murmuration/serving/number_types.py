@@ -3,6 +3,7 @@
 import itertools
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from typing import Any
 
 import numpy as np
@@ -17,7 +18,7 @@ Choice = Mapping[str, type]
 
 
 class NumberTypes:
-    """Changes the types of as few inputs as it can, so an answer does not depend on earlier requests."""
+    """Changes the types of as few inputs as it can. It rounds one only if the function fails on its exact numbers."""
 
     def __init__(self, predict: Callable[[Batch], Any], float_bits: int | None) -> None:
         self._predict = predict
@@ -36,20 +37,26 @@ class NumberTypes:
                 given[name] = inputs[name].astype(choice.get(name, found[0]), copy=bool(others))
             return self._predict(given)
 
-        known = {name: one for name, one in self._last.items() if one in others.get(name, ())}
+        known: Choice = {name: one for name, one in self._last.items() if one in others.get(name, ())}
         try:
-            return attempt(known)
+            outputs = attempt(known)
         except Exception:
             for choice in _choices(others):
                 if choice == known:
                     continue
-                try:
+                with suppress(Exception):
                     outputs = attempt(choice)
-                except Exception:
-                    continue
-                self._last = choice
-                return outputs
-            raise
+                    self._last = known = choice
+                    break
+            else:
+                raise
+        # A remembered choice, or one for all inputs, may round an id that the function would take as it is.
+        for rounded in [name for name, kind in known.items() if kind is np.float32]:
+            exact = {name: kind for name, kind in known.items() if name != rounded}
+            with suppress(Exception):
+                outputs = attempt(exact)
+                self._last = known = exact
+        return outputs
 
     def _types_of(self, one: Any, is_typed: bool) -> list[type]:
         """The best one comes first. It is empty for an input that is passed as it is."""
