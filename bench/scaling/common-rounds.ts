@@ -36,7 +36,7 @@ export function commonLoopOf(options: CommonRoundsOptions): CommonLoop {
     ...{ model, run, disk, folder: '/rounds', fleet: () => ({ network: NETWORK, own, seats: undefined }) },
     ...{ sleep: clock.sleep, rest: clock.sleep, monotonic: now, now, maxBytesToAll: ROUND_PART_BYTES },
     ...{ isPaused: never, isSpent: never, isFailing: never, isConvicted: never, pinsFirst: false },
-    ...{ firstAge: () => 0, countFrom: async () => undefined, rowsAge: () => 0 },
+    ...{ firstAge: () => 0, countFrom: async () => undefined, rowsAge: () => 0, spentSteps: () => 0 },
     ...{
       onTrained,
       onTaken: nothing,

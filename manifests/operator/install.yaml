@@ -6472,6 +6472,13 @@ spec:
                       items:
                         type: string
                         maxLength: 253
+                    outdated:
+                      description: The members that cannot take part until they have upgraded to this release.
+                      maxItems: 16
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 253
                     lacksQuorum:
                       description: "true: too many members are away for the rounds to go on."
                       type: boolean

@@ -227,7 +227,9 @@ class _KerasModel:
         self._sizes = {name: int(np.prod(weight.shape)) for name, weight in free.items()}
         observed = {name: _to_numpy(one) for name, one in self._exchanged.items() if id(one) not in trainable | frozen}
         fix = "Lower the learning rate, or keep it at its site: give Join its layer in local."
-        self._merging = Merging(shapes_of(self._exchanged), observed if layout.has_marks else {}, fix)
+        self._merging = Merging(
+            shapes_of(self._exchanged), observed if layout.has_marks else {}, fix, settings().secure_sum
+        )
         self.shapes = self._merging.shapes
 
     def facts(self) -> dict[str, Any]:

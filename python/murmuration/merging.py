@@ -1,5 +1,6 @@
 """Lets validators, which average only finite float32, merge tensors of any type. See docs/adr/0157-whole-state.md."""
 
+import secrets
 from collections.abc import Collection, Mapping
 from typing import Any
 
@@ -18,6 +19,9 @@ _MARK = np.float32(2**-10)
 # Rounding in a secure sum stays below this share of a value.
 _ROUNDING = 1e-5
 _MAX_EXACT_INTEGER = 2**24
+# An integer that all sites have is still rounded to itself.
+_DITHER = 0.49
+_MAX_DITHERED = 2**16
 
 
 def shape_as_floats(shape: Collection[int], is_complex: bool) -> tuple[int, ...]:
@@ -55,8 +59,11 @@ class Merging:
     So class weights stay those of their site, and the statistics of BatchNorm are averaged from the first round on.
     """
 
-    def __init__(self, shapes: Mapping[str, tuple[int, ...]], observed: Weights, fix: str) -> None:
-        """`shapes` has all tensors as floats, and `observed` the first values of some. `fix` ends an error."""
+    def __init__(self, shapes: Mapping[str, tuple[int, ...]], observed: Weights, fix: str, is_summed: bool) -> None:
+        """`shapes` has all tensors as floats, and `observed` the first values of some. `fix` ends an error.
+
+        `is_summed` says that the Model has `learning.secureSum`.
+        """
         self._first = {name: tensor.copy() for name, tensor in observed.items()}
         self._rows = {name: at for at, name in enumerate(_in_order(shapes))}
         self._marks = np.zeros((len(shapes), 4), bool)
@@ -64,6 +71,7 @@ class Merging:
             self._marks[self._rows[name], [_INTEGER, _FLAG]] = tensor.dtype.kind in "iu", tensor.dtype.kind == "b"
         self._common = {name: np.where(np.isfinite(one), one, 0) for name, one in _all_to_floats(observed).items()}
         self._fix = fix
+        self._is_summed = is_summed
         self.shapes = {**shapes, MARKS: self._marks.shape} if observed else dict(shapes)
 
     def take(self, weights: Weights) -> Weights:
@@ -88,12 +96,22 @@ class Merging:
             elif not _fits_floats(tensor):
                 kind = "infinite or NaN" if tensor.dtype.kind in "fc" else f"beyond {_MAX_EXACT_INTEGER:,}"
                 raise CodeError(f"The tensor {name} changes, and has a number that is {kind}. {self._fix}")
-        return {**sent, MARKS: marks * _MARK} if self._first else sent
+            elif tensor.dtype.kind in "iub" and self._is_summed:
+                sent[name] = _dithered(sent[name], tensor.dtype.kind)
+        shown = _dithered(marks.astype(np.float32), "b") if self._is_summed else marks
+        return {**sent, MARKS: shown * _MARK} if self._first else sent
 
     def own(self) -> Weights:
         """Returns this site's values of the constants that the pulled file lacks."""
         rows = ((name, self._marks[self._rows[name]]) for name in self._first)
         return {name: self._first[name] for name, row in rows if row[_OWN] and not row[_CHANGED]}
+
+
+def _dithered(whole: NDArray[Any], kind: str) -> NDArray[Any]:
+    """A secure sum of whole numbers times rows could be split into its parts. Validators do the same for floats."""
+    noise = np.random.default_rng(secrets.randbits(128)).uniform(-_DITHER, _DITHER, whole.shape)
+    has_room = whole != 0 if kind == "b" else np.abs(whole) < _MAX_DITHERED
+    return np.asarray(whole + noise * has_room, np.float32)
 
 
 def _all_to_floats(tensors: Weights) -> Weights:

@@ -16,6 +16,8 @@ export interface TrainingGate {
   isDone?(uid: string): boolean;
   /** Whether this validator will never get another step for the model. */
   isSpent?(uid: string): boolean;
+  /** The steps of the privacy budget that the own cluster has spent. */
+  spentSteps?(uid: string): number;
   /** Whether the model needs no learner under this charter. Asked with each charter. */
   isOver?(uid: string): boolean;
   /** Wraps each new learner, to count or ration its work. */
@@ -32,6 +34,7 @@ export const allGates = (gates: () => readonly TrainingGate[]): Required<Trainin
     gates().reduce<TrainingState>((state, gate) => (state === 'train' ? gate.state(uid) : state), 'train'),
   isDone: (uid) => gates().some((gate) => gate.isDone?.(uid)),
   isSpent: (uid) => gates().some((gate) => gate.isSpent?.(uid)),
+  spentSteps: (uid) => Math.max(0, ...gates().map((gate) => gate.spentSteps?.(uid) ?? 0)),
   isOver: (uid) => gates().some((gate) => gate.isOver?.(uid)),
   meter: (model, learner) => gates().reduce((inner, gate) => gate.meter?.(model, inner) ?? inner, learner),
 });

@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from .loader import PrivateLoader
 
 # What `learning.privacy` gives with an epsilon of 3 and its defaults.
-_TERMS_ALONE = {"noiseMultiplier": 1.217, "clip": 1.0, "samplingRate": 0.02}
+_TERMS_ALONE = {"noiseMultiplier": 1.2296, "countNoise": 8.519, "clip": 1.0, "samplingRate": 0.02}
 
 # The rows that a step needs for each unit of the noise multiplier, which grows with the sampling rate.
 _ROWS_PER_NOISE = 8
@@ -33,6 +33,7 @@ def private(
     collate_fn: Callable[[list[Any]], Any] | None = None,
     loss_reduction: Literal["mean", "sum"] = "mean",
     batch_first: bool = True,
+    max_batch_size: int | None = None,
 ) -> "PrivateLoader":
     """Returns the loader of the private rows, and makes each step of the optimizer one of DP-SGD. It needs Opacus.
 
@@ -43,12 +44,17 @@ def private(
     `loss_reduction` says how the loss combines the rows of a batch. `batch_first` is false if they are the second
     dimension of the inputs.
 
+    A step with more rows than `max_batch_size` comes as several batches, and only the last one changes the weights.
+    By default, a batch has up to 256 rows, and fewer if the gradients of its rows would need more than 256 MiB.
+
     Outside a training pod, the steps have noise too, but nothing counts them.
     """
     if Loop.joined is not None or _loaders:
         raise CodeError("Call murmuration.private once, before murmuration.join.")
     if loss_reduction not in ("mean", "sum"):
         raise CodeError(f'loss_reduction is {loss_reduction!r}. Give "mean" or "sum".')
+    if max_batch_size is not None and max_batch_size < 1:
+        raise CodeError(f"max_batch_size is {max_batch_size!r}. Give a whole number of at least 1.")
     from .checks import check_single_process
     from .loader import PrivateLoader
     from .steps import PrivateSteps
@@ -63,7 +69,7 @@ def private(
         )
     if steps.sampling_rate * len(dataset) < _ROWS_PER_NOISE * terms["noiseMultiplier"]:
         warn(_TOO_NOISY)
-    _loaders.append(PrivateLoader(dataset, steps, collate_fn, bool(public_evaluation)))
+    _loaders.append(PrivateLoader(dataset, steps, collate_fn, bool(public_evaluation), max_batch_size))
     return _loaders[0]
 
 
@@ -82,4 +88,6 @@ def _terms() -> Mapping[str, float]:
             "The script calls murmuration.private, but the Model has no learning.privacy, which sets the noise. "
             "Train under a new name with --privacy epsilon=3."
         )
+    if "countNoise" not in terms:
+        raise CodeError("murmuration.private needs a validator of release 0.7.0 or later. Upgrade the operator.")
     return terms

@@ -1,6 +1,8 @@
 """Refuses the ways in which private rows would reach the weights without noise."""
 
+import inspect
 import os
+import traceback
 from typing import Any
 
 import torch
@@ -49,6 +51,16 @@ def check_optimizer(model: Any, optimizer: Any) -> None:
             raise CodeError(f"The parameter {name} is {parameter.dtype}, which is too coarse to clip. Use float32.")
     if len(trained) > len(trainable):
         raise CodeError("The optimizer trains a tensor outside the model, which would get no noise. Put it inside.")
+
+
+def check_no_scaler() -> None:
+    """Call it within a step. A scaler skips one whose row overflows, and with it the noise, which reveals that row."""
+    for frame, _ in traceback.walk_stack(inspect.currentframe()):
+        if frame.f_code.co_filename.endswith("grad_scaler.py") and frame.f_locals["self"].is_enabled():
+            raise CodeError(
+                "With privacy, a GradScaler cannot be used, since the steps that it skips would reveal rows. "
+                "Remove it. For mixed precision, use torch.autocast with torch.bfloat16."
+            )
 
 
 def check_untrained(model: Any, optimizer: Any) -> None:

@@ -1,6 +1,7 @@
 """Turns the steps of the script's own optimizer into those of DP-SGD. Opacus computes and clips the gradients."""
 
 import functools
+import types
 import warnings
 from collections.abc import Mapping
 from typing import Any
@@ -11,7 +12,8 @@ from opacus.optimizers import DPOptimizer
 
 from ..errors import CodeError, log
 from ..pytorch.optimizers import plain_optimizer
-from .checks import Unchanged, check_layers, check_optimizer
+from .checks import Unchanged, check_layers, check_no_scaler, check_optimizer
+from .counts import NoisyCounts
 from .entropy import with_noise
 
 ONE_STEP = "With privacy, each batch of murmuration.private needs exactly one backward and one optimizer.step()."
@@ -39,6 +41,7 @@ class PrivateSteps:
         self.optimizer = plain_optimizer(optimizer)
         check_optimizer(model, self.optimizer)
         self.sampling_rate = terms["samplingRate"]
+        self.counts = NoisyCounts(terms["countNoise"])
         self.unchanged = Unchanged(model)
         # Opacus has such a hook on the first layer, whose input needs no gradient.
         warnings.filterwarnings("ignore", "Full backward hook is firing")
@@ -47,11 +50,14 @@ class PrivateSteps:
             self.optimizer,
             noise_multiplier=terms["noiseMultiplier"],
             max_grad_norm=terms["clip"],
-            expected_batch_size=self.sampling_rate * len(dataset),
+            expected_batch_size=1,
             loss_reduction=reduction,
         )
         self._rows: int | None = None
         """Those of the batch that waits for its step."""
+        self.is_partial = False
+        """Whether further batches of the same step follow the last one."""
+        self._wrap_step()
         self.optimizer.register_step_pre_hook(self._before)
         self.optimizer.register_step_post_hook(lambda *_: self.unchanged.note())
 
@@ -59,18 +65,41 @@ class PrivateSteps:
     def terms(self) -> dict[str, float]:
         """Those that the steps really have."""
         noise = {"noiseMultiplier": self._private.noise_multiplier, "clip": self._private.max_grad_norm}
-        return {**noise, "samplingRate": self.sampling_rate}
+        return {**noise, "countNoise": self.counts.deviation, "samplingRate": self.sampling_rate}
 
     @property
     def has_batch(self) -> bool:
         return self._rows is not None
 
-    def begin(self, rows: int) -> None:
-        """Allows one step. With 0 rows, the batch has one that only stands in, and counts for nothing."""
-        self._clear()
-        self._rows = rows
+    def begin(self, rows: int, is_partial: bool) -> None:
+        """Allows one call of `step`. With 0 rows, the batch has one that only stands in, and counts for nothing."""
+        self._clear(keeps_sum=self.is_partial)
+        self._rows, self.is_partial = rows, is_partial
+
+    def _wrap_step(self) -> None:
+        """A partial batch must not reach the optimizer or its hooks, which would count a step."""
+        whole = self.optimizer.step
+
+        @functools.wraps(whole)
+        def step(optimizer: Any, *arguments: Any, **named: Any) -> Any:
+            check_no_scaler()
+            if not self.is_partial:
+                return whole(*arguments, **named)
+            self._take_batch((optimizer, *arguments), named)
+            self._private.clip_and_accumulate()
+            return self._clear(keeps_sum=True)
+
+        # A scheduler wraps it again, and expects a method.
+        self.optimizer.step = types.MethodType(step, self.optimizer)
 
     def _before(self, _: Any, arguments: tuple[Any, ...], named: Mapping[str, Any]) -> None:
+        self._take_batch(arguments, named)
+        self._private.expected_batch_size = self.counts.usual
+        self._private.pre_step()
+        for one in self._private.params:
+            one.grad_sample = one.summed_grad = None
+
+    def _take_batch(self, arguments: tuple[Any, ...], named: Mapping[str, Any]) -> None:
         rows, self._rows = self._rows, None
         if rows is None:
             raise CodeError(f"The optimizer has stepped without a new batch. {ONE_STEP}")
@@ -79,9 +108,6 @@ class PrivateSteps:
         self.unchanged.check()
         check_optimizer(self.model, self.optimizer)
         self._prepare_gradients(rows)
-        self._private.pre_step()
-        for one in self._private.params:
-            one.grad_sample = one.summed_grad = None
 
     def _prepare_gradients(self, rows: int) -> None:
         trainable = {name: one for name, one in self.model.named_parameters() if one.requires_grad}
@@ -98,11 +124,13 @@ class PrivateSteps:
             for one in trainable.values():
                 one.grad_sample[~counts | (rows == 0)] = 0
 
-    def _clear(self) -> None:
+    def _clear(self, keeps_sum: bool) -> None:
         for one in self.model.parameters():
             one.grad = None
         for one in self._private.params:
-            one.grad_sample = one.summed_grad = None
+            one.grad_sample = None
+            if not keeps_sum:
+                one.summed_grad = None
 
 
 def _of_rows(name: str, parameter: Any, rows: int) -> Any:
@@ -122,7 +150,8 @@ def _of_rows(name: str, parameter: Any, rows: int) -> Any:
             f"The layer of {name} has got another number of rows than the batch has, so they cannot be clipped one "
             "by one. Pass each layer the whole batch, with the rows as its first dimension, or set batch_first=False."
         )
-    return found
+    # Under autocast, they are too coarse to clip.
+    return found.to(parameter.dtype)
 
 
 @functools.cache

@@ -145,7 +145,7 @@ def join(
     loader = take_loader()
     loop = Loop(exchanged if loader is None else loader._guard(exchanged, model, optimizers), optimizing, rounds, rows)
     if loader is not None:
-        loader._follow(loop)
+        loader._follow(loop, optimizing.schedulers_of)
     run = Run(loop, None if loader is None else len(loader))
     count_steps(model, optimizers, optimizing, loop, run._before_step)
     return run

@@ -15,6 +15,7 @@ from ..errors import CodeError
 from ..layout import adopt, changed_before, choose_layout, known_tensors
 from ..merging import Merging, from_floats, shape_as_floats, to_floats
 from ..pulled import frozen_digest_in, load_with_local, misfit, other_base
+from ..script import settings
 from ..tensors import Weights, digest_of, first_difference
 from .adapter import adapter_of, is_of_peft
 from .constants import ConstantWatch
@@ -76,7 +77,7 @@ class TorchModel:
             )
         buffers = {name: to_numpy(free[name]) for name in self._exchanged if _is_buffer(free[name])}
         shapes = _shapes_as_floats({name: free[name] for name in self._exchanged})
-        self._merging = Merging(shapes, buffers if layout.has_marks else {}, _NOT_MERGED)
+        self._merging = Merging(shapes, buffers if layout.has_marks else {}, _NOT_MERGED, settings().secure_sum)
         self.shapes = self._merging.shapes
         self._sizes = {name: tensor.numel() for name, tensor in free.items()}
         # Small buffers that a stored Model does not have stay at their site. The check of the pulled file covers them.

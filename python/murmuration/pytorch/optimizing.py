@@ -87,7 +87,7 @@ class TorchOptimizing:
             self._key_of(optimizer): {
                 "own": optimizer.state_dict(),
                 "copies": finder.keys,
-                "schedulers": [self._state_of(one) for one in self._schedulers_of(optimizer)],
+                "schedulers": [self._state_of(one) for one in self.schedulers_of(optimizer)],
             }
             for optimizer, finder in self._finders.items()
         }
@@ -106,7 +106,7 @@ class TorchOptimizing:
             one.load_state_dict(kept)
 
     def skip(self, rounds: int) -> None:
-        schedulers = [one for optimizer in self._finders for one in self._schedulers_of(optimizer)]
+        schedulers = [one for optimizer in self._finders for one in self.schedulers_of(optimizer)]
         with warnings.catch_warnings():
             warnings.filterwarnings("ignore", "Detected call of `lr_scheduler.step")
             for scheduler in filter(_counts_steps, schedulers):
@@ -132,7 +132,7 @@ class TorchOptimizing:
         optimizer.load_state_dict(state["own"])
         self._finders[optimizer].adopt(state["copies"])
         self._schedulers.pop(optimizer, None)
-        schedulers = self._schedulers_of(optimizer)
+        schedulers = self.schedulers_of(optimizer)
         if [type(one).__name__ for one in schedulers] != [one["kind"] for one in state["schedulers"]]:
             warn("A replaced pod has begun its schedule again. Make the scheduler before the loop.")
             return
@@ -147,7 +147,7 @@ class TorchOptimizing:
         own = {name: value for name, value in scheduler.state_dict().items() if can_encode(value)}
         return {"kind": type(scheduler).__name__, "own": own, "position": self._positions[id(scheduler)]}
 
-    def _schedulers_of(self, optimizer: Any) -> list[Any]:
+    def schedulers_of(self, optimizer: Any) -> list[Any]:
         """An optimizer does not know its schedulers. The search takes up to a second, so it is made once."""
         if optimizer not in self._schedulers:
             objects = gc.get_objects()

@@ -15,7 +15,7 @@ torch = pytest.importorskip("torch")
 opacus = pytest.importorskip("opacus")
 nn = torch.nn
 
-TERMS = {"noiseMultiplier": 2.0, "clip": 0.5, "samplingRate": 0.25}
+TERMS = {"noiseMultiplier": 2.0, "countNoise": 0.0, "clip": 0.5, "samplingRate": 0.25}
 
 # The gradients are zero, so the weights change only by the noise. Each real step of the optimizer is logged.
 SCRIPT = """
@@ -45,18 +45,19 @@ def script(loop: str = "run.epochs(100)", after: str = "") -> str:
 
 
 def test_each_task_has_its_own_steps_and_their_noise(validator: ScriptedValidator) -> None:
-    started = begin(validator, script(), privacy=TERMS)
-    assert started.fields["privacy"] == {**TERMS, "publicEvaluation": True}
+    terms = {**TERMS, "samplingRate": 1.0}
+    started = begin(validator, script(), privacy=terms)
+    assert started.fields["privacy"] == {**terms, "publicEvaluation": True}
     first = started.weights
     assert first.keys() == {"weight", "bias"}
     one = validator.train(first, 1, steps=9)
     assert (validator.log.count("STEP"), one.fields.keys() & {"rows", "loss", "metrics"}) == (9, set())
-    # 9 steps, each with the deviation 2 * 0.5, divided by the 10 rows that a batch is expected to have.
-    assert (one.weights["weight"] - first["weight"]).std() == pytest.approx(0.3, rel=0.08)
+    # 9 steps, each with the deviation 2 * 0.5, divided by the 40 rows of a batch.
+    assert (one.weights["weight"] - first["weight"]).std() == pytest.approx(3 / 40, rel=0.08)
 
     again = validator.train(first, 1, steps=1)
     assert validator.log.count("STEP") == 10
-    assert (again.weights["weight"] - first["weight"]).std() == pytest.approx(0.1, rel=0.08)
+    assert (again.weights["weight"] - first["weight"]).std() == pytest.approx(1 / 40, rel=0.08)
     assert validator.evaluate(first).fields["loss"] == pytest.approx(np.linalg.norm(first["weight"]))
 
     validator.finish(first, 1)
@@ -159,7 +160,8 @@ def noiseless(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.usefixtures("noiseless")
-def test_apart_from_their_noise_the_steps_are_those_of_opacus() -> None:
+def test_apart_from_their_noise_the_steps_are_those_of_opacus(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("murmuration.privacy.counts.NoisyCounts.usual", 50)
     model, dataset = nn.Sequential(nn.Linear(4, 8), nn.LayerNorm(8), nn.Tanh(), nn.Linear(8, 1)), rows()
     other = copy.deepcopy(model)
     theirs, their_optimizer, _ = opacus.PrivacyEngine().make_private(
@@ -177,6 +179,80 @@ def test_apart_from_their_noise_the_steps_are_those_of_opacus() -> None:
     assert distance(weights_of(model), weights_of(other)) < 1e-6 < 0.01 < distance(weights_of(model), first)
 
 
+def test_the_size_of_the_noise_does_not_tell_one_more_row(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(privacy, "_TERMS_ALONE", {**TERMS, "samplingRate": 1.0, "countNoise": 14.0})
+
+    def divisor_of(count: int) -> float:
+        model = nn.Linear(10_000, 1)
+        first = weights_of(model)["weight"]
+        optimizer, loader = joined(model, torch.zeros(count, 10_000))
+        model(next(iter(loader))).mean().backward()
+        optimizer.step()
+        return float(1 / (weights_of(model)["weight"] - first).std())
+
+    divisors = np.array([divisor_of(30 + trial % 2) for trial in range(60)])
+    assert ((divisors > np.median(divisors)) == np.arange(60) % 2).sum() < 50
+    assert np.mean(divisors) == pytest.approx(30.5 + 14, abs=9)
+
+
+@pytest.mark.usefixtures("noiseless")
+@pytest.mark.parametrize("draws_singly", [False, True])
+def test_a_step_in_several_batches_is_the_same_step(monkeypatch: pytest.MonkeyPatch, draws_singly: bool) -> None:
+    monkeypatch.setattr("murmuration.privacy.loader.poisson_sample", lambda *_: list(range(50)))
+    dataset, first = rows(), nn.Linear(4, 1)
+
+    def train(max_batch_size: int) -> tuple[dict[str, Any], list[int], int]:
+        model = copy.deepcopy(first)
+        optimizer = torch.optim.Adam(model.parameters(), lr=0.1)
+        loader = murmuration.private(model, optimizer, dataset, max_batch_size=max_batch_size)
+        schedule = torch.optim.lr_scheduler.StepLR(optimizer, 1, 0.5)
+        run = murmuration.join(model, optimizer, evaluate=lambda: None)
+        sizes = []
+        for batch in iter(lambda: run.steps < 4 and next(iter(loader)), False) if draws_singly else loader:
+            step(model, optimizer, batch)
+            schedule.step()
+            sizes.append(len(batch[0]))
+        return weights_of(model), sizes, schedule.last_epoch
+
+    whole, split = train(50), train(10)
+    assert (whole[1:], split[1:]) == (([50] * 4, 4), ([10] * 20, 4))
+    assert distance(whole[0], split[0]) < 1e-6 < 0.01 < distance(whole[0], weights_of(first))
+
+
+@pytest.mark.parametrize(("inputs", "most"), [(4, 256), (2**22, 16)])
+def test_batches_do_not_grow_with_the_rows(inputs: int, most: int) -> None:
+    _, loader = joined(nn.Linear(inputs, 1, bias=False), range(200_000))
+    assert 0.9 * most < len(next(iter(loader))) <= most + 1
+
+
+@pytest.mark.parametrize("fused", [False, True])
+@pytest.mark.parametrize("value", [1, 1e38])
+def test_a_scaler_is_refused_whether_a_row_overflows_or_not(fused: bool, value: float) -> None:
+    model = nn.Linear(4, 1)
+    optimizer, scaler = torch.optim.Adam(model.parameters(), fused=fused), torch.amp.GradScaler("cpu")
+    loader = murmuration.private(model, optimizer, torch.full((200, 4), float(value)))
+    murmuration.join(model, optimizer, evaluate=lambda: None)
+    first = weights_of(model)
+    with pytest.raises(murmuration.CodeError, match="GradScaler"):
+        for batch in loader:
+            scaler.scale(model(batch).mean()).backward()
+            scaler.step(optimizer)
+            scaler.update()
+    assert distance(weights_of(model), first) == 0
+
+
+@pytest.mark.usefixtures("noiseless")
+def test_autocast_without_a_scaler_keeps_the_clip(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("murmuration.privacy.loader.poisson_sample", lambda *_: [0])
+    model, scaler = nn.Sequential(nn.Linear(4, 8), nn.Linear(8, 1)), torch.amp.GradScaler("cpu", enabled=False)
+    optimizer, loader = joined(model, 100 * torch.randn(10, 4))
+    with torch.autocast("cpu", torch.bfloat16):
+        loss = model(next(iter(loader))).mean()
+    scaler.scale(loss).backward()
+    scaler.step(optimizer)
+    assert torch.cat([one.grad.flatten() for one in model.parameters()]).norm() == pytest.approx(0.5, rel=1e-5)
+
+
 @pytest.mark.usefixtures("noiseless")
 def test_rows_are_drawn_independently() -> None:
     _, loader = joined(nn.Linear(4, 1), list(range(100)))
@@ -189,6 +265,7 @@ def test_rows_are_drawn_independently() -> None:
 @pytest.mark.usefixtures("noiseless")
 def test_an_empty_batch_is_a_step_in_which_no_row_counts(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("murmuration.privacy.loader.poisson_sample", lambda *_: [])
+    monkeypatch.setitem(privacy._TERMS_ALONE, "countNoise", 1)
     model = nn.Linear(4, 1)
     first = weights_of(model)
     optimizer, loader = joined(model, rows())
@@ -236,11 +313,12 @@ def another(model: Any) -> Any:
     return torch.optim.SGD(model.parameters(), lr=1)
 
 
+@pytest.mark.parametrize("max_batch_size", [None, 5])
 @pytest.mark.parametrize("kind", LOOPS)
-def test_a_loop_that_would_break_the_bound_is_refused(kind: str) -> None:
+def test_a_loop_that_would_break_the_bound_is_refused(kind: str, max_batch_size: int | None) -> None:
     says, body = LOOPS[kind]
     model = nn.Linear(4, 1)
-    optimizer, loader = joined(model, rows(1000))
+    optimizer, loader = joined(model, rows(1000), max_batch_size=max_batch_size)
     with pytest.raises(murmuration.CodeError, match=says):
         for batch in loader:
             body(model, optimizer, batch)

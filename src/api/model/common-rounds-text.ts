@@ -5,8 +5,15 @@ import { metricLabel } from './metric-labels.ts';
 import { isOverconfident } from './privacy.ts';
 import { MAX_HARMFUL_ROUNDS, type SummedMetric } from './secure-sum.ts';
 
-/** Undefined unless the present round waits. */
+/** Undefined unless the present round waits, or lacks members of an earlier release. */
 export function awaitedMembersText(rounds: Omit<ShownRounds, 'members'> | undefined): string | undefined {
+  const outdated = rounds?.outdated?.length
+    ? `These members run an earlier release, and must upgrade to take part: ${rounds.outdated.join(', ')}.`
+    : [];
+  return [waitText(rounds) ?? [], outdated].flat().join(' ') || undefined;
+}
+
+function waitText(rounds: Omit<ShownRounds, 'members'> | undefined): string | undefined {
   const { round = 0, waitingFor = [], lacksQuorum, summed } = rounds ?? {};
   if (waitingFor.length === 0 && !lacksQuorum) return undefined;
   const waits = `Round ${round + 1} waits for ${waitingFor.join(', ') || 'other members'}.`;

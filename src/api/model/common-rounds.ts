@@ -116,6 +116,11 @@ export const CommonRoundsStatus = z.object({
     .max(MAX_LISTED_MEMBERS)
     .optional()
     .describe('The members for which the present round has waited for more than ten seconds.'),
+  outdated: z
+    .array(name)
+    .max(MAX_LISTED_MEMBERS)
+    .optional()
+    .describe('The members that cannot take part until they have upgraded to this release.'),
   lacksQuorum: z.boolean().optional().describe('true: too many members are away for the rounds to go on.'),
   plateau: z.boolean().optional().describe('true: the loss on the validation rows of all has stopped falling.'),
   endedUntrained: z

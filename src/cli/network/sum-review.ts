@@ -1,6 +1,6 @@
 /** What an owner has to know about a secure sum before it signs. See docs/guides/who-learns-what.md. Pure. */
 import { fieldAt, MIN_SUMMED_OWNERS } from '../../api/index.ts';
-import { type AgreedModel, type Agreement, isSummed } from '../../network/joint/index.ts';
+import { type AgreedModel, type Agreement, isSummed, sumsByRows } from '../../network/joint/index.ts';
 
 /** For a Model with the field. What the others see is said among its other settings. */
 export const sumSentences = (owners: number): readonly string[] => [
@@ -45,7 +45,11 @@ export function exposureWarnings(agreement: Agreement, earlier: readonly Agreeme
   const plain = agreement.models.filter(
     (one) => !isSummed(one) && readsOwnRows(one) && (fresh.length > 0 || (isNew(one) && withSums.length > 0)),
   );
+  const allSummed = [...withSums, agreement].flatMap(({ models }) => models.filter(isSummed));
+  const reweighed = fresh.filter((one) => allSummed.some((other) => sumsByRows(other) !== sumsByRows(one)));
   return [
+    reweighed.length > 0 &&
+      `This can expose single owners: ${namesOf(reweighed)} weighs the owners otherwise than another Model with a secure sum. On the same rows, their sums can be solved for the parts.`,
     kept.length > 0 &&
       sinceLast.length > 0 &&
       `This exposes ${sinceLast.join(', ')}: the sums of ${namesOf(kept)} before and after this agreement differ by that part. Whoever sees both learns nearly as much about it as without a secure sum.`,

@@ -36,7 +36,7 @@ export { MANIFEST_FILE, pulledField, weightFilesOf } from './model/pulled-files.
 export { sha256OfJson, specSha256Of, validationSha256Of } from './model/spec-digest.ts';
 export { loadCodeStart, loadStart } from './model/start-files.ts';
 export { vocabularyOf } from './model/topology.ts';
-export { budgetOf } from './privacy/budget.ts';
+export { budgetOf, noiseOf } from './privacy/budget.ts';
 export { isSameTraining, readTaskSetup } from './rounds/setup.ts';
 export { isFiniteResult, maxStartBytesOf, rowsOfTask } from './rounds/task-format.ts';
 export * from './rounds/types.ts';

@@ -91,8 +91,8 @@ export interface Updated {
   readonly age: number;
   /** NaN with `learning.privacy`, since it would reveal the rows. */
   readonly loss: number;
-  /** With `learning.privacy`: how many of the leased steps were not taken. */
-  readonly unused?: number;
+  /** It has taken the steps that it was given, which may be none. */
+  readonly isLeased?: true;
   /** With `learning.audit`: no claim was made, so the update earns nothing. */
   readonly isUnclaimed?: true;
   /** With `learning.epochs` or the rounds of `code`: they are over, and the weights have settled with this update or an earlier one. */

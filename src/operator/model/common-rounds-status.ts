@@ -99,19 +99,24 @@ function mayHaveNewRows(world: Reported, kept: ShownRounds | undefined): boolean
 function waitsOf(
   { learners }: Reported,
   all: readonly RecentReport[],
-): Pick<ShownRounds, 'waitingFor' | 'lacksQuorum'> {
+): Pick<ShownRounds, 'waitingFor' | 'outdated' | 'lacksQuorum'> {
   const reports = all.filter(({ report }) => report.commonRounds !== undefined);
   const present = learners.filter(({ node }) => reports.some((one) => one.node === node));
   const majority = majorityAmong({ learners: present }, reports);
-  const named = new Set(reports.flatMap(({ report }) => report.commonRounds?.waitingFor ?? []));
-  const waitingFor = [...named]
-    .filter((name) => majority(({ commonRounds }) => commonRounds?.waitingFor?.includes(name) === true)?.claim ?? true)
-    .sort()
-    .slice(0, MAX_LISTED_MEMBERS);
+  const namedIn = (field: 'waitingFor' | 'outdated'): string[] =>
+    [...new Set(reports.flatMap(({ report }) => report.commonRounds?.[field] ?? []))]
+      .filter((name) => majority(({ commonRounds }) => commonRounds?.[field]?.includes(name) === true)?.claim ?? true)
+      .sort()
+      .slice(0, MAX_LISTED_MEMBERS);
+  const [waitingFor, outdated] = [namedIn('waitingFor'), namedIn('outdated')];
   const lacksQuorum =
     majority(({ commonRounds }) => commonRounds?.lacksQuorum === true)?.claim ??
     reports.some(({ report }) => report.commonRounds?.lacksQuorum);
-  return { ...(waitingFor.length > 0 && { waitingFor }), ...(lacksQuorum && { lacksQuorum }) };
+  return {
+    ...(waitingFor.length > 0 && { waitingFor }),
+    ...(outdated.length > 0 && { outdated }),
+    ...(lacksQuorum && { lacksQuorum }),
+  };
 }
 
 /** The other reasons name an end or a cause, which says more than a wait. */

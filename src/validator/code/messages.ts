@@ -40,6 +40,7 @@ const resultSchema = CodeMethod.extend({
   privacy: z
     .object({
       noiseMultiplier: z.number(),
+      countNoise: z.number().optional(),
       clip: z.number(),
       samplingRate: z.number(),
       publicEvaluation: z.boolean().nullish(),

@@ -1,24 +1,25 @@
 /** `learning.privacy` with code: what the code is told, and what it must confirm before it gets a round. Pure. See ADR 146. */
 import type { Privacy, TrainingSpec } from '../../api/index.ts';
-import { budgetOf } from '../../ml/learning/index.ts';
+import { noiseOf } from '../../ml/learning/index.ts';
 import type { Result } from './messages.ts';
 
 /** The field `privacy` of the task `start`. */
 export interface NoiseTerms {
   readonly noiseMultiplier: number;
+  readonly countNoise: number;
   readonly clip: number;
   readonly samplingRate: number;
 }
 
 export const noiseTermsOf = (privacy: Privacy): NoiseTerms => ({
-  noiseMultiplier: budgetOf(privacy).noiseMultiplier,
+  ...noiseOf(privacy),
   clip: Number(privacy.clip),
   samplingRate: Number(privacy.samplingRate),
 });
 
 const UNCONFIRMED =
   'The Model has learning.privacy, but the code has not confirmed its noise, so it gets no round. In a PyTorch loop, take the batches ' +
-  'from murmuration.private(model, optimizer, dataset), with the Python package of release 0.6.0 or later. Flower apps, ' +
+  'from murmuration.private(model, optimizer, dataset), with the Python package of release 0.7.0 or later. Flower apps, ' +
   'murmuration.serve and the callbacks for Lightning, Keras and the Trainer cannot be used.';
 
 /** Why code with this result of `start` gets no round; undefined if it does. */
@@ -27,9 +28,11 @@ export function refusalOfPrivacy(
   { code, learning }: Pick<TrainingSpec, 'code' | 'learning'>,
 ): string | undefined {
   if (learning.privacy === undefined) return undefined;
-  if (!told) return UNCONFIRMED;
+  if (told?.countNoise === undefined) return UNCONFIRMED;
   const terms = noiseTermsOf(learning.privacy);
-  const other = (['noiseMultiplier', 'clip', 'samplingRate'] as const).find((name) => told[name] !== terms[name]);
+  const other = (['noiseMultiplier', 'countNoise', 'clip', 'samplingRate'] as const).find(
+    (name) => told[name] !== terms[name],
+  );
   if (other !== undefined)
     return `The code has confirmed the ${other} ${told[other]}, but learning.privacy needs ${terms[other]}. Use the value of the task start.`;
   if (told.publicEvaluation) return undefined;

@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import path from 'node:path';
+import { hasCommonRounds } from '../../api/index.ts';
 import type { CharterModel } from '../../network/membership/index.ts';
 import type { ModelReport } from '../../network/overlay/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
@@ -43,8 +44,15 @@ export function buildPrivacy(components: PrivacyComponents): Privacy {
   const leaseOf = ({ uid }: CharterModel): Pick<ModelReport, 'privacy'> => {
     const task = tasks.get(uid);
     if (!task?.learner || !task.model.spec.learning.privacy) return {};
+    const lease = leases.of(uid);
+    // Without a report it gets no lease, whose steps a restored cluster might hand out a second time.
+    if (charter()?.joint !== undefined && hasCommonRounds(task.model.spec) && !lease.hasStarted) {
+      const signed = task.loop?.common?.signedSteps;
+      if (signed === undefined) return {};
+      lease.startAbove(signed);
+    }
     const lost = lostSteps.of(uid);
-    return { privacy: { ...leases.of(uid).report, ...(lost > 0 && { lost }) } };
+    return { privacy: { ...lease.report, ...(lost > 0 && { lost }) } };
   };
   return {
     onCharter: ({ models }) => leases.follow(models),

@@ -51,9 +51,7 @@ export function privacyGate({ task: taskOf, lease, reports, isAwaited, certifyAt
         message: (way) => learner.message(way),
         merge: (bytes, sender) => learner.merge(bytes, sender).then(observed),
         async update() {
-          const own = lease(model.uid);
-          const result = await learner.update(own.take(localSteps));
-          own.giveBack(result.unused ?? 0);
+          const result = await learner.update(lease(model.uid).take(localSteps));
           run.quietRounds++;
           return observed(result);
         },
@@ -81,6 +79,7 @@ export function privacyGate({ task: taskOf, lease, reports, isAwaited, certifyAt
       const budget = taskOf(uid)?.model.spec.learning.privacy;
       return budget !== undefined && isSpent(lease(uid).report, budget);
     },
+    spentSteps: (uid) => (taskOf(uid)?.model.spec.learning.privacy === undefined ? 0 : lease(uid).report.seen),
     isDone(uid) {
       const task = taskOf(uid);
       return task !== undefined && spent.has(task);

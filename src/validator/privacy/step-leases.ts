@@ -16,6 +16,7 @@ export class StepLease {
   #seen = 0;
   /** The end of the newest own lease, until the status of the Model shows it. */
   #unshown: number | undefined;
+  #hasStarted = false;
   #followed = Promise.withResolvers<void>();
 
   constructor(holder: string) {
@@ -60,9 +61,15 @@ export class StepLease {
     return this.take(most);
   }
 
-  /** Returns steps that the worker says it has not taken. */
-  giveBack(steps: number): void {
-    this.#left += steps;
+  /** Whether {@link startAbove} has been called. */
+  get hasStarted(): boolean {
+    return this.#hasStarted;
+  }
+
+  /** Takes the steps that the other owners have seen this cluster spend. After a restore from a copy, only they know of the last ones. */
+  startAbove(signed: number): void {
+    this.#hasStarted = true;
+    this.#seen = Math.max(this.#seen, signed);
   }
 }
 

@@ -87,7 +87,8 @@ test('the sample of preferences makes SmolLM2 prefer brief answers', async () =>
   const download = `
 from huggingface_hub import snapshot_download
 snapshot_download("HuggingFaceTB/SmolLM2-135M-Instruct", allow_patterns=["*.json", "*.txt", "model.safetensors"])`;
-  await run(python, ['-c', download], { env: { ...process.env, ...LIBRARIES } });
+  // The client overflows on a timeout of years, which a machine may have set for a slow mirror.
+  await run(python, ['-c', download], { env: { ...process.env, ...LIBRARIES, HF_HUB_ETAG_TIMEOUT: '600' } });
   const script = { code: 'samples/code/preferences/train.py', check: 'test/code/pulled/preferences.py' };
   const trained = await trainAndPull({ ...script, name: 'preferences', python, flags: ['--local-steps', '2'] });
   // An adapter that changes nothing has the loss ln 2.

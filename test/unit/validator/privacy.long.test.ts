@@ -31,7 +31,7 @@ it('validators stop at the budget that they share, also after a restart and a lo
       return Object.assign(learner, {
         async update(leased = 0) {
           const result = await update(leased);
-          taken += leased - result.unused!;
+          taken += leased;
           return result;
         },
       });

@@ -10,7 +10,7 @@ import { isPage, OtherPageError, readReportText, verifyReport, writeReportFiles 
 import { LaterFormatError, reportDigest } from '../../network/report/format.ts';
 import { pageOf } from '../../network/report/page/page.ts';
 import { InvalidReportError, type ProvenVersion } from '../../network/report/prove.ts';
-import { notProvenIn } from '../../network/report/standing.ts';
+import { earlierSettingsText, notProvenIn, uncountedText } from '../../network/report/standing.ts';
 import type { StudiedModel, Study } from '../../network/report/study.ts';
 import { printJson } from '../../render/json.ts';
 import { table } from '../../render/table.ts';
@@ -81,13 +81,15 @@ function provenLines({ proven: { agreement, owners }, models, chain, agreement: 
   ];
 }
 
-function modelLines({ name, result, last, rounds, isNamedBest, isSummed, pooled }: StudiedModel): string[] {
+function modelLines(model: StudiedModel): string[] {
+  const { name, result, last, rounds, isNamedBest, isSummed, pooled, trainedUnder } = model;
   if (result === undefined || last === undefined)
     return [`Model ${name}: only its settings. The report has no version.`];
   const signers = ({ certificate }: ProvenVersion): string =>
     certificate ? `Signed by ${certificate.signedBy.join(', ')}, under agreement ${certificate.agreement}.` : '';
   const details = [
     signers(result),
+    trainedUnder === undefined ? '' : `It ${earlierSettingsText(trainedUnder)}`,
     isNamedBest ? '' : 'The site has chosen it among the certified versions. That choice is not signed.',
     last.cid === result.cid
       ? ''
@@ -96,9 +98,10 @@ function modelLines({ name, result, last, rounds, isNamedBest, isSummed, pooled 
       ? ''
       : `The run ${rounds.hasEnded ? 'had ended' : 'had not ended'} after ${plural(rounds.rounds, 'round')}. ` +
         `Rounds in which each owner counted: ${rounds.members.map((one) => `${one.name} ${one.rounds}`).join(', ')}.`,
+    uncountedText(model) ?? '',
     ...(rounds?.summed?.rows === undefined
       ? []
-      : [`The secure sum was over ${plural(rounds.summed.rows, 'training row')}.`]),
+      : [`The last secure sum was over ${plural(rounds.summed.rows, 'training row')}.`]),
     ...(isSummed ? pooledLines(pooled) : []),
     ...summedWarnings(rounds ?? {}).map((one) => `! ${one}`),
   ];

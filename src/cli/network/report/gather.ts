@@ -145,13 +145,14 @@ async function gatherModel(
 ): Promise<{ readonly measured: MeasuredModel; readonly signed: SignedVersions | undefined }> {
   const { network, seat, io } = gathering;
   const { name } = agreed;
-  const { signed, result, rounds } = (model.status?.version && (await provenVersions(agreed, gathering))) ?? {};
+  const { signed, result, rounds, trainedUnder } =
+    (model.status?.version && (await provenVersions(agreed, gathering))) ?? {};
   const heard = heardOf(network, network.object.spec.owner, name);
   const canMeasure = seat !== undefined && result !== undefined && model.spec.code === undefined;
   const spent = model.status?.privacy;
   const measured = {
     model: name,
-    isFinished: model.status?.commonRounds?.final === true && rounds?.hasEnded === true,
+    isFinished: model.status?.commonRounds?.final === true && rounds?.hasEnded === true && trainedUnder === undefined,
     ...(canMeasure
       ? await ownResult(seat, { model: name, cid: result.cid }, heard, io.signal)
       : { result: heard, warnings: [] }),
@@ -171,7 +172,9 @@ async function gatherModel(
 async function provenVersions(
   agreed: AgreedModel,
   { connection, chain, io, onGap }: Gathering,
-): Promise<(Pick<ProvenModel, 'result' | 'rounds'> & { readonly signed: SignedVersions }) | undefined> {
+): Promise<
+  (Pick<ProvenModel, 'result' | 'rounds' | 'trainedUnder'> & { readonly signed: SignedVersions }) | undefined
+> {
   try {
     const signed = await gatherVersions(agreed.name, { connection, io, signal: io.signal });
     return { signed, ...(await proveVersions(signed, agreed, chain)) };

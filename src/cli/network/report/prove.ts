@@ -1,6 +1,8 @@
 /** Checks the signed parts of a report, and works out what follows from them. It needs no cluster. */
+import { TrainingSpec } from '../../../api/index.ts';
 import { deepEqual } from '../../../lib/base/index.ts';
 import { MalformedError } from '../../../lib/codec/index.ts';
+import { specSha256Of } from '../../../ml/learning/index.ts';
 import { bestVersionOf, decodeManifest, type Manifest, manifestCid, updatesOf } from '../../../network/chunks/index.ts';
 import {
   type AgreedModel,
@@ -14,10 +16,12 @@ import {
   resolveAgreements,
   type SignedAgreement,
   shown,
+  switchesSum,
 } from '../../../network/joint/index.ts';
 import { type DecidedRounds, decidedRoundsOf } from '../../../validator/index.ts';
 import { checkShownCertificate } from '../shown-certificate.ts';
 import type { Report, SignedVersions } from './format.ts';
+import { type Terms, termsOf } from './participants.ts';
 
 /** Thrown if a report is well-formed, but says something that its signatures do not bear out. The message completes "It is not valid:". */
 export class InvalidReportError extends Error {}
@@ -38,6 +42,8 @@ export interface ProvenModel {
   /** Whether the signers have named the result as the best version. Otherwise the site has chosen it among the certified ones. */
   readonly isNamedBest?: boolean;
   readonly last?: ProvenVersion;
+  /** Present if no version has the settings of the last agreement yet: the number of the newest agreement whose settings the last one has. */
+  readonly trainedUnder?: number;
   /** Up to the last version. */
   readonly rounds?: DecidedRounds;
 }
@@ -67,6 +73,13 @@ export async function prove({ agreements, versions }: Report['signed']): Promise
   // A merge drops wrong signatures, and agreements that lack some.
   if (id === undefined || current === undefined || digest === undefined || !deepEqual(chain, given))
     throw new InvalidReportError('an agreement was changed, or one of its signatures is wrong or missing');
+  for (const [at, { agreement }] of given.entries()) {
+    const switched = agreement.models.find((model) => switchesSum(model, given[at - 1]?.agreement));
+    if (switched !== undefined)
+      throw new InvalidReportError(
+        `agreement ${agreement.number} switches the secure sum of model ${switched.name} on or off, which no operator signs`,
+      );
+  }
   checkNames(
     versions.map(({ model }) => model),
     current.models.map(({ name }) => name),
@@ -98,13 +111,40 @@ export async function proveVersions(
   model: AgreedModel,
   chain: readonly SignedAgreement[],
 ): Promise<Omit<ProvenModel, 'name' | 'uid'>> {
-  const last = await proveVersion(signed.last, model, chain);
-  const result = signed.result === undefined ? last : await proveVersion(signed.result, model, chain);
+  const newest = await proveVersion(signed.last, model, chain);
+  const earlier = earlierTermsOf(newest.manifest, model, chain);
+  const upTo = chain.filter(({ agreement }) => agreement.number <= (earlier?.agreement.number ?? agreement.number));
+  const last = earlier === undefined ? newest : await proveVersion(signed.last, model, upTo);
+  const result = signed.result === undefined ? last : await proveVersion(signed.result, model, upTo);
   const named = bestVersionOf(manifestCid(last.block), last.manifest)?.cid.toString();
   if (named === undefined ? result.version.certificate === undefined : named !== result.version.cid)
     throw new InvalidReportError(`the result of model ${model.name} is not the version that its signers have named`);
-  const rounds = decidedRoundsOf(last.manifest, fromAgreed(model.spec));
-  return { result: result.version, isNamedBest: named !== undefined, last: last.version, ...(rounds && { rounds }) };
+  const rounds = decidedRoundsOf(last.manifest, fromAgreed((earlier?.model ?? model).spec));
+  return {
+    ...{ result: result.version, isNamedBest: named !== undefined, last: last.version },
+    ...(earlier && { trainedUnder: earlier.agreement.number }),
+    ...(rounds && { rounds }),
+  };
+}
+
+/**
+ * The newest terms whose settings a version has, unless those are the present ones. The same seats may have signed later settings.
+ * @throws InvalidReportError
+ */
+function earlierTermsOf(manifest: Manifest, model: AgreedModel, chain: readonly SignedAgreement[]): Terms | undefined {
+  const [terms, present] = [termsOf(model, chain), settingsDigestOf(model)];
+  if (manifest.v === 1 || present === undefined || present === manifest.sha256.spec) return undefined;
+  if (terms.every((one) => settingsDigestOf(one.model) === present)) return undefined;
+  const found = terms.findLast((one) => settingsDigestOf(one.model) === manifest.sha256.spec);
+  if (found === undefined)
+    throw new InvalidReportError(`the last version of model ${model.name} has the settings of none of the agreements`);
+  return found;
+}
+
+/** Undefined if only a later release can read them. */
+export function settingsDigestOf({ spec }: AgreedModel): string | undefined {
+  const parsed = TrainingSpec.safeParse(fromAgreed(spec)).data;
+  return parsed && specSha256Of(parsed);
 }
 
 async function proveVersion(

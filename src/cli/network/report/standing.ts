@@ -3,10 +3,21 @@ import { hasCommonRounds, MAX_HARMFUL_ROUNDS } from '../../../api/index.ts';
 import { plural } from '../../../client/numbers.ts';
 import type { StudiedModel, Study } from './study.ts';
 
+/** It follows the name of a version. */
+export const earlierSettingsText = (agreement: number): string =>
+  `was trained with the settings of agreement ${agreement}. No version has those of the last agreement yet.`;
+
+/** Undefined unless the counts of rounds may lack an owner. */
+export const uncountedText = ({ uncounted }: Pick<StudiedModel, 'uncounted'>): string | undefined =>
+  uncounted.length === 0
+    ? undefined
+    : `The signed counts lack these earlier owners, whose rows may have shaped the weights too: ${uncounted.join(', ')}.`;
+
 /** How far a Model is. */
-export function standingText({ spec, result, isNamedBest, rounds, measured }: StudiedModel): string {
+export function standingText({ spec, result, isNamedBest, rounds, measured, trainedUnder }: StudiedModel): string {
   if (result === undefined) return 'This report has no certified version of it, so it shows no finished run.';
   if (spec === undefined) return `Version ${result.number} is certified. Only a later release can read its settings.`;
+  if (trainedUnder !== undefined) return `Version ${result.number} ${earlierSettingsText(trainedUnder)}`;
   if (!hasCommonRounds(spec) || rounds === undefined) {
     const chosen = isNamedBest
       ? 'is the best one that was certified'

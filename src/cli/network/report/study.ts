@@ -4,7 +4,7 @@ import { deepEqual } from '../../../lib/base/index.ts';
 import { type AgreedModel, fromAgreed, isSummed } from '../../../network/joint/index.ts';
 import { stretchesFor } from '../../../validator/index.ts';
 import { checkReport, type MeasuredModel, type Report } from './format.ts';
-import { formerOwnersOf, mayHaveCounted } from './participants.ts';
+import { formerOwnersOf, mayHaveCounted, termsOf } from './participants.ts';
 import { type Pooled, pooledOf, pooledOfSum, type Site } from './pooling.ts';
 import { checkNames, InvalidReportError, type Proof, type ProvenModel, prove } from './prove.ts';
 
@@ -18,6 +18,8 @@ export interface StudiedModel extends ProvenModel {
   /** All owners in the order of the agreement, and then those that have taken part and left. */
   readonly sites: readonly Site[];
   readonly pooled: readonly Pooled[];
+  /** Owners that have left, and may have shaped the weights although the signed counts lack them. */
+  readonly uncounted: readonly string[];
 }
 
 export interface Study extends Proof {
@@ -65,13 +67,19 @@ export async function studyOf(given: Report): Promise<Study> {
       result: resultOf(owner),
       hasLeft: former.includes(owner),
     }));
+    // Counts begin anew with other code or another length of rounds, and release 0.6.0 has dropped those of a secure sum.
+    const mayLackCounts =
+      isSummed(agreed) || termsOf(agreed, chain).some((one) => !deepEqual(one.model.spec, agreed.spec));
+    const uncounted = formerOwnersOf(agreed, chain).filter(
+      (owner) => mayLackCounts && model.result !== undefined && !mayHaveCounted(owner, model),
+    );
     const spec = specOf(agreed);
     if (measured?.privacy !== undefined && spec !== undefined && spec.learning.privacy === undefined)
       throw new InvalidReportError(`it has a spent epsilon for model ${agreed.name}, for which no privacy was agreed`);
     const pooled = isSummed(agreed)
       ? signedFigures(model, chain, spec)
       : pooledOf(sites, proven.models[at]?.result?.cid, spec);
-    return { ...model, agreed, spec, measured, isSummed: isSummed(agreed), sites, pooled };
+    return { ...model, agreed, spec, measured, isSummed: isSummed(agreed), sites, pooled, uncounted };
   });
   const pooled = models.flatMap(({ name, pooled: all }) => all.map((one) => ({ model: name, ...one })));
   return { ...proof, report: checkReport({ ...given, proven, pooled }), models };
@@ -93,8 +101,11 @@ function signedFigures(
   );
 }
 
-function checkAgainstSigned({ isFinished, rounds: history }: MeasuredModel, { name, rounds }: ProvenModel): void {
-  if (isFinished && rounds?.hasEnded !== true)
+function checkAgainstSigned(
+  { isFinished, rounds: history }: MeasuredModel,
+  { name, rounds, trainedUnder }: ProvenModel,
+): void {
+  if (isFinished && (rounds?.hasEnded !== true || trainedUnder !== undefined))
     throw new InvalidReportError(`it calls the run of model ${name} finished, which its last version does not show`);
   const fitting = rounds && history && stretchesFor(history.stretches, rounds.rounds, rounds.members);
   if (history !== undefined && !deepEqual(fitting ?? [], history.stretches))

@@ -30,6 +30,21 @@ export function budgetOf(privacy: Privacy): PrivacyBudget {
   return budget;
 }
 
+/** The noise of the count of rows, as a multiple of the budget's. It leaves the gradients with 1 % more than that. */
+const COUNT_NOISE = 7;
+
+/**
+ * Divides the noise of a step between the sum of the gradients, as a multiple of `clip`, and the count of its rows. Since
+ * 1 / noiseMultiplier² + 1 / countNoise² is 1 / the budget's multiplier², both together cost what the accountant has counted.
+ */
+export function noiseOf(privacy: Privacy): { readonly noiseMultiplier: number; readonly countNoise: number } {
+  const { noiseMultiplier } = budgetOf(privacy);
+  return {
+    noiseMultiplier: noiseMultiplier / Math.sqrt(1 - 1 / COUNT_NOISE ** 2),
+    countNoise: COUNT_NOISE * noiseMultiplier,
+  };
+}
+
 const costs = new Map<string, readonly number[]>();
 
 /** Epsilon of several runs of DP-SGD on the same rows. It is less than the sum of theirs. */

@@ -1,12 +1,13 @@
 import type { Privacy } from '../../../api/index.ts';
 import type { Random } from '../../../lib/base/index.ts';
+import { heartbeat } from '../../../lib/threads/index.ts';
 import type { Sample } from '../../data/index.ts';
 import type { ClippingTrainer } from '../runtime/trainer.ts';
-import { budgetOf } from './budget.ts';
+import { noiseOf } from './budget.ts';
 import { fillGaussian, poissonSample, secureRandom } from './noise.ts';
 
-/** An update takes fewer steps if they would have more rows than this. Otherwise a large table could make the worker seem hung. */
-const MAX_UPDATE_ROWS = 4096;
+/** The steps of a large table must not make the worker seem hung. */
+const HEARTBEAT_ROWS = 1024;
 
 export interface DpSgdOptions {
   readonly privacy: Privacy;
@@ -24,25 +25,28 @@ export interface DpSgdOptions {
 /**
  * DP-SGD (Abadi et al. 2016): each step samples rows, clips the gradient of each, and adds Gaussian noise to their sum. The optimizer
  * sees only that noisy sum, and no loss is returned.
+ *
+ * The sum is divided by the usual number of rows in a step. The exact one would show in the size of the noise, so it is estimated from a noisy
+ * count in each step, as in Andrew and others 2021 (arXiv:1905.03871). python/murmuration/privacy/counts.py does the same for own code.
  */
 export class DpSgd {
-  /** Most steps that one update should take. */
-  readonly maxSteps: number;
   readonly #options: DpSgdOptions;
   readonly #random: Random;
   readonly #deviation: number;
-  readonly #expectedRows: number;
+  readonly #countNoise: number;
+  /** The sum of the noisy counts, and their number. */
+  readonly #counted = { rows: 0, steps: 0 };
   /** Has 64 bits, so that rounding to the 32 bits of the gradient hides which values the noise can take. */
   readonly #sum: Float64Array;
   readonly #gradient: Float32Array;
 
   constructor(options: DpSgdOptions) {
-    const { privacy, rows, size, random = secureRandom() } = options;
+    const { privacy, size, random = secureRandom() } = options;
     this.#options = options;
     this.#random = random;
-    this.#deviation = budgetOf(privacy).noiseMultiplier * Number(privacy.clip);
-    this.#expectedRows = Number(privacy.samplingRate) * rows.size;
-    this.maxSteps = Math.ceil(MAX_UPDATE_ROWS / this.#expectedRows);
+    const { noiseMultiplier, countNoise } = noiseOf(privacy);
+    this.#deviation = noiseMultiplier * Number(privacy.clip);
+    this.#countNoise = countNoise;
     this.#sum = new Float64Array(size);
     this.#gradient = new Float32Array(size);
   }
@@ -56,9 +60,21 @@ export class DpSgd {
     for (let start = 0; start < chosen.length; start += batchSize) {
       const { features, labels } = rows.at(chosen.subarray(start, start + batchSize));
       trainer.addClipped(features, labels, Number(privacy.clip), sum);
+      if (start % HEARTBEAT_ROWS < batchSize) heartbeat();
     }
-    // Not by the number of chosen rows, which is private.
-    for (let i = 0; i < sum.length; i++) gradient[i] = (sum[i] as number) / this.#expectedRows;
+    const usualRows = this.#count(chosen.length);
+    for (let i = 0; i < sum.length; i++) gradient[i] = (sum[i] as number) / usualRows;
     trainer.descend(gradient, age);
+  }
+
+  /** @returns the mean of the counts plus its standard error, since a divisor that is too small makes the step too long */
+  #count(rows: number): number {
+    const noise = new Float64Array(1);
+    fillGaussian(noise, this.#countNoise, this.#random);
+    const counted = this.#counted;
+    counted.rows += rows + (noise[0] as number);
+    counted.steps++;
+    const error = this.#countNoise / Math.sqrt(counted.steps);
+    return Math.max(counted.rows / counted.steps, error) + error;
   }
 }

@@ -191,6 +191,7 @@ const WITHOUT_FLEET_LIFE = {
   firstAge: () => 0,
   countFrom: async () => undefined,
   rowsAge: () => 0,
+  spentSteps: () => 0,
   certifiedHeight: () => Number.POSITIVE_INFINITY,
   readVersion: () => Promise.reject(new RangeError('A simulation has no versions.')),
   isPaused: () => false,

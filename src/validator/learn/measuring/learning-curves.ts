@@ -16,7 +16,7 @@ interface Kept {
 export interface LearningCurvesOptions {
   /** File of a model's curve, beside its checkpoints. It ends in `.json`. */
   readonly file: (uid: string) => string;
-  readonly tasks: () => readonly Pick<ModelTask, 'model' | 'progress' | 'learner'>[];
+  readonly tasks: () => readonly Pick<ModelTask, 'model' | 'progress'>[];
   /** The metrics that code has told of its last training. */
   readonly ofTraining?: (uid: string) => Readonly<Record<string, number>>;
   /** Unix ms. */
@@ -45,18 +45,18 @@ export class LearningCurves {
     return { uid, points: this.#kept.get(uid)?.curve.points ?? [] };
   }
 
-  /** Adds a point for each model that was trained since the last call; drops models that are no longer trained here. */
+  /** Adds a point for each model that was trained since the last call, also if its run has ended meanwhile; drops models that are no longer trained here. */
   async look(): Promise<void> {
     const tasks = this.#options.tasks();
     const uids = new Set(tasks.map(({ model }) => model.uid));
     for (const uid of this.#kept.keys()) if (!uids.has(uid)) this.#kept.delete(uid);
-    for (const { model, progress, learner } of tasks) {
+    for (const { model, progress } of tasks) {
+      const kept = this.#kept.get(model.uid) ?? (await this.#open(model.uid));
+      this.#kept.set(model.uid, kept);
       const codeMetrics = { ...progress.otherMetrics, ...this.#options.ofTraining?.(model.uid) };
       const hasCodeMetrics = Object.keys(codeMetrics).length > 0;
       const isMeasured = (progress.loss ?? progress.accuracy) !== undefined || hasCodeMetrics;
-      if (learner === undefined || !isMeasured) continue;
-      const kept = this.#kept.get(model.uid) ?? (await this.#open(model.uid));
-      this.#kept.set(model.uid, kept);
+      if (!isMeasured) continue;
       const point = {
         at: this.#options.now(),
         updates: progress.measuredAge ?? progress.age,
@@ -92,7 +92,7 @@ export class LearningCurves {
   async #open(uid: string): Promise<Kept> {
     const file = this.#options.file(uid);
     const saved = await this.#read(file, LearningCurve.decode);
-    if (saved === undefined) return { curve: new LearningCurve(), isSaved: false };
+    if (saved === undefined) return { curve: new LearningCurve(), isSaved: true };
     await this.#read(metricsFile(file), (bytes) => saved.restoreMetrics(bytes));
     return { curve: saved, isSaved: true };
   }

@@ -36,6 +36,13 @@ describe('an agreement with a secure sum', () => {
     expect(await refusalOf(next(without, { models: [{ ...masked, uid }] }), without)).toContain('cannot be switched');
   });
 
+  it('is not signed if it changes the shares of a Model', async () => {
+    const equal = agreedSpecOf({ ...SUMMED, learning: { ...SUMMED.learning, weighByRows: false } }).spec;
+    expect(await refusalOf(next(three, { models: [{ ...masked, spec: equal }] }), three)).toContain(
+      'weighByRows cannot be changed',
+    );
+  });
+
   it('is not proposed in these cases either, and the advice for an owner that leaves works', async () => {
     const newUid = () => 'uid-2';
     expect(() => firstAgreement('ward', { cards: [a.card, b.card], models: [manifestOf(SUMMED)] }, newUid)).toThrow(
@@ -87,6 +94,13 @@ describe('the review of a secure sum', () => {
     expect(await warningsOf(next(four), three, four)).toEqual([]);
     expect(await warningsOf(next(three, { models: [{ ...masked, uid: 'again' }] }), three)).toEqual([]);
     expect(await warningsOf({ ...four, models: [plain] }, { ...three, models: [plain] })).toEqual([]);
+  });
+
+  it('warns if another Model has other shares', async () => {
+    const spec = agreedSpecOf({ ...SUMMED, learning: { ...SUMMED.learning, weighByRows: false } }).spec;
+    expect(await warningsOf(next(three, { models: [masked, { uid: 'other', name: 'equal', spec }] }), three)).toEqual([
+      expect.stringContaining('equal weighs the owners otherwise'),
+    ]);
   });
 
   it('warns if a Model starts again with other owners, also after an agreement without it', async () => {

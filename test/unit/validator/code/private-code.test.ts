@@ -6,7 +6,7 @@ import type { Task } from '../../../../src/validator/code/training-pod.ts';
 import { StepLease } from '../../../../src/validator/privacy/step-leases.ts';
 import { vector } from './scripted-pod.ts';
 
-const TERMS = { noiseMultiplier: 1.217, clip: 1, samplingRate: 0.02 };
+const TERMS = { noiseMultiplier: 1.217 / Math.sqrt(48 / 49), countNoise: 7 * 1.217, clip: 1, samplingRate: 0.02 };
 const SLOT = { index: 0, of: 1 };
 const BUDGET = 1000;
 
@@ -52,6 +52,8 @@ describe('code of a Model with privacy', () => {
     const { linked, tasks } = setUp(undefined);
     await expect(linked.start(SLOT)).rejects.toThrow('take the batches from murmuration.private(');
     expect(tasks).toMatchObject([{ do: 'start', privacy: TERMS }]);
+    const { countNoise: _countNoise, ...exact } = TERMS;
+    await expect(setUp(exact).linked.start(SLOT)).rejects.toThrow('package of release 0.7.0 or later');
     for (const name of Object.keys(TERMS))
       await expect(setUp({ ...TERMS, [name]: 0.5 }).linked.start(SLOT)).rejects.toThrow(`confirmed the ${name} 0.5`);
   });

@@ -34,7 +34,7 @@ test('owners take only their leased steps, and end together although one has los
         return Object.assign(learner, {
           async update(leased = 0) {
             const result = await update(leased);
-            taken[owner.name] = (taken[owner.name] ?? 0) + leased - result.unused!;
+            taken[owner.name] = (taken[owner.name] ?? 0) + leased;
             return result;
           },
         });
@@ -74,10 +74,17 @@ test('owners take only their leased steps, and end together although one has los
   const offers = signed.mock.calls.flatMap(([note]) => (note.kind === 'offer' && note.weights ? note : []));
   expect(new Set(offers.map(({ rows }) => rows))).toEqual(new Set([undefined]));
 
+  // Its operator forgets the count too, as in a copy from before the run. Only the signed record has it then.
   await b.flock.stop(b.birds[0].name);
   await loseVolume(b.birds[0]);
+  consortium.models.set(b.name, model);
+  await consortium.charter(b);
   await start(b);
   for (const shown of await untilFinal([a, b])) expect(shown.certified.cid).toBe(ended.certified.cid);
+  expect(await until('b to report its steps', [b], ({ privacy }) => privacy)).toMatchObject([
+    { privacy: { seen: STEPS } },
+  ]);
+  expect(await lease(b)).toBe(STEPS);
   expect(taken).toEqual({ a: STEPS, b: STEPS - 10 });
   for (const { operator, birds } of [a, b])
     await expect.poll(() => operator.reports.get(birds[0].name)?.models[0]).toMatchObject({ isDone: true });

@@ -4,6 +4,7 @@ import { endedByText } from '../../../../api/index.ts';
 import { count, plural } from '../../../../client/numbers.ts';
 import { px } from '../../../../ui/index.ts';
 import type { DecidedRounds, Stretch } from '../../../../validator/index.ts';
+import { uncountedText } from '../standing.ts';
 import type { StudiedModel } from '../study.ts';
 import { type Column, type Content, heading, html, note, paragraph, percent, shortMark, table } from './markup.ts';
 
@@ -54,10 +55,13 @@ const remarksOf = ({ name, limited, shortened, refused }: Member): readonly stri
       `The weights of ${name} were left out in ${plural(refused, 'round')}, since they had numbers that are not finite.`,
   ].filter((remark) => typeof remark === 'string');
 
-function summedRemarks(rounds: DecidedRounds): readonly string[] {
+function summedRemarks(rounds: DecidedRounds, isOfAll: boolean): readonly string[] {
   const { rows, harmful } = rounds.summed ?? {};
   return [
-    rows !== undefined && `All sites together have stated ${plural(rows, 'training row')}.`,
+    rows !== undefined &&
+      (isOfAll
+        ? `All sites together have stated ${plural(rows, 'training row')}.`
+        : `The sites of the last round have stated ${plural(rows, 'training row')}. Those of owners that had left before are not among them.`),
     harmful &&
       `The result of ${plural(harmful, 'round')} was undone, since it did harm at a majority of the sites. Nobody can tell whose change caused that.`,
     endedByText(rounds),
@@ -83,7 +87,7 @@ function recordText(stretches: readonly Stretch[]): string {
   return `The ranges are the record of this site, and add up to these totals. ${seen}`;
 }
 
-export function roundsPart({ rounds, sites, measured, result }: StudiedModel): Content {
+export function roundsPart({ rounds, sites, measured, result, uncounted }: StudiedModel): Content {
   if (result === undefined)
     return [heading(TITLE), paragraph('Without a certified version, nothing is signed about rounds.')];
   if (rounds === undefined)
@@ -95,6 +99,8 @@ export function roundsPart({ rounds, sites, measured, result }: StudiedModel): C
   const members = [...names].map(
     (name) => rounds.members.find((one) => one.name === name) ?? { name, rounds: 0, share: 0 },
   );
+  const hasLeftEarly = (one: Member): boolean =>
+    one.rounds < rounds.rounds && sites.some(({ owner, hasLeft }) => hasLeft && owner === one.name);
   const stretches = measured?.rounds?.stretches ?? [];
   const rangesFor = ({ name }: Member): readonly Range[] =>
     rangesOf(stretches, ({ counted }) => counted.find((one) => one.name === name)?.rounds ?? 0);
@@ -120,12 +126,15 @@ export function roundsPart({ rounds, sites, measured, result }: StudiedModel): C
     ...(rounds.summed === undefined ? [share] : []),
     ...(stretches.length === 0 ? [] : ranges),
   ];
+  const isOfAll = uncounted.length === 0 && members.every((one) => one.rounds === 0 || !hasLeftEarly(one));
+  const remarks = [
+    ...[members.flatMap(remarksOf), uncountedText({ uncounted }) ?? []],
+    ...[summedRemarks(rounds, isOfAll), newRowsRemarks(rounds)],
+  ];
   return [
     heading(TITLE, 'proven', 'measured'),
     table(columns, members),
-    [...members.flatMap(remarksOf), ...summedRemarks(rounds), ...newRowsRemarks(rounds)].map((remark) =>
-      paragraph(remark),
-    ),
+    remarks.flat().map((remark) => paragraph(remark)),
     note(
       `An owner counts in a round if its trained weights went into the average${rounds.summed ? '. The secure sum hides its share of it' : ', and its share is their part of it'}. `,
       `The totals are signed with the last version. ${recordText(stretches)}`,

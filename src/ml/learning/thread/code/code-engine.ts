@@ -130,8 +130,8 @@ function settle(core: Core, model: CodeModel): Updated {
   core.participant.load(flat, age);
   model.settledAge = age;
   const { rounds, hasEnded } = model;
-  // With `unused`, the core validates the weights.
-  return { age, loss, unused: 0, ...(rounds !== undefined && { rounds }), ...(hasEnded && { end: 'earlier' }) };
+  // With `isLeased`, the core validates the weights.
+  return { age, loss, isLeased: true, ...(rounds !== undefined && { rounds }), ...(hasEnded && { end: 'earlier' }) };
 }
 
 function orNaN(measure: () => number | undefined): number {

@@ -60,7 +60,7 @@ export class Core implements Handlers<typeof coreOperations> {
     // In common rounds, the members choose the best weights together.
     if (hasCommonRounds(this.#model.init.spec)) return updated;
     // Without steps, the age at which the next validation is due may never come.
-    const isForced = updated.end === 'now' || (updated.unused !== undefined && leased === 0);
+    const isForced = updated.end === 'now' || (updated.isLeased === true && leased === 0);
     this.#model.validation?.observe(this.participant.average, updated.age, isForced);
     return updated;
   }

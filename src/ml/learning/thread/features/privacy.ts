@@ -44,8 +44,8 @@ function privateSteps(context: StepContext, { shared, own }: Tables, scaling: Sc
   return {
     train: (weights, age) => takeSteps(context, steps, step)(weights, age),
     update(run, leased) {
-      steps = Math.min(leased, dpSgd.maxSteps);
-      return { ...run(), loss: Number.NaN, unused: leased - steps };
+      steps = leased;
+      return { ...run(), loss: Number.NaN, isLeased: true };
     },
   };
 }

@@ -72,6 +72,7 @@ export function buildCommonLoops(components: CommonLoopComponents): (task: Commo
       update: (leased) => metered.update(leased),
       isPaused: () => gate.state(uid) !== 'train',
       isSpent: () => gate.isSpent(uid),
+      spentSteps: () => (charter()?.joint === undefined ? 0 : gate.spentSteps(uid)),
       isConvicted: (peer) => state.reputation.isConvicted(peer),
       onTrained(trained) {
         metrics.updateSeconds.observe({ model: name }, trained.milliseconds / 1000);
@@ -104,7 +105,8 @@ function overOverlay(
     fleet() {
       const active = charter();
       const own = roster.trainersOf(uid).validators();
-      return { network: active ? wireName(active) : '', own, seats: active?.joint && topology().voters(uid) };
+      const joint = { seats: active?.joint && topology().voters(uid), agreement: active?.joint?.number };
+      return { network: active ? wireName(active) : '', own, ...joint };
     },
     isConnected: (peer) => topology().peers().includes(peer),
     send(peer, mail, signal) {

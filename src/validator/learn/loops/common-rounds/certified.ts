@@ -2,11 +2,11 @@
 import { deepEqual } from '../../../../lib/base/index.ts';
 import type { Manifest } from '../../../../network/chunks/index.ts';
 import { isComparable, type TrainingRun } from '../../run/training-run.ts';
-import { proofSchema } from './agreement/notes.ts';
+import { originSchema } from './agreement/notes.ts';
 import { digest, type Measured, type State } from './rules/state.ts';
 
-/** The field `commonRound` of a manifest: a decision, and the group that has made it. */
-const claimSchema = proofSchema.extend({ group: digest });
+/** The field `commonRound` of a manifest: a decision, and the group that has made it. Stored manifests may have only the id of that. */
+const claimSchema = originSchema.partial({ run: true, circle: true }).extend({ group: digest });
 export type Claim = ReturnType<typeof claimSchema.parse>;
 
 const claims = new WeakMap<Manifest, Claim | undefined>();
@@ -44,13 +44,3 @@ export const isComplete = ({ best, due, summed }: State, newest: Certified | und
   newest.weights.digest === due?.digest &&
   newest.state.best?.digest === best?.digest &&
   deepEqual(newest.state.summed?.totals, summed?.totals);
-
-/** The state from which a member without a record goes on. It has only the weights of the newest version, and the best, so a server optimizer begins anew. */
-export function stateOfVersion({ state, weights }: Certified): State {
-  const { contest: _contest, moments: _moments, earlier: _earlier, untried: _untried, isOver, ...all } = state;
-  const { before: _before, ...summed } = state.summed ?? {};
-  const rest = { ...all, ...(state.summed && { summed }) };
-  const due = state.due?.digest === weights.digest ? state.due : weights;
-  const { loss: _loss, ...result } = due;
-  return { ...rest, round: 0, result, due, comparedAge: result.age, ...(isOver && due === state.due && { isOver }) };
-}

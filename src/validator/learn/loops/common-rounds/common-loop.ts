@@ -19,14 +19,17 @@ import { withSnapshot } from '../../learner/one-copy.ts';
 import type { TrainingRun } from '../../run/training-run.ts';
 import type { TrainingLoop } from '../training-loop.ts';
 import type { Group } from './agreement/group.ts';
+import { originSchema } from './agreement/notes.ts';
 import {
   decodeRecord,
   digestsInRecord,
   encodeRecord,
   type MemberRecord,
+  originOf,
   type StoredRecord,
 } from './agreement/record.ts';
-import { stateOfVersion } from './certified.ts';
+import { EDITION } from './protocols.ts';
+import { namesWeights, stateOfVersion } from './rules/opening.ts';
 import { digestsOfMoments, type State } from './rules/state.ts';
 import { Session, type SessionOptions } from './session.ts';
 import { type Fleet, groupOf, maskedGroupOf, rulesOf, validationPartOf, waitsOf } from './settings.ts';
@@ -111,25 +114,27 @@ export class CommonLoop implements TrainingLoop {
       ...defined({ adopted: learner.code.method?.adopted }),
     };
     const run = sha256OfJson([model.uid, trains]);
+    const subject = { uid: model.uid, run };
     const groupNow = (): Group =>
-      hasSecureSum(spec) ? maskedGroupOf(fleet(), run) : groupOf(fleet(), run, spec.versions.quorum);
+      hasSecureSum(spec) ? maskedGroupOf(fleet(), subject) : groupOf(fleet(), subject, spec.versions.quorum);
     await this.#restore(run, store);
     while (!signal.aborted) {
       const group = groupNow();
-      const rules = { ...rulesOf(spec, fleet(), options.pinsFirst), server: learner.code?.method?.server };
+      const ofLearner = { server: learner.code?.method?.server, recalls: learner.code === undefined };
+      const rules = { ...rulesOf(spec, fleet(), options.pinsFirst), ...ofLearner };
       const part = validationPartOf(spec, fleet(), group, options.keys.self);
       const ranksOnly = learner.code !== undefined || isOverconfident(spec);
       const site = new Site({ ...options, store, shapes, part, ranksOnly });
       const record = await this.#recordFor(group, { site, store, steps: rules.steps }, signal);
       const ofSession: SessionOptions = {
         ...{ ...options, ...waitsOf(spec), group, rules, site, store, shapes },
-        heading: { ...trains, ...ofCode, group: group.id },
+        heading: { ...trains, ...ofCode, group: group.id, edition: EDITION },
         nonce: randomBytes(8).toString('hex'),
         secret: randomBytes(32),
         waitMilliseconds: spec.learning.waitMilliseconds,
         isAdaptive: hasAdaptivePace(spec.learning),
         hasOwnRows: spec.data.partition === 'own',
-        save: (next) => this.#save({ ...next, run, group: group.id }),
+        save: (next) => this.#save({ ...next, run, group: group.id, circle: group.circle }),
         isOutdated: (state) => this.#hasMissedEnd(state) || !deepEqual(groupNow(), group),
         onTaken: (taken) => {
           // The record has each result. Code needs a checkpoint only to begin another run, and gets one when it stops.
@@ -162,7 +167,7 @@ export class CommonLoop implements TrainingLoop {
     if (record !== undefined && !this.#hasMissedEnd(record.state))
       return record.group === group.id && !this.#session?.isSuperseded
         ? record
-        : { state: record.state, isSure: false, ...(record.isOwn && { isOwn: true }) };
+        : { state: record.state, isSure: false, ...defined({ isOwn: record.isOwn, origin: originOf(record) }) };
     const [certified, earlier] = [newest(), this.#earlier];
     const state = await startOf({
       ...{ ...parts, learner, newest: certified, earlier: earlier?.state },
@@ -174,7 +179,11 @@ export class CommonLoop implements TrainingLoop {
     if (this.#options.hasGoneBack?.()) return { state: { ...state, hasGoneBack: true }, isSure: false };
     const settled = [certified?.weights, certified?.state.best, earlier?.isOwn ? undefined : earlier?.state.result];
     const isOwn = !settled.some((one) => one?.digest === state.result.digest);
-    return { state, isSure: false, ...(isOwn && { isOwn }) };
+    const origins = [earlier && originOf(earlier), originSchema.safeParse(certified).data];
+    const origin = (certified?.isSameRun ? origins.slice(1) : origins).find(
+      (one) => one && namesWeights(one.state, state),
+    );
+    return { state, isSure: false, ...(isOwn && { isOwn }), ...(origin && { origin }) };
   }
 
   /** Those who have finished a run of code have no loop any more, so only their last version can tell of it. */

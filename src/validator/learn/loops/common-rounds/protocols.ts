@@ -1,5 +1,4 @@
 import { z } from 'zod';
-import { MAX_ROUND_VOTERS } from '../../../../api/index.ts';
 import { bytesUpTo } from '../../../../lib/codec/index.ts';
 import { uidText } from '../../../../network/membership/index.ts';
 import { bytesCodec, cborCodec, declareProtocol, only, versioned } from '../../../../network/protocol/index.ts';
@@ -11,11 +10,14 @@ import { amount, digest } from './rules/state.ts';
 const callers = only(['validator', 'seat'], 'only validators take part in rounds');
 const v = z.literal(1);
 
-/** What the sender trains, and with whom. For `adopted`, see CodeMethod. For `calibrating`, see Calibrating.marks. */
+/** Of the notes and the rules of a round. Members with another edition form another group. */
+export const EDITION = 2;
+
+/** What the sender trains, and with whom. For `adopted`, see CodeMethod. */
 const heading = z.object({
   ...{ spec: digest, tensors: digest, group: digest },
   adopted: amount.exactOptional(),
-  calibrating: z.string().max(MAX_ROUND_VOTERS).exactOptional(),
+  edition: amount.exactOptional(),
 });
 export type Heading = z.output<typeof heading>;
 

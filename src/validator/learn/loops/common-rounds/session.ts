@@ -2,17 +2,17 @@ import type { CommonRoundsStatus } from '../../../../api/index.ts';
 import type { StoredFile } from '../../../../lib/disk/index.ts';
 import { CodeFailedError, type Snapshot } from '../../../../ml/learning/index.ts';
 import { Wakeup } from '../../../wakeup.ts';
-import { Calibrating } from './agreement/calibrating.ts';
 import { isFollower, voterOf } from './agreement/group.ts';
 import type { Letter } from './agreement/links.ts';
 import { Member, type MemberOptions } from './agreement/member.ts';
 import type { MemberRecord } from './agreement/record.ts';
 import { type Certified, type Claim, isComplete } from './certified.ts';
 import type { Wanted } from './collectors/collection.ts';
-import type { Heading, Mail } from './protocols.ts';
+import { EDITION, type Heading, type Mail } from './protocols.ts';
+import { spentBy } from './rules/spent-steps.ts';
 import { hasEnded, isAtPlateau, lacksTotals, type Result, type State } from './rules/state.ts';
 import type { Site } from './site.ts';
-import { progressOf, waitOf } from './status.ts';
+import { namesOf, progressOf, waitOf } from './status.ts';
 import { Trainer, type TrainerOptions } from './trainer.ts';
 import type { CommonRounds } from './types.ts';
 import { partOf } from './weights/store.ts';
@@ -23,7 +23,7 @@ const WATCH_MS = 500;
 
 export interface SessionOptions
   extends Omit<MemberOptions, 'exchange' | 'onSettled' | 'onAttempt'>,
-    Omit<TrainerOptions, 'member' | 'site' | 'store' | 'calibrates' | 'knowsOthers'> {
+    Omit<TrainerOptions, 'member' | 'site' | 'store'> {
   readonly site: Site;
   readonly heading: Heading;
   /** False if the members divide one file. */
@@ -46,7 +46,8 @@ export class Session implements CommonRounds {
   readonly #member: Member;
   readonly #trainer: Trainer;
   readonly #wakeup: Wakeup;
-  readonly #calibrating: Calibrating;
+  /** Members whose release has an earlier edition of the rounds. */
+  readonly #outdated = new Set<string>();
   /** Voters that have the same spec, and other tensors. */
   readonly #misfits = new Set<string>();
   /** Voters whose code has begun again with further tensors. The own code does too, if its present round changes them. */
@@ -55,18 +56,16 @@ export class Session implements CommonRounds {
   #arrivalAge: number | undefined;
 
   constructor(options: SessionOptions, record: MemberRecord) {
-    const { group, keys, send } = options;
+    const { heading, send } = options;
     let before = record.state;
     this.#options = options;
     this.shapes = options.shapes;
-    this.#calibrating = new Calibrating(group, keys.self);
     this.#wakeup = new Wakeup(options.rest);
     this.#member = new Member(
       {
         ...options,
         rowsAge: () => this.#ownRowsAge(),
-        exchange: async (peer, letter, signal) =>
-          this.#letterIn(peer, await send(peer, { heading: this.#heading, letter }, signal)),
+        exchange: async (peer, letter, signal) => this.#letterIn(peer, await send(peer, { heading, letter }, signal)),
         onAttempt: () => this.#trainer.wakeup.wake(),
         onSettled: ({ state }) => {
           options.onSettled(state, before);
@@ -77,18 +76,15 @@ export class Session implements CommonRounds {
       },
       record,
     );
-    this.#trainer = new Trainer({
-      ...options,
-      member: this.#member,
-      knowsOthers: () => this.#calibrating.isKnown,
-      calibrates: () => this.#calibrating.isAgreed((peer) => this.#member.isPresent(peer)),
-    });
+    this.#trainer = new Trainer({ ...options, member: this.#member });
   }
 
   get status(): CommonRoundsStatus {
     const { rules, group, monotonic } = this.#options;
+    const outdated = namesOf([...this.#outdated], group);
     return {
       ...progressOf(this.#member.state, rules, group),
+      ...(outdated.length > 0 && !this.isFinal && { outdated }),
       ...(this.isAtPlateau && { plateau: true }),
       ...(this.isFinal ? { final: true } : waitOf(this.#member.waiting, group, monotonic())),
     };
@@ -102,6 +98,12 @@ export class Session implements CommonRounds {
     return this.#hasEnded() && !this.#lacksTotals() && this.#trainer.isInStep && this.#isCertified();
   }
 
+  get signedSteps(): number | undefined {
+    const { group } = this.#options;
+    const { state, isUpToDate } = this.#member;
+    return isUpToDate || state.isOver ? spentBy(state, voterOf(group, group.ownSeats[0] ?? '')?.name ?? '') : undefined;
+  }
+
   /** See Member.isSuperseded. */
   get isSuperseded(): boolean {
     return this.#member.isSuperseded;
@@ -109,7 +111,8 @@ export class Session implements CommonRounds {
 
   get claim(): Claim | undefined {
     const { decision } = this.#member;
-    return decision && { ...decision, group: this.#options.group.id };
+    const { id, run, circle } = this.#options.group;
+    return decision && { ...decision, group: id, run, circle };
   }
 
   isDue(height: number): boolean {
@@ -129,7 +132,7 @@ export class Session implements CommonRounds {
   answer(peer: string, mail: Mail): Mail {
     const received = this.#letterIn(peer, mail);
     const letter = received && this.#member.answer(peer, received);
-    return { heading: this.#heading, ...(letter && { letter }) };
+    return { heading: this.#options.heading, ...(letter && { letter }) };
   }
 
   answerCollector(peer: string, wanted: Wanted, signal: AbortSignal): Promise<Uint8Array | undefined> {
@@ -218,20 +221,15 @@ export class Session implements CommonRounds {
     return this.#arrivalAge ?? result.age;
   }
 
-  get #heading(): Heading {
-    return { ...this.#options.heading, calibrating: this.#calibrating.marks };
-  }
-
   #letterIn(peer: string, { heading: theirs, letter }: Mail): Letter | undefined {
     const { heading: ours, group } = this.#options;
     // Among owners, each checks its tensors against the agreement.
     const isOfFleet = group.ownSeats.length === 0 && voterOf(group, peer) !== undefined;
     const differs = isOfFleet && theirs?.spec === ours.spec && theirs.tensors !== ours.tensors;
     const lead = (theirs?.adopted ?? 0) - (ours.adopted ?? 0);
-    if (theirs !== undefined) for (const peers of [this.#misfits, this.#adopters]) peers.delete(peer);
+    if (theirs !== undefined) for (const peers of [this.#misfits, this.#adopters, this.#outdated]) peers.delete(peer);
     if (differs && lead >= 0) (lead > 0 ? this.#adopters : this.#misfits).add(peer);
-    if (theirs?.group !== ours.group) return undefined;
-    this.#calibrating.hear(peer, theirs.calibrating);
-    return letter;
+    if (theirs !== undefined && (theirs.edition ?? 1) < EDITION) this.#outdated.add(peer);
+    return theirs?.group === ours.group ? letter : undefined;
   }
 }

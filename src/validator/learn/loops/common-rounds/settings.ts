@@ -13,8 +13,9 @@ import {
 import { ModelError, type PartitionSlot } from '../../../../ml/data/index.ts';
 import { sha256OfJson } from '../../../../ml/learning/index.ts';
 import type { Member } from '../../../../network/membership/index.ts';
-import type { Group } from './agreement/group.ts';
+import { type Group, idOfGroup } from './agreement/group.ts';
 import type { Patience } from './agreement/presence.ts';
+import { EDITION } from './protocols.ts';
 import { MIN_FOR_MAJORITY } from './rules/figures.ts';
 import type { RunRules } from './rules/state.ts';
 
@@ -30,10 +31,18 @@ export interface Fleet {
   readonly own: readonly Validator[];
   /** Those of all owners; undefined unless the network is joint. */
   readonly seats: readonly Validator[] | undefined;
+  /** The number of their agreement. With it, owners that come together again form a new group, in which no old note counts. */
+  readonly agreement?: number | undefined;
+}
+
+/** What a group trains. See GroupName. */
+export interface Subject {
+  readonly uid: string;
+  readonly run: string;
 }
 
 /** In one fleet each validator has one vote, so that a change of stake does not end the group. @throws ModelError */
-export function groupOf({ network, own, seats }: Fleet, run: string, quorum: string): Group {
+export function groupOf({ network, own, seats, agreement = 0 }: Fleet, { uid, run }: Subject, quorum: string): Group {
   const voters = (seats ?? own)
     .map(({ peerId, name, owner, weight }) => ({ peerId, name: owner ?? name, weight: seats ? weight : 1 }))
     .sort((a, b) => (a.peerId < b.peerId ? -1 : 1));
@@ -42,18 +51,19 @@ export function groupOf({ network, own, seats }: Fleet, run: string, quorum: str
       `learning.commonRounds is for up to ${MAX_ROUND_VOTERS} validators, but there are ${voters.length}. Choose fewer with learning.validatorSelector.`,
     );
   const votes = ({ peerId }: Validator): boolean => voters.some((voter) => voter.peerId === peerId);
+  const name = { model: sha256OfJson([network, uid]), run, circle: sha256OfJson([EDITION, agreement, quorum, voters]) };
   return {
-    ...{ id: sha256OfJson([network, run, quorum, voters]), voters, quorum },
+    ...{ ...name, id: idOfGroup(name), voters, quorum },
     ownSeats: seats === undefined ? [] : own.filter(votes).map(({ peerId }) => peerId),
     followers: own.filter((one) => !votes(one)).map(({ peerId, name }) => ({ peerId, name })),
   };
 }
 
 /** The group of a Model with `learning.secureSum`, in which nothing is decided without any one seat. @throws ModelError */
-export function maskedGroupOf(fleet: Fleet, run: string): Group {
+export function maskedGroupOf(fleet: Fleet, subject: Subject): Group {
   const problem = secureSumProblem(fleet.seats && ownersOf(fleet));
   if (problem !== undefined) throw new ModelError(problem);
-  return groupOf({ ...fleet, seats: fleet.seats?.map((seat) => ({ ...seat, weight: 1 })) }, run, '1/1');
+  return groupOf({ ...fleet, seats: fleet.seats?.map((seat) => ({ ...seat, weight: 1 })) }, subject, '1/1');
 }
 
 const ownersOf = ({ seats }: Fleet): number => new Set(seats?.map(({ owner }) => owner)).size;

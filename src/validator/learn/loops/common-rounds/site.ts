@@ -55,11 +55,6 @@ export class Site {
     this.#options = options;
   }
 
-  /** Code must get the results that its own framework would compute, so it goes back only between runs, by its gate. */
-  get mayRecall(): boolean {
-    return this.#options.learner.code === undefined;
-  }
-
   /** Gives the learner a result. Code evaluates it, and tells whether it has further rounds. */
   async take(result: Result): Promise<Pick<Updated, 'rounds' | 'end'>> {
     const { learner, update } = this.#options;
@@ -79,7 +74,7 @@ export class Site {
   }
 
   /** @param withScale also fits the factor that calibrates the result, if the model has one */
-  async measure({ result, contest, best, members }: State, withScale = false): Promise<Losses> {
+  async measure({ result, contest, best, members }: State, withScale = true): Promise<Losses> {
     // Best weights keep the loss that they had before their calibration. Otherwise a better result could lose against them.
     if (best !== undefined && best.age === this.#compared?.age)
       this.#losses.set(keyOf(best, false), this.#compared.loss);

@@ -2,7 +2,8 @@
 import { MAX_LOSS } from '../../../../api/index.ts';
 import type { Snapshot } from '../../../../ml/learning/index.ts';
 import { withSnapshot } from '../../learner/one-copy.ts';
-import { type Certified, stateOfVersion } from './certified.ts';
+import type { Certified } from './certified.ts';
+import { stateOfVersion } from './rules/opening.ts';
 import { digestsOf, digestsOfMoments, firstState, type State } from './rules/state.ts';
 import type { Site, SiteLearner } from './site.ts';
 import type { WeightStore } from './weights/store.ts';
@@ -50,7 +51,8 @@ async function startOfRun(options: StartOptions): Promise<State> {
   const isOfVersion = firstAge !== undefined && first.digest === newest?.weights.digest;
   const age = isOfVersion ? Math.min(first.age, Math.max(firstAge, newest.weights.age)) : first.age;
   const counted = (newest?.state.steps ?? steps) === steps ? newest?.state : undefined;
-  const state = { ...firstState({ ...first, age }, firstAge ?? counted?.firstAge), steps };
+  const { spent } = earlier ?? newest?.state ?? {};
+  const state = { ...firstState({ ...first, age }, firstAge ?? counted?.firstAge), steps, ...(spent && { spent }) };
   const best = newest?.state.best;
   // The shares still weigh the figures.
   const members =
@@ -68,6 +70,6 @@ async function startOfRun(options: StartOptions): Promise<State> {
   if (!isRestored || first.age > 0) return { ...state, ...kept };
   return {
     ...state,
-    best: { ...state.result, loss: options.isMasked ? MAX_LOSS : (await site.measure(state)).result },
+    best: { ...state.result, loss: options.isMasked ? MAX_LOSS : (await site.measure(state, false)).result },
   };
 }

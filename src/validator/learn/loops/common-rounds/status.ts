@@ -67,11 +67,14 @@ export function summedOf(state: State): NonNullable<CommonRoundsStatus['summed']
 
 export function waitOf(
   waiting: Member['waiting'],
-  { voters, followers }: Group,
+  group: Group,
   now: number,
 ): Pick<CommonRoundsStatus, 'waitingFor' | 'lacksQuorum'> {
   if (waiting === undefined || waiting.peers.length === 0 || now - waiting.since < NOTABLE_WAIT_MS) return {};
-  const names = [...voters, ...followers].flatMap(({ peerId, name }) => (waiting.peers.includes(peerId) ? name : []));
-  const waitingFor = [...new Set(names)].sort().slice(0, MAX_LISTED_MEMBERS);
-  return { waitingFor, ...(waiting.lacksQuorum && { lacksQuorum: true }) };
+  return { waitingFor: namesOf(waiting.peers, group), ...(waiting.lacksQuorum && { lacksQuorum: true }) };
+}
+
+export function namesOf(peers: readonly string[], { voters, followers }: Group): string[] {
+  const names = [...voters, ...followers].flatMap(({ peerId, name }) => (peers.includes(peerId) ? name : []));
+  return [...new Set(names)].sort().slice(0, MAX_LISTED_MEMBERS);
 }

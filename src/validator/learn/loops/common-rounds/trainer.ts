@@ -26,7 +26,7 @@ const CERTIFICATE_MS = 15_000;
 
 export interface TrainerOptions extends Pick<World, 'sleep' | 'monotonic'> {
   readonly member: Pick<Member, 'decision' | 'state' | 'rowsAge' | 'attempt' | 'wantsContribution' | 'contribute'>;
-  readonly site: Pick<Site, 'take' | 'train' | 'measure' | 'isHarmed' | 'totalsOf' | 'renewOptimizer' | 'mayRecall'>;
+  readonly site: Pick<Site, 'take' | 'train' | 'measure' | 'isHarmed' | 'totalsOf' | 'renewOptimizer'>;
   readonly store: Pick<WeightStore, 'holding'>;
   readonly rules: RunRules;
   /** See MemberOptions. */
@@ -37,10 +37,6 @@ export interface TrainerOptions extends Pick<World, 'sleep' | 'monotonic'> {
   readonly isPaused: () => boolean;
   /** Whether the privacy budget has no step left. */
   readonly isSpent: () => boolean;
-  /** Whether the others take a factor for calibration with the losses, and `recalls`. */
-  readonly calibrates: () => boolean;
-  /** Whether a false `calibrates` is an answer, and does not only mean that nobody has been heard yet. */
-  readonly knowsOthers: () => boolean;
   /** Of the newest version, or 0. */
   readonly certifiedHeight: () => number;
   /** Lets the code count its rounds from this age. */
@@ -83,7 +79,7 @@ export class Trainer {
 
   /** @returns when to look again, unless the round ends */
   async #work(state: State, signal: AbortSignal): Promise<number> {
-    const { member, site, rules, isPaused, isSpent, calibrates } = this.#options;
+    const { member, site, rules, isPaused, isSpent } = this.#options;
     const { attempt } = member;
     const isEnd = hasEnded(state, rules, member.rowsAge);
     if (attempt !== undefined && attempt !== this.#attempt) await this.#beginAgain(attempt);
@@ -96,14 +92,11 @@ export class Trainer {
     if (isEnd && state.best && lacksTotals(state, rules)) give({ totals: await site.totalsOf(state.best) });
     if (isEnd) return RECHECK_AT_REST_MS;
     if (this.#awaitsCertificate(state)) return RECHECK_MS;
-    // All sites may get their files at once. The first one to be back must not bring its new rows in an offer without `recalls`.
-    if (site.mayRecall && member.rowsAge > state.rowsAge && !this.#options.knowsOthers()) return RECHECK_MS;
     const canTrain = this.#hasRoundsLeft && !isSpent() && !isClosing(state, rules) && state.contest === undefined;
     if (canTrain && isPaused()) return RECHECK_AT_REST_MS;
     const harm = (await site.isHarmed(state)) && ({ isHarmed: true } as const);
     const trained = canTrain ? await this.#train(state, signal) : undefined;
-    const recall = site.mayRecall && calibrates() && ({ recalls: true } as const);
-    give({ ...(trained ?? { losses: await site.measure(state, calibrates()) }), ...harm, ...recall });
+    give({ ...(trained ?? { losses: await site.measure(state) }), ...harm });
     return RECHECK_AT_REST_MS;
   }
 
@@ -125,9 +118,9 @@ export class Trainer {
 
   /** Undefined if the code turns out to have nothing left. */
   async #train(state: State, signal: AbortSignal): Promise<Contribution | undefined> {
-    const { site, rules, monotonic, sleep, waitMilliseconds, isAdaptive, onTrained, calibrates } = this.#options;
+    const { site, rules, monotonic, sleep, waitMilliseconds, isAdaptive, onTrained } = this.#options;
     const began = monotonic();
-    const figures = isCompared(state, rules) && { losses: await site.measure(state, calibrates()) };
+    const figures = isCompared(state, rules) && { losses: await site.measure(state) };
     this.#hasTrained = true;
     const trained = await site.train();
     if (trained.weights === undefined) return undefined;

@@ -16,6 +16,8 @@ export interface CommonRounds {
   /** The last decision, for a manifest. Undefined before the first. */
   readonly claim: Claim | undefined;
   readonly shapes: Shapes;
+  /** The steps of `learning.privacy` that the own owner has signed for. Undefined while others may know of more. */
+  readonly signedSteps: number | undefined;
   /** Whether there are weights for a version of this height. */
   isDue(height: number): boolean;
   /** Whether a quorum of the present voters has made a decision. */

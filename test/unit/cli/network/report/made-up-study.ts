@@ -5,6 +5,7 @@ import {
   type Report,
   type SiteResult,
 } from '../../../../../src/cli/network/report/format.ts';
+import { settingsDigestOf } from '../../../../../src/cli/network/report/prove.ts';
 import { type Study, studyOf } from '../../../../../src/cli/network/report/study.ts';
 import { TRAFFIC_KINDS } from '../../../../../src/client/joint/traffic.ts';
 import { buildVersion, type Provenance } from '../../../../../src/network/chunks/index.ts';
@@ -34,6 +35,10 @@ export interface Options {
   readonly rowsAge?: number;
   /** Whether the last owner leaves after the run. */
   readonly hasLeaver?: boolean;
+  /** Settings of `learning` that a further agreement changes after the run. */
+  readonly later?: object;
+  /** An owner of the agreements that the signed counts lack. */
+  readonly uncounted?: string;
   /** Changes the results of the owner at this place. */
   readonly result?: (result: SiteResult, at: number) => SiteResult | undefined;
 }
@@ -94,6 +99,7 @@ export async function madeUpReport(options: Options = {}): Promise<Report> {
   const { owners = ['north', 'south', 'west'], text = 'text', hasCommonRounds = true } = options;
   const parties: Party[] = await Promise.all(owners.map(party));
   const model = { uid: 'uid-1', name: 'sepsis', spec: agreedSpecOf(specOf(options)).spec };
+  const laterSpec = agreedSpecOf(specOf({ ...options, learning: { ...options.learning, ...options.later } })).spec;
   const earlier = { ...first(...parties), models: [] };
   const agreement = next(earlier, { models: [model] });
   const [network, set] = [agreementDigest(earlier), votingSetOfAgreement(agreement)];
@@ -110,14 +116,22 @@ export async function madeUpReport(options: Options = {}): Promise<Report> {
     const state = {
       ...{ round, firstAge: 0, result: weights(round), comparedAge: 0, rowsAge: options.rowsAge ?? 0 },
       ...{ best: { ...weights(50), loss: 0.43 }, due: { ...weights(round), loss: 0.47 } },
-      members: [...members, ...(options.text === undefined ? [] : [{ name: text, rounds: 0, share: 0, refused: 1 }])],
+      members: [
+        ...members.filter(({ name }) => name !== options.uncounted),
+        ...(options.text === undefined ? [] : [{ name: text, rounds: 0, share: 0, refused: 1 }]),
+      ],
       ...('code' in model.spec && { isOver: true }),
       ...(options.summed && { summed: options.summed }),
     };
     const rounds = hasCommonRounds && { commonRound: { state, turn: 0, votes: [], group: network }, ...more };
     const age = round * STEPS;
     const tensors = [{ name: 'bias', shape: [2], data: Float32Array.of(round, 1) }];
-    const provenance = { description: {}, updates: age, sha256: DIGESTS, ...rounds };
+    const provenance = {
+      description: {},
+      updates: age,
+      sha256: { ...DIGESTS, spec: settingsDigestOf(model) ?? DIGESTS.spec },
+      ...rounds,
+    };
     const built = buildVersion({ model: model.uid, network, age, tensors, chunkBytes: 4096, provenance });
     const votes = parties
       .flatMap(({ stakeKeys }) => stakeKeys)
@@ -174,6 +188,9 @@ export async function madeUpReport(options: Options = {}): Promise<Report> {
         await signed(agreement, ...parties),
         ...(options.hasLeaver
           ? [await signed(next(agreement, { owners: agreement.owners.slice(0, -1) }), ...parties)]
+          : []),
+        ...(options.later
+          ? [await signed(next(agreement, { models: [{ ...model, spec: laterSpec }] }), ...parties)]
           : []),
       ],
       versions: [{ model: model.name, last: last.signed, result: best.signed }],

@@ -195,3 +195,41 @@ describe('murmur network verify with a report', () => {
     }
   });
 });
+
+describe('a report with an agreement that no version follows', () => {
+  const withLater = async (later: object, isFinished: boolean) => {
+    const report = await madeUpReport({ later });
+    const models = report.measured.models.map((model) => ({ ...model, isFinished }));
+    return studyOf({ ...report, stated: [], measured: { ...report.measured, models } });
+  };
+
+  it('cannot call the run finished', async () => {
+    await expect(withLater({ weighByRows: false }, true)).rejects.toThrow('calls the run of model sepsis finished');
+  });
+
+  it('names the agreement whose settings the version has', async () => {
+    const earlier = await withLater({ weighByRows: false }, false);
+    const says = 'was trained with the settings of agreement 2. No version has those of the last agreement yet.';
+    expect(pageOf(earlier)).toContain(says);
+    expect((await verify(pageOf(earlier))).out).toMatch(new RegExp(`under agreement 2.\\s+It ${says}`));
+  });
+
+  it('is not valid if that adds a secure sum', async () => {
+    await expect(withLater({ secureSum: true }, false)).rejects.toThrow('switches the secure sum of model sepsis');
+  });
+});
+
+describe('a report of a secure sum that an owner has left', () => {
+  const options = { owners: ['north', 'south', 'west', 'yonder'], summed: { rows: 850 }, hasLeaver: true };
+
+  it.each([
+    [undefined, 'yonder 180'],
+    ['yonder', 'The signed counts lack these earlier owners, whose rows may have shaped the weights too: yonder.'],
+  ])('names it, also if the counts lack %s', async (uncounted, says) => {
+    const report = await madeUpReport({ ...options, ...(uncounted && { uncounted }) });
+    const models = report.measured.models.map(({ rounds: _rounds, ...model }) => model);
+    const shown = pageOf(await studyOf({ ...report, measured: { ...report.measured, models } }));
+    expect(shown).toContain('The sites of the last round have stated 850 training rows.');
+    expect((await verify(shown)).out).toContain(says);
+  });
+});

@@ -2,7 +2,7 @@ import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
 import type { Architecture } from '../../../../../src/api/index.ts';
 import { seeded } from '../../../../../src/lib/base/index.ts';
-import { budgetOf } from '../../../../../src/ml/learning/privacy/budget.ts';
+import { budgetOf, noiseOf } from '../../../../../src/ml/learning/privacy/budget.ts';
 import { DpSgd } from '../../../../../src/ml/learning/privacy/dp-sgd.ts';
 import { secureRandom } from '../../../../../src/ml/learning/privacy/noise.ts';
 import { CompiledModel } from '../../../../../src/ml/learning/runtime/compiled-model.ts';
@@ -130,9 +130,42 @@ describe('a step of DP-SGD', () => {
     expect(chosen.size).toBe(500);
     expect(mean(sizes) / 10).toBeCloseTo(1, 1);
     expect(Math.abs(variance(sizes) / (10 * 0.98) - 1)).toBeLessThan(0.15);
-    const deviation = (budgetOf(privacy).noiseMultiplier * 2) / 10;
-    expect(Math.abs(Math.sqrt(variance(noise)) / deviation - 1)).toBeLessThan(0.02);
-    expect(Math.abs(mean(noise))).toBeLessThan(0.03 * deviation);
+    // By then the count of the rows is known within a few per cent.
+    const [late, deviation] = [noise.slice(noise.length / 2), (noiseOf(privacy).noiseMultiplier * 2) / 10];
+    expect(Math.abs(Math.sqrt(variance(late)) / deviation - 1)).toBeLessThan(0.08);
+    expect(Math.abs(mean(late))).toBeLessThan(0.03 * deviation);
+  });
+
+  it('divides the noise of the budget between the gradients and the count', () => {
+    const { noiseMultiplier, countNoise } = noiseOf(privacy);
+    expect((noiseMultiplier ** -2 + countNoise ** -2) ** -0.5).toBeCloseTo(budgetOf(privacy).noiseMultiplier, 12);
+  });
+
+  /** An observer of all steps knows 300 rows, and guesses whether there is one more. It may choose its threshold afterwards. */
+  it.each<[string, (gradient: Float32Array) => number]>([
+    ['the size of the noise', (gradient) => -gradient.reduce((sum, one) => sum + one * one, 0)],
+    ['the gradient of that row', (gradient) => gradient[0]! / norm(gradient)],
+  ])('lets %s tell no more about a row than epsilon allows', (_, evidenceIn) => {
+    const [audited, drawn, trials] = [{ ...privacy, epsilon: '1', steps: 20, samplingRate: '0.5' }, seeded(3), 200];
+    const scores = Array.from({ length: trials }, (_, trial) => {
+      let score = 0;
+      const trainer = {
+        addClipped(_: unknown, rows: ArrayLike<number>, clip: number, sum: Float64Array) {
+          if (Array.from(rows).includes(300)) sum[0]! += clip;
+        },
+        descend(gradient: Float32Array) {
+          score += evidenceIn(gradient);
+        },
+      };
+      const rows = { size: 300 + (trial % 2), at: (labels: Int32Array) => ({ features: new Float32Array(), labels }) };
+      const dpSgd = new DpSgd({ privacy: audited, trainer, size: 4000, batchSize: 512, rows, random: drawn });
+      for (let age = 1; age <= audited.steps; age++) dpSgd.step(age);
+      return score;
+    });
+    const rightWith = (limit: number): number =>
+      mean(scores.map((one, trial) => Number(one > limit === (trial % 2 === 1))));
+    // Epsilon 1 allows 73 %, but Gaussian noise leaves the best observer about 55 %.
+    expect(Math.max(...scores.map(rightWith))).toBeLessThan(0.62);
   });
 
   it('has a generator that is uniform and does not repeat', () => {
@@ -151,10 +184,15 @@ describe('an engine with privacy', () => {
 
   it('takes only leased steps, with new noise, and returns no loss', async () => {
     const [one, other] = [await create(csv(450, 500)), await create(csv(450, 500))];
-    expect(one.update()).toEqual({ age: 0, loss: Number.NaN, unused: 0 });
+    expect(one.update()).toEqual({ age: 0, loss: Number.NaN, isLeased: true });
     expect(one.frame()).toEqual(other.frame());
-    for (const each of [one, other]) expect(each.update(3)).toEqual({ age: 3, loss: Number.NaN, unused: 0 });
+    for (const each of [one, other]) expect(each.update(3)).toEqual({ age: 3, loss: Number.NaN, isLeased: true });
     expect(one.frame()).not.toEqual(other.frame());
+  });
+
+  it('takes all its steps, however many rows each has', async () => {
+    const large = await create(csv(450, 1750), { privacy: { epsilon: '3', samplingRate: '1' } });
+    expect(large.update(10).age).toBe(10);
   });
 
   it('gives the same answers for any private rows, except through its steps', async () => {

@@ -135,8 +135,8 @@ describe('LoRA with learning.privacy', () => {
   it.each(['llama', 'bert'])('trains %s for the leased steps, and returns no loss', async (name) => {
     const engine = await start(name, OWN.slice(0, 24));
     const before = engine.score().loss;
-    expect(engine.update(0)).toEqual({ age: 0, loss: Number.NaN, unused: 0 });
-    expect(engine.update(20)).toEqual({ age: 20, loss: Number.NaN, unused: 0 });
+    expect(engine.update(0)).toEqual({ age: 0, loss: Number.NaN, isLeased: true });
+    expect(engine.update(20)).toEqual({ age: 20, loss: Number.NaN, isLeased: true });
     engine.update(0);
     expect(engine.score().loss).toBeLessThan(before - 0.05);
   });

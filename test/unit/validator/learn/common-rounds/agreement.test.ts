@@ -16,7 +16,7 @@ import { firstState, idOf, type State } from '../../../../../src/validator/learn
 import { groupOf } from '../../../../../src/validator/learn/loops/common-rounds/settings.ts';
 import { fleetOf, keysOf, Simulation } from './simulation.ts';
 
-const group = groupOf(fleetOf(4), 'run', '2/3');
+const group = groupOf(fleetOf(4), { uid: 'uid', run: 'run' }, '2/3');
 const notaryOf = (peer: string): Notary => new Notary(group, keysOf(peer));
 const stateOf = (digit: string): State => ({ ...firstState({ digest: digit.repeat(64), age: 0 }), round: 1 });
 const [A, B] = [stateOf('a'), stateOf('b')];
@@ -126,7 +126,9 @@ describe('notes', () => {
       proofOf('commit', 0, A, '1129'),
     ];
     expect([proof, ...forged].map((one) => notary.proves(one, 'commit'))).toEqual([true, false, false, false, false]);
-    expect(new Notary(groupOf(fleetOf(4), 'other run', '2/3'), keysOf('0')).proves(proof, 'commit')).toBe(false);
+    expect(
+      new Notary(groupOf(fleetOf(4), { uid: 'uid', run: 'other' }, '2/3'), keysOf('0')).proves(proof, 'commit'),
+    ).toBe(false);
   });
 
   it('are refused from strangers, in the name of others, and with further fields', () => {

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { runStudy } from './owners-schedules.ts';
 import { runSchedule } from './schedules.ts';
 
 const SCHEDULES = 2000;
@@ -22,4 +23,10 @@ describe('common rounds with lost messages, restarts, lost volumes and liars', (
       expect(withLaterTurns).toBeGreaterThan(BATCH / 10);
     },
   );
+});
+
+describe('studies with new agreements, and an owner that replays notes, forges starts and times its votes', () => {
+  it.each([1, 101, 201, 301, 401, 501])('keep their promises, from seed %i', { timeout: 300_000 }, async (first) => {
+    for (let seed = first; seed < first + BATCH; seed++) expect(await runStudy(seed), `seed ${seed}`).toEqual([]);
+  });
 });

@@ -22,8 +22,7 @@ export function forging(node: Node, change: (note: Note, to: string) => Note | u
   node.isHonest = false;
   node.forge = (mail, to): Mail => {
     if (mail.letter === undefined) return mail;
-    const group = { id: mail.heading!.group, voters: [], followers: [], ownSeats: [], quorum: '' };
-    const notary = new Notary(group, keysOf(node.peerId));
+    const notary = new Notary({ id: mail.heading!.group } as never, keysOf(node.peerId));
     const notes = mail.letter.notes.flatMap((envelope) => {
       if (envelope.author !== node.peerId) return envelope;
       const note = change(noteIn(envelope), to);

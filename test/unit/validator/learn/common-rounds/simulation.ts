@@ -56,6 +56,8 @@ export class Node {
   step = 1;
   /** Where its learner begins. */
   first: Float32Array | undefined;
+  /** What each of its rounds gives, in place of the usual step. */
+  trained: Float32Array | undefined;
   /** How often its optimizer was renewed. */
   renewed = 0;
   /** The loss of weights on its rows. */
@@ -143,7 +145,13 @@ export class Simulation {
       ...{ sleep: clock.sleep, rest: clock.sleep, monotonic: now, now },
       ...{ newest: nothing, certify: nothing, certifiedHeight: () => 1e6, readVersion: () => Promise.reject() },
       ...{ isPaused: () => false, isSpent: () => false, isFailing: () => false, isConvicted: () => false },
-      ...{ firstAge: () => 0, countFrom: async () => undefined, rowsAge: () => 0, pinsFirst: false },
+      ...{
+        firstAge: () => 0,
+        countFrom: async () => undefined,
+        rowsAge: () => 0,
+        spentSteps: () => 0,
+        pinsFirst: false,
+      },
       ...{ onTaken: nothing, onTrained: nothing, onFinal: nothing },
       maxBytesToAll: this.maxBytesToAll,
       onCollectorsFailed: (why) => void this.failures.push(why),
@@ -183,7 +191,10 @@ export class Simulation {
         saveTrained: () => Promise.reject(new Error('it has no code')),
         trainedWeights: async () =>
           new Uint8Array(
-            node.weights.map((weight, at) => (`${at}` === node.peerId ? weight + node.step : weight)).buffer,
+            (
+              node.trained?.slice() ??
+              node.weights.map((weight, at) => (`${at}` === node.peerId ? weight + node.step : weight))
+            ).buffer,
           ),
       },
       update: async () => {

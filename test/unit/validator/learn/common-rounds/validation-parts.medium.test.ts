@@ -10,7 +10,7 @@ const FLEET = { network: 'test', own, seats: undefined };
 
 describe('the validation rows in common rounds', () => {
   const partOf = (spec = loraSpec({ learning }), fleet: Parameters<typeof groupOf>[0] = FLEET) =>
-    validationPartOf(spec, fleet, groupOf(fleet, 'run', '2/3'), 'b');
+    validationPartOf(spec, fleet, groupOf(fleet, { uid: 'uid', run: 'run' }, '2/3'), 'b');
 
   it('are divided only in one fleet that trains an adapter with the same held-out rows', () => {
     const ownRows = loraSpec({ learning, data: { source: {}, partition: 'own' } });

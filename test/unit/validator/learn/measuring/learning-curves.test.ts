@@ -65,7 +65,6 @@ describe('the curves of a validator', () => {
     const task = {
       model,
       progress: { age: 10, loss: 0.5, accuracy: 0.8, divergence: Number.NaN } as ModelProgress,
-      learner: {} as never,
     };
     const tasks = [task];
     const curves = new LearningCurves({
@@ -103,6 +102,16 @@ describe('the curves of a validator', () => {
     await after.curves.look();
     expect(after.curves.of(after.model.name)?.points.map(({ updates }) => updates)).toEqual([10, 30]);
     expect(after.unreadable).toEqual([]);
+  });
+
+  it('are there after a restart that trains nothing', async () => {
+    const before = await watched();
+    await before.curves.look();
+    await before.curves.save();
+    const after = await watched(before.at);
+    after.task.progress = { age: 0 } as ModelProgress;
+    await after.curves.look();
+    expect(after.curves.of(after.model.name)?.points).toMatchObject([{ updates: 10 }]);
   });
 
   it('keep further metrics over a rollback to release 0.2.0, whose format is unchanged', async () => {

@@ -1,5 +1,7 @@
 /** Who takes part in the rounds of a run. Pure. */
+import { encode } from '../../../../../lib/codec/index.ts';
 import { isQuorum, weightOf } from '../../../../../network/trust/index.ts';
+import { sha256 } from '../rules/state.ts';
 
 export interface Peer {
   readonly peerId: string;
@@ -11,8 +13,20 @@ export interface Voter extends Peer {
   readonly weight: number;
 }
 
-export interface Group {
-  /** The digest of the run and its voters. Every signature covers it, so other voters begin again with round 0. */
+/** Three digests that tell a group from all others. */
+export interface GroupName {
+  /** Of the network and the Model. */
+  readonly model: string;
+  /** Of the spec, the data and the tensors. */
+  readonly run: string;
+  /** Of the voters, their quorum, and the number of their agreement. */
+  readonly circle: string;
+}
+
+export const idOfGroup = ({ model, run, circle }: GroupName): string => sha256(encode([model, run, circle]));
+
+export interface Group extends GroupName {
+  /** Every signature covers it, so another group begins again with round 0. */
   readonly id: string;
   /** Sorted by peer id. */
   readonly voters: readonly Voter[];

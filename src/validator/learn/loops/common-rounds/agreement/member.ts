@@ -11,7 +11,16 @@ import { type DownloadsOptions, download } from '../weights/downloads.ts';
 import { type Group, haveQuorum, isFollower, voterOf } from './group.ts';
 import { isAfter, type Letter, Links, placeOf, startIn, type Transport } from './links.ts';
 import { Newcomer } from './newcomer.ts';
-import { type Keys, MAX_ATTACHED_BYTES, Notary, type Note, type Proof, type Signed, tagOf } from './notes.ts';
+import {
+  type Keys,
+  MAX_ATTACHED_BYTES,
+  Notary,
+  type Note,
+  type Proof,
+  type Signed,
+  type Told,
+  tagOf,
+} from './notes.ts';
 import { type Patience, Presence, SIGNS_OF_LIFE } from './presence.ts';
 import { digestsInRecord, type MemberRecord } from './record.ts';
 import { Round, type RoundOptions } from './round.ts';
@@ -45,6 +54,8 @@ export interface MemberOptions
   readonly isConvicted: (peer: string) => boolean;
   /** When this validator last got new rows. */
   readonly rowsAge: () => number;
+  /** The steps of `learning.privacy` that the own cluster has spent. 0 without it, and in one fleet. */
+  readonly spentSteps: () => number;
   readonly isFailing: () => boolean;
   readonly onSettled: (decision: Proof) => void;
   /** Member.attempt has changed. */
@@ -153,6 +164,13 @@ export class Member {
     const { group, rules } = this.#options;
     const names = new Set([...this.#beginners].flatMap((peer) => voterOf(group, peer)?.name ?? []));
     return names.size > rules.distrusted && !haveQuorum(group, (peer) => !this.#beginners.has(peer));
+  }
+
+  /** Whether a quorum is known to be no further than this member. After a start, that takes a sign of life of each. */
+  get isUpToDate(): boolean {
+    const isLevel = (peer: string): boolean =>
+      (this.#presence.noteOf(peer)?.round ?? Number.POSITIVE_INFINITY) <= this.#round.number;
+    return this.decision !== undefined && haveQuorum(this.#options.group, isLevel);
   }
 
   get wantsContribution(): boolean {
@@ -299,7 +317,7 @@ export class Member {
     };
     const { state, promises, rows, isOwn = false } = this.#record;
     if (rules.masks === undefined || !this.#votes) return new Round(options, promises);
-    const masked = { ...this.#options, ...options, rows, start: { state, isOwn } };
+    const masked = { ...this.#options, ...options, rows, start: { state, isOwn, ...this.#origin } };
     return new MaskedRound(masked, promises, before instanceof MaskedRound ? before : undefined);
   }
 
@@ -369,7 +387,7 @@ export class Member {
     if (own === undefined || to === undefined || own.givenTo === to) return;
     if ((this.#newcomer?.unheard.length ?? 0) + this.#awaitedFollowers().length > 0) return;
     own.givenTo = to;
-    if (round instanceof MaskedRound) round.bring(own.contribution, this.rowsAge);
+    if (round instanceof MaskedRound) round.bring(own.contribution, this.#told);
     else this.#signOffer(round, own, to);
   }
 
@@ -383,7 +401,9 @@ export class Member {
       const forCollectors = after === undefined ? {} : await this.#forCollectors(whole.weights);
       signal.throwIfAborted();
       const content =
-        after === undefined ? { start: this.state } : { ...whole, ...forCollectors, after, rowsAge: this.rowsAge };
+        after === undefined
+          ? { start: this.state, ...this.#origin }
+          : { ...whole, ...forCollectors, after, ...this.#told };
       const head = {
         kind: 'offer',
         round: round.number,
@@ -406,6 +426,17 @@ export class Member {
     if (weights === undefined) return { coin };
     const changed = await distanceOf(store, weights, this.state.result.digest);
     return Number.isFinite(changed) ? { coin, changed } : {};
+  }
+
+  get #told(): Told {
+    const spent = this.#options.spentSteps();
+    return { rowsAge: this.rowsAge, ...(spent > 0 && { spent }) };
+  }
+
+  /** Where nobody is distrusted, a start needs no proof. */
+  get #origin(): Pick<MemberRecord, 'origin'> {
+    const { origin } = this.#record;
+    return origin && this.#options.rules.distrusted > 0 ? { origin } : {};
   }
 
   get #coin(): Uint8Array {

@@ -3,10 +3,11 @@ import { z } from 'zod';
 import { MAX_ROUND_VOTERS } from '../../../../../api/index.ts';
 import { bytesUpTo, decodeChecked, encode, unlessMalformed } from '../../../../../lib/codec/index.ts';
 import { MAX_SCALE } from '../rules/calibration.ts';
+import type { Start } from '../rules/opening.ts';
 import { MAX_ROWS } from '../rules/parts.ts';
 import { amount, digest, idOf, loss, stateSchema } from '../rules/state.ts';
 import { TOTAL_NAMES, totalsSchema } from '../rules/test-totals.ts';
-import { type Group, haveQuorum, isFollower, voterOf } from './group.ts';
+import { type Group, haveQuorum, idOfGroup, isFollower, voterOf } from './group.ts';
 
 /** The largest note is a proposal with the starts of all voters. */
 export const MAX_NOTE_BYTES = 2 * 1024 * 1024;
@@ -28,8 +29,16 @@ export type Envelope = z.output<typeof envelopeSchema>;
 export const proofSchema = z.object({ state: stateSchema, turn: amount, votes: forEachVoter(signer) });
 export type Proof = z.output<typeof proofSchema>;
 
+/** A decision of an earlier group of the same Model, with the rest of the name of that group. It proves a start. */
+export const originSchema = proofSchema.extend({ run: digest, circle: digest });
+export type Origin = z.output<typeof originSchema>;
+
 const inTurn = { round: amount, turn: amount };
 const flag = z.literal(true).exactOptional();
+/** For `spent`, see spent-steps.ts. */
+const told = { rowsAge: amount.exactOptional(), spent: amount.exactOptional() };
+/** What a member says with its work, besides its results. */
+export type Told = Pick<Note<'offer'>, keyof typeof told>;
 
 const noteSchema = z.discriminatedUnion('kind', [
   /** A sign of life. See presence.ts. */
@@ -45,7 +54,7 @@ const noteSchema = z.discriminatedUnion('kind', [
     /** With masks, from a seat for its followers. See MaskedRound. */
     attempt: nonce.exactOptional(),
   }),
-  /** A Contribution. In round 0 it has only `start`. After a restart, one with a later `at` follows. */
+  /** A Contribution. In round 0 it has only `start` and `origin`. After a restart, one with a later `at` follows. */
   z.object({
     kind: z.literal('offer'),
     round: amount,
@@ -53,13 +62,13 @@ const noteSchema = z.discriminatedUnion('kind', [
     /** The id of the state that it goes on from. */
     after: digest.exactOptional(),
     start: stateSchema.exactOptional(),
+    origin: originSchema.exactOptional(),
     weights: digest.exactOptional(),
     rows: z.int().min(0).max(MAX_ROWS).exactOptional(),
     losses: z
       .object({ result: loss, rival: loss, scale: z.number().positive().max(MAX_SCALE).exactOptional() })
       .exactOptional(),
-    rowsAge: amount.exactOptional(),
-    recalls: flag,
+    ...told,
     /** Present if the author can be a collector: the digest of its coin, and the length of its change. See collection.ts. */
     coin: digest.exactOptional(),
     changed: z.number().min(0).exactOptional(),
@@ -70,7 +79,7 @@ const noteSchema = z.discriminatedUnion('kind', [
     isHarmed: flag,
     totals: totalsSchema.exactOptional(),
   }),
-  /** With masks, a seat signs this in place of an offer. `start` and `after` are those of an offer, and the flags those of Declared. */
+  /** With masks, a seat signs this in place of an offer. `start`, `origin` and `after` are those of an offer, and the flags those of Declared. */
   z.object({
     kind: z.literal('masked'),
     ...inTurn,
@@ -80,15 +89,16 @@ const noteSchema = z.discriminatedUnion('kind', [
     unreached: amount,
     lock: proofSchema.exactOptional(),
     start: stateSchema.exactOptional(),
+    origin: originSchema.exactOptional(),
     after: digest.exactOptional(),
-    rowsAge: amount.exactOptional(),
-    ...{ trains: flag, hasRows: flag, measures: flag, calibrates: flag, recalls: flag, isHarmed: flag },
+    ...told,
+    ...{ trains: flag, hasRows: flag, measures: flag, calibrates: flag, isHarmed: flag },
     tests: z.array(z.enum(TOTAL_NAMES)).max(TOTAL_NAMES.length).exactOptional(),
   }),
   /** These four are explained in voting.ts. */
   z.object({ kind: z.literal('prepare'), ...inTurn, id: digest }),
   z.object({ kind: z.literal('commit'), ...inTurn, id: digest }),
-  z.object({ kind: z.literal('wish'), ...inTurn }),
+  z.object({ kind: z.literal('wish'), ...inTurn, lock: proofSchema.exactOptional() }),
   z.object({
     kind: z.literal('proposal'),
     ...inTurn,
@@ -111,6 +121,8 @@ export interface Keys {
 export const tagOf = ({ author, signature }: Envelope): string =>
   `${author.slice(-8)}${Buffer.from(signature.subarray(0, 9)).toString('base64')}`;
 
+const prefixOf = (group: string): Uint8Array => Buffer.from(`murmuration common round 1\n${group}\n`);
+
 /** Signs and checks the notes of one group. */
 export class Notary {
   readonly #group: Group;
@@ -120,7 +132,7 @@ export class Notary {
   constructor(group: Group, keys: Keys) {
     this.#group = group;
     this.#keys = keys;
-    this.#prefix = Buffer.from(`murmuration common round 1\n${group.id}\n`);
+    this.#prefix = prefixOf(group.id);
   }
 
   sign(note: Note, attached?: Uint8Array): Signed {
@@ -140,20 +152,43 @@ export class Notary {
     return isVoter || note.kind === 'offer' || note.kind === 'presence' ? { ...note, author, envelope } : undefined;
   }
 
-  proves({ state, turn, votes }: Proof, kind: 'prepare' | 'commit'): boolean {
+  proves(proof: Proof, kind: 'prepare' | 'commit'): boolean {
+    return haveQuorum(this.#group, this.#hasVoted(proof, kind, this.#prefix));
+  }
+
+  /**
+   * Whether a note has no lock, or one that a quorum has prepared in an earlier turn of its round.
+   * @param after the id of the state that the round goes on from
+   */
+  provesLock({ lock, round, turn }: Pick<Note<'wish'>, 'lock' | 'round' | 'turn'>, after: string | undefined): boolean {
+    if (lock === undefined) return true;
+    const { state } = lock;
+    return state.round === round + 1 && state.after === after && lock.turn < turn && this.proves(lock, 'prepare');
+  }
+
+  /** Its origin counts if more of the present members have committed it than are distrusted. Those who have left cannot vouch for it. */
+  startIn(
+    { name, start, origin }: Pick<Note<'offer'>, 'start' | 'origin'> & { name: string },
+    distrusted: number,
+  ): Start[] {
+    if (start === undefined) return [];
+    if (origin === undefined) return [{ name, state: start }];
+    const { model, run, voters } = this.#group;
+    const hasVoted = this.#hasVoted(origin, 'commit', prefixOf(idOfGroup({ ...origin, model })));
+    const signers = new Set(voters.flatMap((voter) => (hasVoted(voter.peerId) ? voter.name : [])));
+    const decided = signers.size > distrusted ? { state: origin.state, isSameRun: origin.run === run } : undefined;
+    return [{ name, state: start, decided }];
+  }
+
+  #hasVoted({ state, turn, votes }: Proof, kind: 'prepare' | 'commit', prefix: Uint8Array): (peer: string) => boolean {
     const body = encode({ kind, round: state.round - 1, turn, id: idOf(state) } satisfies Note);
-    return haveQuorum(this.#group, (peer) => {
+    return (peer) => {
       const vote = votes.find(({ author }) => author === peer);
-      return vote !== undefined && this.#isSigned({ ...vote, body });
-    });
+      return vote !== undefined && this.#isSigned({ ...vote, body }, prefix);
+    };
   }
 
-  /** Whether a quorum has prepared a result of the round of a note, in an earlier turn. */
-  provesLock(lock: Proof, { round, turn }: Pick<Note<'wish'>, 'round' | 'turn'>): boolean {
-    return lock.state.round === round + 1 && lock.turn < turn && this.proves(lock, 'prepare');
-  }
-
-  #isSigned({ author, body, signature }: Envelope): boolean {
-    return this.#keys.verify(author, Buffer.concat([this.#prefix, body]), signature);
+  #isSigned({ author, body, signature }: Envelope, prefix = this.#prefix): boolean {
+    return this.#keys.verify(author, Buffer.concat([prefix, body]), signature);
   }
 }

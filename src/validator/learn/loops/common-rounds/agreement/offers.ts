@@ -1,5 +1,8 @@
-import { nextState, openingState } from '../rules/next-state.ts';
+import type { ScaleLast } from '../rules/calibration.ts';
+import { nextState } from '../rules/next-state.ts';
+import { openingState } from '../rules/opening.ts';
 import { type Average, type Contribution, type Part, pool, type Term } from '../rules/parts.ts';
+import { withSpent } from '../rules/spent-steps.ts';
 import { digestsOf, idOf, type RunRules, type State } from '../rules/state.ts';
 import { addTotals } from '../rules/test-totals.ts';
 import { addChanges, distanceOf } from '../weights/arithmetic.ts';
@@ -7,7 +10,7 @@ import { type DownloadsOptions, obtain } from '../weights/downloads.ts';
 import { serverStep } from '../weights/server-step.ts';
 import { type Shapes, scaleLastLayer } from '../weights/tensors.ts';
 import { type Group, voterOf } from './group.ts';
-import type { Signed } from './notes.ts';
+import type { Notary, Signed } from './notes.ts';
 
 export type Offer = Signed<'offer'>;
 /** An offer whose weights are here, or are left to collectors. */
@@ -16,6 +19,7 @@ export type Delivered = Offer & Part;
 export interface OffersOptions extends DownloadsOptions {
   readonly group: Group;
   readonly self: string;
+  readonly notary: Notary;
   readonly rules: RunRules;
   readonly shapes: Shapes;
   /** The result of the last round; undefined in round 0. */
@@ -127,16 +131,17 @@ export class Offers {
     offers: readonly Delivered[],
     add?: (terms: readonly Term[]) => Promise<string>,
   ): Promise<State | undefined> {
-    const { last, rules, store } = this.#options;
+    const { last, rules, store, notary } = this.#options;
     if (last !== undefined) {
       const step: Average = async (terms) => {
         const [base, { moments }] = [last.result.digest, last];
         const average = await (add?.(terms) ?? addChanges(store, base, terms));
         return rules.server ? serverStep(store, rules.server, { base, average, moments }) : { digest: average };
       };
-      return nextState(last, offers, rules, step, (digest, factor) => scaleLastLayer(this.#options, digest, factor));
+      const scaleLast: ScaleLast = (digest, factor) => scaleLastLayer(this.#options, digest, factor);
+      return { ...withSpent(await nextState(last, offers, rules, step, scaleLast), offers), after: idOf(last) };
     }
-    const starts = offers.flatMap(({ name, start, length }) => (start && length === 0 ? { name, state: start } : []));
+    const starts = offers.flatMap((offer) => (offer.length === 0 ? notary.startIn(offer, rules.distrusted) : []));
     return openingState(starts, rules);
   }
 
@@ -150,11 +155,7 @@ export class Offers {
     return {
       ...(terms.length > 0 && { weights: await addChanges(store, last.result.digest, terms) }),
       ...(rows !== undefined && { rows }),
-      // Only the seat knows whether all voters take a factor.
-      ...(losses && {
-        losses: own.losses?.scale === undefined ? { result: losses.result, rival: losses.rival } : losses,
-      }),
-      ...(own.recalls && { recalls: true }),
+      ...(losses && { losses }),
       ...(all.some(({ isHarmed }) => isHarmed) && { isHarmed: true }),
       ...(all.some(({ totals }) => totals) && { totals: addTotals(all.map(({ totals }) => totals)) }),
     };

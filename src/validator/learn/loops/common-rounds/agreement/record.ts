@@ -2,14 +2,18 @@
 import { z } from 'zod';
 import { decodeChecked, encode, unlessMalformed } from '../../../../../lib/codec/index.ts';
 import { amount, digest, digestsOf, stateSchema } from '../rules/state.ts';
-import { MAX_NOTE_BYTES, proofSchema } from './notes.ts';
+import { MAX_NOTE_BYTES, type Origin, originSchema, proofSchema } from './notes.ts';
 
 const recordSchema = z.object({
   v: z.literal(1),
   /** The digest of spec, data and tensors. The state outlasts a change of the group, but not of the run. */
   run: digest,
   group: digest,
+  /** See GroupName. */
+  circle: digest.exactOptional(),
   state: stateSchema,
+  /** Until round 0 is decided: the decision that the state is from. */
+  origin: originSchema.exactOptional(),
   /** The commits of the state. Absent before round 0 is decided. */
   decided: proofSchema.omit({ state: true }).exactOptional(),
   promises: z
@@ -28,7 +32,11 @@ const recordSchema = z.object({
   isSure: z.boolean(),
 });
 export type StoredRecord = Omit<z.output<typeof recordSchema>, 'v'>;
-export type MemberRecord = Omit<StoredRecord, 'run' | 'group'>;
+export type MemberRecord = Omit<StoredRecord, 'run' | 'group' | 'circle'>;
+
+/** What proves the state of a record to a later group. */
+export const originOf = ({ run, circle, state, decided, origin }: StoredRecord): Origin | undefined =>
+  decided === undefined || circle === undefined ? origin : { ...decided, state, run, circle };
 
 export const encodeRecord = (record: StoredRecord): Uint8Array => encode({ ...record, v: 1 });
 

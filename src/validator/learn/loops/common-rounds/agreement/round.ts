@@ -4,7 +4,7 @@ import { digestsOf, idOf, type State } from '../rules/state.ts';
 import { obtain } from '../weights/downloads.ts';
 import { haveQuorum } from './group.ts';
 import type { Newcomer } from './newcomer.ts';
-import type { Notary, Note, Signed } from './notes.ts';
+import type { Note, Proof, Signed } from './notes.ts';
 import { type Delivered, type Offer, Offers, type OffersOptions } from './offers.ts';
 import { Spawned, type SpawnedOptions } from './spawned.ts';
 import { type Promises, Voting } from './voting.ts';
@@ -14,7 +14,6 @@ const TURN_MS = 2000;
 const ADDED_BYTES_PER_MS = 50_000;
 
 export interface RoundOptions extends Omit<OffersOptions, 'spawn'>, SpawnedOptions {
-  readonly notary: Notary;
   /** A secret of this process and this round. See collection.ts. */
   readonly coin: Uint8Array;
   readonly askCollector: AskCollector;
@@ -40,6 +39,8 @@ export class Round {
   /** Resolves with undefined if this member will be no collector. */
   readonly #collection = Promise.withResolvers<Collection | undefined>();
   #collectingSince: number | undefined;
+  /** The locks in wishes, by their turns. Undefined until their weights are here, or a liar could make all propose what nobody has. */
+  readonly #locks = new Map<number, Proof | undefined>();
 
   constructor(options: RoundOptions, promises?: Promises) {
     const { group, self, last, store } = options;
@@ -70,23 +71,25 @@ export class Round {
       if (this.#gathered === undefined && this.offers.needsFetching(note)) this.#fetchAll();
       return this.offers.add(note);
     }
-    const lock = note.kind === 'proposal' ? note.lock : undefined;
-    return (lock === undefined || this.#options.notary.provesLock(lock, note)) && this.voting.add(note);
+    if (!this.#options.notary.provesLock(note, this.offers.after) || !this.voting.add(note)) return false;
+    if (note.kind === 'wish' && note.lock !== undefined) this.#learnOf(note.lock, note.author);
+    return true;
   }
 
   /** The next own note, if there is one. */
   next(now: number, newcomer: Newcomer | undefined): Note | undefined {
     const { voting, number: round } = this;
-    const { turn, lock } = voting.promises;
+    const { turn } = voting.promises;
     if (turn > 0) this.#fetchAll();
     if (now - (this.#collectingSince ?? now) >= this.#options.overdueMs) this.#fetchAll('They have taken too long.');
     this.#gather(now);
     const state = this.#checked(turn, now);
     // The time of a turn is not for transfers.
     const hasOffers = this.#gathered !== undefined && this.#collectingSince === undefined;
-    if (voting.owesProposal && lock !== undefined && lock.turn < turn)
-      return { kind: 'proposal', round, turn, offers: [], lock };
-    if (voting.owesProposal && hasOffers) {
+    const owesProposal = voting.owesProposal(now);
+    const lock = owesProposal ? this.#latestLockBefore(turn) : undefined;
+    if (lock !== undefined) return { kind: 'proposal', round, turn, offers: [], lock };
+    if (owesProposal && hasOffers) {
       const offers = this.offers.delivered.map(({ envelope: { attached: _, ...signed } }) => signed);
       return { kind: 'proposal', round, turn, offers };
     }
@@ -112,6 +115,20 @@ export class Round {
   async close(): Promise<void> {
     this.#collection.resolve(undefined);
     await this.#spawned.close();
+  }
+
+  #learnOf(lock: Proof, source: string): void {
+    if (this.#locks.has(lock.turn)) return;
+    this.#locks.set(lock.turn, undefined);
+    this.spawn(async (signal) => {
+      for (const digest of digestsOf(lock.state)) await obtain(digest, source, this.#options, signal);
+      this.#locks.set(lock.turn, lock);
+    });
+  }
+
+  #latestLockBefore(turn: number): Proof | undefined {
+    const known = [this.voting.promises.lock, ...this.#locks.values()].flatMap((lock) => lock ?? []);
+    return known.filter((lock) => lock.turn < turn).sort((a, b) => b.turn - a.turn)[0];
   }
 
   /** Gives up collectors, and waits anew for the offers, now with their weights. @param why if collectors have failed */

@@ -5,6 +5,8 @@
  *    turn has a proposer, which names the offers.
  * 2. When a quorum has prepared the same state, the voter *locks* on it and *commits* it. The commits of a quorum decide the round.
  * 3. When a turn takes too long, the voter *wishes* for the next one. That begins once a quorum wishes for it.
+ * 4. A wish carries the lock of its author, and is signed again if that changes. A proposer waits for these, and proposes the latest lock that
+ *    it knows. That is Tendermint's valid value.
  *
  * A locked voter prepares another state only if it sees a later lock on that. So no two states are decided, as long as any two quorums
  * share an honest voter. The caller must save `promises` before it lets anybody see an own note.
@@ -46,14 +48,17 @@ export interface VotingFacts {
   readonly lockTurn?: number | undefined;
 }
 
+const lockTurnOf = (note: VotingNote): number => ('lock' in note ? note.lock?.turn : undefined) ?? -1;
+
 export class Voting {
   readonly #options: VotingOptions;
   /** The first note of each author, kind and turn, and the highest wish of each author. */
   readonly #notes = new Map<string, VotingNote>();
   /** The turns of the own notes that this process has made. After a restart, it makes the last ones again. */
-  readonly #said = { prepare: -1, commit: -1, wish: 0 };
+  readonly #said = { prepare: -1, commit: -1, wish: 0, lock: -1 };
   #promises: Promises;
   #turnBegan: number | undefined;
+  #turnEntered: number | undefined;
 
   constructor(options: VotingOptions, promises: Promises = { turn: 0, wish: 0 }) {
     this.#options = options;
@@ -75,15 +80,21 @@ export class Voting {
     return note?.kind === 'proposal' ? note : undefined;
   }
 
-  get owesProposal(): boolean {
-    return this.#proposerOf(this.#promises.turn) === this.#options.self && this.proposal === undefined;
+  /** Turn 1 mostly follows different offers, and not a lock. So only later proposers wait, for a quarter of their turn. */
+  owesProposal(now: number): boolean {
+    const { turn } = this.#promises;
+    this.#turnEntered ??= now;
+    const hasWaited = turn <= 1 || now - this.#turnEntered >= this.#turnMs / 4;
+    return hasWaited && this.#proposerOf(turn) === this.#options.self && this.proposal === undefined;
   }
 
-  /** The lock of a proposal must have been checked. @returns whether the note is new, and is kept */
+  /** The lock of a note must have been checked. @returns whether the note is new, and is kept */
   add(note: VotingNote): boolean {
     const { author, kind, turn } = note;
     const key = kind === 'wish' ? `${author} wish` : `${author} ${kind} ${turn}`;
-    if (turn <= (this.#notes.get(key)?.turn ?? -1) || !this.#isNear(note)) return false;
+    const known = this.#notes.get(key);
+    const hasLaterLock = kind === 'wish' && turn === known?.turn && lockTurnOf(note) > lockTurnOf(known);
+    if ((turn <= (known?.turn ?? -1) && !hasLaterLock) || !this.#isNear(note)) return false;
     if (kind === 'proposal' && author !== this.#proposerOf(turn)) return false;
     this.#notes.set(key, note);
     if (kind === 'wish') this.#followWishes();
@@ -119,9 +130,10 @@ export class Voting {
       this.#said[kind] = vote.turn;
       return { kind, round, turn: vote.turn, id: idOf(vote.state) };
     }
-    if (wish <= this.#said.wish) return undefined;
-    this.#said.wish = wish;
-    return { kind: 'wish', round, turn: wish };
+    const carried = lock !== undefined && lock.turn < wish ? lock : undefined;
+    if (wish <= this.#said.wish && (carried?.turn ?? -1) <= this.#said.lock) return undefined;
+    [this.#said.wish, this.#said.lock] = [wish, carried?.turn ?? -1];
+    return { kind: 'wish', round, turn: wish, ...(carried && { lock: carried }) };
   }
 
   /** Present once a quorum has committed what this voter has prepared. One that has prepared something else gets it from a peer. */
@@ -137,9 +149,13 @@ export class Voting {
       prepared = { turn, state: checked };
     if (prepared?.turn === turn && lock?.turn !== turn) lock = this.#proofOf('prepare', prepared) ?? lock;
     if (hasOffers || lock !== undefined) this.#turnBegan ??= now;
-    const isLate = now - (this.#turnBegan ?? now) >= this.#options.turnMs * 2 ** Math.min(turn, MAX_DOUBLINGS);
+    const isLate = now - (this.#turnBegan ?? now) >= this.#turnMs;
     if (isLate) wish = Math.max(wish, turn + 1);
     this.#promises = { turn, wish, ...(prepared && { prepared }), ...(lock && { lock }) };
+  }
+
+  get #turnMs(): number {
+    return this.#options.turnMs * 2 ** Math.min(this.#promises.turn, MAX_DOUBLINGS);
   }
 
   #isFreeFor(state: State, lockTurn = this.proposal?.lock?.turn ?? -1): boolean {
@@ -166,7 +182,7 @@ export class Voting {
     const { turn, wish } = this.#promises;
     this.#promises = { ...this.#promises, turn: Math.max(turn, begun), wish: Math.max(wish, joined) };
     if (begun <= turn) return;
-    this.#turnBegan = undefined;
+    [this.#turnBegan, this.#turnEntered] = [undefined, undefined];
     for (const [key, note] of this.#notes) if (!this.#isNear(note)) this.#notes.delete(key);
   }
 

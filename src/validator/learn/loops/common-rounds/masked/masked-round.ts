@@ -7,7 +7,7 @@
 import { backoffMs } from '../../../../../lib/base/index.ts';
 import type { World } from '../../../../world.ts';
 import { isFollower } from '../agreement/group.ts';
-import type { Note, Signed } from '../agreement/notes.ts';
+import type { Note, Signed, Told } from '../agreement/notes.ts';
 import type { Offers } from '../agreement/offers.ts';
 import { Spawned } from '../agreement/spawned.ts';
 import { type Promises, Voting } from '../agreement/voting.ts';
@@ -98,8 +98,8 @@ export class MaskedRound {
   }
 
   /** @param own it must have been made for the present attempt */
-  bring(own: Contribution, rowsAge: number): void {
-    this.#turn?.bring(own, rowsAge, ({ weights, rows }) => {
+  bring(own: Contribution, told: Told): void {
+    this.#turn?.bring(own, told, ({ weights, rows }) => {
       if (weights !== undefined) this.#memory.rows = rows;
       return this.#memory.rows;
     });
@@ -111,8 +111,8 @@ export class MaskedRound {
     if (note.round !== this.number || note.kind === 'proposal') return false;
     if (note.kind === 'offer')
       return last !== undefined && isFollower(group, note.author) && this.#turn?.offers.add(note) === true;
-    if (note.kind === 'masked')
-      return (note.lock === undefined || notary.provesLock(note.lock, note)) && this.#turn?.add(note) === true;
+    if (!notary.provesLock(note, last && idOf(last))) return false;
+    if (note.kind === 'masked') return this.#turn?.add(note) === true;
     // All follow a single wish. One for the highest number would leave no further turn, so the limit rises with the time.
     if (note.kind === 'wish' && note.author !== self && note.turn > now()) return false;
     const isNew = this.voting.add(note);

@@ -1,20 +1,23 @@
-import { createHash } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { untilAborted } from '../../../../../lib/base/index.ts';
 import { voterOf } from '../agreement/group.ts';
-import type { Note, Proof, Signed } from '../agreement/notes.ts';
+import type { Note, Origin, Proof, Signed, Told } from '../agreement/notes.ts';
 import { Offers } from '../agreement/offers.ts';
 import type { RoundOptions } from '../agreement/round.ts';
 import { Spawned } from '../agreement/spawned.ts';
 import type { Wanted } from '../collectors/collection.ts';
+import { ditheredScale } from '../rules/calibration.ts';
 import { isMeasured } from '../rules/figures.ts';
 import { HIDDEN, hidden, nextMaskedState, withAverage } from '../rules/masked-state.ts';
-import { openingState } from '../rules/next-state.ts';
+import { openingState } from '../rules/opening.ts';
 import type { Contribution } from '../rules/parts.ts';
-import { digestsOf, type State, stateSchema } from '../rules/state.ts';
+import { withSpent } from '../rules/spent-steps.ts';
+import { digestsOf, idOf, type State, stateSchema } from '../rules/state.ts';
 import { namesIn } from '../rules/test-totals.ts';
 import { distanceOf } from '../weights/arithmetic.ts';
 import { obtain } from '../weights/downloads.ts';
 import { Change } from './change.ts';
+import { Dither, gridsOf } from './dither.ts';
 import { TurnError, TurnKey } from './masks.ts';
 import { Sums, type SumsOptions } from './sums.ts';
 import { TurnSums, type Work } from './turn-sums.ts';
@@ -23,7 +26,7 @@ export interface TurnOptions
   extends Omit<RoundOptions, 'coin' | 'overdueMs' | 'onCollectorsFailed' | 'awaits'>,
     Pick<SumsOptions, 'monotonic' | 'absentMs'> {
   /** Where this member would begin, and whether its weights have never been settled. Only round 0 uses it. */
-  readonly start: { readonly state: State; readonly isOwn: boolean };
+  readonly start: { readonly state: State; readonly isOwn: boolean; readonly origin?: Origin };
   readonly warn: (sentence: string) => void;
   readonly onFailed: (why: string) => void;
 }
@@ -70,20 +73,32 @@ export class Turn {
   }
 
   /** Takes the own work, once. @param rowsOf gives the rows by which it counts */
-  bring(own: Contribution, rowsAge: number, rowsOf: (whole: Contribution) => number | undefined): void {
+  bring(own: Contribution, told: Told, rowsOf: (whole: Contribution) => number | undefined): void {
     if (this.#stage !== 'training') return;
     this.#stage = 'bounding';
     this.#spawned.add(async (signal) => {
       const { store, shapes, last, start } = this.#options;
       const whole = await this.offers.withFollowers(own);
       const weights = last === undefined ? start.state.result.digest : whole.rows === 0 ? undefined : whole.weights;
-      const change = new Change(store, shapes, last?.result.digest, weights);
+      const rows = rowsOf(whole);
+      // The mean with followers hides the type, and not the grid.
+      const trained = weights && new Change(store, shapes, undefined, own.weights ?? weights);
+      const dither = rows ? new Dither(gridsOf(trained ? await trained.surveys() : []), randomBytes(32)) : undefined;
+      const change = new Change(store, shapes, last?.result.digest, weights, last && dither);
       const largest = weights === undefined ? shapes.map(() => 0) : await change.largest();
       signal.throwIfAborted();
       if (!largest.every(Number.isFinite)) throw new RangeError('The own weights have a number that is not finite.');
-      const rows = rowsOf(whole);
-      const work = { ...whole, change, largest, ...(rows !== undefined && { rows }) };
-      this.#own = { work, note: this.#noteOf(work, weights !== undefined, rowsAge) };
+      const { losses } = whole;
+      const fitted = dither &&
+        losses?.scale && { ...losses, scale: ditheredScale(losses.scale, dither.unitFor('scale')) };
+      const work = {
+        ...whole,
+        ...(fitted && { losses: fitted }),
+        change,
+        largest,
+        ...(rows !== undefined && { rows }),
+      };
+      this.#own = { work, note: this.#noteOf(work, weights !== undefined, told) };
     });
   }
 
@@ -134,19 +149,19 @@ export class Turn {
     return this.#spawned.close();
   }
 
-  #noteOf({ rows, losses, recalls, isHarmed, totals }: Work, trains: boolean, rowsAge: number): Note<'masked'> {
+  #noteOf({ rows, losses, isHarmed, totals }: Work, trains: boolean, told: Told): Note<'masked'> {
     const { last, start } = this.#options;
     const { after } = this.offers;
     const head = { kind: 'masked', round: last?.round ?? 0, turn: this.number, unreached: 0 } as const;
     const key = this.#key.publicKey;
-    if (after === undefined) return { ...head, key, start: start.isOwn ? hidden(start.state) : start.state };
+    const { state, isOwn, origin } = start;
+    if (after === undefined) return { ...head, key, start: isOwn ? hidden(state) : state, ...(origin && { origin }) };
     return {
-      ...{ ...head, key, after, rowsAge },
+      ...{ ...head, key, after, ...told },
       ...(trains && { trains }),
       ...(rows ? { hasRows: true } : {}),
       ...(losses && isMeasured(losses) && { measures: true }),
       ...(losses?.scale !== undefined && { calibrates: true }),
-      ...(recalls && { recalls }),
       ...(isHarmed && { isHarmed }),
       ...(totals && { tests: namesIn(totals) }),
     };
@@ -163,7 +178,9 @@ export class Turn {
       return;
     }
     const sums = new TurnSums({ ...this.#options, work, sums: this.#sumsOf(seats) });
-    const state = await (last ? nextMaskedState(last, seats, rules, sums) : this.#open(seats, sums, signal));
+    const state = last
+      ? { ...withSpent(await nextMaskedState(last, seats, rules, sums), seats), after: idOf(last) }
+      : await this.#open(seats, sums, signal);
     // Liars can choose a start whose counts are at their limits.
     if (!stateSchema.safeParse(state).success) throw new TurnError('The result has a count that is impossible.');
     this.checked = { state };
@@ -187,8 +204,8 @@ export class Turn {
   }
 
   async #open(seats: readonly Masked[], sums: TurnSums, signal: AbortSignal): Promise<State> {
-    const { store, rules } = this.#options;
-    const starts = seats.flatMap(({ name, start }) => (start === undefined ? [] : { name, state: start }));
+    const { store, rules, notary } = this.#options;
+    const starts = seats.flatMap((seat) => notary.startIn(seat, rules.distrusted));
     const chosen = openingState(starts, rules);
     if (chosen === undefined) throw new RangeError('Each note of round 0 has a start.');
     const state = chosen.result.digest === HIDDEN ? withAverage(chosen, await sums.averageFirst()) : chosen;

@@ -1,6 +1,6 @@
 /** Temperature scaling of the best weights, with one factor for all members. Pure. See ADR 65. */
 import { boundedMean, type Figures } from './figures.ts';
-import { medianOf } from './shares.ts';
+import { asEquals, medianOf } from './shares.ts';
 import type { State } from './state.ts';
 
 /** Factors are multiples of this. A finer one would not lower the loss, and would tell more about rows. */
@@ -15,14 +15,14 @@ export type ScaleLast = (digest: string, factor: number) => Promise<string>;
 /** It is positive, so it changes no predicted class. */
 export const roundScale = (scale: number): number => Math.min(MAX_SCALE, STEP * Math.max(1, Math.round(scale / STEP)));
 
+/** For a secure sum: see masked/dither.ts. @param unit a secret number from 0 to 1 */
+export const ditheredScale = (scale: number, unit: number): number => scale + STEP * (unit - 0.5);
+
 /** The mean by shares, which one of three or more cannot move beyond twice the spread of the others. Undefined unless most have told one. */
 export function commonScale(figures: readonly Figures[]): number | undefined {
   const told = figures.filter(({ scale }) => scale !== undefined);
   if (2 * told.length <= figures.length) return undefined;
-  const median = medianOf(
-    told.map((one) => ({ ...one, share: 1 })),
-    ({ scale = 1 }) => scale,
-  );
+  const median = medianOf(asEquals(told), ({ scale = 1 }) => scale);
   return roundScale(median + boundedMean(told, ({ scale = 1 }) => scale - median, MAX_LEAD));
 }
 

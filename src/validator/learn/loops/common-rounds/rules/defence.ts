@@ -5,7 +5,7 @@
  * between them by the validation losses of the others. bench/common-rounds measures what the two limits cost and prevent.
  */
 import { type Figures, MIN_FOR_MAJORITY } from './figures.ts';
-import { medianOf, type Weighed } from './shares.ts';
+import { asEquals, medianOf, type Weighed } from './shares.ts';
 
 /** A change is far if it is this many times as long as the usual one. At 3, one member of four could undo the work of the others. */
 const FAR = 1.5;
@@ -18,18 +18,18 @@ export interface Change extends Weighed {
 }
 
 /**
- * The factor of each change in the shortened result: 1 for those that are not far. A member with most of the shares is never far.
- * @param doubtsRows whether a share above an equal one counts as length, since false rows do what a longer change does
+ * The factor of each change in the shortened result: 1 for those that are not far.
+ * @param doubtsRows whether a share above that of an average other member counts as length, since false rows do what a longer change does.
+ * Otherwise a member with most of the shares is never far
  */
 export function shorteningOf(changes: readonly Change[], doubtsRows: boolean): readonly number[] {
   const lengthOf = ({ length }: Change): number => length;
-  const equals = changes.map(({ length }) => ({ length, share: 1 }));
-  const usual = Math.max(medianOf(changes, lengthOf), medianOf(equals, lengthOf));
+  const usual = Math.max(doubtsRows ? 0 : medianOf(changes, lengthOf), medianOf(asEquals(changes), lengthOf));
   return changes.map(({ length, share }) => {
-    const reach = doubtsRows && share <= 0.5 ? length * Math.max(1, share * changes.length) : length;
+    const usualShare = (1 - share) / (changes.length - 1);
+    const reach = doubtsRows ? length * Math.max(1, share / usualShare) : length;
     if (changes.length < MIN_FOR_MAJORITY || reach <= FAR * usual) return 1;
     // It then counts like an average one of the others, at most.
-    const usualShare = (1 - share) / (changes.length - 1);
     return Math.min(1, usual / length) * Math.min(1, usualShare / share);
   });
 }
@@ -44,12 +44,12 @@ export function isHarmful(loss: number, usual: readonly number[]): boolean {
 }
 
 /**
- * Whether the plain average replaces the shortened one. It does unless it harms most of the others, by their shares, or none of them has
+ * Whether the plain average replaces the shortened one. It does unless it harms most of the others, or none of them has
  * measured it. How large a false figure is makes no difference.
- * @param far the members whose changes were shortened
+ * @param far the members whose changes were shortened @param doubtsRows whether each has one voice, in place of its share
  */
-export function keepsPlain(figures: readonly Figures[], far: readonly string[]): boolean {
-  const others = figures.filter(({ name }) => !far.includes(name));
+export function keepsPlain(figures: readonly Figures[], far: readonly string[], doubtsRows = false): boolean {
+  const others = (doubtsRows ? asEquals(figures) : figures).filter(({ name }) => !far.includes(name));
   // A loss below 0, such as a log-likelihood, passes through 0 as it falls, so its size gives no scale there.
   const limitOf = (loss: number): number => (loss < 0 ? loss + TOLERANCE * Math.max(1, -loss) : (1 + TOLERANCE) * loss);
   return others.length > 0 && medianOf(others, ({ result, rival }) => rival - limitOf(result)) <= 0;

@@ -2,7 +2,7 @@
 
 import { MAX_LOSS } from '../../../../../api/index.ts';
 import { betterThan } from '../../../measuring/better-loss.ts';
-import { meanOf, medianOf, type Weighed } from './shares.ts';
+import { asEquals, meanOf, medianOf, type Weighed } from './shares.ts';
 import { type RunRules, withinLimits } from './state.ts';
 
 /** Two members are no majority against each other. */
@@ -37,9 +37,11 @@ export function boundedMean(figures: readonly Figures[], value: (one: Figures) =
   return meanOf(figures, (one) => Math.max(-bound, Math.min(bound, value(one))));
 }
 
-/** The loss of the result on the rows of all. */
-export const commonLoss = (figures: readonly Figures[]): number =>
-  withinLimits(boundedMean(figures, ({ result }) => result, MAX_LOSS_LEAD));
+/** The loss of the result on the rows of all. One member alone cannot make it negative. */
+export function commonLoss(figures: readonly Figures[]): number {
+  const isLone = figures.length >= MIN_FOR_MAJORITY && figures.filter(({ result }) => result < 0).length === 1;
+  return withinLimits(boundedMean(figures, ({ result }) => (isLone ? Math.max(0, result) : result), MAX_LOSS_LEAD));
+}
 
 /** Leaves out a member that contradicts all others. It could otherwise keep the first weights the best, or a run from ending. */
 function withoutLoner(figures: readonly Figures[]): readonly Figures[] {
@@ -53,6 +55,6 @@ export function isBetter(
   { minDelta, distrusted }: Pick<RunRules, 'minDelta' | 'distrusted'>,
 ): boolean {
   const figures = distrusted > 0 ? withoutLoner(all) : all;
-  const usual = medianOf(figures, ({ rival }) => rival);
+  const usual = medianOf(distrusted > 0 ? asEquals(figures) : figures, ({ rival }) => rival);
   return boundedMean(figures, gainOf, MAX_LEAD) > usual - betterThan(usual, minDelta);
 }

@@ -3,7 +3,7 @@
  * Nothing is summed unless every owner adds to it, since an owner that adds zeros has dropped out.
  * No seat can change how much another counts, since two sums with other shares can be solved for the changes of two owners.
  */
-import { MAX_HARMFUL_ROUNDS } from '../../../../../api/index.ts';
+import { MAX_HARMFUL_ROUNDS, MAX_ROUND_VOTERS } from '../../../../../api/index.ts';
 import { calibrated, type ScaleLast } from './calibration.ts';
 import type { Figures, Losses } from './figures.ts';
 import { closed, compared, resumed } from './next-state.ts';
@@ -31,7 +31,6 @@ export interface Declared {
   readonly hasRows?: true;
   readonly measures?: true;
   readonly calibrates?: true;
-  readonly recalls?: true;
   readonly isHarmed?: true;
   /** Present once the run has ended. */
   readonly tests?: readonly TotalName[];
@@ -112,9 +111,13 @@ export async function nextMaskedState<Seat extends Declared>(
     [state, ...seats].map((one) => one.rowsAge ?? 0),
   );
   const roundsOf = (name: string): number => last.members.find((one) => one.name === name)?.rounds ?? 0;
-  const members = trainers.map((name) => ({ name, rounds: roundsOf(name) + 1 }));
+  const former = last.members.filter(({ name }) => !trainers.includes(name));
+  const members = [...trainers.map((name) => ({ name, rounds: roundsOf(name) + 1 })), ...former].slice(
+    0,
+    MAX_ROUND_VOTERS,
+  );
   const counted = { ...passed, rowsAge, members };
-  return recalled(last, resumed(last, counted, rules) ?? (await averaged(last, counted, seats, rules, sums)), seats);
+  return recalled(last, resumed(last, counted, rules) ?? (await averaged(last, counted, seats, rules, sums)), rules);
 }
 
 /** For a round that only compares weights. */
@@ -147,7 +150,7 @@ async function averaged<Seat extends Declared>(
   const before = { ...earlier, ...(last.moments && { moments: last.moments }) };
   return {
     ...(await calibrated(last, judged, figuresOf(losses), sums.scaleLast)),
-    result: { digest, age: age + rules.steps, members: state.members.map(({ name }) => name) },
+    result: { digest, age: age + rules.steps, members: [...new Set(trained.map(({ name }) => name))] },
     ...(moments && { moments }),
     summed: { ...summed, before, ...(summing.byRows && { rows: Math.round(weight) }) },
   };

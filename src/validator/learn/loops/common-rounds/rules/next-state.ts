@@ -7,7 +7,6 @@ import { type Average, type Part, type Pooled, pool } from './parts.ts';
 import { afterRecall, isRecalling, recalled, withNextContest } from './recall.ts';
 import { limitShares, sharesByRows, sum } from './shares.ts';
 import {
-  idOf,
   isAtPlateau,
   isClosing,
   isCompared,
@@ -27,36 +26,6 @@ interface Member extends Pooled {
 interface Trainer extends Member {
   readonly share: number;
   readonly isLimited: boolean;
-}
-
-export interface Start {
-  readonly name: string;
-  readonly state: State;
-}
-
-/**
- * The result of round 0: the most advanced start that more members have reached than are distrusted. Of several with that age, it is the one
- * that most have. In a tie, one that has gone back wins: one of two owners is enough to undo a run that its gate has held back.
- * First weights that differ are not averaged, since that would shrink them.
- */
-export function openingState(starts: readonly Start[], { distrusted }: RunRules): State | undefined {
-  const ageOf = ({ state }: Start): number => state.result.age;
-  const members = [...Map.groupBy(starts, ({ name }) => name).values()];
-  const ages = members.map((own) => Math.max(...own.map(ageOf))).sort((a, b) => b - a);
-  const reached = starts.filter((start) => ageOf(start) === ages[Math.min(distrusted, ages.length - 1)]);
-  // Where all have other first weights, one member must still not be able to say that the run is over.
-  const alike = mostCommon(reached, (state) => ({ ...state, result: { ...state.result, digest: '' } }));
-  const [chosen] = mostCommon(alike, (state) => state);
-  if (chosen === undefined) return undefined;
-  const { hasGoneBack: _hasGoneBack, ...state } = chosen.state;
-  return { ...state, round: 1 };
-}
-
-function mostCommon(starts: readonly Start[], viewOf: (state: State) => State): readonly Start[] {
-  const support = (alike: readonly Start[]): number => new Set(alike.map(({ name }) => name)).size;
-  const groups = [...Map.groupBy(starts, ({ state }) => idOf({ ...viewOf(state), round: 0 })).values()];
-  const goneBack = ([one]: readonly Start[]): number => Number(one?.state.hasGoneBack === true);
-  return groups.sort((a, b) => support(b) - support(a) || goneBack(b) - goneBack(a))[0] ?? [];
 }
 
 /** @param parts in an order that all share */
@@ -89,7 +58,7 @@ export async function nextState(
   const judged = isCompared(last, rules)
     ? await calibrated(last, compared(counted, figures, rules, reachesHeight(last, rules)), figures, scaleLast)
     : counted;
-  return recalled(last, resumed(last, counted, rules) ?? (await averaged(judged, trainers, rules, average)), parts);
+  return recalled(last, resumed(last, counted, rules) ?? (await averaged(judged, trainers, rules, average)), rules);
 }
 
 /** New rows after early stopping go on from the best weights. From the overfitted last ones, they might never beat those. */
@@ -138,7 +107,7 @@ function afterContest({ contest, ...state }: State, figures: readonly Figures[],
   if (contest === undefined) return state;
   const { digest, moments, far } = contest;
   const isUnjudged = rules.needsNoFigures && figures.every(({ name }) => far.includes(name));
-  if (isUnjudged || keepsPlain(figures, far))
+  if (isUnjudged || keepsPlain(figures, far, rules.distrusted > 0))
     return { ...state, result: { ...state.result, digest }, ...(moments && { moments }) };
   const named = (one: Participation): Participation =>
     far.includes(one.name) ? { ...one, shortened: (one.shortened ?? 0) + 1 } : one;

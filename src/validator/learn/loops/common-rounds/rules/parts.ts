@@ -14,8 +14,6 @@ export interface Contribution {
   readonly losses?: Losses;
   /** See State.rowsAge. */
   readonly rowsAge?: number;
-  /** It asks for earlier weights to be tried after new rows. See recall.ts. */
-  readonly recalls?: true;
   /** With masks: the last result does harm on its rows. */
   readonly isHarmed?: true;
   /** With masks, once the run has ended: of the best weights. */

@@ -8,9 +8,8 @@
 import { type Figures, isBetter } from './figures.ts';
 import { MAX_EARLIER, type RunRules, type State } from './state.ts';
 
-/** @param offers all of the round. Only if each says so, are earlier weights kept and tried */
-export function recalled(last: State, next: State, offers: readonly { readonly recalls?: true }[]): State {
-  if (next.rowsAge <= last.rowsAge || last.best === undefined || !offers.every(({ recalls }) => recalls)) return next;
+export function recalled(last: State, next: State, { recalls }: RunRules): State {
+  if (next.rowsAge <= last.rowsAge || last.best === undefined || !recalls) return next;
   const { digest, members } = last.best;
   const all = [{ digest, members }, ...(last.earlier ?? []).filter((one) => one.digest !== digest)];
   const untried = all.filter((one) => one.digest !== next.result.digest);

@@ -23,6 +23,9 @@ export interface Weighed {
   readonly share: number;
 }
 
+/** The same, with one voice for each. Shares follow from rows, which nobody can check. */
+export const asEquals = <T>(all: readonly T[]): (T & Weighed)[] => all.map((one) => ({ ...one, share: 1 }));
+
 export const meanOf = <T extends Weighed>(all: readonly T[], value: (one: T) => number): number =>
   sum(all.map((one) => one.share * value(one))) / sum(all.map(({ share }) => share));
 

@@ -69,6 +69,8 @@ export type Summed = z.output<typeof summed>;
 export const stateSchema = z.object({
   /** The number of the next round. Round 0 chooses where to start. Some later ones only compare weights, and add no age. */
   round: amount,
+  /** The id of the state before. Absent in the result of round 0. */
+  after: digest.exactOptional(),
   /** The age at which the run began. */
   firstAge: amount,
   /** What a round adds to the age. Rounds of another length are counted anew. */
@@ -99,6 +101,11 @@ export const stateSchema = z.object({
   /** No member had anything left to train. */
   isOver: z.literal(true).exactOptional(),
   members: z.array(participation).max(MAX_ROUND_VOTERS),
+  /** See spent-steps.ts. */
+  spent: z
+    .array(z.object({ name, steps: amount }))
+    .max(MAX_ROUND_VOTERS)
+    .exactOptional(),
   summed: summed.exactOptional(),
 });
 export type State = z.output<typeof stateSchema>;
@@ -120,6 +127,8 @@ export interface RunRules {
   readonly shortens: boolean;
   /** Whether a change counts fully if none of the others has a figure for its harm. Code need not report one. */
   readonly needsNoFigures?: boolean;
+  /** Whether earlier weights are tried after new rows. Code must get the results that its own framework would compute. */
+  readonly recalls?: boolean;
   readonly maxShare: number;
   /** So many members cannot choose the start, or keep a run going, by themselves. */
   readonly distrusted: number;

@@ -134,7 +134,7 @@ async function play(start: object | null, moves: readonly Move[]): Promise<numbe
       seat.state?.round ?? 0,
       letter!.notes.filter(({ author }) => author === SEAT).map(noteIn),
     ];
-    const group = { id: heading!.group, voters: [], followers: [], ownSeats: [], quorum: '' };
+    const group = { id: heading!.group } as never;
     const sign = (author: string, note: object) => new Notary(group, keysOf(author)).sign(note as Note).envelope;
     for (const note of own) if (note.kind === 'presence') attempt = note.attempt ?? '';
     const head = {

@@ -1,8 +1,10 @@
 import crypto from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Notary } from '../../../../../../src/validator/learn/loops/common-rounds/agreement/notes.ts';
+import { Change } from '../../../../../../src/validator/learn/loops/common-rounds/masked/change.ts';
+import { Dither } from '../../../../../../src/validator/learn/loops/common-rounds/masked/dither.ts';
 import { bytesOf } from '../../../../../../src/validator/learn/loops/common-rounds/masked/rings.ts';
 import { Turn, type TurnOptions } from '../../../../../../src/validator/learn/loops/common-rounds/masked/turn.ts';
 import {
@@ -41,7 +43,16 @@ describe('the test vectors of the secure sum', () => {
 
   it('are what three seats send and compute', async () => {
     const voters = given.seats.map(({ peerId }) => ({ peerId, name: peerId, weight: 1 }));
-    const group = { id: given.group, voters, quorum: '1/1', ownSeats: [], followers: [] };
+    const group = {
+      id: given.group,
+      voters,
+      quorum: '1/1',
+      ownSeats: [],
+      followers: [],
+      model: '',
+      run: '',
+      circle: '',
+    };
     const store = new WeightStore('/w', new VolatileDisk(), flat(given.weights).length);
     const last = {
       ...firstState({ digest: await store.put([flat(given.weights)]), age: 1 }, 0),
@@ -52,6 +63,14 @@ describe('the test vectors of the secure sum', () => {
     const shapes = given.weights.map(({ length }, at) => ({ name: `${at}`, shape: [length] }));
     const [wire, failures] = [new Map<string, string>(), [] as unknown[]];
     fixKeys();
+    // The vectors have no dither, which each seat draws by itself.
+    const spies = [
+      vi.spyOn(Change.prototype, 'surveys').mockResolvedValue([]),
+      vi.spyOn(Dither.prototype, 'unitFor').mockReturnValue(0),
+    ];
+    onTestFinished(() => {
+      for (const spy of spies) spy.mockRestore();
+    });
     const turns: Turn[] = voters.map(({ peerId: self }) => {
       const askCollector: TurnOptions['askCollector'] = async (peer, wanted, signal) => {
         const from = voters.findIndex(({ peerId }) => peerId === peer);
@@ -69,6 +88,7 @@ describe('the test vectors of the secure sum', () => {
         self,
         rules,
         last,
+        start: { state: last, isOwn: false },
         store,
         shapes,
         askCollector,
@@ -85,7 +105,7 @@ describe('the test vectors of the secure sum', () => {
         rows,
         losses: { result: losses.result, rival: losses.best },
       };
-      turns[at]!.bring(own, 0, () => rows);
+      turns[at]!.bring(own, { rowsAge: 0 }, () => rows);
       await new Promise(setImmediate);
       notes.push(new Notary(group, keysOf(peerId)).sign(turns[at]!.next(undefined)!));
     }

@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { Calibrating } from '../../../../../../src/validator/learn/loops/common-rounds/agreement/calibrating.ts';
 import { commonScale } from '../../../../../../src/validator/learn/loops/common-rounds/rules/calibration.ts';
 import { nextState } from '../../../../../../src/validator/learn/loops/common-rounds/rules/next-state.ts';
 import {
@@ -59,29 +58,4 @@ test('best weights compete with the loss that they had before their calibration'
   await site.measure(first);
   const best = { ...first.result, digest: 'scaled', loss: 0.5 };
   expect(await site.measure({ ...firstState({ digest: 'b', age: 2 }), best })).toEqual({ result: 0.4, rival: 0.5 });
-});
-
-describe('a member tells its factor', () => {
-  const voters = [...'abc'].map((peerId) => ({ peerId, name: peerId, weight: 1 }));
-  const memberOf = (self: string) =>
-    new Calibrating({ id: '', voters, quorum: '2/3', ownSeats: [], followers: [] }, self);
-  const always = () => true;
-
-  test('once it knows that all take one, also through another member', () => {
-    const [a, b] = [memberOf('a'), memberOf('b')];
-    a.hear('b', b.marks);
-    b.hear('a', a.marks);
-    expect(b.isAgreed(always)).toBe(false);
-    a.hear('c', memberOf('c').marks);
-    b.hear('a', a.marks);
-    expect(b.isAgreed(always)).toBe(true);
-  });
-
-  test('beside a member that takes none only while the others are a quorum without it', () => {
-    const a = memberOf('a');
-    expect(a.isAgreed((peer) => peer === 'a')).toBe(false);
-    a.hear('b', memberOf('b').marks);
-    a.hear('c', undefined);
-    expect([a.isAgreed(always), a.isAgreed((peer) => peer !== 'c')]).toEqual([false, true]);
-  });
 });

@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { MAX_LOSS } from '../../../../../../src/api/index.ts';
-import { nextState, openingState } from '../../../../../../src/validator/learn/loops/common-rounds/rules/next-state.ts';
+import { nextState } from '../../../../../../src/validator/learn/loops/common-rounds/rules/next-state.ts';
+import { openingState } from '../../../../../../src/validator/learn/loops/common-rounds/rules/opening.ts';
 import { MAX_ROWS, type Part } from '../../../../../../src/validator/learn/loops/common-rounds/rules/parts.ts';
 import { sum } from '../../../../../../src/validator/learn/loops/common-rounds/rules/shares.ts';
 import {
@@ -117,7 +118,7 @@ describe('a far change', () => {
 
   test.each([
     ['among two members', trained([1, 99]), FLEET],
-    ['at a member with most rows', trained([99, 1, 1], [990]), { ...JOINT, maxShare: 2 / 3 }],
+    ['at a member with most rows, if nothing limits its share', trained([99, 1, 1], [990]), { ...JOINT, maxShare: 1 }],
     ['for rows alone in a fleet', trained([1, 1, 1, 1], [30]), FLEET],
     ['with clip: none', trained([1, 1, 99]), { ...FLEET, shortens: false }],
   ])('does not exist %s', async (_, parts, rules) => {
@@ -146,6 +147,55 @@ describe('the opening', () => {
 
   test('does not let one owner end a run whose first weights differ', () => {
     expect(open([{ ...FIRST, isOver: true }, startAt(0, 1), startAt(0, 2)])).toEqual({ ...startAt(0, 1), round: 1 });
+  });
+
+  const counted = (age: number, weight = age): State => ({
+    ...{ ...startAt(age, weight), round: age, firstAge: 0, steps: 1 },
+    members: [{ name: 'a', rounds: age, share: 1 }],
+  });
+  const ended = (state: State): State => ({
+    ...{ ...state, isOver: true, best: { ...state.result, digest: digestOf(666), loss: 0 } },
+    members: [
+      { name: 'a', rounds: 99, shortened: 99 },
+      { name: 'nobody', rounds: 1 },
+    ],
+  });
+  const start = (name: string, state: State, decided?: State, isSameRun = true) => ({
+    ...{ name, state, decided: decided && { state: decided, isSameRun } },
+  });
+
+  test.each([
+    ['weights of an age between', start('c', ended(counted(14, 666)), counted(14))],
+    ['weights of a later age', start('c', ended(counted(99, 666)), counted(15))],
+    ['a later age for proven weights', start('c', counted(99, 3), counted(3))],
+    ['the end of the run for the latest weights', start('c', ended(counted(15)), counted(15))],
+    ['the true end of an earlier run', start('c', ended(counted(5)), ended(counted(5)))],
+  ])('takes the latest proven start, and not %s from one owner', (_, lie) => {
+    const honest = [start('a', counted(15), counted(15)), start('b', counted(10), counted(10))];
+    for (const starts of [
+      [lie, ...honest],
+      [...honest, lie],
+    ])
+      expect(openingState(starts, JOINT)).toEqual({ ...counted(15), round: 1 });
+  });
+
+  test('takes weights and counts, and not the end, from the decision of another run', () => {
+    const starts = [
+      start('c', ended(counted(14, 666))),
+      start('a', counted(15), counted(15), false),
+      start('b', counted(10)),
+    ];
+    expect(openingState(starts, JOINT)).toEqual({ ...counted(15), round: 1 });
+    const over = { ...counted(15), isOver: true } as const;
+    expect(openingState([start('a', over, over, false), ...starts.slice(2)], JOINT)?.isOver).toBeUndefined();
+  });
+
+  test('takes nothing but the weights from one owner where no start has a proof', () => {
+    const state = openingState(
+      [start('c', ended(counted(14))), start('a', counted(15)), start('b', counted(10))],
+      JOINT,
+    );
+    expect(state).toEqual({ ...counted(14), round: 1, members: [{ name: 'a', rounds: 15, share: 1 }] });
   });
 });
 
@@ -233,9 +283,9 @@ test('the status names the round in which a server optimizer began with new mome
 });
 
 describe('new rows', () => {
-  const RULES = { ...FLEET, comparesOften: true };
-  const newRows = (state: State, more: Partial<Part> = { recalls: true }): Part[] =>
-    trained([1, 1]).map((part) => ({ ...part, ...more, rowsAge: state.result.age, losses: { result: 2, rival: 1 } }));
+  const RULES = { ...FLEET, comparesOften: true, recalls: true };
+  const newRows = (state: State): Part[] =>
+    trained([1, 1]).map((part) => ({ ...part, rowsAge: state.result.age, losses: { result: 2, rival: 1 } }));
   /** A run that has ended with these best weights. */
   const endedWith = (weight: number, last = FIRST): State => {
     const age = last.result.age + 10;
@@ -288,7 +338,7 @@ describe('new rows', () => {
 
   test('have earlier weights tried after the contest of a far change', async () => {
     const { due: _due, ...running } = endedWith(1);
-    const parts = trained([1, 1, 50]).map((part) => ({ ...part, recalls: true, rowsAge: 10 }) as const);
+    const parts = trained([1, 1, 50]).map((part) => ({ ...part, rowsAge: 10 }));
     const state = await next(running, parts, RULES);
     expect(state.contest?.far).toEqual(['c']);
     expect((await next(state, measured(1, 1, 'abc'), RULES)).contest).toEqual({ digest: digestOf(1), far: [] });
@@ -296,7 +346,7 @@ describe('new rows', () => {
 
   test('bring back no weights that only one of three owners praises', async () => {
     const ended = endedWith(2, await afterExports([1], 2));
-    const state = await next(ended, newRows(ended), JOINT);
+    const state = await next(ended, newRows(ended), { ...JOINT, recalls: true });
     const judged = await next(
       { ...state, members: trained([1, 1, 1]).map(({ name }) => ({ name, rounds: 1, share: 1 / 3 })) },
       [...measured(1, 1.1, 'ab'), ...measured(1000, 0, 'c')],
@@ -305,9 +355,8 @@ describe('new rows', () => {
     expect([weightOf(state.contest!), weightOf(judged.result)]).toEqual([1, 2]);
   });
 
-  test('keep no earlier weights unless all members ask for it', async () => {
+  test('keep no earlier weights for code', async () => {
     const ended = endedWith(1);
-    const parts = [newRows(ended)[0]!, newRows(ended, {})[1]!];
-    expect(await next(ended, parts, RULES)).not.toHaveProperty('earlier');
+    expect(await next(ended, newRows(ended), FLEET)).not.toHaveProperty('earlier');
   });
 });
