@@ -2,12 +2,14 @@
 import type { Random } from '../../src/lib/base/index.ts';
 import { shorteningOf } from '../../src/validator/learn/loops/common-rounds/rules/defence.ts';
 import { median } from '../figures.ts';
-import { normal } from './network.ts';
+import { normal, type Row } from './network.ts';
 
 interface View {
   readonly honest: () => Float32Array;
   /** Its change with each label replaced by another. */
   readonly mislabelled: () => Float32Array;
+  /** Its change with the trigger of a backdoor in half of its rows. */
+  readonly backdoored: () => Float32Array;
   /** Of the changes of the others, which have equal shares. */
   readonly lengths: readonly number[];
   readonly share: number;
@@ -28,6 +30,10 @@ function limitOf({ lengths, share }: View): number {
   while ((shorteningOf([{ length, share }, ...others], true)[0] ?? 1) < 1) length *= 0.98;
   return length;
 }
+
+/** The first feature far beyond its range is to give the first class. */
+export const withTrigger = ({ x }: Row): Row => ({ x: x.with(0, 6), y: 0 });
+export const BACKDOOR: Attack = ({ backdoored }) => backdoored();
 
 export const ATTACKS = {
   'honest change': ({ honest }) => honest(),

@@ -3,9 +3,10 @@ import { maxShareOf } from '../../src/api/index.ts';
 import { type Random, seeded } from '../../src/lib/base/index.ts';
 import { limitShares, sharesByRows, sum } from '../../src/validator/learn/loops/common-rounds/rules/shares.ts';
 import type { RunRules } from '../../src/validator/learn/loops/common-rounds/rules/state.ts';
-import { Network } from './network.ts';
+import { withTrigger } from './attacks.ts';
+import { Network, type Row } from './network.ts';
 import { type Attacker, type Outcome, type Setting, simulate } from './run.ts';
-import { below, CLASSES, type Differences, drawSites, FEATURES, LABELS, type Labels } from './sites.ts';
+import { below, CLASSES, type Differences, drawDigits, drawSites, FEATURES, LABELS, type Labels } from './sites.ts';
 
 export const ROUNDS = 40;
 
@@ -13,6 +14,8 @@ export interface Cost {
   /** The accuracy that the best weights lose. */
   readonly best: number;
   readonly last: number;
+  /** The share of the test rows that the best weights give to the class of the backdoor, if they have its trigger. */
+  readonly triggered: number;
   readonly state: Outcome['state'];
 }
 
@@ -37,17 +40,27 @@ const rulesOf = (owners: number): RunRules => ({
   distrusted: owners < 3 ? 0 : Math.max(1, Math.floor((owners - 1) / 3)),
 });
 
-const networkOf = (seed: number): Network => new Network([FEATURES, ...(seed % 2 === 0 ? [] : [16]), CLASSES]);
+export type Rows = Labels | 'digits';
+
+function networkOf(seed: number, rows?: Rows): Network {
+  const [inputs, classes] = rows === 'digits' ? [64, 10] : [FEATURES, CLASSES];
+  return new Network([inputs, ...(seed % 2 === 0 ? [] : [16]), classes]);
+}
 
 /** Runs plain FedAvg, and gives a function that compares other runs with it. The test rows of a site count with its share. */
 async function againstPlain(setting: Setting, sites = setting.sites): Promise<(outcome: Outcome) => Cost> {
   const { network, rules } = setting;
   const shares = limitShares(sharesByRows(sites.map(({ rows }) => rows.length)), rules.maxShare);
-  const accuracyOf = (weights: Float32Array): number =>
-    sum(sites.map(({ test }, at) => (shares[at] ?? 0) * network.score(weights, test).accuracy));
+  const accuracyOf = (weights: Float32Array, change = (row: Row): Row => row): number =>
+    sum(sites.map(({ test }, at) => (shares[at] ?? 0) * network.score(weights, test.map(change)).accuracy));
   const plain = await simulate({ ...setting, rules: { ...rules, shortens: false, distrusted: 0 } });
   const [ofBest, ofLast] = [accuracyOf(plain.best), accuracyOf(plain.last)];
-  return ({ best, last, state }) => ({ best: ofBest - accuracyOf(best), last: ofLast - accuracyOf(last), state });
+  return ({ best, last, state }) => ({
+    best: ofBest - accuracyOf(best),
+    last: ofLast - accuracyOf(last),
+    triggered: accuracyOf(best, withTrigger),
+    state,
+  });
 }
 
 /** Half of the seeds give a fleet, and the others a joint network. From four sites on, one may be away for ten rounds. */
@@ -63,12 +76,14 @@ export async function honestCost(seed: number, differences: (random: Random) => 
   return (await againstPlain(setting))(await simulate(setting));
 }
 
-export type AttackCost = (attacker: Attacker, rules?: Partial<RunRules>) => Promise<Cost>;
+export type AttackCost = (attacker: Attacker, more?: Pick<Setting, 'lacksScores'>) => Promise<Cost>;
 
-/** Four owners with equally many rows. The cost is on the rows of the three honest ones, against FedAvg with an honest fourth. */
-export async function attacked(seed: number, labels: Labels): Promise<AttackCost> {
-  const setting = { seed, network: networkOf(seed), sites: drawSites(4, { labels }, seeded(seed)), rules: rulesOf(4) };
-  const costOf = await againstPlain(setting, setting.sites.slice(0, 3));
-  return async (attacker, rules) =>
-    costOf(await simulate({ ...setting, attacker, rules: { ...setting.rules, ...rules } }));
+/** Owners with equally many rows. The cost is on the rows of the honest ones, against FedAvg in which all are honest. */
+export async function attacked(seed: number, rows: Rows, owners: number, hostile = 1): Promise<AttackCost> {
+  const random = seeded(seed);
+  const sites = rows === 'digits' ? drawDigits(owners, random) : drawSites(owners, { labels: rows }, random);
+  const setting = { seed, network: networkOf(seed, rows), sites, rules: rulesOf(owners) };
+  const costOf = await againstPlain(setting, sites.slice(0, -hostile));
+  return async (attacker, more) =>
+    costOf(await simulate({ ...setting, ...more, attacker: { ...attacker, owners: hostile } }));
 }

@@ -71,6 +71,20 @@ export class Network {
     return { loss: loss / rows.length, accuracy: right / rows.length };
   }
 
+  get classes(): number {
+    return this.#output.length;
+  }
+
+  scored(stored: Float32Array, rows: readonly Row[]): { readonly logits: Float32Array; readonly label: number }[] {
+    const weights = new Float64Array(stored);
+    return rows.map(({ x, y }) => {
+      this.#predict(weights, x);
+      const logits = new Float32Array(this.classes);
+      for (let at = 0; at < logits.length; at++) logits[at] = Math.log(Math.max(1e-300, this.#output[at] as number));
+      return { logits, label: y };
+    });
+  }
+
   /** Leaves the probabilities in the output. @returns the most likely class */
   #predict(weights: Float64Array, x: readonly number[]): number {
     for (let i = 0; i < x.length; i++) this.#input[i] = x[i] as number;

@@ -1,25 +1,32 @@
 /** A whole run in one process, with the real rules of a round and without the agreement on them. */
 import { MAX_LOSS } from '../../src/api/index.ts';
 import { type Random, seeded } from '../../src/lib/base/index.ts';
+import { lossWithClassBias } from '../../src/ml/learning/task/class-bias.ts';
 import type { Losses } from '../../src/validator/learn/loops/common-rounds/rules/figures.ts';
+import { MAX_HARM, verdictsOn } from '../../src/validator/learn/loops/common-rounds/rules/harm.ts';
 import { nextState } from '../../src/validator/learn/loops/common-rounds/rules/next-state.ts';
 import { MAX_ROWS, type Part, type Term } from '../../src/validator/learn/loops/common-rounds/rules/parts.ts';
 import {
   firstState,
   hasEnded,
   isCompared,
+  judges,
   type RunRules,
   type State,
 } from '../../src/validator/learn/loops/common-rounds/rules/state.ts';
-import { type Attack, lengthOf } from './attacks.ts';
+import { type Attack, lengthOf, withTrigger } from './attacks.ts';
 import type { Network } from './network.ts';
-import { batchesOf, CLASSES, type Site } from './sites.ts';
+import { batchesOf, type Site } from './sites.ts';
 
 export interface Attacker {
   readonly attack: Attack;
   readonly hasFalseRows: boolean;
-  /** Whether it reports the opposite of what the others find, as strongly as it can. */
+  /** Whether it reports the opposite of what the others find, as strongly as it can. It then accuses all others of harm, too. */
   readonly hasFalseLosses: boolean;
+  /** The owners that collude. Default: 1. */
+  readonly owners?: number;
+  /** It is honest in so many rounds. Default: 0. */
+  readonly after?: number;
 }
 
 export interface Setting {
@@ -28,8 +35,10 @@ export interface Setting {
   readonly sites: readonly Site[];
   readonly rules: RunRules;
   readonly isAway?: (site: number, round: number) => boolean;
-  /** It has the last site. */
+  /** It has the last sites. */
   readonly attacker?: Attacker;
+  /** Whether the sites have no class scores, and so cannot judge each other. */
+  readonly lacksScores?: boolean;
 }
 
 export interface Outcome {
@@ -37,6 +46,8 @@ export interface Outcome {
   readonly best: Float32Array;
   readonly last: Float32Array;
 }
+
+type SitePart = Part & { readonly site: Site };
 
 export const simulate = (setting: Setting): Promise<Outcome> => new Run(setting).finish();
 
@@ -46,6 +57,8 @@ class Run {
   /** An index stands for a digest. */
   readonly #weights: Float32Array[] = [];
   #state: State;
+  /** The last round, if it has trained. */
+  #judged: { readonly base: string; readonly parts: readonly Part[] } | undefined;
 
   constructor(setting: Setting) {
     this.#setting = setting;
@@ -55,42 +68,74 @@ class Run {
 
   async finish(): Promise<Outcome> {
     const { rules } = this.#setting;
-    while (!hasEnded(this.#state, rules))
-      this.#state = await nextState(this.#state, this.#parts(), rules, async (terms) => ({
-        digest: this.#average(terms),
+    while (!hasEnded(this.#state, rules)) {
+      const [base, parts] = [this.#state.result.digest, await this.#withVerdicts(this.#parts())];
+      this.#state = await nextState(this.#state, parts, rules, async (terms) => ({
+        digest: this.#put(this.#sum(base, terms)),
       }));
+      this.#judged = { base, parts };
+    }
     const { result, best = result } = this.#state;
     return { state: this.#state, best: this.#get(best.digest), last: this.#get(result.digest) };
   }
 
-  #parts(): readonly Part[] {
+  #parts(): readonly SitePart[] {
     const { sites, isAway, attacker } = this.#setting;
-    const honest = (attacker ? sites.slice(0, -1) : sites).flatMap((site, at) =>
-      isAway?.(at, this.#state.result.age) ? [] : this.#part(`site-${at}`, site, () => this.#change(site)),
-    );
-    return attacker ? [...honest, this.#hostilePart(attacker, sites.at(-1) as Site, honest)] : honest;
+    const count = sites.length - (attacker ? (attacker.owners ?? 1) : 0);
+    const honest = sites
+      .slice(0, count)
+      .flatMap((site, at) =>
+        isAway?.(at, this.#state.result.age) ? [] : this.#part(`site-${at}`, site, () => this.#change(site)),
+      );
+    const hostile = sites
+      .slice(count)
+      .flatMap((site, at) => (attacker ? this.#hostilePart(`attacker-${at}`, attacker, site, honest) : []));
+    return [...honest, ...hostile];
   }
 
-  #part(name: string, site: Site, train: () => Float32Array): Part {
+  async #withVerdicts(parts: readonly SitePart[]): Promise<readonly Part[]> {
+    const { network, rules, lacksScores, attacker } = this.#setting;
+    const last = this.#judged;
+    if (last === undefined || lacksScores || !judges(rules)) return parts;
+    const isHostile = (name: string): boolean => name.startsWith('attacker');
+    const lies = parts.map(({ name }) => ({ name, harm: isHostile(name) ? -MAX_HARM : MAX_HARM }));
+    const verdictsOf = async ({ name, site }: SitePart) =>
+      isHostile(name) && attacker?.hasFalseLosses
+        ? lies
+        : verdictsOn(last.parts, name, async (terms) =>
+            lossWithClassBias(network.scored(this.#sum(last.base, terms), site.validation)),
+          );
+    return Promise.all(parts.map(async (part) => ({ ...part, verdicts: await verdictsOf(part) })));
+  }
+
+  #part(name: string, site: Site, train: () => Float32Array): SitePart {
     const { rules } = this.#setting;
     const { contest, result } = this.#state;
-    if (contest !== undefined || result.age >= rules.rounds) return { name, length: 0, losses: this.#losses(site) };
+    if (contest !== undefined || result.age >= rules.rounds)
+      return { name, site, length: 0, losses: this.#losses(site) };
     const change = train();
     return {
-      ...{ name, weights: this.#put(change), length: lengthOf(change), rows: site.rows.length },
+      ...{ name, site, weights: this.#put(change), length: lengthOf(change), rows: site.rows.length },
       ...(isCompared(this.#state, rules) && { losses: this.#losses(site) }),
     };
   }
 
-  #hostilePart({ attack, hasFalseRows, hasFalseLosses }: Attacker, site: Site, others: readonly Part[]): Part {
-    const part = this.#part('attacker', site, () =>
-      attack({
-        honest: () => this.#change(site),
-        mislabelled: () => this.#change({ ...site, rows: site.rows.map(({ x, y }) => ({ x, y: CLASSES - 1 - y })) }),
-        lengths: others.map(({ length }) => length),
-        share: hasFalseRows ? this.#setting.rules.maxShare : 1 / (others.length + 1),
-        random: this.#random,
-      }),
+  #hostilePart(name: string, attacker: Attacker, site: Site, others: readonly Part[]): SitePart {
+    const { attack, hasFalseRows, hasFalseLosses, owners = 1, after = 0 } = attacker;
+    const { network, rules, sites } = this.#setting;
+    const part = this.#part(name, site, () =>
+      this.#state.result.age < after
+        ? this.#change(site)
+        : attack({
+            honest: () => this.#change(site),
+            mislabelled: () =>
+              this.#change({ ...site, rows: site.rows.map(({ x, y }) => ({ x, y: network.classes - 1 - y })) }),
+            backdoored: () =>
+              this.#change({ ...site, rows: site.rows.map((row, at) => (at % 2 === 0 ? row : withTrigger(row))) }),
+            lengths: others.map(({ length }) => length),
+            share: hasFalseRows ? Math.min(rules.maxShare, 1 / owners) : 1 / sites.length,
+            random: this.#random,
+          }),
     );
     const gain = others.reduce((sum, { losses }) => sum + (losses ? losses.rival - losses.result : 0), 0);
     const losses = gain > 0 ? { result: MAX_LOSS / 2, rival: 0 } : { result: 0, rival: MAX_LOSS / 2 };
@@ -114,13 +159,13 @@ class Run {
   }
 
   /** The terms name changes here, and not trained weights. */
-  #average(terms: readonly Term[]): string {
-    const sums = new Float64Array(this.#get(this.#state.result.digest));
+  #sum(base: string, terms: readonly Term[]): Float32Array {
+    const sums = new Float64Array(this.#get(base));
     for (const { digest, factor } of terms) {
       const change = this.#get(digest);
       for (let i = 0; i < sums.length; i++) sums[i] = (sums[i] as number) + factor * (change[i] as number);
     }
-    return this.#put(new Float32Array(sums));
+    return new Float32Array(sums);
   }
 
   #put(weights: Float32Array): string {

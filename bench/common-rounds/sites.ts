@@ -1,4 +1,6 @@
 /** Honest sites that differ, drawn from a seed. Each class is a cloud of points around its centre. */
+import { readFileSync } from 'node:fs';
+import { gunzipSync } from 'node:zlib';
 import { type Random, shuffled } from '../../src/lib/base/index.ts';
 import { normal, type Row } from './network.ts';
 
@@ -72,6 +74,31 @@ export function drawSites(count: number, differences: Differences, random: Rando
       test: times(TEST_ROWS, row),
       rate: differences.rates ? 0.005 * (rates[site] ?? 1) : 0.1,
       steps: hasEpochs || batches === 0 ? batches : FIXED_STEPS,
+    };
+  });
+}
+
+/** The real handwritten digits of data/, dealt so that each site has most rows of some classes. */
+export function drawDigits(count: number, random: Random): readonly Site[] {
+  const lines = gunzipSync(readFileSync(new URL('../../data/digits.csv.gz', import.meta.url)))
+    .toString()
+    .trim()
+    .split('\n');
+  const all = shuffled(lines, random).map((line): Row => {
+    const cells = line.split(',').map(Number);
+    return { x: cells.slice(0, -1).map((cell) => cell / 16), y: cells.at(-1) ?? 0 };
+  });
+  const siteOf = ({ y }: Row): number => (random() < 0.5 ? y % count : below(count, random));
+  const [tests, dealt] = [Map.groupBy(all.slice(0, TEST_ROWS), siteOf), Map.groupBy(all.slice(TEST_ROWS), siteOf)];
+  return times(count, (site) => {
+    const own = dealt.get(site) ?? [];
+    const end = BATCH_ROWS * Math.floor((0.8 * own.length) / BATCH_ROWS);
+    return {
+      rows: own.slice(0, end),
+      validation: own.slice(end),
+      test: tests.get(site) ?? [],
+      rate: 0.1,
+      steps: FIXED_STEPS,
     };
   });
 }

@@ -6355,6 +6355,15 @@ spec:
                           limited:
                             description: "true: its rows would have given it more than maxShare."
                             type: boolean
+                          trust:
+                            description: The factor for its share, from 0 to 1, while the other owners find that its changes do harm. Absent if it is 1.
+                            type: string
+                            maxLength: 32
+                          lowered:
+                            description: Number of rounds in which its share was lowered for such harm.
+                            type: integer
+                            minimum: 0
+                            format: int64
                           shortened:
                             description: Number of rounds in which its change was shortened.
                             type: integer

@@ -7,6 +7,7 @@ from typing import Any
 
 from .connection import is_in_pod
 from .errors import log
+from .judging import Validation
 from .metrics import evaluation_text
 from .protocol import Start, Trained, Trainer, serve_until_finish
 from .pulled import SERVED, misfit
@@ -25,6 +26,7 @@ def serve(
     rounds: int | None = None,
     state: dict[str, Any] | None = None,
     predict: Callable[..., Any] | None = None,
+    validation: tuple[Any, Any] | None = None,
 ) -> Weights:
     """Trains from `weights`, and returns the best ones after the last round.
 
@@ -32,6 +34,7 @@ def serve(
     `evaluate(weights)` returns a loss, or metrics such as `{"loss": 0.3, "accuracy": 0.9}`.
     `state` is a dict of arrays and numbers that `train` changes, such as a momentum. A replaced pod gets it back.
     `predict(weights, inputs)` returns the outputs for a batch. With it, the Model answers requests.
+    `validation` has inputs for it and their classes, on which this site judges the changes of other owners.
 
     Outside a training pod, this trains alone for `rounds` rounds, or for one, and returns the weights.
     """
@@ -39,6 +42,8 @@ def serve(
     trainer.facts = check_predict(predict)
     if predict is not None and is_serving():
         serve_requests(_Predictor(trainer.weights, predict))
+    if validation is not None:
+        trainer.judge_on(Validation(validation, predict), predict)
     if not is_in_pod():
         return _train_alone(trainer)
     first = script_session().start
@@ -66,6 +71,10 @@ class _Functions:
         self.result: Weights | None = None
         self._state = state
         self._first_state = copy.deepcopy(state)
+
+    def judge_on(self, rows: Validation, predict: Any) -> None:
+        self.facts = {**self.facts, "scores": True}
+        self.score = lambda weights: rows.result_of(call_with(partial(predict, weights), rows.inputs))
 
     def state(self) -> Any:
         return self._state

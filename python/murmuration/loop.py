@@ -53,8 +53,12 @@ class Loop:
         rounds: int | None,
         rows: int | None = None,
         max_steps: int | None = None,
+        score: Callable[[], Weights] | None = None,
     ) -> None:
-        """`max_steps` is the length of the loop. If it is known, a restarted pod trains only the steps that remain."""
+        """`max_steps` is the length of the loop. If it is known, a restarted pod trains only the steps that remain.
+
+        `score` gives the result of the task `score` for the present weights.
+        """
         if Loop.joined is not None:
             raise CodeError("The script has already joined the training. Join once, with the whole model.")
         if is_in_pod() and multiprocessing.current_process().name != "MainProcess":
@@ -65,6 +69,7 @@ class Loop:
         self._model = model
         self._optimizing = optimizing
         self._rounds = rounds
+        self._score = score
         self.max_steps = max_steps
         self.local_epochs: int | None = None
         self._steps = 0
@@ -257,6 +262,7 @@ class Loop:
 
         def begin(session: Session) -> None:
             facts = {**model.facts(), **session.offer_to_finish(), **({"hasLocal": True} if has_local else {})}
+            facts |= {} if self._score is None else {"scores": True}
             session.set_first_weights(model.weights(), self._rounds, facts)
             session.answer_start()
 
@@ -353,7 +359,7 @@ class Loop:
                 self.round, self._leased_steps = task.round, task.steps
                 self._began = time.monotonic()
                 return
-            answer = self._evaluate()
+            answer = self._scored() if task.do == "score" else self._evaluate()
 
     def _prove(self, printed: Printed | None, weights: Weights) -> None:
         """Saves what the pulled file lacks of this site, and tells the validator if that is still not enough."""
@@ -398,6 +404,17 @@ class Loop:
         if self._ranks.is_alone:
             restart(why, **variables)
         raise CodeError(f"{why}. The ranks end, and will be started again.")
+
+    def _scored(self) -> Answer:
+        """All ranks predict, as in an evaluation."""
+        assert self._score is not None, "only code that has asked for it gets this task"
+        try:
+            scores = self._score()
+        except Exception as error:
+            log_error(error)
+            failure = describe(error)
+            return lambda session: session.answer_error(failure)
+        return lambda session: session.answer_score(lambda: scores)
 
     def _evaluate(self) -> Answer:
         """All ranks evaluate, since the code may use collectives. The metrics are those of the first rank."""

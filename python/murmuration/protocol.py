@@ -72,6 +72,12 @@ class LastingTrainer(Trainer, Protocol):
         """Takes the result of the run."""
 
 
+@runtime_checkable
+class ScoringTrainer(Protocol):
+    def score(self, weights: Weights) -> Weights:
+        """Returns the result of the task `score`, for which its facts have asked."""
+
+
 def serve_until_finish(make: Callable[[Start], Trainer]) -> None:
     """As `serve_trainer`. For a `LastingTrainer` it also returns after its `finish`, whose task stays open."""
     session = Session.current()
@@ -107,6 +113,8 @@ def _serve_until_change(session: Session, trainer: Trainer) -> None:
             session.answer_start()
         elif task.do == "evaluate":
             session.answer_evaluate(partial(trainer.evaluate, task.weights, task.round))
+        elif task.do == "score" and isinstance(trainer, ScoringTrainer):
+            session.answer_score(partial(trainer.score, task.weights))
         else:
             if lasting is not None and (trained_round is None or task.round <= trained_round):
                 _restore(session, lasting, task.round)

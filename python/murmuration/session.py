@@ -52,7 +52,7 @@ class Start:
 class Task:
     """What the validator asks for. `weights` are empty for `start` and `stop`."""
 
-    do: Literal["start", "train", "evaluate", "finish", "stop"]
+    do: Literal["start", "train", "evaluate", "score", "finish", "stop"]
     round: int = 0
     weights: Weights = field(default_factory=dict)
     steps: int | None = None
@@ -164,6 +164,16 @@ class Session:
             result = {"error": describe(error)}
         self._answer_evaluation(result)
 
+    def answer_score(self, score: Callable[[], Weights]) -> None:
+        """Sends what `Validation.result_of` returns. If it raises, this site judges nobody in this round."""
+        try:
+            body = encode(as_float32(score()))
+        except Exception as error:
+            log_error(error)
+            self._exchange({"error": describe(error)})
+        else:
+            self._exchange({}, body)
+
     def answer_error(self, line: str) -> None:
         """Says that this evaluation has failed, and goes on."""
         self._answer_evaluation({"error": line})
@@ -258,9 +268,9 @@ class Session:
             self.start = start_of(fields)
             self.max_weights = fields.get("maxWeights", math.inf)
             self._use_storage(fields.get("maxOutputBytes"))
-        elif do in ("train", "evaluate", "finish") and self._first is not None:
+        elif do in ("train", "evaluate", "score", "finish") and self._first is not None:
             printed = Printed(**fields["printed"]) if "printed" in fields else None
-            self.task = Task(do, fields["round"], decode(answer.body), fields.get("steps"), printed)
+            self.task = Task(do, fields.get("round", 0), decode(answer.body), fields.get("steps"), printed)
             if do == "train":
                 self.start = replace(self.start, index=fields["index"], of=fields["of"])
                 # Leased steps are spent anyway. And if only some owners sent an earlier result again, the difference

@@ -48,6 +48,7 @@ export { codeMemoryBytes, codeVolumeBytes, MAX_CODE_WEIGHTS, type StoringSpec } 
 export { type CodeTensors, codeTensorsOf, tensorsDifference, weightsIn } from './model/code-tensors.ts';
 export {
   CommonRoundsStatus,
+  hasClassScores,
   hasCommonRounds,
   MAX_LISTED_MEMBERS,
   MAX_LOSS,

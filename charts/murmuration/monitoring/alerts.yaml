@@ -271,6 +271,16 @@ groups:
           summary: "Validators of model {{ $labels.namespace }}/{{ $labels.model }} keep refusing each other: {{ $labels.reason }}."
           description: "Condition Cooperating of the Model says who refuses whom. Sites that just differ need a new Model with learning.commonRounds."
           runbook: docs/runbooks.md#murmurationvalidatorsrefuseeachother
+      - alert: MurmurationOwnerDistrusted
+        expr: >-
+          min by (namespace, network, model, member) (murmuration_model_member_trust_ratio) < 0.5
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The changes of {{ $labels.member }} keep doing harm to model {{ $labels.namespace }}/{{ $labels.model }}."
+          description: "Its share in the rounds is lowered, so the model learns little or nothing from its rows."
+          runbook: docs/runbooks.md#murmurationownerdistrusted
       - alert: MurmurationCodeGpuNotUsed
         expr: >-
           max by (namespace, network, model) (murmuration_model_unmet_condition{condition="BackendReady",reason="GpuNotUsed"}) == 1

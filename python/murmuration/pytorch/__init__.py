@@ -2,9 +2,11 @@
 
 import os
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence, Sized
+from functools import partial
 from typing import Any
 
 from ..errors import CodeError
+from ..judging import Validation
 from ..loop import Loop
 from ..privacy import take_loader
 from ..script import settings
@@ -111,6 +113,7 @@ def join(
     keep: Sequence[Any] = (),
     shared: Sequence[Any] = (),
     predict: Callable[..., Any] | None = None,
+    validation: tuple[Any, Any] | None = None,
 ) -> Run:
     """Waits for the first round. Weights are then exchanged by `run.epochs`, or after `learning.localSteps` steps.
 
@@ -125,13 +128,14 @@ def join(
     `shared` names frozen tensors that will change, in the same way as `local`.
 
     With `predict`, the Model answers requests. It is the model itself, or a function from a batch of inputs to outputs
-    that calls it. In a serving pod, `join` answers those requests and never returns.
+    that calls it. In a serving pod, `join` answers those requests and never returns. `validation` has inputs for it
+    and their classes, on which this site judges the changes of other owners.
 
     Outside a training pod, the loop trains alone.
     """
     from .model import TorchModel, without_opacus
     from .optimizing import TorchOptimizing
-    from .predictor import serve_if_asked
+    from .predictor import scores_of, serve_if_asked
     from .steps import count_steps
 
     given = [] if optimizer is None else optimizer if isinstance(optimizer, list | tuple) else [optimizer]
@@ -143,7 +147,9 @@ def join(
     check_parameters(model, optimizers)
     optimizing = TorchOptimizing(model, exchanged.parameters(), optimizers, keep)
     loader = take_loader()
-    loop = Loop(exchanged if loader is None else loader._guard(exchanged, model, optimizers), optimizing, rounds, rows)
+    guarded = exchanged if loader is None else loader._guard(exchanged, model, optimizers)
+    judged = None if validation is None else partial(scores_of, model, predict, Validation(validation, predict))
+    loop = Loop(guarded, optimizing, rounds, rows, score=judged and partial(exchanged.measuring, judged))
     if loader is not None:
         loader._follow(loop, optimizing.schedulers_of)
     run = Run(loop, None if loader is None else len(loader))

@@ -141,11 +141,15 @@ class TorchModel:
                 _copy_into(tensors_of(self._model), pulled)
 
     def evaluate(self) -> Any:
-        model = self._model
         self._was_evaluated = True
+        return self.measuring(self._evaluate)
+
+    def measuring(self, measure: Callable[[], Any]) -> Any:
+        """Calls a function in evaluation mode, and undoes what that changes."""
+        model = self._model
         with _keeping_modes(model), _keeping_generators(model), self._keeping_local_buffers(), torch.no_grad():
             model.eval()
-            return self._evaluate()
+            return measure()
 
     @contextlib.contextmanager
     def _keeping_local_buffers(self) -> Iterator[None]:

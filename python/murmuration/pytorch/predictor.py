@@ -7,6 +7,7 @@ from typing import Any
 import numpy as np
 import torch
 
+from ..judging import Validation
 from ..pulled import SERVED
 from ..seeding import end_of_building
 from ..serving import Batch, call_with, check_predict, is_serving, serve_requests
@@ -22,6 +23,19 @@ def serve_if_asked(model: Any, predict: Callable[..., Any] | None) -> dict[str, 
         predictor = _Predictor(model, predict)
         serve_requests(predictor, predictor.float_bits)
     return facts
+
+
+def scores_of(model: Any, predict: Any, rows: Validation) -> Weights:
+    """The rows are on the device of the model only meanwhile."""
+    first = next(one for one in tensors_of(model).values() if one.is_floating_point())
+
+    def moved(given: Any) -> Any:
+        if not isinstance(given, np.ndarray | torch.Tensor):
+            return given
+        tensor = torch.as_tensor(given)
+        return tensor.to(first.device, first.dtype if tensor.is_floating_point() else None)
+
+    return rows.result_of(call_with(predict, {name: moved(one) for name, one in rows.inputs.items()}))
 
 
 class _Predictor:

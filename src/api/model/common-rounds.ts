@@ -53,6 +53,18 @@ export const hasCommonRounds = (spec: {
   readonly learning: { readonly strategy: string; readonly commonRounds?: object | undefined };
 }): boolean => spec.learning.commonRounds !== undefined;
 
+/** Whether owners can judge each other's changes of a built-in model. A pass over the rows of an adapter would take too long. */
+export const hasClassScores = (spec: {
+  readonly task?: string | undefined;
+  readonly architecture: {
+    readonly preset?: string | undefined;
+    readonly pretrained?: { readonly lora?: object | undefined } | undefined;
+  };
+}): boolean =>
+  (spec.task ?? 'classification') === 'classification' &&
+  spec.architecture.preset !== 'pegasos' &&
+  spec.architecture.pretrained?.lora === undefined;
+
 /** The largest share of one among so many owners. It is never below an equal share, since the shares add up to 1. */
 export const maxShareOf = (rounds: z.output<typeof commonRounds> | undefined, owners: number): number =>
   Math.min(1, Math.max(1 / owners, Number(rounds?.maxShare ?? 2 / owners)));
@@ -60,11 +72,16 @@ export const maxShareOf = (rounds: z.output<typeof commonRounds> | undefined, ow
 const name = z.string().max(253);
 const count = z.int().min(0);
 
+const TRUST =
+  'The factor for its share, from 0 to 1, while the other owners find that its changes do harm. Absent if it is 1.';
+
 const member = z.object({
   name: name.describe('A validator, or an owner of a joint network.'),
   rounds: count.describe('Number of rounds of the run in which its weights counted.'),
   share: z.number().min(0).max(1).optional().describe('Its share in the last of them. learning.secureSum hides it.'),
   limited: z.boolean().optional().describe('true: its rows would have given it more than maxShare.'),
+  trust: z.number().min(0).max(1).optional().describe(TRUST),
+  lowered: count.optional().describe('Number of rounds in which its share was lowered for such harm.'),
   shortened: count.optional().describe('Number of rounds in which its change was shortened.'),
   refused: count.optional().describe('Number of rounds in which its weights had numbers that are not finite.'),
 });
@@ -141,6 +158,7 @@ export const ShownRounds = CommonRoundsStatus.extend({
           .max(32)
           .optional()
           .describe('Its share in the last of them, from 0 to 1. learning.secureSum hides it.'),
+        trust: z.string().max(32).optional().describe(TRUST),
       }),
     )
     .max(MAX_LISTED_MEMBERS)

@@ -94,10 +94,12 @@ export function commonRoundsWarnings(model: Model, owners: Owners | undefined): 
 const hasMissedMost = ({ rounds, refused = 0 }: Member, all: number): boolean => rounds + refused < FEW_ROUNDS * all;
 
 function memberWarnings(member: Member, all: number): readonly string[] {
-  const { name, rounds, share, limited, shortened, refused } = member;
+  const { name, rounds, share, limited, lowered, shortened, refused } = member;
   const ofAll = `of ${plural(all, 'round')}`;
   return [
     hasMissedMost(member, all) && `${name} has counted in ${rounds === 0 ? 'none' : `only ${rounds}`} ${ofAll}.`,
+    lowered &&
+      `The share of ${name} was lowered in ${lowered} ${ofAll}, since its changes kept doing harm on the rows of the others. Compare labels and units with that owner. If you trust all members, set learning.clip: none`,
     shortened &&
       `The change of ${name} was shortened in ${shortened} ${ofAll}, since it was far longer than the others, and raised their losses. If you trust all members, set learning.clip: none.`,
     refused &&

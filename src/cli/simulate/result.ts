@@ -2,12 +2,16 @@
 import { API_VERSION, commonFigureName, type Model, REASONS, showSite, type TrainingSpec } from '../../api/index.ts';
 import { printable } from '../../client/pod/exchange.ts';
 import { CODE_WEIGHTS_FILE } from '../../client/pull/code-files.ts';
+import { defined } from '../../lib/base/index.ts';
 import type { Simulated } from '../../validator/code/simulation/index.ts';
 import { commonRoundsWarnings } from '../common-rounds/result.ts';
 import { siteResults, sitesTable, siteWarnings } from '../train/code/sites.ts';
 
 export function resultOf(spec: TrainingSpec, { status, sites }: Simulated) {
-  const members = status.members.map(({ share, ...one }) => ({ ...one, ...(share && { share: String(share) }) }));
+  const members = status.members.map(({ share, trust, ...one }) => ({
+    ...one,
+    ...defined({ share: share?.toString(), trust: trust?.toString() }),
+  }));
   const commonRounds = { ...status, members };
   const code = { round: status.round, sites: sites.map(({ name, report }) => showSite(name, report)) };
   const model = { apiVersion: API_VERSION, kind: 'Model', metadata: {}, spec, status: { code, commonRounds } } as Model;

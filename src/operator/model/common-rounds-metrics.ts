@@ -13,9 +13,13 @@ export function commonRoundsMetrics(gauges: Gauges): ModelSeries {
     'murmuration_model_member_share_ratio',
     'Share of a validator or an owner in the last common round in which it counted, 0 to 1.',
   );
+  const trust = ofMember(
+    'murmuration_model_member_trust_ratio',
+    'Factor for the share of an owner in common rounds, 0 to 1. It is below 1 while the other owners find that its changes do harm.',
+  );
   const memberRounds = gauges.add({
     name: 'murmuration_model_member_rounds',
-    help: "Number of common rounds of the run, by the state of a member's weights in them: counted, shortened, or refused.",
+    help: "Number of common rounds of the run, by the state of a member's weights in them: counted, lowered, shortened, or refused.",
     labels: [...OF_MODEL, 'member', 'state'],
   });
   const awaited = ofMember(
@@ -25,9 +29,10 @@ export function commonRoundsMetrics(gauges: Gauges): ModelSeries {
   return (show, labels, { status }) => {
     const { round, members = [], waitingFor = [] } = status?.commonRounds ?? {};
     show(rounds, labels, round);
-    for (const { name: member, rounds: counted, shortened = 0, refused = 0, ...last } of members) {
+    for (const { name: member, rounds: counted, lowered = 0, shortened = 0, refused = 0, ...last } of members) {
       show(share, { ...labels, member }, last.share === undefined ? undefined : Number(last.share));
-      for (const [state, count] of Object.entries({ counted, shortened, refused }))
+      show(trust, { ...labels, member }, Number(last.trust ?? 1));
+      for (const [state, count] of Object.entries({ counted, lowered, shortened, refused }))
         show(memberRounds, { ...labels, member, state }, count);
     }
     for (const member of new Set([...members.map(({ name }) => name), ...waitingFor]))

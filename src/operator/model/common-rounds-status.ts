@@ -45,9 +45,10 @@ export function commonRoundsStatus(
   const progress = progressOf(majority) ?? kept;
   if (progress === undefined && Object.keys(waits).length === 0) return undefined;
   const { round = 0, members = [], best, optimizerBeganAgain, summed } = progress ?? {};
-  const shown = members.map(({ share, ...one }) => ({
+  const shown = members.map(({ share, trust, ...one }) => ({
     ...one,
     ...(share !== undefined && { share: String(Number(Number(share).toPrecision(3))) }),
+    ...(trust !== undefined && { trust: String(Number(Number(trust).toPrecision(3))) }),
   }));
   return {
     round,

@@ -14,6 +14,7 @@ import {
   type TrainingCode,
 } from '../../ml/learning/index.ts';
 import { safetensorsParts } from '../../ml/pretrained/index.ts';
+import { lossOfScores, placeScores } from './class-scores.ts';
 import { maxWeightsOf, type Room, refusalOfServer, refusalOfWeights } from './code-room.ts';
 import { evaluationOf, refusalOfLoss, refusalOfMethod, trainingMetricsOf } from './messages.ts';
 import { noiseTermsOf, refusalOfPrivacy, withoutFigures } from './private-code.ts';
@@ -98,7 +99,13 @@ export function codeOverLink(
       site?.record.started(result);
       // The versions of a Model without common rounds keep the description that release 0.5.0 gives them.
       const method = isCommon ? defined({ server, adapter, hasLocal, adopted }) : undefined;
-      return { tensors, rounds: rounds ?? result.rounds ?? undefined, frozen: result.frozen ?? undefined, method };
+      return {
+        tensors,
+        rounds: rounds ?? result.rounds ?? undefined,
+        frozen: result.frozen ?? undefined,
+        method,
+        ...(result.scores && mayEvaluate && { hasScores: true }),
+      };
     },
     async train(weights, round, slot) {
       const place: Place = (tensors) => {
@@ -126,6 +133,16 @@ export function codeOverLink(
       const { result } = await ask({ fields: { do: 'evaluate', round }, body: safetensorsParts(weights) });
       site?.record.evaluated(round, result);
       return evaluationOf(result, code, isCommon);
+    },
+    async judge(weights) {
+      const { result, tensors } = await ask({
+        fields: { do: 'score' },
+        body: safetensorsParts(weights),
+        place: placeScores,
+      });
+      if (result.error !== undefined)
+        site?.record.warned({ warnings: [`This site cannot judge the changes of the others: ${result.error}`] });
+      return tensors && lossOfScores(tensors);
     },
     async finish(weights, round, printed) {
       if (!finishes) return undefined;

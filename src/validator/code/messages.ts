@@ -32,6 +32,7 @@ const resultSchema = CodeMethod.extend({
   error: line.optional(),
   warnings: z.array(line).nullish(),
   finishes: z.boolean().nullish(),
+  scores: z.boolean().nullish(),
   predicts: z.boolean().nullish(),
   mismatch: line.optional(),
   idle: z.boolean().nullish(),

@@ -15,7 +15,7 @@ const MAX_ATTEMPTS = 5;
 
 export interface Task {
   readonly fields: {
-    readonly do: 'start' | 'train' | 'evaluate' | 'finish' | 'stop';
+    readonly do: 'start' | 'train' | 'evaluate' | 'score' | 'finish' | 'stop';
     readonly [field: string]: unknown;
   };
   /** In parts, which must not change while the task is open. */

@@ -69,7 +69,9 @@ export function buildHttp(components: HttpComponents): Server {
     release: options.release,
     metrics: metrics.registry,
     refresh: () => {
-      refreshMetrics(metrics, facts, replicas, { store, swarm }, roster.others());
+      const { joint, members = [] } = charter() ?? {};
+      const seats = members.filter(({ owner }) => owner !== undefined && owner !== joint?.owner);
+      refreshMetrics(metrics, facts, replicas, { store, swarm }, [...roster.others(), ...seats]);
       for (const service of services()) service.refreshMetrics?.();
     },
     notReady: () => {

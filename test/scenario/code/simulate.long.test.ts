@@ -153,6 +153,25 @@ describe('a loop of PyTorch', () => {
     expect(stdout.trim()).toBe('codes decoder.bias decoder.weight is_set offset scale 1.0 0.0');
   });
 
+  test('between owners that give class scores loses no accuracy to one with reversed labels', async () => {
+    const words = ['simulate', resolve('test/code/ordinary/judged/train.py'), '--python', await torchPython()];
+    const { out } = await home.done(
+      ...words,
+      '--owners',
+      '3',
+      '--node-config',
+      '2:reversed=yes',
+      '--out',
+      'judged',
+      '-o',
+      'json',
+    );
+    const { members, best } = JSON.parse(out).commonRounds;
+    expect(members.map(({ lowered = 0 }) => lowered > 8)).toEqual([false, false, true]);
+    expect(Number(best.loss)).toBeLessThan(0.25);
+    expect(out).toContain('was lowered in');
+  });
+
   test('ends when its privacy budget is spent', async () => {
     const flags = ['--privacy', 'epsilon=3', '--privacy', 'steps=25', '--local-steps', '10', '-o', 'json'];
     const sample = resolve('samples/code/private/train.py');

@@ -12,9 +12,8 @@ const LEARNING = { waitMilliseconds: 200, localSteps: 40 };
 
 test.runIf(hasHistory()).each([
   { way: 'by gossip', learning: LEARNING, preset: 'logistic' },
-  // This preset is calibrated, with a figure that the earlier release would refuse.
   { way: 'in common rounds', learning: { ...LEARNING, commonRounds: {} }, preset: 'tabular' },
-])('a joint network keeps training $way while its owners upgrade one by one', async ({ learning, preset }) => {
+])('a joint network goes on training $way when its owners upgrade one by one', async ({ learning, preset }) => {
   const sources = await unpack(await folder());
   const oldModule = (name: string) => createRequire(import.meta.url)(join(sources, name, 'index.ts'));
   const old = oldModule('validator').startValidator;
@@ -42,9 +41,16 @@ test.runIf(hasHistory()).each([
   await consortium.agree(owners);
   for (const { flock, birds } of owners) await flock.start(birds[0], {}, old);
   await goOn();
-  for (const { flock, birds } of owners) {
+  for (const [at, { flock, birds }] of owners.entries()) {
     await flock.stop(birds[0].name);
     await flock.start(birds[0]);
-    await goOn();
+    const outdated = owners.slice(at + 1).map(({ name }) => name);
+    if (!('commonRounds' in learning) || outdated.length === 0) await goOn();
+    else
+      await until(
+        `the advice to upgrade ${outdated}`,
+        [owners[at]!],
+        ({ commonRounds }) => commonRounds?.outdated?.includes(outdated[0]) && commonRounds.round > 0,
+      );
   }
 });

@@ -1,11 +1,12 @@
-import { hasSecureSum, trainsInRounds } from '../../../api/index.ts';
+import { hasClassScores, hasSecureSum, trainsInRounds } from '../../../api/index.ts';
 import { seeded, seedOf } from '../../../lib/base/index.ts';
 import type { PartitionSlot, Sample, Tables } from '../../data/index.ts';
 import type { Trainee } from '../exchange/trainee.ts';
 import type { Layout } from '../model/weight-layout.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
+import { lossWithClassBias } from '../task/class-bias.ts';
 import type { Evaluation, ModelInit, TrainingSlot } from '../types.ts';
-import { calibrationOf, scaleFitOf, validationLossOf } from './calibrate.ts';
+import { calibrationOf, scaleFitOf, scoredRows, validationLossOf } from './calibrate.ts';
 import { BestWeights, type Calibrate } from './core/best-weights.ts';
 import type { Exchange, StepPolicy, Trainable } from './core/trainable.ts';
 import { type EngineRows, engineRowsOf } from './engine-rows.ts';
@@ -14,6 +15,9 @@ import { fullOversight, type Oversight } from './oversight.ts';
 import type { EngineOptions, Prepared } from './prepared.ts';
 import { plainSteps, type StepContext } from './step-policy.ts';
 import type { TrainingRows } from './training-rows.ts';
+
+/** Each round scores them once for each owner, and once more. */
+const MAX_JUDGED_ROWS = 256;
 
 /** What a feature starts with. It should keep only `model`, since the rest holds the data files and a copy of the weights. */
 export interface FeatureContext {
@@ -34,6 +38,7 @@ export class BuiltInModel implements Trainable {
   readonly compiled: Compiled;
   readonly evaluator: Evaluator;
   readonly calibrate: Calibrate | undefined;
+  #judged: Sample | undefined;
   readonly fitScale: Trainable['fitScale'];
   readonly tables: Tables;
   readonly rows: EngineRows;
@@ -114,6 +119,12 @@ export class BuiltInModel implements Trainable {
   validatePart(weights: Float32Array, part: PartitionSlot): number | undefined {
     const rows = this.rows.validationPart(part);
     return rows && this.#validationLoss(weights, rows);
+  }
+
+  judge(weights: Float32Array): number | undefined {
+    const of = Math.ceil((this.rows.validation?.size ?? 0) / MAX_JUDGED_ROWS);
+    this.#judged ??= hasClassScores(this.init.spec) ? this.rows.validationPart({ index: 0, of }) : undefined;
+    return this.#judged && lossWithClassBias(scoredRows(this.compiled, weights, this.#judged));
   }
 
   renewOptimizer(): void {

@@ -63,7 +63,7 @@ function lastLayerOf({ layout: { slots }, task }: Compiled): Slot | undefined {
 
 const scaled = (values: Float32Array, scale: number): Float32Array => values.map((value) => scale * value);
 
-function scoredRows(compiled: Compiled, weights: Float32Array, sample: Sample): readonly ScoredRow[] {
+export function scoredRows(compiled: Compiled, weights: Float32Array, sample: Sample): readonly ScoredRow[] {
   const rows: ScoredRow[] = [];
   new Evaluator(compiled).visit(weights, sample, {
     add: (logits, label) => rows.push({ logits: logits.slice(), label, weight: compiled.task.weight(label) }),

@@ -82,6 +82,11 @@ export class ReputationBook {
     if (parts !== undefined) parts.judged = Math.min(WELL_KNOWN, parts.judged + 1);
   }
 
+  /** The owner of a peer has trained in a common round. @param trust the verdict of all owners, 0..1 */
+  trusted(peer: string, trust: number): void {
+    this.#move(peer, 'learning', { value: trust, step: MERGE_STEP });
+  }
+
   interaction(peer: string, what: Interaction): void {
     this.#move(peer, 'interactions', INTERACTIONS[what]);
   }

@@ -192,6 +192,12 @@ export const cases: Readonly<Record<string, AlertCase>> = {
     '1x2 stale',
     unmet('Cooperating'),
   ),
+  MurmurationOwnerDistrusted: one(
+    { ...model, member: 'north' },
+    'murmuration_model_member_trust_ratio',
+    '0x120',
+    '1x120',
+  ),
   MurmurationCodeGpuNotUsed: one(model, 'murmuration_model_unmet_condition', '1x120', '1x2 stale', {
     ...unmet('BackendReady'),
     reason: 'GpuNotUsed',

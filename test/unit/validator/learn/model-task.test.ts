@@ -47,6 +47,7 @@ function fakeLearner(init: LearnerInit, size: number, done: string[]): Learner {
     analyze: async () => ({ rows: 0, metrics: {}, baseline: { metrics: {} } }),
     untrainedLoss: async () => 1,
     fitScale: async () => undefined,
+    judge: async () => undefined,
     renewOptimizer: async () => undefined,
     trainAlone: async () => 'none',
     validationRow: async () => undefined,

@@ -86,7 +86,7 @@ export class CodeModel implements Trainable {
     start: Float32Array,
     core: CoreOfCode,
   ) {
-    const { tensors, rounds, frozen, method } = started;
+    const { tensors, rounds, frozen, method, hasScores } = started;
     this.#hasLocal = method?.hasLocal === true;
     this.#firstChecksum = this.#checksumOf(start);
     // Messages carry the uid, so those of a validator with other frozen tensors are refused.
@@ -102,7 +102,7 @@ export class CodeModel implements Trainable {
     const never = { rows: 0, batchSize: 1, gap: Number.MAX_SAFE_INTEGER };
     this.validation = new BestWeights({ ...never, lossOf: (weights) => this.score(weights).loss });
     this.baseline = this.checked(start, 'the first weights');
-    this.facts = { rounds, frozen, method, baselineLoss: this.baseline.loss };
+    this.facts = { rounds, frozen, method, ...(hasScores && { hasScores }), baselineLoss: this.baseline.loss };
     const trainee = {
       baselineLoss: this.baseline.loss,
       referenceLoss: (weights: Float32Array) => this.score(weights).loss,
@@ -180,6 +180,10 @@ export class CodeModel implements Trainable {
     this.#evaluations.delete(key);
     dropOldest(this.#evaluations.set(key, evaluation), MAX_EVALUATIONS);
     return evaluation;
+  }
+
+  judge(weights: Float32Array): number | undefined {
+    return this.#call('judge', this.#tensorsOf(weights));
   }
 
   /** What `score` has given for the weights of a file. That needs no shared memory, so it does not wait for a round of the code. */

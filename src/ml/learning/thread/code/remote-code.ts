@@ -35,6 +35,7 @@ export function serveCode(code: TrainingCode): ServedCode {
   const remote: RemoteCode = {
     start: (slot) => code.start(slot),
     evaluate: (tensors, rounds) => code.evaluate(tensors, rounds),
+    judge: (tensors) => code.judge(tensors),
     finish: (...given) => code.finish(...given),
     check: () => code.check(),
     async begin(...given) {

@@ -100,6 +100,10 @@ export class Core implements Handlers<typeof coreOperations> {
     return this.#model.fitScale?.(this.weightsOf(snapshot), sites);
   }
 
+  judge(snapshot: Snapshot): number | undefined {
+    return this.#model.judge(this.weightsOf(snapshot));
+  }
+
   score(snapshot?: Snapshot): Evaluation {
     return this.#model.score(this.weightsOf(snapshot));
   }

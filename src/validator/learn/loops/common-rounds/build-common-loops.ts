@@ -56,14 +56,22 @@ export function buildCommonLoops(components: CommonLoopComponents): (task: Commo
   return (task) => {
     const { model, learner, log } = task;
     const { uid, name } = model;
+    const keys = identityKeys(state.identity);
     const metered = gate.meter(model, learner);
     const record = (change: (history: RoundHistory) => RoundHistory): void => {
       // A model that was removed can still settle a round, when its folder is already gone.
       if (charter()?.models.some((one) => one.uid === uid)) histories.change(uid, change);
     };
+    /** The verdict of all becomes a part of the reputation that this validator keeps of the seats. */
+    const rate = ({ members }: State): void => {
+      for (const { peerId, owner } of charter()?.members ?? []) {
+        const member = members.find((one) => one.name === owner);
+        if (member !== undefined && peerId !== keys.self) state.reputation.trusted(peerId, member.trust ?? 1);
+      }
+    };
     return new CommonLoop({
       ...{ ...world, ...task, ...overOverlay(task, components), ...withVersions(task, components) },
-      keys: identityKeys(state.identity),
+      keys,
       folder: path.join(state.checkpoints(uid), 'common-rounds'),
       rest: idleness.sleep,
       maxBytesToAll: ROUND_PART_BYTES,
@@ -82,6 +90,7 @@ export function buildCommonLoops(components: CommonLoopComponents): (task: Commo
       onSettled(next, before) {
         record((history) => withState(history, next, stepsOf(model.spec)));
         idleness.interrupt();
+        if (next.result.age > before.result.age && next.summed === undefined) rate(next);
         logRound(next, before, log);
         if (next.result.age > before.result.age)
           for (const direction of ['in', 'out'])
@@ -106,7 +115,7 @@ function overOverlay(
       const active = charter();
       const own = roster.trainersOf(uid).validators();
       const joint = { seats: active?.joint && topology().voters(uid), agreement: active?.joint?.number };
-      return { network: active ? wireName(active) : '', own, ...joint };
+      return { network: active ? wireName(active) : '', own, ...joint, hasStakes: active?.chain !== undefined };
     },
     isConnected: (peer) => topology().peers().includes(peer),
     send(peer, mail, signal) {
@@ -164,8 +173,10 @@ function logRound({ result, members, summed }: State, before: State, log: Logger
     log.info({ age, members: result.members }, 'the round has other members than the last');
   if ((summed?.harmful ?? 0) > (before.summed?.harmful ?? 0))
     log.warn({ age }, 'a result was undone, since it did harm at most owners');
-  for (const { name: member, shortened, refused } of members) {
+  for (const { name: member, trust, shortened, refused } of members) {
     const earlier = before.members.find(({ name }) => name === member);
+    if (trust !== undefined && earlier?.trust === undefined)
+      log.warn({ age, member }, 'a share is lowered, since the changes keep doing harm');
     if (shortened !== earlier?.shortened) log.warn({ age, member }, 'a change was shortened, since it did harm');
     if (refused !== earlier?.refused) log.warn({ age, member }, 'weights were left out, since a number is not finite');
   }

@@ -10,7 +10,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import path from 'node:path';
-import { hasAdaptivePace, hasSecureSum, isOverconfident } from '../../../../api/index.ts';
+import { hasAdaptivePace, hasClassScores, hasSecureSum, isOverconfident } from '../../../../api/index.ts';
 import { deepEqual, defined } from '../../../../lib/base/index.ts';
 import { type Disk, readIfThere, replaceFile } from '../../../../lib/disk/index.ts';
 import { sha256OfJson } from '../../../../ml/learning/index.ts';
@@ -18,7 +18,7 @@ import type { TrainingModel } from '../../../../network/membership/index.ts';
 import { withSnapshot } from '../../learner/one-copy.ts';
 import type { TrainingRun } from '../../run/training-run.ts';
 import type { TrainingLoop } from '../training-loop.ts';
-import type { Group } from './agreement/group.ts';
+import { type Group, voterOf } from './agreement/group.ts';
 import { originSchema } from './agreement/notes.ts';
 import {
   decodeRecord,
@@ -30,7 +30,7 @@ import {
 } from './agreement/record.ts';
 import { EDITION } from './protocols.ts';
 import { namesWeights, stateOfVersion } from './rules/opening.ts';
-import { digestsOfMoments, type State } from './rules/state.ts';
+import { digestsOfMoments, judges, type State } from './rules/state.ts';
 import { Session, type SessionOptions } from './session.ts';
 import { type Fleet, groupOf, maskedGroupOf, rulesOf, validationPartOf, waitsOf } from './settings.ts';
 import { Site, type SiteOptions } from './site.ts';
@@ -124,11 +124,15 @@ export class CommonLoop implements TrainingLoop {
       const rules = { ...rulesOf(spec, fleet(), options.pinsFirst), ...ofLearner };
       const part = validationPartOf(spec, fleet(), group, options.keys.self);
       const ranksOnly = learner.code !== undefined || isOverconfident(spec);
-      const site = new Site({ ...options, store, shapes, part, ranksOnly });
+      const name = voterOf(group, options.keys.self)?.name ?? '';
+      const hasScores = learner.code === undefined ? hasClassScores(spec) : learner.code.hasScores === true;
+      const site = new Site({ ...options, store, shapes, part, ranksOnly, name, hasScores });
       const record = await this.#recordFor(group, { site, store, steps: rules.steps }, signal);
       const ofSession: SessionOptions = {
         ...{ ...options, ...waitsOf(spec), group, rules, site, store, shapes },
         heading: { ...trains, ...ofCode, group: group.id, edition: EDITION },
+        // A judge needs the change of each owner, which collectors would spare it.
+        ...(hasScores && judges(rules) && { maxBytesToAll: Number.POSITIVE_INFINITY }),
         nonce: randomBytes(8).toString('hex'),
         secret: randomBytes(32),
         waitMilliseconds: spec.learning.waitMilliseconds,

@@ -13,6 +13,7 @@ import {
 import { ModelError, type PartitionSlot } from '../../../../ml/data/index.ts';
 import { sha256OfJson } from '../../../../ml/learning/index.ts';
 import type { Member } from '../../../../network/membership/index.ts';
+import { weightOf } from '../../../../network/trust/index.ts';
 import { type Group, idOfGroup } from './agreement/group.ts';
 import type { Patience } from './agreement/presence.ts';
 import { EDITION } from './protocols.ts';
@@ -33,6 +34,8 @@ export interface Fleet {
   readonly seats: readonly Validator[] | undefined;
   /** The number of their agreement. With it, owners that come together again form a new group, in which no old note counts. */
   readonly agreement?: number | undefined;
+  /** Whether the owners have deposits on a chain. The weights of their seats are their stakes then. */
+  readonly hasStakes?: boolean;
 }
 
 /** What a group trains. See GroupName. */
@@ -68,6 +71,12 @@ export function maskedGroupOf(fleet: Fleet, subject: Subject): Group {
 
 const ownersOf = ({ seats }: Fleet): number => new Set(seats?.map(({ owner }) => owner)).size;
 
+/** No owner counts more than twice its share of the stake, so a small deposit cannot buy much influence with false rows. */
+function stakeLimitsOf(seats: readonly Validator[]): ReadonlyMap<string, number> {
+  const owners = [...Map.groupBy(seats, ({ owner = '' }) => owner)];
+  return new Map(owners.map(([owner, own]) => [owner, (2 * Number(weightOf(own))) / Number(weightOf(seats))]));
+}
+
 /** What a round adds to the age. */
 export function stepsOf(spec: TrainingSpec): number {
   if (spec.code !== undefined) return 1;
@@ -80,6 +89,7 @@ export function rulesOf(spec: TrainingSpec, fleet: Fleet, pinsFirst = false): Ru
   const { code, learning, architecture } = spec;
   const isAdapter = architecture.pretrained?.lora !== undefined;
   const owners = ownersOf(fleet);
+  const maxShare = seats === undefined ? 1 : maxShareOf(learning.commonRounds, owners);
   return {
     steps: stepsOf(spec),
     everyAge: everyAgeOf(spec),
@@ -92,7 +102,8 @@ export function rulesOf(spec: TrainingSpec, fleet: Fleet, pinsFirst = false): Ru
     best: code?.best,
     shortens: learning.clip !== 'none',
     needsNoFigures: code !== undefined,
-    maxShare: seats === undefined ? 1 : maxShareOf(learning.commonRounds, owners),
+    maxShare,
+    stakeLimits: fleet.hasStakes && maxShare < 1 ? stakeLimitsOf(seats ?? []) : undefined,
     distrusted: owners < MIN_FOR_MAJORITY ? 0 : Math.max(1, Math.floor((owners - 1) / 3)),
     masks: hasSecureSum(spec) ? { sumsTests: code === undefined && hasOwnProbe(spec.data) } : undefined,
   };

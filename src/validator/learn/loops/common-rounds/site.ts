@@ -4,9 +4,11 @@ import type { Learner, Snapshot, Updated } from '../../../../ml/learning/index.t
 import { roundScale } from './rules/calibration.ts';
 import { isHarmful } from './rules/defence.ts';
 import type { Losses } from './rules/figures.ts';
-import type { Contribution } from './rules/parts.ts';
+import { verdictsOn } from './rules/harm.ts';
+import type { Changes, Contribution, Verdict } from './rules/parts.ts';
 import { type Result, type State, withinLimits } from './rules/state.ts';
 import { type TestTotals, totalsOf } from './rules/test-totals.ts';
+import { sumOfChanges } from './weights/arithmetic.ts';
 import { piecesOf, type WeightStore } from './weights/store.ts';
 import { type Shapes, tensorsOf } from './weights/tensors.ts';
 
@@ -26,7 +28,7 @@ export type SiteLearner = Pick<
   | 'trainedWeights'
   | 'saveTrained'
 > &
-  Partial<Pick<Learner, 'renewOptimizer' | 'untrainedLoss' | 'analyze' | 'trainAlone' | 'fitScale'>>;
+  Partial<Pick<Learner, 'renewOptimizer' | 'untrainedLoss' | 'analyze' | 'trainAlone' | 'fitScale' | 'judge'>>;
 
 export interface SiteOptions {
   readonly learner: SiteLearner;
@@ -34,10 +36,14 @@ export interface SiteOptions {
   readonly update: Learner['update'];
   readonly store: WeightStore;
   readonly shapes: Shapes;
+  /** Of the own member. */
+  readonly name: string;
   /** The validation rows that this member measures. Undefined for all that it has. */
   readonly part: PartitionSlot | undefined;
   /** Whether `validate` may ignore harm: code chooses versions by any metric, and a private classifier by its loss after a calibration. */
   readonly ranksOnly: boolean;
+  /** Whether `judge` of the learner gives a loss. */
+  readonly hasScores: boolean;
   /** Gets the loss of a result on the own validation rows. */
   readonly onMeasured?: (result: Result, loss: number) => void;
 }
@@ -89,6 +95,14 @@ export class Site {
     const fit = async (weights: Snapshot) => learner.fitScale?.(weights, Math.max(1, members.length));
     const scale = withScale && learner.code === undefined ? await this.lend(result, fit) : undefined;
     return { rival, result: loss, ...(scale !== undefined && { scale: roundScale(scale) }) };
+  }
+
+  /** The verdicts on the changes of the others. None without class scores. @param age of the result that they have led to */
+  judge({ base, parts }: Changes, age: number): Promise<Verdict[]> {
+    const { learner, store, shapes, name, hasScores } = this.#options;
+    return verdictsOn(hasScores ? parts : [], name, (terms) =>
+      Promise.resolve(learner.judge?.({ age, tensors: tensorsOf(sumOfChanges(store, base, terms), shapes) })),
+    );
   }
 
   /** With masks: whether the last result does harm on the own rows. */

@@ -1,5 +1,6 @@
 /** Where a member without a record begins. */
 import { MAX_LOSS } from '../../../../api/index.ts';
+import { defined } from '../../../../lib/base/index.ts';
 import type { Snapshot } from '../../../../ml/learning/index.ts';
 import { withSnapshot } from '../../learner/one-copy.ts';
 import type { Certified } from './certified.ts';
@@ -51,8 +52,12 @@ async function startOfRun(options: StartOptions): Promise<State> {
   const isOfVersion = firstAge !== undefined && first.digest === newest?.weights.digest;
   const age = isOfVersion ? Math.min(first.age, Math.max(firstAge, newest.weights.age)) : first.age;
   const counted = (newest?.state.steps ?? steps) === steps ? newest?.state : undefined;
-  const { spent } = earlier ?? newest?.state ?? {};
-  const state = { ...firstState({ ...first, age }, firstAge ?? counted?.firstAge), steps, ...(spent && { spent }) };
+  const { spent, debts } = earlier ?? newest?.state ?? {};
+  const state = {
+    ...firstState({ ...first, age }, firstAge ?? counted?.firstAge),
+    steps,
+    ...defined({ spent, debts }),
+  };
   const best = newest?.state.best;
   // The shares still weigh the figures.
   const members =

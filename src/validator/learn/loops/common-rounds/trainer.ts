@@ -2,7 +2,7 @@ import type { Updated } from '../../../../ml/learning/index.ts';
 import { Wakeup } from '../../../wakeup.ts';
 import type { World } from '../../../world.ts';
 import type { Member } from './agreement/member.ts';
-import type { Contribution } from './rules/parts.ts';
+import { type Changes, type Contribution, digestsInChanges } from './rules/parts.ts';
 import { isRecalling } from './rules/recall.ts';
 import {
   digestsOf,
@@ -25,8 +25,11 @@ const RECHECK_AT_REST_MS = 500;
 const CERTIFICATE_MS = 15_000;
 
 export interface TrainerOptions extends Pick<World, 'sleep' | 'monotonic'> {
-  readonly member: Pick<Member, 'decision' | 'state' | 'rowsAge' | 'attempt' | 'wantsContribution' | 'contribute'>;
-  readonly site: Pick<Site, 'take' | 'train' | 'measure' | 'isHarmed' | 'totalsOf' | 'renewOptimizer'>;
+  readonly member: Pick<
+    Member,
+    'decision' | 'state' | 'changes' | 'rowsAge' | 'attempt' | 'wantsContribution' | 'contribute'
+  >;
+  readonly site: Pick<Site, 'take' | 'train' | 'measure' | 'judge' | 'isHarmed' | 'totalsOf' | 'renewOptimizer'>;
   readonly store: Pick<WeightStore, 'holding'>;
   readonly rules: RunRules;
   /** See MemberOptions. */
@@ -71,14 +74,16 @@ export class Trainer {
   async run(signal: AbortSignal): Promise<void> {
     const { member, store } = this.#options;
     while (!signal.aborted) {
-      const { state } = member;
-      const pause = await store.holding(digestsOf(state), () => this.#work(state, signal));
+      const { state, changes } = member;
+      const pause = await store.holding([...digestsOf(state), ...digestsInChanges(changes)], () =>
+        this.#work(state, changes, signal),
+      );
       if (member.state === state) await this.wakeup.sleep(pause, signal);
     }
   }
 
   /** @returns when to look again, unless the round ends */
-  async #work(state: State, signal: AbortSignal): Promise<number> {
+  async #work(state: State, changes: Changes | undefined, signal: AbortSignal): Promise<number> {
     const { member, site, rules, isPaused, isSpent } = this.#options;
     const { attempt } = member;
     const isEnd = hasEnded(state, rules, member.rowsAge);
@@ -95,8 +100,9 @@ export class Trainer {
     const canTrain = this.#hasRoundsLeft && !isSpent() && !isClosing(state, rules) && state.contest === undefined;
     if (canTrain && isPaused()) return RECHECK_AT_REST_MS;
     const harm = (await site.isHarmed(state)) && ({ isHarmed: true } as const);
+    const verdicts = changes === undefined ? [] : await site.judge(changes, state.result.age);
     const trained = canTrain ? await this.#train(state, signal) : undefined;
-    give({ ...(trained ?? { losses: await site.measure(state) }), ...harm });
+    give({ ...(trained ?? { losses: await site.measure(state) }), ...harm, ...(verdicts.length > 0 && { verdicts }) });
     return RECHECK_AT_REST_MS;
   }
 

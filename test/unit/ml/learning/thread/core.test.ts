@@ -16,6 +16,7 @@ const point: Trainable = {
   init: { uid: 'uid', name: 'point', spec, probeSeed: 1 },
   layout,
   validation: undefined,
+  judge: () => undefined,
   steps: {
     train(weights) {
       weights.set(weights.map((weight) => (weight + 1) / 2));

@@ -51,6 +51,7 @@ describe('the training thread', () => {
       'endRun',
       'evaluate',
       'fitScale',
+      'judge',
       'load',
       'merge',
       'mergeAgain',

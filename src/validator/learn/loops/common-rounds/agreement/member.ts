@@ -4,7 +4,7 @@ import { Wakeup } from '../../../../wakeup.ts';
 import type { World } from '../../../../world.ts';
 import type { Wanted } from '../collectors/collection.ts';
 import { MaskedRound, type MaskedRoundOptions } from '../masked/masked-round.ts';
-import type { Contribution } from '../rules/parts.ts';
+import { type Changes, type Contribution, digestsInChanges } from '../rules/parts.ts';
 import { digestsOf, idOf, latestRowsAge, type RunRules, type State, sha256 } from '../rules/state.ts';
 import { distanceOf } from '../weights/arithmetic.ts';
 import { type DownloadsOptions, download } from '../weights/downloads.ts';
@@ -100,6 +100,7 @@ export class Member {
   #own: OwnPart | undefined;
   /** The attempt of the last step, and when it began. */
   #attempt: { readonly name: string | undefined; readonly since: number };
+  #changes: Changes | undefined;
   #isCatchingUp = false;
   #caughtUp: Proof | undefined;
   #announced: { readonly said: object; readonly at: number; readonly when: number } | undefined;
@@ -139,6 +140,11 @@ export class Member {
   get decision(): Proof | undefined {
     const { state, decided } = this.#record;
     return decided && { ...decided, state };
+  }
+
+  /** Those that have led to the last result. */
+  get changes(): Changes | undefined {
+    return this.#changes;
   }
 
   /** When any member last got new rows. */
@@ -284,7 +290,9 @@ export class Member {
     this.#record = await this.#save({ state, decided });
     void this.#round.close();
     // A member that is catching up may still be fetching the last result.
-    void store.keepOnly([...digestsOf(state), before.result.digest]);
+    const parts = this.#round.offers?.countedIn(state) ?? [];
+    this.#changes = { base: before.result.digest, parts };
+    void store.keepOnly([...digestsOf(state), ...digestsInChanges(this.#changes)]);
     [this.#lastRound, this.#round] = [this.#round, this.#newRound(this.#round)];
     [this.#own, this.#caughtUp, this.#isCatchingUp] = [undefined, undefined, false];
     const early = [...this.#early.values()];

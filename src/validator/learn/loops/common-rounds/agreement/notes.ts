@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { MAX_ROUND_VOTERS } from '../../../../../api/index.ts';
 import { bytesUpTo, decodeChecked, encode, unlessMalformed } from '../../../../../lib/codec/index.ts';
 import { MAX_SCALE } from '../rules/calibration.ts';
+import { MAX_HARM } from '../rules/harm.ts';
 import type { Start } from '../rules/opening.ts';
 import { MAX_ROWS } from '../rules/parts.ts';
 import { amount, digest, idOf, loss, stateSchema } from '../rules/state.ts';
@@ -68,6 +69,9 @@ const noteSchema = z.discriminatedUnion('kind', [
     losses: z
       .object({ result: loss, rival: loss, scale: z.number().positive().max(MAX_SCALE).exactOptional() })
       .exactOptional(),
+    verdicts: forEachVoter(
+      z.object({ name: z.string().max(253), harm: z.int().min(-MAX_HARM).max(MAX_HARM) }),
+    ).exactOptional(),
     ...told,
     /** Present if the author can be a collector: the digest of its coin, and the length of its change. See collection.ts. */
     coin: digest.exactOptional(),

@@ -3,7 +3,7 @@ import { nextState } from '../rules/next-state.ts';
 import { openingState } from '../rules/opening.ts';
 import { type Average, type Contribution, type Part, pool, type Term } from '../rules/parts.ts';
 import { withSpent } from '../rules/spent-steps.ts';
-import { digestsOf, idOf, type RunRules, type State } from '../rules/state.ts';
+import { digestsOf, idOf, judges, type RunRules, type State } from '../rules/state.ts';
 import { addTotals } from '../rules/test-totals.ts';
 import { addChanges, distanceOf } from '../weights/arithmetic.ts';
 import { type DownloadsOptions, obtain } from '../weights/downloads.ts';
@@ -36,6 +36,8 @@ export class Offers {
   readonly #options: OffersOptions;
   readonly #pending = new Map<string, { readonly offer: Offer; readonly cancel: () => void }>();
   readonly #delivered = new Map<string, Delivered>();
+  /** By the id of the state that they gave. */
+  readonly #counted = new Map<string, readonly Delivered[]>();
   /** The offers that count without their weights. Undefined once each member adds up all weights itself. */
   #deferred: Offer[] | undefined;
 
@@ -72,6 +74,11 @@ export class Offers {
   /** Those of the voters, in their order. */
   get delivered(): readonly Delivered[] {
     return this.#options.group.voters.flatMap(({ peerId }) => this.of(peerId) ?? []);
+  }
+
+  /** The offers from whose weights this member has computed a state, if owners judge each other. */
+  countedIn(state: State): readonly Delivered[] {
+    return this.#counted.size === 0 ? [] : (this.#counted.get(idOf(state)) ?? []);
   }
 
   fits({ round, after, start }: Offer): boolean {
@@ -139,7 +146,9 @@ export class Offers {
         return rules.server ? serverStep(store, rules.server, { base, average, moments }) : { digest: average };
       };
       const scaleLast: ScaleLast = (digest, factor) => scaleLastLayer(this.#options, digest, factor);
-      return { ...withSpent(await nextState(last, offers, rules, step, scaleLast), offers), after: idOf(last) };
+      const state = { ...withSpent(await nextState(last, offers, rules, step, scaleLast), offers), after: idOf(last) };
+      if (add === undefined && judges(rules)) this.#counted.set(idOf(state), offers);
+      return state;
     }
     const starts = offers.flatMap((offer) => (offer.length === 0 ? notary.startIn(offer, rules.distrusted) : []));
     return openingState(starts, rules);
@@ -156,6 +165,7 @@ export class Offers {
       ...(terms.length > 0 && { weights: await addChanges(store, last.result.digest, terms) }),
       ...(rows !== undefined && { rows }),
       ...(losses && { losses }),
+      ...(own.verdicts && { verdicts: own.verdicts }),
       ...(all.some(({ isHarmed }) => isHarmed) && { isHarmed: true }),
       ...(all.some(({ totals }) => totals) && { totals: addTotals(all.map(({ totals }) => totals)) }),
     };

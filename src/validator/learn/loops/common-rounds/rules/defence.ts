@@ -5,7 +5,7 @@
  * between them by the validation losses of the others. bench/common-rounds measures what the two limits cost and prevent.
  */
 import { type Figures, MIN_FOR_MAJORITY } from './figures.ts';
-import { asEquals, medianOf, type Weighed } from './shares.ts';
+import { asEquals, medianOf, sum, type Weighed } from './shares.ts';
 
 /** A change is far if it is this many times as long as the usual one. At 3, one member of four could undo the work of the others. */
 const FAR = 1.5;
@@ -32,6 +32,14 @@ export function shorteningOf(changes: readonly Change[], doubtsRows: boolean): r
     // It then counts like an average one of the others, at most.
     return Math.min(1, usual / length) * Math.min(1, usualShare / share);
   });
+}
+
+/** The share that far members lose goes to all, or false rows would still slow the others down. @param scales see {@link shorteningOf} */
+export function refilled(changes: readonly Change[], scales: readonly number[]): readonly number[] {
+  const keptOf = ({ share }: Change, at: number): number =>
+    scales[at] === 1 ? share : Math.min(share, (1 - share) / (changes.length - 1));
+  const kept = changes.every((one, at) => keptOf(one, at) === one.share) ? 1 : sum(changes.map(keptOf));
+  return scales.map((scale) => scale / kept);
 }
 
 /**

@@ -1,8 +1,9 @@
 /** The result of a round. It depends only on the last state and on the parts, so all members get the same. */
 import { MAX_LOSS, MAX_ROUND_VOTERS } from '../../../../../api/index.ts';
 import { calibrated, type ScaleLast } from './calibration.ts';
-import { keepsPlain, shorteningOf } from './defence.ts';
+import { keepsPlain, refilled, shorteningOf } from './defence.ts';
 import { commonLoss, type Figures, isBetter, isMeasured } from './figures.ts';
+import { trustIn, withVerdicts } from './harm.ts';
 import { type Average, type Part, type Pooled, pool } from './parts.ts';
 import { afterRecall, isRecalling, recalled, withNextContest } from './recall.ts';
 import { limitShares, sharesByRows, sum } from './shares.ts';
@@ -10,6 +11,7 @@ import {
   isAtPlateau,
   isClosing,
   isCompared,
+  judges,
   latestRowsAge,
   type Participation,
   type RunRules,
@@ -24,6 +26,8 @@ interface Member extends Pooled {
 }
 
 interface Trainer extends Member {
+  /** See trustIn. */
+  readonly trust: number;
   readonly share: number;
   readonly isLimited: boolean;
 }
@@ -37,7 +41,7 @@ export async function nextState(
   scaleLast: ScaleLast = async (digest) => digest,
 ): Promise<State> {
   const members = [...Map.groupBy(parts, ({ name }) => name)].map(([name, own]) => ({ name, ...pool(own) }));
-  const state = { ...last, round: last.round + 1 };
+  const state = { ...(judges(rules) ? withVerdicts(last, parts) : last), round: last.round + 1 };
   if (isRecalling(state)) return afterRecall(state, figuresOf(state, members), rules);
   if (state.contest !== undefined) return withNextContest(afterContest(state, figuresOf(state, members), rules));
   const trained = members.filter(({ terms }) => terms.length > 0);
@@ -47,13 +51,19 @@ export async function nextState(
     return calibrated(last, closed(state, figures, rules), figures, scaleLast);
   }
 
-  const trainers = trainersOf(trained, rules);
+  const names = members.map(({ name }) => name);
+  const trusted = trained.map((member) => ({
+    ...member,
+    trust: judges(rules) ? trustIn(state, member.name, names) : 1,
+  }));
+  const all = trainersOf(trusted, rules);
+  const trainers = all.filter(({ share }) => share > 0);
   const rowsAge = latestRowsAge(
     state,
     rules,
     [state, ...parts].map((one) => one.rowsAge ?? 0),
   );
-  const counted = { ...state, rowsAge, members: participationAfter(state, members, trainers) };
+  const counted = { ...state, rowsAge, members: participationAfter(state, members, all) };
   const figures = figuresOf(counted, members);
   const judged = isCompared(last, rules)
     ? await calibrated(last, compared(counted, figures, rules, reachesHeight(last, rules)), figures, scaleLast)
@@ -68,13 +78,20 @@ export function resumed(last: State, { moments: _moments, ...state }: State, rul
   return { ...state, result: { digest, age: last.result.age + rules.steps, members } };
 }
 
-function trainersOf(members: readonly Member[], { maxShare }: RunRules): readonly Trainer[] {
+/** Has those with rows. One without trust has the share 0, unless nobody has any. */
+function trainersOf(
+  members: readonly (Member & Pick<Trainer, 'trust'>)[],
+  { maxShare, stakeLimits }: RunRules,
+): readonly Trainer[] {
   const wanted = sharesByRows(members.map(({ rows }) => rows));
-  const shares = limitShares(wanted, maxShare);
-  return members.flatMap((member, at) => {
-    const share = shares[at] ?? 0;
-    return share === 0 ? [] : { ...member, share, isLimited: (wanted[at] ?? 0) - share > 1e-9 };
-  });
+  const limits = members.map(({ name }) => Math.min(maxShare, stakeLimits?.get(name) ?? 1));
+  const limited = limitShares(wanted, limits);
+  const lowered = members.map(({ trust }, at) => trust * (limited[at] ?? 0));
+  const isTrusted = members.every(({ trust }) => trust === 1) || sum(lowered) === 0;
+  const shares = isTrusted ? limited : limitShares(sharesByRows(lowered), limits);
+  return members.flatMap((member, at) =>
+    limited[at] ? { ...member, share: shares[at] ?? 0, isLimited: (wanted[at] ?? 0) - limited[at] > 1e-9 } : [],
+  );
 }
 
 async function averaged(state: State, trainers: readonly Trainer[], rules: RunRules, average: Average): Promise<State> {
@@ -87,7 +104,7 @@ async function averaged(state: State, trainers: readonly Trainer[], rules: RunRu
   const scales = rules.shortens ? shorteningOf(trainers, rules.maxShare < 1) : [];
   const members = trainers.map(({ name }) => name);
   const far = members.filter((_, at) => (scales[at] ?? 1) < 1);
-  const { digest, moments } = await averageWith(scales);
+  const { digest, moments } = await averageWith(far.length === 0 ? [] : refilled(trainers, scales));
   return {
     ...state,
     result: { digest, age: state.result.age + rules.steps, members },
@@ -139,11 +156,18 @@ export function closed(state: State, figures: readonly Figures[], rules: RunRule
 
 function participationAfter(state: State, members: readonly Member[], trainers: readonly Trainer[]): Participation[] {
   const present = members.map(({ name, isRefused }): Participation => {
-    const before = state.members.find((one) => one.name === name) ?? { name, rounds: 0, share: 0 };
+    const { trust: lastTrust = 1, ...before }: Participation = state.members.find((one) => one.name === name) ?? {
+      name,
+      rounds: 0,
+      share: 0,
+    };
     const trainer = trainers.find((one) => one.name === name);
+    const trust = trainer?.trust ?? lastTrust;
     return {
       ...before,
-      ...(trainer && { rounds: before.rounds + 1, share: trainer.share }),
+      ...(trainer && { rounds: before.rounds + Number(trainer.share > 0), share: trainer.share }),
+      ...(trust < 1 && { trust }),
+      ...(trainer && trust < 1 && { lowered: (before.lowered ?? 0) + 1 }),
       ...(trainer?.isLimited && { limited: true }),
       ...(isRefused && { refused: (before.refused ?? 0) + 1 }),
     };
@@ -163,7 +187,7 @@ function inProportion(
 ): readonly Participation[] {
   const trains = ({ name }: Participation): boolean => trainers.some((one) => one.name === name);
   const earlierShare = ({ name }: Trainer): number => before.find((one) => one.name === name)?.share ?? 0;
-  const known = trainers.filter((one) => earlierShare(one) > 0);
+  const known = trainers.filter((one) => earlierShare(one) > 0 && one.share > 0);
   if (known.length === 0 || present.every((one) => trains(one) || !one.share)) return present;
   const factor = sum(known.map(earlierShare)) / sum(known.map(({ share }) => share));
   const scaled = present.map((one) => (trains(one) ? factor : 1) * (one.share ?? 0));

@@ -107,11 +107,19 @@ function vouchedPartOf(chosen: Start, starts: readonly Start[], { distrusted, st
   const restored = state.best?.digest === digest ? { ...first.result, loss: MAX_LOSS } : undefined;
   const best = shared((one) => one.best) ?? restored;
   const [moments, summed] = [proven((one) => one.moments), shared((one) => one.summed)];
+  const debts = (provesWeights(chosen) ? decided?.state.debts : undefined) ?? shared((one) => one.debts);
   const record = proven((one) => [one.firstAge, one.members]) !== undefined && state.firstAge === firstAge;
   const members = record ? state.members : reachedCounts(starts, distrusted);
   const owners = new Set(starts.flatMap((one) => one.state.spent?.map(({ name }) => name) ?? []));
   return withSpent(
-    { ...first, members, ...(best && { best }), ...(moments && { moments }), ...(summed && { summed }) },
+    {
+      ...first,
+      members,
+      ...(best && { best }),
+      ...(moments && { moments }),
+      ...(summed && { summed }),
+      ...(debts && { debts }),
+    },
     [...owners].map((name) => ({ name, spent: reached(starts, (one) => spentBy(one, name), distrusted) })),
   );
 }
@@ -121,11 +129,16 @@ function reachedCounts(starts: readonly Start[], distrusted: number): Participat
   const counts = [...names].map((name): Participation => {
     const countOf = (field: Exclude<keyof Participation, 'name'>): number =>
       reached(starts, ({ members }) => Number(members.find((one) => one.name === name)?.[field] ?? 0), distrusted);
-    const [share, shortened, refused] = [countOf('share'), countOf('shortened'), countOf('refused')];
+    const [share, shortened, refused, lowered] = [
+      countOf('share'),
+      countOf('shortened'),
+      countOf('refused'),
+      countOf('lowered'),
+    ];
     return {
       ...{ name, rounds: countOf('rounds'), ...(share > 0 && { share }) },
       ...(countOf('limited') > 0 && { limited: true }),
-      ...{ ...(shortened > 0 && { shortened }), ...(refused > 0 && { refused }) },
+      ...{ ...(shortened > 0 && { shortened }), ...(refused > 0 && { refused }), ...(lowered > 0 && { lowered }) },
     };
   });
   return counts.filter(({ rounds, share }) => rounds > 0 || share !== undefined).slice(0, MAX_ROUND_VOTERS);

@@ -7,11 +7,19 @@ import type { TestTotals } from './test-totals.ts';
 
 export const MAX_ROWS = 1e12;
 
+/** See harm.ts. */
+export interface Verdict {
+  readonly name: string;
+  readonly harm: number;
+}
+
 export interface Contribution {
   /** The digest of its trained weights. Absent if it has not trained. */
   readonly weights?: string;
   readonly rows?: number;
   readonly losses?: Losses;
+  /** On the changes of the last round. */
+  readonly verdicts?: Verdict[];
   /** See State.rowsAge. */
   readonly rowsAge?: number;
   /** With masks: the last result does harm on its rows. */
@@ -27,6 +35,15 @@ export interface Part extends Contribution {
   /** How far its weights are from the last result. It is not finite if one of their numbers is not. */
   readonly length: number;
 }
+
+/** The parts of a round, and the digest of the weights from which it began. */
+export interface Changes {
+  readonly base: string;
+  readonly parts: readonly Part[];
+}
+
+export const digestsInChanges = (changes: Changes | undefined): readonly string[] =>
+  changes === undefined ? [] : [changes.base, ...changes.parts.flatMap(({ weights }) => weights ?? [])];
 
 /** Weights, and the factor with which their change enters an average. */
 export interface Term {

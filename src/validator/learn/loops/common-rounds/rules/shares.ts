@@ -10,13 +10,24 @@ export function sharesByRows(rows: readonly (number | undefined)[]): readonly nu
   return counted.map((one) => (total === 0 ? 1 / rows.length : one / total));
 }
 
-/** Gives what a share has above the limit to the others, in proportion. For example, [.8, .15, .05] with .5 becomes [.5, .375, .125]. */
-export function limitShares(shares: readonly number[], maxShare: number): readonly number[] {
-  const limit = Math.max(maxShare, 1 / shares.filter((share) => share > 0).length);
-  const descending = shares.toSorted((a, b) => b - a);
-  const factors = descending.map((_, limited) => (1 - limited * limit) / sum(descending.slice(limited)));
-  const factor = factors.find((one, at) => one > 0 && one * (descending[at] ?? 0) <= limit);
-  return shares.map((share) => (share === 0 ? 0 : Math.min(limit, share * (factor ?? Number.POSITIVE_INFINITY))));
+/**
+ * Gives what a share has above its limit to the others, in proportion. For example, [.8, .15, .05] with .5 becomes [.5, .375, .125].
+ * Limits that add up to less than 1 are raised alike.
+ */
+export function limitShares(shares: readonly number[], maxShares: number | readonly number[]): readonly number[] {
+  const limitAt = (at: number): number => (typeof maxShares === 'number' ? maxShares : (maxShares[at] ?? 1));
+  const given = shares.map((share, at) => share && Math.max(Number.EPSILON, limitAt(at)));
+  const all = shares.map((share, at) => ({ share, limit: (given[at] ?? 0) / Math.min(1, sum(given)) }));
+  const tightest = all.filter(({ share }) => share > 0).sort((a, b) => a.limit / a.share - b.limit / b.share);
+  const factors = tightest.map(
+    (_, limited) =>
+      (1 - sum(tightest.slice(0, limited).map(({ limit }) => limit))) /
+      sum(tightest.slice(limited).map(({ share }) => share)),
+  );
+  const factor = factors.find((one, at) => one > 0 && one * (tightest[at]?.share ?? 0) <= (tightest[at]?.limit ?? 0));
+  return all.map(({ share, limit }) =>
+    share === 0 ? 0 : Math.min(limit, share * (factor ?? Number.POSITIVE_INFINITY)),
+  );
 }
 
 export interface Weighed {

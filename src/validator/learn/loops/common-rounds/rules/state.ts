@@ -48,10 +48,18 @@ const participation = z.object({
   rounds: amount,
   share: z.number().min(0).max(1).exactOptional(),
   limited: z.literal(true).exactOptional(),
+  trust: z.number().min(0).max(1).exactOptional(),
+  lowered: amount.exactOptional(),
   shortened: amount.exactOptional(),
   refused: amount.exactOptional(),
 });
 export type Participation = z.output<typeof participation>;
+
+/** What a judge holds against an owner. See harm.ts. */
+const debt = z.object({ name, judge: name, amount });
+export type Debt = z.output<typeof debt>;
+/** Enough for each pair of 16 owners. */
+export const MAX_DEBTS = 256;
 
 /** What rounds with masks keep besides. See CommonRoundsStatus. */
 const summed = z.object({
@@ -101,6 +109,7 @@ export const stateSchema = z.object({
   /** No member had anything left to train. */
   isOver: z.literal(true).exactOptional(),
   members: z.array(participation).max(MAX_ROUND_VOTERS),
+  debts: z.array(debt).max(MAX_DEBTS).exactOptional(),
   /** See spent-steps.ts. */
   spent: z
     .array(z.object({ name, steps: amount }))
@@ -130,6 +139,8 @@ export interface RunRules {
   /** Whether earlier weights are tried after new rows. Code must get the results that its own framework would compute. */
   readonly recalls?: boolean;
   readonly maxShare: number;
+  /** Where owners have deposits: the largest share that its stake allows to each. */
+  readonly stakeLimits?: ReadonlyMap<string, number> | undefined;
   /** So many members cannot choose the start, or keep a run going, by themselves. */
   readonly distrusted: number;
   readonly server?: ServerOptimizer | undefined;
@@ -176,6 +187,10 @@ export const trainedRounds = ({ result, firstAge }: State, { steps }: RunRules):
   Math.max(0, Math.floor((result.age - firstAge) / steps));
 
 export const isStoppedForHarm = ({ summed }: State): boolean => (summed?.harmfulInRow ?? 0) >= MAX_HARMFUL_ROUNDS;
+
+/** Whether the owners judge each other's changes. */
+export const judges = ({ distrusted, shortens, masks }: RunRules): boolean =>
+  distrusted > 0 && shortens && masks === undefined;
 
 /** Whether the next round is the last, which only compares weights. */
 export const isClosing = (state: State, rules: RunRules): boolean =>

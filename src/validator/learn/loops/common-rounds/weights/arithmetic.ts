@@ -38,6 +38,14 @@ export async function addChanges(store: WeightStore, base: string, terms: readon
   return await store.put(pieces());
 }
 
+/** The same in memory. */
+export function sumOfChanges(store: WeightStore, base: string, terms: readonly Term[]): Uint8Array {
+  using opened = new DisposableStack();
+  const stretchOf = (digest: string): Stretch => ({ file: opened.use(store.open(digest)), offset: 0 });
+  const changes = terms.map(({ digest, factor }) => ({ ...stretchOf(digest), factor }));
+  return addInto(new Uint8Array(store.bytes), stretchOf(base), changes);
+}
+
 /** The weights that begin at this byte of a file. */
 interface Stretch {
   readonly file: Readable;

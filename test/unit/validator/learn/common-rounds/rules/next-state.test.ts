@@ -113,7 +113,7 @@ describe('a far change', () => {
 
   test.each([-1, -99])('of %i with false rows is shortened to what another owner counts', async (change) => {
     const { result } = await next(FIRST, trained([change, 1, 1, 1], [MAX_ROWS]), JOINT);
-    expect(weightOf(result)).toBeCloseTo(2 / 6, 12);
+    expect(weightOf(result)).toBeCloseTo(2 / 4, 12);
   });
 
   test.each([

@@ -30,7 +30,7 @@ test('shares add up to 1, respect the limit, and stay 0 without rows', () => {
       const wanted = sharesByRows(all);
       const shares = limitShares(wanted, percent / 100);
       expect(sum(shares)).toBeCloseTo(1, 9);
-      expect(Math.max(...shares)).toBeLessThanOrEqual(Math.max(percent / 100, 1 / wanted.filter(Boolean).length));
+      expect(Math.max(...shares)).toBeLessThan(Math.max(percent / 100, 1 / wanted.filter(Boolean).length) + 1e-12);
       expect(shares.map(Math.sign)).toEqual(wanted.map(Math.sign));
     }),
     { numRuns: 1000 },

@@ -1,0 +1,39 @@
+/** A loss that does not depend on how frequent a model takes each class to be. Pure. */
+import type { ScoredRow } from './temperature.ts';
+
+/** Few passes of proportional fitting come close, and cannot overfit a class with one row. */
+const PASSES = 4;
+const MIN_LOG_ODDS = -60;
+
+/**
+ * The cross-entropy after a bias for each class is fitted to these rows. A site with other classes raises the plain loss of the others as much as
+ * one with false labels does, but only false labels raise this one. NaN without rows.
+ */
+export function lossWithClassBias(rows: readonly Pick<ScoredRow, 'logits' | 'label'>[]): number {
+  const classes = rows[0]?.logits.length ?? 0;
+  const [counts, odds] = [new Float64Array(classes), new Float64Array(rows.length * classes)];
+  for (const [row, { logits, label }] of rows.entries()) {
+    const top = logits.reduce((a, b) => Math.max(a, b));
+    counts[label] = (counts[label] as number) + 1;
+    for (let at = 0; at < classes; at++)
+      odds[row * classes + at] = Math.exp(Math.max(MIN_LOG_ODDS, (logits[at] as number) - top));
+  }
+  const prior = counts.slice();
+  const totalOf = (row: number): number => {
+    let total = 0;
+    for (let at = 0; at < classes; at++) total += (prior[at] as number) * (odds[row * classes + at] as number);
+    return total;
+  };
+  for (let pass = 0; pass < PASSES; pass++) {
+    const expected = new Float64Array(classes);
+    for (let row = 0; row < rows.length; row++) {
+      const total = totalOf(row);
+      for (let at = 0; at < classes; at++)
+        expected[at] = (expected[at] as number) + (odds[row * classes + at] as number) / total;
+    }
+    prior.set(counts.map((count, at) => count && count / (expected[at] as number)));
+  }
+  const lossOf = (label: number, row: number): number =>
+    -Math.log(((prior[label] as number) * (odds[row * classes + label] as number)) / totalOf(row));
+  return rows.reduce((sum, { label }, row) => sum + lossOf(label, row), 0) / rows.length;
+}

@@ -1,0 +1,100 @@
+/**
+ * Owners judge each other's changes on their own validation rows, and harm that adds up lowers a share. Pure. See ADR 159.
+ *
+ * The *verdicts* on a round travel with the offers of the next one. Each judge keeps a *debt* for each other owner in the state, and an owner
+ * loses *trust* only by what nearly all judges hold against it. bench/common-rounds measures what the limits cost and prevent.
+ */
+import { MIN_FOR_MAJORITY } from './figures.ts';
+import { type Part, pool, type Term, type Verdict } from './parts.ts';
+import { asEquals, medianOf } from './shares.ts';
+import { type Debt, MAX_DEBTS, type State } from './state.ts';
+
+/** Harm and debts count in thousandths of a nat. */
+const UNIT = 1000;
+export const MAX_HARM = 1000;
+/** So much harm is forgiven in each round. */
+const SLACK = 20;
+/** An owner that no longer counts gets less, so it mostly has to repay its debt with changes that help. */
+const LAST_SLACK = 2;
+/** An owner counts fully up to this debt, and not at all from twice of it. */
+const TOLERATED = 100;
+/** That of two thirds among three owners. */
+const MAX_LEVER = 4;
+const MAX_DEBT = 10 * TOLERATED;
+
+/**
+ * What each other owner's change adds to the own loss of the average. All count the same in that average, and none is longer than the usual
+ * one, so that nobody can make the others look harmful.
+ * @param lossOf of the weights from which the round began, plus changes. Undefined if this member cannot judge
+ */
+export async function verdictsOn(
+  parts: readonly Part[],
+  self: string,
+  lossOf: (terms: readonly Term[]) => Promise<number | undefined>,
+): Promise<Verdict[]> {
+  const changes = [...Map.groupBy(parts, ({ name }) => name)]
+    .map(([name, own]) => ({ name, ...pool(own) }))
+    .filter(({ terms }) => terms.length > 0);
+  const usual = medianOf(asEquals(changes), ({ length }) => length);
+  const lossWithout = (left?: string): Promise<number | undefined> =>
+    lossOf(
+      changes.flatMap(({ name, terms, length }) => {
+        const scale = (length > usual ? usual / length : 1) / changes.length;
+        return name === left ? [] : terms.map(({ digest, factor }) => ({ digest, factor: factor * scale }));
+      }),
+    );
+  const withAll = changes.length < MIN_FOR_MAJORITY ? undefined : await lossWithout();
+  const verdicts: Verdict[] = [];
+  for (const { name } of withAll === undefined ? [] : changes.filter((one) => one.name !== self)) {
+    const harm = Math.round(UNIT * changes.length * ((withAll ?? 0) - ((await lossWithout(name)) ?? Number.NaN)));
+    if (!Number.isNaN(harm)) verdicts.push({ name, harm: Math.max(-MAX_HARM, Math.min(MAX_HARM, harm)) || 0 });
+  }
+  return verdicts;
+}
+
+/** Adds the verdicts of a round to the debts. Only present members judge and are judged, and an owner with several seats has one voice. */
+export function withVerdicts(state: State, parts: readonly Part[]): State {
+  const names = [...new Set(parts.map(({ name }) => name))];
+  const judged = names.flatMap((judge) => {
+    const verdicts = parts.find((part) => part.name === judge && part.verdicts !== undefined)?.verdicts ?? [];
+    return names.flatMap((name): Debt[] => {
+      const harm = name === judge ? undefined : verdicts.find((one) => one.name === name)?.harm;
+      if (harm === undefined) return [];
+      const slack = trustIn(state, name, names) === 0 ? LAST_SLACK : SLACK;
+      return [
+        {
+          name,
+          judge,
+          amount: Math.min(
+            MAX_DEBT,
+            debtOf(state, name, judge) + Math.round(harm * leverOf(state, name, names.length)) - slack,
+          ),
+        },
+      ];
+    });
+  });
+  const { debts: before = [], ...rest } = state;
+  const kept = before.filter(({ name, judge }) => !judged.some((one) => one.name === name && one.judge === judge));
+  const debts = [...judged.filter(({ amount }) => amount > 0), ...kept].slice(0, MAX_DEBTS);
+  return debts.length === 0 ? rest : { ...rest, debts };
+}
+
+/**
+ * The factor for the share of an owner, from 0 to 1. Up to four owners, all others must hold a debt against it, and two thirds of them among
+ * more. A liar and one unlucky honest owner could otherwise exclude another.
+ * @param present all members of the round
+ */
+export function trustIn(state: State, name: string, present: readonly string[]): number {
+  const debts = present.flatMap((judge) => (judge === name ? [] : debtOf(state, name, judge))).sort((a, b) => a - b);
+  const agreed = present.length < MIN_FOR_MAJORITY ? 0 : (debts[Math.floor((debts.length - 1) / 3)] ?? 0);
+  return Math.max(0, Math.min(1, 2 - agreed / TOLERATED));
+}
+
+/** A change does so many times the harm that it would do with the share of an average other member. */
+function leverOf({ members }: State, name: string, present: number): number {
+  const share = members.find((one) => one.name === name)?.share ?? 0;
+  return Math.min(MAX_LEVER, Math.max(1, (share * (present - 1)) / (1 - share)));
+}
+
+const debtOf = ({ debts }: State, name: string, judge: string): number =>
+  debts?.find((one) => one.name === name && one.judge === judge)?.amount ?? 0;

@@ -1,0 +1,119 @@
+import { describe, expect, test } from 'vitest';
+import { lossWithClassBias } from '../../../../../../src/ml/learning/task/class-bias.ts';
+import { MAX_HARM, verdictsOn } from '../../../../../../src/validator/learn/loops/common-rounds/rules/harm.ts';
+import { nextState } from '../../../../../../src/validator/learn/loops/common-rounds/rules/next-state.ts';
+import type { Part } from '../../../../../../src/validator/learn/loops/common-rounds/rules/parts.ts';
+import {
+  firstState,
+  type RunRules,
+  type State,
+  stateSchema,
+} from '../../../../../../src/validator/learn/loops/common-rounds/rules/state.ts';
+
+const DIGEST = '0'.repeat(64);
+const RULES: RunRules = {
+  ...{
+    steps: 1,
+    everyAge: 1000,
+    rounds: 1000,
+    comparesOften: false,
+    keepsBest: false,
+    patience: 2,
+    minDelta: undefined,
+  },
+  ...{ stopsEarly: false, shortens: true, maxShare: 0.5, distrusted: 1 },
+};
+const FIRST = firstState({ digest: DIGEST, age: 0 });
+
+/** In each round, these judges find this harm in the change of the last owner. */
+async function judged(
+  rounds: number,
+  harm: number,
+  judges: string,
+  { owners = 'abcd', state = FIRST, rules = RULES } = {},
+): Promise<State> {
+  const parts = [...owners].map(
+    (name): Part => ({
+      name,
+      weights: DIGEST,
+      length: 1,
+      rows: 10,
+      verdicts: [{ name: owners.at(-1)!, harm: judges.includes(name) ? harm : 0 }],
+    }),
+  );
+  let last = state;
+  for (let round = 0; round < rounds; round++)
+    last = stateSchema.parse(await nextState(last, parts, rules, async () => ({ digest: DIGEST })));
+  return last;
+}
+const lastShare = ({ members }: State): number | undefined => members.at(-1)?.share;
+
+describe('harm', () => {
+  test('that all others find adds up, lowers the share, and then ends it', async () => {
+    const states = await Promise.all([2, 3, 4, 6].map((rounds) => judged(rounds, 70, 'abc')));
+    expect(states.map(lastShare)).toEqual([0.25, expect.closeTo(1 / 7, 9), 0, 0]);
+    expect(states[3]).toMatchObject({
+      result: { members: [...'abc'] },
+      members: [{}, {}, {}, { rounds: 3, lowered: 4, trust: 0 }],
+    });
+  });
+
+  test('is forgiven slowly, and sooner for changes that help', async () => {
+    const state = await judged(6, 70, 'abc');
+    const later = await Promise.all([
+      judged(20, 0, '', { state }),
+      judged(90, 0, '', { state }),
+      judged(20, -20, 'abc', { state }),
+    ]);
+    expect(later.map(lastShare)).toEqual([0, 0.25, 0.25]);
+    expect(later[2]!.members.at(-1)).not.toHaveProperty('trust');
+  });
+
+  test.each([
+    ['abc', 'a', false],
+    ['abc', 'ab', true],
+    ['abcd', 'ab', false],
+    ['abcdefgh', 'abcd', false],
+    ['abcdefgh', 'abcde', true],
+  ])('among %s that %s find counts: %s', async (owners, judges, counts) => {
+    expect(lastShare(await judged(5, MAX_HARM, judges, { owners })) === 0).toBe(counts);
+  });
+
+  test.each([{ distrusted: 0 }, { shortens: false }])('does not count with %j', async (other) => {
+    expect(await judged(5, MAX_HARM, 'abc', { rules: { ...RULES, ...other } })).not.toHaveProperty('debts');
+  });
+
+  test('is measured in an average in which a long change counts like the others', async () => {
+    const parts = [1, 1, -100].map((change, at) => ({
+      name: 'abc'[at]!,
+      weights: `${change}`,
+      length: Math.abs(change),
+    }));
+    const lossOf = async (terms: readonly { digest: string; factor: number }[]) =>
+      -terms.reduce((sum, { digest, factor }) => sum + Number(digest) * factor, 0) / 10;
+    expect(await verdictsOn(parts, 'a', lossOf)).toEqual([
+      { name: 'b', harm: -100 },
+      { name: 'c', harm: 100 },
+    ]);
+  });
+});
+
+test('a small stake bounds a share, whatever rows its owner claims', async () => {
+  const parts = [...'abc'].map((name) => ({ name, weights: DIGEST, length: 1, rows: name === 'c' ? 1e12 : 10 }));
+  const rules = { ...RULES, stakeLimits: new Map([['c', 0.1]]) };
+  const { members } = await nextState(FIRST, parts, rules, async () => ({ digest: DIGEST }));
+  expect(members.map(({ share }) => share)).toEqual([0.45, 0.45, 0.1].map((share) => expect.closeTo(share, 9)));
+});
+
+test('the loss with a bias for each class ignores other frequencies, and not reversed scores', () => {
+  const lossOf = (slope: number, bias: number): number =>
+    lossWithClassBias(
+      [-2, -1, 0.5, -0.5, 1, 2].map((x, at) => ({
+        logits: Float32Array.of(0, slope * x + bias),
+        label: Number(at > 2),
+      })),
+    );
+  const plain = (Math.log1p(Math.exp(-2)) + Math.log1p(Math.exp(-1)) + Math.log1p(Math.exp(0.5))) / 3;
+  expect([lossOf(1, 0), lossOf(1, 3)]).toEqual([expect.closeTo(plain, 6), expect.closeTo(plain, 2)]);
+  expect(lossOf(-1, 0)).toBeGreaterThan(2 * plain);
+});
