@@ -1,18 +1,7 @@
-/** Who has taken part in a model, and under which terms. The last agreement lacks the owners that have left. Pure. */
-import type { AgreedModel, Agreement, SignedAgreement } from '../../../network/joint/index.ts';
+/** Who has taken part in a model. The last agreement lacks the owners that have left. Pure. */
+import type { AgreedModel, SignedAgreement } from '../../../network/joint/index.ts';
 import type { ProvenModel } from './prove.ts';
-
-export interface Terms {
-  readonly agreement: Agreement;
-  /** As that agreement has it. */
-  readonly model: AgreedModel;
-}
-
-/** The agreements that have had a model since it last started, the oldest first. */
-export const termsOf = ({ uid }: Pick<AgreedModel, 'uid'>, chain: readonly SignedAgreement[]): readonly Terms[] =>
-  chain.flatMap(({ agreement }) =>
-    agreement.models.filter((one) => one.uid === uid).map((model) => ({ agreement, model })),
-  );
+import { type Terms, termsOf } from './terms.ts';
 
 /** Those under which its versions were trained. */
 export function termsOfRun(model: ProvenModel, chain: readonly SignedAgreement[]): readonly Terms[] {

@@ -21,7 +21,7 @@ import {
 import { type DecidedRounds, decidedRoundsOf } from '../../../validator/index.ts';
 import { checkShownCertificate } from '../shown-certificate.ts';
 import type { Report, SignedVersions } from './format.ts';
-import { type Terms, termsOf } from './participants.ts';
+import { type Terms, termsOf } from './terms.ts';
 
 /** Thrown if a report is well-formed, but says something that its signatures do not bear out. The message completes "It is not valid:". */
 export class InvalidReportError extends Error {}

@@ -4,9 +4,10 @@ import { deepEqual } from '../../../lib/base/index.ts';
 import { type AgreedModel, fromAgreed, isSummed } from '../../../network/joint/index.ts';
 import { stretchesFor } from '../../../validator/index.ts';
 import { checkReport, type MeasuredModel, type Report } from './format.ts';
-import { formerOwnersOf, mayHaveCounted, termsOf } from './participants.ts';
+import { formerOwnersOf, mayHaveCounted } from './participants.ts';
 import { type Pooled, pooledOf, pooledOfSum, type Site } from './pooling.ts';
 import { checkNames, InvalidReportError, type Proof, type ProvenModel, prove } from './prove.ts';
+import { termsOf } from './terms.ts';
 
 export interface StudiedModel extends ProvenModel {
   readonly agreed: AgreedModel;

@@ -14,9 +14,10 @@ import {
 import { count, measure, plural } from '../../../../client/numbers.ts';
 import { isRecord } from '../../../../lib/base/index.ts';
 import { heldOutText } from '../../../train/held-out.ts';
-import { type Terms, termsOfRun } from '../participants.ts';
+import { termsOfRun } from '../participants.ts';
 import { findsGroups } from '../pooling.ts';
 import { type StudiedModel, type Study, specOf } from '../study.ts';
+import type { Terms } from '../terms.ts';
 import { type Content, facts, heading, html, note, paragraph, percent, table } from './markup.ts';
 
 type SchemaColumn = NonNullable<DataSchema['columns']>[number];
