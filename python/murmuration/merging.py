@@ -62,7 +62,7 @@ class Merging:
     def __init__(self, shapes: Mapping[str, tuple[int, ...]], observed: Weights, fix: str, is_summed: bool) -> None:
         """`shapes` has all tensors as floats, and `observed` the first values of some. `fix` ends an error.
 
-        `is_summed` says that the Model has `learning.secureSum`.
+        `is_summed` asks for the dither of `learning.secureSum`.
         """
         self._first = {name: tensor.copy() for name, tensor in observed.items()}
         self._rows = {name: at for at, name in enumerate(_in_order(shapes))}
@@ -72,13 +72,14 @@ class Merging:
         self._common = {name: np.where(np.isfinite(one), one, 0) for name, one in _all_to_floats(observed).items()}
         self._fix = fix
         self._is_summed = is_summed
+        self._taken_marks: NDArray[Any] | None = None
         self.shapes = {**shapes, MARKS: self._marks.shape} if observed else dict(shapes)
 
     def take(self, weights: Weights) -> Weights:
         """Returns the values that the model is to get."""
         if MARKS not in weights:
             return weights
-        self._marks = weights[MARKS] > 0
+        self._marks, self._taken_marks = weights[MARKS] > 0, weights[MARKS].copy()
         constants = {name: one for name, one in self._first.items() if not self._marks[self._rows[name], _CHANGED]}
         self._common = {name: weights[name].copy() for name in constants}
         return {name: constants.get(name, one) for name, one in weights.items() if name != MARKS}
@@ -98,8 +99,11 @@ class Merging:
                 raise CodeError(f"The tensor {name} changes, and has a number that is {kind}. {self._fix}")
             elif tensor.dtype.kind in "iub" and self._is_summed:
                 sent[name] = _dithered(sent[name], tensor.dtype.kind)
-        shown = _dithered(marks.astype(np.float32), "b") if self._is_summed else marks
-        return {**sent, MARKS: shown * _MARK} if self._first else sent
+        shown = marks * _MARK
+        if self._is_summed and self._taken_marks is not None:
+            # The mean of a mark that only this site sets would be its share of the rows.
+            shown = np.where(self._marks, self._taken_marks, _dithered(marks.astype(np.float32), "b") * _MARK)
+        return {**sent, MARKS: shown} if self._first else sent
 
     def own(self) -> Weights:
         """Returns this site's values of the constants that the pulled file lacks."""

@@ -11,6 +11,7 @@ ROWS = (613, 920)
 
 def sent_by(counts: int, flags: list[bool], is_summed: bool = True) -> dict[str, np.ndarray]:
     merging = Merging(shapes_of(FIRST), FIRST, "", is_summed)
+    merging.take(merging.give(FIRST))
     return dict(merging.give({"counts": np.full(1000, counts), "flags": np.array(flags)}))
 
 
@@ -18,7 +19,8 @@ def test_they_leave_the_grid_and_are_merged_as_before() -> None:
     one, other = sent_by(7, [True, False]), sent_by(7, [False, False])
     mean = {name: np.average([one[name], other[name]], 0, ROWS).astype(np.float32) for name in one}
     assert np.histogram(one["counts"], 4, (6.5, 7.5))[0].min() > 180
-    assert len({*one[MARKS][one[MARKS] > 0]}) == 4
+    # The two marks of changes are new, and those of the types stay as they were.
+    assert (len({*one[MARKS][one[MARKS] > 0]}), one[MARKS][0, 2]) == (3, other[MARKS][0, 2])
     pulled = as_pulled(mean)
     assert ({*pulled["counts"]}, pulled["flags"].tolist()) == ({7}, [1, 0])
 

@@ -81,7 +81,9 @@ class FlowerTrainer:
         shapes = {name: shape_as_floats(tensor.shape, tensor.dtype.kind == "c") for name, tensor in sent.items()}
         observed = {name: one for name, one in sent.items() if name in numbers or not np.isfinite(one).all()}
         fix = "Lower the learning rate, or leave it out of the arrays."
-        self._merging = Merging(shapes, observed if layout.has_marks else {}, fix, start.secure_sum)
+        # A server optimizer would amplify the dither.
+        is_summed = start.secure_sum and not self._plan.server
+        self._merging = Merging(shapes, observed if layout.has_marks else {}, fix, is_summed)
         self._first_weights = self._merging.give(sent)
         self.rounds: int | None = len(self._plan.train)
 

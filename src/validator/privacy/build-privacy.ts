@@ -34,7 +34,20 @@ export function buildPrivacy(components: PrivacyComponents): Privacy {
         privacy ? { uid, own: leases.of(uid).report, leases: privacy.leases } : [],
       ),
     );
+  const informed = new WeakSet<object>();
+  /** A restored cluster would hand out steps a second time. So each run of a study first learns what its owner has signed for. */
+  const knowsSpent = (uid: string): boolean => {
+    const task = tasks.get(uid);
+    if (task === undefined || charter()?.joint === undefined || !hasCommonRounds(task.model.spec) || informed.has(task))
+      return true;
+    const signed = task.loop?.common?.signedSteps;
+    if (signed === undefined) return false;
+    leases.of(uid).startAbove(signed);
+    informed.add(task);
+    return true;
+  };
   const gate = privacyGate({
+    knowsSpent,
     task: (uid) => tasks.get(uid),
     lease: (uid) => leases.of(uid),
     reports: (uid) => neighbours.reportsOf(uid),
@@ -44,15 +57,10 @@ export function buildPrivacy(components: PrivacyComponents): Privacy {
   const leaseOf = ({ uid }: CharterModel): Pick<ModelReport, 'privacy'> => {
     const task = tasks.get(uid);
     if (!task?.learner || !task.model.spec.learning.privacy) return {};
-    const lease = leases.of(uid);
-    // Without a report it gets no lease, whose steps a restored cluster might hand out a second time.
-    if (charter()?.joint !== undefined && hasCommonRounds(task.model.spec) && !lease.hasStarted) {
-      const signed = task.loop?.common?.signedSteps;
-      if (signed === undefined) return {};
-      lease.startAbove(signed);
-    }
+    // Without a report it gets no lease.
+    if (!knowsSpent(uid)) return {};
     const lost = lostSteps.of(uid);
-    return { privacy: { ...lease.report, ...(lost > 0 && { lost }) } };
+    return { privacy: { ...leases.of(uid).report, ...(lost > 0 && { lost }) } };
   };
   return {
     onCharter: ({ models }) => leases.follow(models),

@@ -18,6 +18,8 @@ export interface PrivacyGateOptions {
   /** The running task. It is another one after a change of what is trained. */
   readonly task: (uid: string) => Task | undefined;
   readonly lease: (uid: string) => StepLease;
+  /** False while the lease may have steps that the cluster has spent before. */
+  readonly knowsSpent?: (uid: string) => boolean;
   /** What the other validators report of a model. */
   readonly reports: (uid: string) => readonly Pick<ModelReport, 'age' | 'privacy'>[];
   /** See Topology. The models of other owners must be passed on, even if the own budget is spent. */
@@ -30,7 +32,8 @@ export interface PrivacyGateOptions {
  * Gives each update of a model with `learning.privacy` its leased steps. Without any, the model is merged and sent until the fleet has
  * settled, and is then blocked. The budget does not depend on that state: a learner takes only the steps that it is given.
  */
-export function privacyGate({ task: taskOf, lease, reports, isAwaited, certifyAt }: PrivacyGateOptions): TrainingGate {
+export function privacyGate(options: PrivacyGateOptions): TrainingGate {
+  const { task: taskOf, lease, knowsSpent = () => true, reports, isAwaited, certifyAt } = options;
   const runs = new WeakMap<Task, { age: number; quietRounds: number }>();
   /** Models for which no validator has steps left. */
   const spent = new WeakSet<Task>();
@@ -64,7 +67,7 @@ export function privacyGate({ task: taskOf, lease, reports, isAwaited, certifyAt
       const { age = 0, quietRounds = 0 } = runs.get(task) ?? {};
       const { report } = lease(uid);
       // Common rounds settle and certify their last weights themselves.
-      if (hasCommonRounds(task.model.spec)) return lease(uid).hasSteps ? 'train' : 'blocked';
+      if (hasCommonRounds(task.model.spec)) return knowsSpent(uid) && lease(uid).hasSteps ? 'train' : 'blocked';
       if (report.left > 0 || quietRounds < SETTLING_ROUNDS) return 'train';
       const others = reports(uid);
       if (isSpent(report, budget) && others.every(({ privacy }) => privacy === undefined || isSpent(privacy, budget))) {

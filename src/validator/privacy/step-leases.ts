@@ -16,7 +16,9 @@ export class StepLease {
   #seen = 0;
   /** The end of the newest own lease, until the status of the Model shows it. */
   #unshown: number | undefined;
-  #hasStarted = false;
+  /** The first step of the first lease, until one is taken. */
+  #untouchedFrom: number | undefined;
+  #hasTaken = false;
   #followed = Promise.withResolvers<void>();
 
   constructor(holder: string) {
@@ -40,6 +42,7 @@ export class StepLease {
     const added = own === undefined ? 0 : Math.max(0, own.to - Math.max(own.from, this.#seen));
     this.#left += added;
     if (added > 0) this.#unshown = own?.to;
+    if (added > 0 && !this.#hasTaken) this.#untouchedFrom ??= (own?.to ?? 0) - added;
     if (shown >= (this.#unshown ?? 0)) this.#unshown = undefined;
     this.#seen = Math.max(this.#seen, spent);
     this.#followed.resolve();
@@ -50,6 +53,7 @@ export class StepLease {
   take(most: number): number {
     const steps = Math.min(most, this.#left);
     this.#left -= steps;
+    if (steps > 0) [this.#hasTaken, this.#untouchedFrom] = [true, undefined];
     return steps;
   }
 
@@ -61,14 +65,9 @@ export class StepLease {
     return this.take(most);
   }
 
-  /** Whether {@link startAbove} has been called. */
-  get hasStarted(): boolean {
-    return this.#hasStarted;
-  }
-
   /** Takes the steps that the other owners have seen this cluster spend. After a restore from a copy, only they know of the last ones. */
   startAbove(signed: number): void {
-    this.#hasStarted = true;
+    if (signed > (this.#untouchedFrom ?? this.#seen)) this.#left = 0;
     this.#seen = Math.max(this.#seen, signed);
   }
 }

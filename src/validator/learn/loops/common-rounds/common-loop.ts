@@ -18,7 +18,7 @@ import type { TrainingModel } from '../../../../network/membership/index.ts';
 import { withSnapshot } from '../../learner/one-copy.ts';
 import type { TrainingRun } from '../../run/training-run.ts';
 import type { TrainingLoop } from '../training-loop.ts';
-import { type Group, voterOf } from './agreement/group.ts';
+import { type Group, NO_CIRCLE, voterOf } from './agreement/group.ts';
 import { originSchema } from './agreement/notes.ts';
 import {
   decodeRecord,
@@ -183,7 +183,10 @@ export class CommonLoop implements TrainingLoop {
     if (this.#options.hasGoneBack?.()) return { state: { ...state, hasGoneBack: true }, isSure: false };
     const settled = [certified?.weights, certified?.state.best, earlier?.isOwn ? undefined : earlier?.state.result];
     const isOwn = !settled.some((one) => one?.digest === state.result.digest);
-    const origins = [earlier && originOf(earlier), originSchema.safeParse(certified).data];
+    const origins = [
+      earlier && originOf(earlier),
+      originSchema.safeParse({ run: group.run, circle: NO_CIRCLE, ...certified }).data,
+    ];
     const origin = (certified?.isSameRun ? origins.slice(1) : origins).find(
       (one) => one && namesWeights(one.state, state),
     );

@@ -56,7 +56,7 @@ export function groupOf({ network, own, seats, agreement = 0 }: Fleet, { uid, ru
   const votes = ({ peerId }: Validator): boolean => voters.some((voter) => voter.peerId === peerId);
   const name = { model: sha256OfJson([network, uid]), run, circle: sha256OfJson([EDITION, agreement, quorum, voters]) };
   return {
-    ...{ ...name, id: idOfGroup(name), voters, quorum },
+    ...{ ...name, id: idOfGroup(name), storedId: sha256OfJson([network, run, quorum, voters]), voters, quorum },
     ownSeats: seats === undefined ? [] : own.filter(votes).map(({ peerId }) => peerId),
     followers: own.filter((one) => !votes(one)).map(({ peerId, name }) => ({ peerId, name })),
   };

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { seeded } from '../../../../../src/lib/base/index.ts';
 import { encode, unlessMalformed } from '../../../../../src/lib/codec/index.ts';
+import { sha256OfJson } from '../../../../../src/ml/learning/index.ts';
 import { generateIdentity } from '../../../../../src/network/membership/index.ts';
 import { Newcomer } from '../../../../../src/validator/learn/loops/common-rounds/agreement/newcomer.ts';
 import {
@@ -9,6 +10,7 @@ import {
   type Proof,
   type Signed,
 } from '../../../../../src/validator/learn/loops/common-rounds/agreement/notes.ts';
+import { originOf } from '../../../../../src/validator/learn/loops/common-rounds/agreement/record.ts';
 import { Voting, type VotingNote } from '../../../../../src/validator/learn/loops/common-rounds/agreement/voting.ts';
 import { identityKeys } from '../../../../../src/validator/learn/loops/common-rounds/identity-keys.ts';
 import { ROUND_NOTES_PROTOCOL } from '../../../../../src/validator/learn/loops/common-rounds/protocols.ts';
@@ -129,6 +131,32 @@ describe('notes', () => {
     expect(
       new Notary(groupOf(fleetOf(4), { uid: 'uid', run: 'other' }, '2/3'), keysOf('0')).proves(proof, 'commit'),
     ).toBe(false);
+  });
+
+  it('prove a start to a later group of the same Model, also from a record of release 0.6.0', () => {
+    const later = (uid: string) =>
+      new Notary(groupOf({ ...fleetOf(4), agreement: 2 }, { uid, run: 'run' }, '2/3'), keysOf('0'));
+    const stored = { ...group, id: sha256OfJson(['test', 'run', '2/3', group.voters]) };
+    const originBy = (signed: typeof group, peers: string, circle?: string) => {
+      const votes = [...peers].map((peer) => new Notary(signed, keysOf(peer)).sign(vote('commit', 0, A)).envelope);
+      return originOf({
+        run: 'run',
+        group: signed.id,
+        ...(circle && { circle }),
+        state: A,
+        decided: { turn: 0, votes },
+        isSure: true,
+      })!;
+    };
+    const proves = (origin: ReturnType<typeof originBy>, uid = 'uid') =>
+      later(uid).startIn({ name: 'v0', start: A, origin }, 1)[0]!.decided;
+    expect([originBy(group, '12', group.circle), originBy(stored, '123')].map((one) => proves(one))).toEqual(
+      Array(2).fill({ state: A, isSameRun: true }),
+    );
+    expect([
+      proves(originBy(group, '19', group.circle)),
+      proves(originBy(group, '123', group.circle), 'other'),
+    ]).toEqual([undefined, undefined]);
   });
 
   it('are refused from strangers, in the name of others, and with further fields', () => {

@@ -23,11 +23,16 @@ export interface GroupName {
   readonly circle: string;
 }
 
+/** Stands for the circle of a stored decision that names none. See Group.storedId. */
+export const NO_CIRCLE = '0'.repeat(64);
+
 export const idOfGroup = ({ model, run, circle }: GroupName): string => sha256(encode([model, run, circle]));
 
 export interface Group extends GroupName {
   /** Every signature covers it, so another group begins again with round 0. */
   readonly id: string;
+  /** The id under which these voters have signed the decisions that release 0.6.0 has stored. */
+  readonly storedId: string;
   /** Sorted by peer id. */
   readonly voters: readonly Voter[];
   readonly quorum: string;

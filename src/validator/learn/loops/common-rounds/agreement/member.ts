@@ -176,7 +176,8 @@ export class Member {
   get isUpToDate(): boolean {
     const isLevel = (peer: string): boolean =>
       (this.#presence.noteOf(peer)?.round ?? Number.POSITIVE_INFINITY) <= this.#round.number;
-    return this.decision !== undefined && haveQuorum(this.#options.group, isLevel);
+    const isBehind = this.#isCatchingUp || this.#ahead.size > 0;
+    return this.decision !== undefined && !isBehind && haveQuorum(this.#options.group, isLevel);
   }
 
   get wantsContribution(): boolean {

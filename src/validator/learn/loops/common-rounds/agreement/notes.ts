@@ -8,7 +8,7 @@ import type { Start } from '../rules/opening.ts';
 import { MAX_ROWS } from '../rules/parts.ts';
 import { amount, digest, idOf, loss, stateSchema } from '../rules/state.ts';
 import { TOTAL_NAMES, totalsSchema } from '../rules/test-totals.ts';
-import { type Group, haveQuorum, idOfGroup, isFollower, voterOf } from './group.ts';
+import { type Group, haveQuorum, idOfGroup, isFollower, NO_CIRCLE, voterOf } from './group.ts';
 
 /** The largest note is a proposal with the starts of all voters. */
 export const MAX_NOTE_BYTES = 2 * 1024 * 1024;
@@ -177,8 +177,12 @@ export class Notary {
   ): Start[] {
     if (start === undefined) return [];
     if (origin === undefined) return [{ name, state: start }];
-    const { model, run, voters } = this.#group;
-    const hasVoted = this.#hasVoted(origin, 'commit', prefixOf(idOfGroup({ ...origin, model })));
+    const { model, run, voters, storedId } = this.#group;
+    const hasVoted = this.#hasVoted(
+      origin,
+      'commit',
+      prefixOf(origin.circle === NO_CIRCLE ? storedId : idOfGroup({ ...origin, model })),
+    );
     const signers = new Set(voters.flatMap((voter) => (hasVoted(voter.peerId) ? voter.name : [])));
     const decided = signers.size > distrusted ? { state: origin.state, isSameRun: origin.run === run } : undefined;
     return [{ name, state: start, decided }];

@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { decodeChecked, encode, unlessMalformed } from '../../../../../lib/codec/index.ts';
 import { amount, digest, digestsOf, stateSchema } from '../rules/state.ts';
+import { NO_CIRCLE } from './group.ts';
 import { MAX_NOTE_BYTES, type Origin, originSchema, proofSchema } from './notes.ts';
 
 const recordSchema = z.object({
@@ -35,8 +36,8 @@ export type StoredRecord = Omit<z.output<typeof recordSchema>, 'v'>;
 export type MemberRecord = Omit<StoredRecord, 'run' | 'group' | 'circle'>;
 
 /** What proves the state of a record to a later group. */
-export const originOf = ({ run, circle, state, decided, origin }: StoredRecord): Origin | undefined =>
-  decided === undefined || circle === undefined ? origin : { ...decided, state, run, circle };
+export const originOf = ({ run, circle = NO_CIRCLE, state, decided, origin }: StoredRecord): Origin | undefined =>
+  decided === undefined ? origin : { ...decided, state, run, circle };
 
 export const encodeRecord = (record: StoredRecord): Uint8Array => encode({ ...record, v: 1 });
 

@@ -6,7 +6,7 @@ import { commonLoss, type Figures, isBetter, isMeasured } from './figures.ts';
 import { trustIn, withVerdicts } from './harm.ts';
 import { type Average, type Part, type Pooled, pool } from './parts.ts';
 import { afterRecall, isRecalling, recalled, withNextContest } from './recall.ts';
-import { limitShares, sharesByRows, sum } from './shares.ts';
+import { limitShares, lowerShares, sharesByRows, sum } from './shares.ts';
 import {
   isAtPlateau,
   isClosing,
@@ -84,11 +84,13 @@ function trainersOf(
   { maxShare, stakeLimits }: RunRules,
 ): readonly Trainer[] {
   const wanted = sharesByRows(members.map(({ rows }) => rows));
-  const limits = members.map(({ name }) => Math.min(maxShare, stakeLimits?.get(name) ?? 1));
-  const limited = limitShares(wanted, limits);
-  const lowered = members.map(({ trust }, at) => trust * (limited[at] ?? 0));
-  const isTrusted = members.every(({ trust }) => trust === 1) || sum(lowered) === 0;
-  const shares = isTrusted ? limited : limitShares(sharesByRows(lowered), limits);
+  const byStake = members.map(({ name }) => stakeLimits?.get(name) ?? 1);
+  const limited = limitShares(stakeLimits ? limitShares(wanted, byStake) : wanted, maxShare);
+  const shares = lowerShares(
+    limited,
+    members.map(({ trust }) => trust),
+    maxShare,
+  );
   return members.flatMap((member, at) =>
     limited[at] ? { ...member, share: shares[at] ?? 0, isLimited: (wanted[at] ?? 0) - limited[at] > 1e-9 } : [],
   );

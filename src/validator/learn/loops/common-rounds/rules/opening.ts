@@ -16,25 +16,34 @@ export interface Start {
 }
 
 /**
- * Takes the most advanced weights that are vouched for. Weights without a proof are taken only if more members than are distrusted claim to be
- * as far, and then bring nothing else that is not vouched for. Of several starts with one age, it is the one that most have. In a tie, one that
- * has gone back wins: one of two owners is enough to undo a run that its gate has held back. First weights that differ are not averaged, since
- * that would shrink them.
+ * Takes the most advanced decision of this run, or weights of the age that more members claim than are distrusted. Weights that nothing vouches
+ * for come last, and bring nothing else with them. Of several starts with one age, it is the one that most have. In a tie, one that has gone
+ * back wins: one of two owners is enough to undo a run that its gate has held back. First weights that differ are not averaged, since that
+ * would shrink them.
  */
-export function openingState(starts: readonly Start[], rules: RunRules): State | undefined {
+export function openingState(all: readonly Start[], rules: RunRules): State | undefined {
   const { distrusted } = rules;
-  const ageOf = ({ result }: State): number => result.age;
-  const withKnownWeights = starts.filter(
-    (start) =>
-      provesWeights(start) || supportFor(start, starts, ({ result }) => [result.digest, result.age]) > distrusted,
-  );
-  const age = Math.max(reached(starts, ageOf, distrusted), ...withKnownWeights.map(({ state }) => ageOf(state)));
-  const isAtAge = ({ state }: Start): boolean => ageOf(state) === age;
-  const candidates = (withKnownWeights.some(isAtAge) ? withKnownWeights : starts).filter(isAtAge);
+  const isShared = (start: Start, among: readonly Start[]): boolean =>
+    supportFor(start, among, ({ result }) => result.digest) > distrusted;
+  // The run that enough owners have given up has a true decision, which must not bring it back.
+  const goneBack = all
+    .filter(({ state }) => state.hasGoneBack && distrusted > 0)
+    .filter((start, _, among) => isShared(start, among));
+  const starts = goneBack.length > 0 ? goneBack : all;
+  const claimed = reached(starts, ({ result }) => result.age, distrusted);
+  const ageOf = ({ state }: Start): number => state.result.age;
+  const proven = starts.filter((start) => provesWeights(start) && ageOf(start) >= claimed);
+  const atClaimed = starts.filter((start) => ageOf(start) === claimed);
+  const vouched = [
+    ...proven.filter(({ decided }) => decided?.isSameRun),
+    ...atClaimed.filter((start) => isShared(start, starts)),
+  ];
+  const best = [vouched, proven, atClaimed].find(({ length }) => length > 0) ?? [];
+  const candidates = starts.filter((start) => best.includes(start) && ageOf(start) === Math.max(...best.map(ageOf)));
   const alike = mostCommon(candidates, (state) => ({ ...state, result: { ...state.result, digest: '' } }), distrusted);
   const [chosen] = mostCommon(alike, (state) => state, distrusted);
   if (chosen === undefined) return undefined;
-  const whole = isVouchedFor(alike, distrusted) ? chosen.state : vouchedPartOf(chosen, starts, rules);
+  const whole = isVouchedFor(alike, distrusted) ? chosen.state : vouchedPartOf(chosen, all, rules);
   const { hasGoneBack: _hasGoneBack, after: _after, ...state } = whole;
   return { ...state, round: 1 };
 }

@@ -30,6 +30,21 @@ export function limitShares(shares: readonly number[], maxShares: number | reado
   );
 }
 
+/** Multiplies shares by factors up to 1. The members with the factor 1 get the rest, within the limit as far as they can. */
+export function lowerShares(
+  shares: readonly number[],
+  factors: readonly number[],
+  maxShare: number,
+): readonly number[] {
+  const partOf = (isWhole: boolean): number[] =>
+    shares.map((share, at) => ((factors[at] === 1) === isWhole ? share * (factors[at] ?? 1) : 0));
+  const [whole, lowered] = [partOf(true), partOf(false)];
+  if (factors.every((factor) => factor === 1)) return shares;
+  if (sum(whole) === 0) return sum(lowered) === 0 ? shares : sharesByRows(lowered);
+  const rest = 1 - sum(lowered);
+  return limitShares(sharesByRows(whole), maxShare / rest).map((share, at) => share * rest + (lowered[at] ?? 0));
+}
+
 export interface Weighed {
   readonly share: number;
 }

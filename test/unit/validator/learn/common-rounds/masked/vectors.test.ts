@@ -52,6 +52,7 @@ describe('the test vectors of the secure sum', () => {
       model: '',
       run: '',
       circle: '',
+      storedId: '',
     };
     const store = new WeightStore('/w', new VolatileDisk(), flat(given.weights).length);
     const last = {

@@ -51,7 +51,7 @@ const lastShare = ({ members }: State): number | undefined => members.at(-1)?.sh
 describe('harm', () => {
   test('that all others find adds up, lowers the share, and then ends it', async () => {
     const states = await Promise.all([2, 3, 4, 6].map((rounds) => judged(rounds, 70, 'abc')));
-    expect(states.map(lastShare)).toEqual([0.25, expect.closeTo(1 / 7, 9), 0, 0]);
+    expect(states.map(lastShare)).toEqual([0.25, 0.125, 0, 0]);
     expect(states[3]).toMatchObject({
       result: { members: [...'abc'] },
       members: [{}, {}, {}, { rounds: 3, lowered: 4, trust: 0 }],
@@ -96,6 +96,17 @@ describe('harm', () => {
       { name: 'c', harm: 100 },
     ]);
   });
+});
+
+test('lowers a share also where the limits leave the others no room', async () => {
+  expect(lastShare(await judged(3, 70, 'abc', { rules: { ...RULES, maxShare: 0.25 } }))).toBe(0.125);
+});
+
+test('a large stake gives no more than maxShare', async () => {
+  const parts = [...'abc'].map((name) => ({ name, weights: DIGEST, length: 1, rows: 10 }));
+  const stakeLimits = new Map(Object.entries({ a: 1.8, b: 0.1, c: 0.1 }));
+  const { members } = await nextState(FIRST, parts, { ...RULES, stakeLimits }, async () => ({ digest: DIGEST }));
+  expect(members.map(({ share }) => share)).toEqual([0.5, 0.25, 0.25].map((share) => expect.closeTo(share, 9)));
 });
 
 test('a small stake bounds a share, whatever rows its owner claims', async () => {

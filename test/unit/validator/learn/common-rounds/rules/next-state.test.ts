@@ -190,6 +190,17 @@ describe('the opening', () => {
     expect(openingState([start('a', over, over, false), ...starts.slice(2)], JOINT)?.isOver).toBeUndefined();
   });
 
+  test.each([
+    [[40, 45], 45, true],
+    [[45, 45, 45], 46, true],
+    [[40, 45], 45, false],
+  ])('goes back with owners of the ages %j, and not to a decision of the age %i', (ages, age, isSameRun) => {
+    const back = ages.map((one, at) =>
+      start('abd'[at]!, { ...counted(one, 7), ...(isSameRun && { hasGoneBack: true }) }),
+    );
+    expect(weightOf(openingState([start('c', counted(age), counted(age), isSameRun), ...back], JOINT)!.result)).toBe(7);
+  });
+
   test('takes nothing but the weights from one owner where no start has a proof', () => {
     const state = openingState(
       [start('c', ended(counted(14))), start('a', counted(15)), start('b', counted(10))],
