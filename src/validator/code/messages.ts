@@ -19,6 +19,8 @@ import { MAX_TENSORS } from '../../network/chunks/index.ts';
 
 /** The most weights, and their header. */
 export const MAX_BODY_BYTES = 4 * MAX_CODE_WEIGHTS + MAX_TENSORS * 1024;
+export const SESSION = /^[A-Za-z0-9]{1,64}$/;
+export const NO_SESSION = 'The header Murmuration-Session must have 1 to 64 letters and digits.';
 const MAX_RESULT_BYTES = 8 * 1024;
 const MAX_ERROR_LENGTH = 400;
 const METRIC_NAME = /^[\x20-\x7e]{1,64}$/;

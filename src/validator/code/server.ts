@@ -7,7 +7,7 @@ import { errorMessage } from '../../lib/base/index.ts';
 import type { OpenUpload } from '../../ml/data/index.ts';
 import { createServer, refuse } from '../json-server.ts';
 import type { KnownTensors } from './known-tensors.ts';
-import { asciiJson, MAX_BODY_BYTES, resultOf } from './messages.ts';
+import { asciiJson, MAX_BODY_BYTES, NO_SESSION, resultOf, SESSION } from './messages.ts';
 import { servePresence } from './presence.ts';
 import type { ServingCaller } from './serving/routes.ts';
 import { type CallerOfFiles, serveSiteFiles } from './site-routes.ts';
@@ -15,7 +15,6 @@ import type { TrainingPod } from './training-pod.ts';
 import { bodyOf } from './weights-body.ts';
 
 const BYTES = 'application/octet-stream';
-const SESSION = /^[A-Za-z0-9]{1,64}$/;
 /** For each Model. A process has one open request, one for its presence, and one for its log. */
 const MAX_REQUESTS = 7;
 /** How long a request waits for the rest of an upload. */
@@ -120,8 +119,7 @@ function serveTrainingPods(http: FastifyInstance, { callerOf, uploads }: CodeSer
     const caller = identify(request);
     if (caller === undefined) return refuse(reply, 401, unknown);
     const { 'murmuration-session': session, 'murmuration-result': header = '{}' } = request.headers;
-    if (typeof session !== 'string' || !SESSION.test(session))
-      return refuse(reply, 400, 'The header Murmuration-Session must have 1 to 64 letters and digits.');
+    if (typeof session !== 'string' || !SESSION.test(session)) return refuse(reply, 400, NO_SESSION);
     if (request.headers['transfer-encoding'] !== undefined)
       return refuse(reply, 411, 'The request must have the header Content-Length.');
     const bytes = Number(request.headers['content-length'] ?? 0);

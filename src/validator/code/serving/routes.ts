@@ -3,11 +3,11 @@ import type { Socket } from 'node:net';
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { jsonIfValid } from '../../../lib/codec/index.ts';
 import { refuse } from '../../json-server.ts';
+import { NO_SESSION, SESSION } from '../messages.ts';
 import { type ServingPod, servingResult } from './serving-pod.ts';
 
 /** For the outputs of one batch. */
 const MAX_RESULT_BYTES = 64 * 1024 * 1024;
-const SESSION = /^[A-Za-z0-9]{1,64}$/;
 
 /** The predictor that a token and an id belong to. */
 export interface ServingCaller {
@@ -45,8 +45,7 @@ export function serveServingPods(
     if (pod === undefined) return refuse(reply, 401, unknown);
     const { body, socket } = request;
     const session = String(request.headers['murmuration-session'] ?? '');
-    if (!SESSION.test(session))
-      return refuse(reply, 400, 'The header Murmuration-Session must have 1 to 64 letters and digits.');
+    if (!SESSION.test(session)) return refuse(reply, 400, NO_SESSION);
     const bytes = Buffer.isBuffer(body) && body.length >= 4 ? body : Buffer.alloc(4);
     const end = 4 + bytes.readUInt32LE();
     const result = jsonIfValid(bytes.toString('utf8', 4, end), servingResult);
