@@ -188,7 +188,7 @@ export class Member {
   get settledWeights(): readonly string[] {
     const { state, promises, isOwn } = this.#record;
     const started = digestsOf(state).filter((digest) => !isOwn || digest !== state.result.digest);
-    return [...started, ...[promises?.lock?.state, this.#masked?.locked].flatMap(digestsOf)];
+    return [...started, ...[promises?.lock?.state, this.#masked?.passedOn].flatMap(digestsOf)];
   }
 
   /** Undefined while this member has its own part of the round to do. */

@@ -72,10 +72,10 @@ export class MaskedRound {
     return this.#memory.rows;
   }
 
-  /** A state that all have prepared. A seat that has lost it may reach only this one, which need not have the lock itself. */
-  get locked(): State | undefined {
+  /** A state that all have prepared, or the chosen start. A seat that lacks its weights may reach only this one, which need not have settled them. */
+  get passedOn(): State | undefined {
     const checked = this.#turn?.checked;
-    return checked?.lockTurn === undefined ? undefined : checked.state;
+    return checked?.lockTurn !== undefined || this.number === 0 ? checked?.state : undefined;
   }
 
   /** Those of the own followers. */
