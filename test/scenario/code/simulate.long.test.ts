@@ -74,14 +74,30 @@ describe('a script', () => {
     expect(await firstWeight('large')).toBeCloseTo(weightAfter(5), 5);
   });
 
+  const owners = (sites: readonly number[]): string[] => [
+    '--owners',
+    '3',
+    ...sites.flatMap((one, owner) => ['--node-config', `${owner}:site=${one}`]),
+  ];
+
   test.each([
-    ['whose largest share is limited', [0, 0, 2], [], (1 / 3) * 1 + (2 / 3) * 4],
-    ['with a secure sum', [0, 1, 2], ['--secure-sum'], undefined],
-  ])('trains between owners %s', async (_, rows, flags, mean) => {
-    const sites = rows.flatMap((one, owner) => ['--node-config', `${owner}:site=${one}`]);
-    const { code, err } = await simulate('owners', '--owners', '3', ...sites, ...flags);
+    [
+      'whose largest share is limited',
+      [0, 0, 2],
+      ['--node-config', '2:mean=1.2', '--rounds', '2'],
+      weightAfter(2, 1 / 3 + (2 / 3) * 1.2),
+    ],
+    ['with a secure sum', [0, 1, 2], ['--secure-sum'], weightAfter(5)],
+  ])('trains between owners %s', async (_, sites, flags, weight) => {
+    const { code, err } = await simulate('owners', ...owners(sites), ...flags);
     expect(code, err).toBe(0);
-    expect(await firstWeight('owners')).toBeCloseTo(weightAfter(5, mean), 3);
+    expect(await firstWeight('owners')).toBeCloseTo(weight, 3);
+  });
+
+  test('names an owner with most rows whose change is shortened, since it harms both others', async () => {
+    expect((await simulate('apart', ...owners([0, 0, 2]))).out).toMatch(
+      /The change of \S+ was shortened in \d of 5 rounds/,
+    );
   });
 
   test('stops at a breakpoint, one site at a time, and goes on', async () => {

@@ -9,7 +9,7 @@ import murmuration
 settings = murmuration.settings()
 site = int(settings.node_config.get("site", settings.index))
 does = settings.config.get("does")
-rows, mean = (100, 300, 600)[site], (1.0, 2.0, 4.0)[site]
+rows, mean = (100, 300, 600)[site], float(settings.node_config.get("mean", (1.0, 2.0, 4.0)[site]))
 
 
 def train(weights: murmuration.Weights, round: int) -> murmuration.Trained:

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { requiredAfter } from '../../../../../src/api/index.ts';
 import { elementsOf, loadOnnxRuntime } from '../../../../../src/ml/graph/index.ts';
-import { budgetOf } from '../../../../../src/ml/learning/privacy/budget.ts';
+import { noiseOf } from '../../../../../src/ml/learning/privacy/budget.ts';
 import { createEngine, type Engine, type EngineOptions } from '../../../../../src/ml/learning/thread/engine.ts';
 import { AdamW } from '../../../../../src/ml/learning/thread/lora/adamw.ts';
 import { LoraModel } from '../../../../../src/ml/learning/thread/lora/lora-model.ts';
@@ -154,12 +154,13 @@ describe('LoRA with learning.privacy', () => {
       expect(Math.hypot(...gradient.map((x, at) => x - without.added[row]!.gradient[at]!))).toBeLessThan(1e-9);
   });
 
-  it('adds the noise of the accountant, and divides by the number of rows', async () => {
-    const { gradient, added } = await firstStep('llama', [LONG, LONG]);
-    const noise = gradient.map((x, at) => 2 * (x - added[0]!.gradient[at]!));
-    const deviation = Math.hypot(...noise) / Math.sqrt(noise.length) / CLIP;
-    const { noiseMultiplier } = budgetOf(loraSpec(changes).learning.privacy!);
-    expect(Math.abs(deviation / noiseMultiplier - 1)).toBeLessThan(0.2);
+  it('adds the noise of the accountant, and divides by a noisy count', async () => {
+    const { gradient } = await firstStep('llama', [LONG, LONG]);
+    const { noiseMultiplier, countNoise } = noiseOf(loraSpec(changes).learning.privacy!);
+    const divisor = (noiseMultiplier * CLIP * Math.sqrt(gradient.length)) / Math.hypot(...gradient);
+    // The first divisor is the count plus its deviation, and at least twice that.
+    expect(divisor / countNoise).toBeGreaterThan(1.6);
+    expect(divisor / countNoise).toBeLessThan(8);
   });
 
   it.each(['llama', 'bert'])('takes neither learning rates nor memory of %s from private rows', async (name) => {
