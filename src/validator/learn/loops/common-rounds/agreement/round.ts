@@ -121,9 +121,13 @@ export class Round {
     if (this.#locks.has(lock.turn)) return;
     this.#locks.set(lock.turn, undefined);
     this.spawn(async (signal) => {
-      for (const digest of digestsOf(lock.state)) await obtain(digest, source, this.#options, signal);
+      await this.#obtainWeights(lock, source, signal);
       this.#locks.set(lock.turn, lock);
     });
+  }
+
+  async #obtainWeights({ state }: Proof, source: string, signal: AbortSignal): Promise<void> {
+    for (const digest of digestsOf(state)) await obtain(digest, source, this.#options, signal);
   }
 
   #latestLockBefore(turn: number): Proof | undefined {
@@ -193,7 +197,7 @@ export class Round {
     const { notary, group } = this.#options;
     if (lock !== undefined) {
       // Honest voters have computed it, since a quorum has prepared it.
-      for (const digest of digestsOf(lock.state)) await obtain(digest, author, this.#options, signal);
+      await this.#obtainWeights(lock, author, signal);
       return lock.state;
     }
     const named = group.voters

@@ -17,6 +17,9 @@ export interface Change extends Weighed {
   readonly length: number;
 }
 
+/** The mean share of the other members, beside one with this share. */
+const shareOfAnother = (share: number, { length }: readonly Change[]): number => (1 - share) / (length - 1);
+
 /**
  * The factor of each change in the shortened result: 1 for those that are not far.
  * @param doubtsRows whether a share above that of an average other member counts as length, since false rows do what a longer change does.
@@ -26,7 +29,7 @@ export function shorteningOf(changes: readonly Change[], doubtsRows: boolean): r
   const lengthOf = ({ length }: Change): number => length;
   const usual = Math.max(doubtsRows ? 0 : medianOf(changes, lengthOf), medianOf(asEquals(changes), lengthOf));
   return changes.map(({ length, share }) => {
-    const usualShare = (1 - share) / (changes.length - 1);
+    const usualShare = shareOfAnother(share, changes);
     const reach = doubtsRows ? length * Math.max(1, share / usualShare) : length;
     if (changes.length < MIN_FOR_MAJORITY || reach <= FAR * usual) return 1;
     // It then counts like an average one of the others, at most.
@@ -37,7 +40,7 @@ export function shorteningOf(changes: readonly Change[], doubtsRows: boolean): r
 /** The share that far members lose goes to all, or false rows would still slow the others down. @param scales see {@link shorteningOf} */
 export function refilled(changes: readonly Change[], scales: readonly number[]): readonly number[] {
   const keptOf = ({ share }: Change, at: number): number =>
-    scales[at] === 1 ? share : Math.min(share, (1 - share) / (changes.length - 1));
+    scales[at] === 1 ? share : Math.min(share, shareOfAnother(share, changes));
   const kept = changes.every((one, at) => keptOf(one, at) === one.share) ? 1 : sum(changes.map(keptOf));
   return scales.map((scale) => scale / kept);
 }

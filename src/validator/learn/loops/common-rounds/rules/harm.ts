@@ -18,7 +18,7 @@ const SLACK = 20;
 const LAST_SLACK = 2;
 /** An owner counts fully up to this debt, and not at all from twice of it. */
 const TOLERATED = 100;
-/** That of two thirds among three owners. */
+/** See leverOf. Among three owners, one with the share 2/3 counts four times as much as each other one. */
 const MAX_LEVER = 4;
 const MAX_DEBT = 10 * TOLERATED;
 

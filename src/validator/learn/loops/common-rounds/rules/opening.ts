@@ -20,6 +20,9 @@ export interface Start {
  * for come last, and bring nothing else with them. Of several starts with one age, it is the one that most have. In a tie, one that has gone
  * back wins: one of two owners is enough to undo a run that its gate has held back. First weights that differ are not averaged, since that
  * would shrink them.
+ *
+ * For example, two honest owners start at the ages 15 and 10, and a liar claims 14. Two of them claim at least 14, so that is the least age to
+ * take. If the start of 15 comes with its decision, it wins. If it does not, the liar's weights are taken, but not its word that the run is over.
  */
 export function openingState(all: readonly Start[], rules: RunRules): State | undefined {
   const { distrusted } = rules;
