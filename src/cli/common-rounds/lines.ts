@@ -32,7 +32,7 @@ export function reviewRows(spec: ModelSpec, owners: number): Readonly<Record<str
     return {
       rounds: 'common, with a secure sum: all owners get the same model. Each needs release 0.6.0 or later',
       share: byRows ? 'by the rows that each owner claims, without a limit' : `${percent(1 / owners)} for each owner`,
-      'others see': `only sums over all owners: of ${new Intl.ListFormat('en').format(sums)}. Of you alone: your votes, when you train or get new rows, whether you have rows and a loss, and whether a result has doubled that`,
+      'others see': `only sums over all owners: of ${new Intl.ListFormat('en').format(sums)}. Of you alone: your votes, when you train or get new rows, and whether you have rows and a loss`,
     };
   }
   const losses = `your losses on ${privacy === undefined ? 'your' : 'the public'} validation rows${calibrates ? ', with the temperature that suits them' : ''}`;

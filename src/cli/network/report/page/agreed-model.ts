@@ -160,7 +160,7 @@ const SUM_TEXT =
 
 function seenText(spec: ModelSpec): string {
   if (hasSecureSum(spec))
-    return `Only sums over all sites: of the trained weights, ${weighsByRows(spec) ? 'the numbers of rows, ' : ''}and the measured figures. Of one site, they see its votes, when it trains or gets new rows, whether it has rows and a loss, and whether a result has doubled that.`;
+    return `Only sums over all sites: of the trained weights, ${weighsByRows(spec) ? 'the numbers of rows, ' : ''}and the measured figures. Of one site, they see its votes, when it trains or gets new rows, and whether it has rows and a loss.`;
   const rows = hasOwnProbe(spec.data) ? 'its own' : 'the shared';
   const losses = hasCommonRounds(spec) ? [`its losses on ${rows} validation rows`] : [];
   const figures = spec.code

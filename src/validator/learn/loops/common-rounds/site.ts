@@ -105,13 +105,13 @@ export class Site {
     );
   }
 
-  /** With masks: whether the last result does harm on the own rows. */
+  /** With masks: whether the last result does harm on the own rows. It measures the same in either case, or its time would tell. */
   async isHarmed({ result, summed }: State): Promise<boolean> {
     if (summed?.before === undefined) return false;
     const loss = await this.#lossOf(result, true);
     const untrained = (await this.#options.learner.untrainedLoss?.()) ?? Number.NaN;
-    if (!isHarmful(loss, [untrained])) return false;
-    return isHarmful(loss, [untrained, await this.#lossOf({ ...result, digest: summed.before.digest }, true)]);
+    const before = await this.#lossOf({ ...result, digest: summed.before.digest }, true);
+    return isHarmful(loss, [untrained]) && isHarmful(loss, [untrained, before]);
   }
 
   /** With masks: what the own test rows add up to, for these weights and for the copy of `learning.baseline`. */

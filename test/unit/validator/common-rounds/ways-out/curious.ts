@@ -98,6 +98,11 @@ export async function askForItems(connection: Connection, wanted: Wanted & { rea
     sketch: { kind: 'sketch' },
     part: { kind: 'part', of: 1, slice: 0 },
     total: { kind: 'total', of: 1, slice: 0 },
+    harm: { kind: 'harm' },
+    seal: { kind: 'seal' },
+    seals: { kind: 'seals' },
+    ballot: { kind: 'ballot' },
+    ballots: { kind: 'ballots' },
   };
   const sizes: Record<string, number> = {};
   for (const item of Object.values(items))

@@ -131,7 +131,8 @@ describe.each([
       const part = victims[0]!.trained[0]!.length;
       for (const owner of [b, c]) {
         const sizes = await askForItems(await connectionTo(owner), wanted);
-        expect(sizes).toEqual({ slice: 0, sum: 0, coin: 0, sketch: 0, part, total: 0 });
+        const ofVote = { harm: 0, seal: 32, seals: 0, ballot: 384, ballots: 0 };
+        expect(sizes).toEqual({ slice: 0, sum: 0, coin: 0, sketch: 0, part, total: 0, ...ofVote });
       }
       await askOthers();
     }),

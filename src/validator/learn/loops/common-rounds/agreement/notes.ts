@@ -96,7 +96,7 @@ const noteSchema = z.discriminatedUnion('kind', [
     origin: originSchema.exactOptional(),
     after: digest.exactOptional(),
     ...told,
-    ...{ trains: flag, hasRows: flag, measures: flag, calibrates: flag, isHarmed: flag },
+    ...{ trains: flag, hasRows: flag, measures: flag, calibrates: flag },
     tests: z.array(z.enum(TOTAL_NAMES)).max(TOTAL_NAMES.length).exactOptional(),
   }),
   /** These four are explained in voting.ts. */

@@ -34,6 +34,8 @@ const itemSchema = z.discriminatedUnion('kind', [
   /** These two are for masks. See masked/sums.ts. */
   z.object({ kind: z.literal('part'), of: amount, slice: amount }),
   z.object({ kind: z.literal('total'), of: amount, slice: amount }),
+  /** See masked/harm-vote.ts. */
+  z.object({ kind: z.literal(['harm', 'seal', 'seals', 'ballot', 'ballots']) }),
 ]);
 export type Item = z.output<typeof itemSchema>;
 

@@ -27,13 +27,15 @@ export const powerOfTwo = (exponent: number): number =>
   exponent < 0 ? 1 / powerOfTwo(-exponent) : Number(1n << BigInt(exponent));
 
 /** Finite numbers as a wide vector. They are rounded up, so that a bound stays one. */
-export function encodeWide(numbers: readonly number[]): Int32Array {
-  const words = new Int32Array(WIDE_WORDS * numbers.length);
-  for (const [index, number] of numbers.entries()) {
-    const fixed = BigInt(Math.ceil(number * powerOfTwo(FRACTION_BITS)));
+export const encodeWide = (numbers: readonly number[]): Int32Array =>
+  wideOf(numbers.map((number) => BigInt(Math.ceil(number * powerOfTwo(FRACTION_BITS)))));
+
+/** Integers as a wide vector. */
+export function wideOf(integers: readonly bigint[]): Int32Array {
+  const words = new Int32Array(WIDE_WORDS * integers.length);
+  for (const [index, integer] of integers.entries())
     for (let at = 0; at < WIDE_WORDS; at++)
-      words[index * WIDE_WORDS + at] = Number(BigInt.asIntN(32, fixed >> BigInt(32 * at)));
-  }
+      words[index * WIDE_WORDS + at] = Number(BigInt.asIntN(32, integer >> BigInt(32 * at)));
   return words;
 }
 

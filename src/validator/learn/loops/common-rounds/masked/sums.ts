@@ -17,7 +17,7 @@ import { type Mask, type Masks, type Partner, TurnError } from './masks.ts';
 import { bytesOf, type Ring, WIDE_BYTES, wordsOf } from './rings.ts';
 
 /** A turn has a small sum, and then a large one. */
-const MAX_SUMS = 2;
+export const MAX_SUMS = 2;
 /** The parts of one slice have at most this size together, so that a collector on a slow link gets them in time. */
 const STRIPE_BYTES = 2 * ROUND_PART_BYTES;
 /** Smaller slices would only cost messages. */
@@ -49,6 +49,19 @@ export interface SumsOptions extends Pick<World, 'sleep' | 'monotonic'> {
   readonly absentMs: number;
   /** Ends with the turn. */
   readonly signal: AbortSignal;
+}
+
+/** A broken connection need not cost the turn, since the answer is the same each time. @throws TurnError, or the signal's reason */
+export async function askFor(options: SumsOptions, peer: string, item: Item, bytes: number): Promise<Uint8Array> {
+  const { askCollector, round, view, partners, absentMs, sleep, monotonic, signal } = options;
+  for (let attempt = 0, began = monotonic(); monotonic() - began < absentMs; attempt++) {
+    const answer = await askCollector(peer, { round, offers: view, item }, signal).catch(() => undefined);
+    signal.throwIfAborted();
+    if (answer?.length === bytes) return answer;
+    await sleep(backoffMs(attempt, FIRST_RETRY_MS, MAX_RETRY_MS), signal);
+  }
+  const what = 'of' in item ? `its ${item.kind} of a sum` : 'its part of the vote on harm';
+  throw new TurnError(`${partners.find(({ author }) => author === peer)?.name} has not sent ${what}.`);
 }
 
 /** The sums of one turn. */
@@ -158,17 +171,8 @@ class Sum {
     return words;
   }
 
-  /** A broken connection need not cost the turn, since the answer is the same each time. */
-  async #ask(peer: string, kind: 'part' | 'total', slice: number): Promise<Uint8Array> {
-    const { askCollector, round, view, partners, absentMs, sleep, monotonic, signal } = this.#options;
-    const item: Item = { kind, of: this.#of, slice };
-    for (let attempt = 0, began = monotonic(); monotonic() - began < absentMs; attempt++) {
-      const answer = await askCollector(peer, { round, offers: view, item }, signal).catch(() => undefined);
-      signal.throwIfAborted();
-      if (answer?.length === this.#bytesOf(slice)) return answer;
-      await sleep(backoffMs(attempt, FIRST_RETRY_MS, MAX_RETRY_MS), signal);
-    }
-    throw new TurnError(`${partners.find(({ author }) => author === peer)?.name} has not sent its ${kind} of a sum.`);
+  #ask(peer: string, kind: 'part' | 'total', slice: number): Promise<Uint8Array> {
+    return askFor(this.#options, peer, { kind, of: this.#of, slice }, this.#bytesOf(slice));
   }
 
   #collectorOf(slice: number): string | undefined {

@@ -9,6 +9,7 @@ import { serverStep } from '../weights/server-step.ts';
 import type { WeightStore } from '../weights/store.ts';
 import { type Shapes, scaleLastLayer } from '../weights/tensors.ts';
 import { type Change, scaleOf } from './change.ts';
+import type { HarmVote } from './harm-vote.ts';
 import { TurnError } from './masks.ts';
 import { decodeWide, encodeWide, NARROW, numberOf, WIDE } from './rings.ts';
 import type { Sums } from './sums.ts';
@@ -29,6 +30,7 @@ export interface Work extends Contribution {
 export interface TurnSumsOptions {
   readonly self: string;
   readonly sums: Sums;
+  readonly vote: HarmVote;
   readonly work: Work;
   readonly store: WeightStore;
   readonly shapes: Shapes;
@@ -45,6 +47,10 @@ export class TurnSums implements SumsOfTurn<Seat> {
 
   constructor(options: TurnSumsOptions) {
     this.#options = options;
+  }
+
+  harmed(): Promise<number> {
+    return this.#options.vote.count();
   }
 
   async figures(summing: Summing<Seat>): ReturnType<SumsOfTurn<Seat>['figures']> {

@@ -18,9 +18,10 @@ import { distanceOf } from '../weights/arithmetic.ts';
 import { obtain } from '../weights/downloads.ts';
 import { Change } from './change.ts';
 import { Dither, gridsOf } from './dither.ts';
+import { HarmVote } from './harm-vote.ts';
 import { TurnError, TurnKey } from './masks.ts';
 import { Sums, type SumsOptions } from './sums.ts';
-import { TurnSums, type Work } from './turn-sums.ts';
+import { TurnSums, type TurnSumsOptions, type Work } from './turn-sums.ts';
 
 export interface TurnOptions
   extends Omit<RoundOptions, 'coin' | 'overdueMs' | 'onCollectorsFailed' | 'awaits'>,
@@ -32,6 +33,8 @@ export interface TurnOptions
 }
 
 type Masked = Signed<'masked'> & { readonly name: string };
+/** What the seats do under the masks of one view. */
+type Exchanges = Pick<TurnSumsOptions, 'sums' | 'vote'>;
 
 /**
  * One attempt at the result of a round. Each seat signs one note with a new key, and the notes of all are the *view*.
@@ -48,7 +51,7 @@ export class Turn {
   readonly #ended = new AbortController();
   readonly #key = new TurnKey();
   readonly #notes = new Map<string, Masked>();
-  readonly #sums = Promise.withResolvers<Sums>();
+  readonly #exchanges = Promise.withResolvers<Exchanges>();
   #own: { readonly work: Work; readonly note: Note<'masked'> } | undefined;
   #stage: 'training' | 'bounding' | 'gathering' | 'summing' = 'training';
 
@@ -132,11 +135,12 @@ export class Turn {
     return true;
   }
 
-  /** See Sums.answer. Undefined too once the turn has ended. */
+  /** See Sums.answer and HarmVote.answer. Undefined too once the turn has ended. */
   async answer(peer: string, wanted: Wanted, signal: AbortSignal): Promise<Uint8Array | undefined> {
     const end = AbortSignal.any([signal, this.#ended.signal]);
     try {
-      return await (await untilAborted(this.#sums.promise, end)).answer(peer, wanted, end);
+      const { sums, vote } = await untilAborted(this.#exchanges.promise, end);
+      return await ('of' in wanted.item ? sums : vote).answer(peer, wanted, end);
     } catch (error) {
       if (end.aborted || error instanceof TurnError) return undefined;
       throw error;
@@ -149,7 +153,7 @@ export class Turn {
     return this.#spawned.close();
   }
 
-  #noteOf({ rows, losses, isHarmed, totals }: Work, trains: boolean, told: Told): Note<'masked'> {
+  #noteOf({ rows, losses, totals }: Work, trains: boolean, told: Told): Note<'masked'> {
     const { last, start } = this.#options;
     const { after } = this.offers;
     const head = { kind: 'masked', round: last?.round ?? 0, turn: this.number, unreached: 0 } as const;
@@ -162,7 +166,6 @@ export class Turn {
       ...(rows ? { hasRows: true } : {}),
       ...(losses && isMeasured(losses) && { measures: true }),
       ...(losses?.scale !== undefined && { calibrates: true }),
-      ...(isHarmed && { isHarmed }),
       ...(totals && { tests: namesIn(totals) }),
     };
   }
@@ -177,7 +180,7 @@ export class Turn {
       this.checked = { state: lock.state, lockTurn: lock.turn };
       return;
     }
-    const sums = new TurnSums({ ...this.#options, work, sums: this.#sumsOf(seats) });
+    const sums = new TurnSums({ ...this.#options, work, ...this.#exchangesOf(seats, work) });
     const state = last
       ? { ...withSpent(await nextMaskedState(last, seats, rules, sums), seats), after: idOf(last) }
       : await this.#open(seats, sums, signal);
@@ -186,21 +189,22 @@ export class Turn {
     this.checked = { state };
   }
 
-  #sumsOf(seats: readonly Masked[]): Sums {
+  #exchangesOf(seats: readonly Masked[], { isHarmed }: Work): Exchanges {
     const { group, self, last } = this.#options;
     const hash = createHash('sha256').update(`murmuration secure sum 1\n${group.id}\n`);
     for (const { envelope } of seats) hash.update(createHash('sha256').update(envelope.body).digest());
     const view = hash.digest();
     const partners = seats.filter(({ author }) => author !== self);
     const fewest = Math.min(...seats.map(({ unreached }) => unreached));
-    const sums = new Sums({
+    const options: SumsOptions = {
       ...{ ...this.#options, partners, round: last?.round ?? 0, view: view.toString('hex') },
       collectors: seats.flatMap(({ author, unreached }) => (unreached === fewest ? author : [])),
       masks: this.#key.masksFor(view, self, partners),
       signal: this.#ended.signal,
-    });
-    this.#sums.resolve(sums);
-    return sums;
+    };
+    const exchanges = { sums: new Sums(options), vote: new HarmVote({ ...options, seats, isHarmed: !!isHarmed }) };
+    this.#exchanges.resolve(exchanges);
+    return exchanges;
   }
 
   async #open(seats: readonly Masked[], sums: TurnSums, signal: AbortSignal): Promise<State> {

@@ -31,7 +31,6 @@ export interface Declared {
   readonly hasRows?: true;
   readonly measures?: true;
   readonly calibrates?: true;
-  readonly isHarmed?: true;
   /** Present once the run has ended. */
   readonly tests?: readonly TotalName[];
   readonly rowsAge?: number;
@@ -50,6 +49,8 @@ export interface Summing<Seat extends Declared> {
 
 /** The sums of one turn. `average` follows `figures`, and otherwise only one of them is taken. */
 export interface SumsOfTurn<Seat extends Declared> {
+  /** How many owners the last result harms. It comes before the sums. */
+  harmed(): Promise<number>;
   /** `weight` is the sum of the rows, or the number of owners. The losses are means by that weight. */
   figures(summing: Summing<Seat>): Promise<{ readonly weight: number; readonly losses?: Losses }>;
   /** The average of the changes, or what the server optimizer makes of it. */
@@ -85,13 +86,11 @@ export async function nextMaskedState<Seat extends Declared>(
     return { ...state, summed: { ...last.summed, totals: names.length === 0 ? {} : await sums.totals(names) } };
   }
   const owners = [...Map.groupBy(seats, ({ name }) => name)];
-  const ownersWith = (flag: 'trains' | 'isHarmed'): string[] =>
-    owners.flatMap(([name, own]) => (own.some((seat) => seat[flag]) ? name : []));
-  if (before !== undefined && 2 * ownersWith('isHarmed').length > owners.length) return undone(state, before, summed);
+  if (before !== undefined && 2 * (await sums.harmed()) > owners.length) return undone(state, before, summed);
 
   const passed = { ...state, summed: before === undefined ? summed : { ...summed, harmfulInRow: 0 } };
   if (isRecalling(last)) return afterRecall(passed, await figuresOfAll(seats, sums), rules);
-  const trainers = ownersWith('trains');
+  const trainers = owners.flatMap(([name, own]) => (own.some(({ trains }) => trains) ? name : []));
   if (trainers.length === 0 || isClosing(last, rules)) {
     const figures = await figuresOfAll(seats, sums);
     // Undone rounds have an age, but their weights are still the first.

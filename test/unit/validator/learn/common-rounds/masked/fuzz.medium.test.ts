@@ -60,9 +60,9 @@ const state = some(
 const lock = some({ state, turn: amount, votes: fc.constant([]) }, ['state', 'turn', 'votes']);
 const tests = fc.array(fc.constantFrom(...TOTAL_NAMES), { maxLength: 7 });
 const key = fc.oneof(fc.uint8Array({ maxLength: 33 }), fc.uint8Array({ minLength: 32, maxLength: 32 }));
-const flags = { trains: flag, hasRows: flag, measures: flag, isHarmed: flag };
+const flags = { trains: flag, hasRows: flag, measures: flag };
 const masked = fc.oneof(
-  { arbitrary: some({ unreached: fc.constantFrom(0, 0, 0, 1e15), rowsAge: amount, isHarmed: flag }), weight: 12 },
+  { arbitrary: some({ unreached: fc.constantFrom(0, 0, 0, 1e15), rowsAge: amount }), weight: 12 },
   some({ ...flags, key, tests }),
   some({ lock, start: state, after: digest }),
 );

@@ -97,7 +97,7 @@ const otherWeights = noting((note, { pick }, to) => {
 });
 
 const otherFlags = noting((note, { pick }, to) => {
-  const flag = pick(['trains', 'hasRows', 'hasRows', 'measures', 'isHarmed'] as const, note.round, note.turn, to);
+  const flag = pick(['trains', 'hasRows', 'hasRows', 'measures'] as const, note.round, note.turn, to);
   const { [flag]: isSet, ...rest } = note;
   return { ...rest, ...(!isSet && { [flag]: true }), unreached: 0 };
 });
