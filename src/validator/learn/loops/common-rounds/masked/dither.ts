@@ -17,9 +17,9 @@ export interface Grid {
 export interface Survey {
   /** The bitwise or of all, as float32. */
   readonly bits: number;
-  /** For each narrow type, how many have its last bit. */
-  readonly users: readonly number[];
-  readonly areWhole: boolean;
+  /** For each narrow type and each exponent, how many have the last bit of that type. */
+  readonly users: readonly (readonly number[])[];
+  readonly areQuarters: boolean;
 }
 
 const FLOAT32: Grid = { share: 2 ** -23, least: 0 };
@@ -30,30 +30,47 @@ const NARROW_TYPES = [
   { share: 2 ** -10, least: 2 ** -24, last: FLOAT16_BIT },
 ] as const;
 /** Fewer numbers may fit a narrow type by chance. */
-const MIN_USERS = 16;
+const MIN_ROUNDED = 16;
+/** Exact figures, such as medians or shares of 256 rows, have no finer step. */
+const FINEST_EXACT_STEP = 2 ** -10;
+const [EXPONENTS, EXPONENT_OF_ONE] = [256, 127];
 
-export const NOTHING_SURVEYED: Survey = { bits: 0, users: [0, 0], areWhole: true };
+export const NOTHING_SURVEYED: Survey = { bits: 0, users: [], areQuarters: true };
 
-export function surveyed({ bits: before, users, areWhole }: Survey, numbers: Float32Array): Survey {
+export function surveyed({ bits: before, users, areQuarters }: Survey, numbers: Float32Array): Survey {
   const words = wordsOf(bytesOf(numbers));
-  let [bits, ofBfloat16 = 0, ofFloat16 = 0] = [before, ...users];
+  const countsOf = (type: number): number[] => users[type]?.slice() ?? new Array<number>(EXPONENTS).fill(0);
+  const [ofBfloat16, ofFloat16] = [countsOf(0), countsOf(1)];
+  let bits = before;
   // One number of float32 settles the matter.
   for (let at = 0; at < words.length && endsAt(bits, FLOAT16_BIT); at++) {
     const word = words[at] as number;
+    const exponent = (word >> 23) & 0xff;
     bits |= word;
-    ofBfloat16 += (word >> BFLOAT16_BIT) & 1;
-    ofFloat16 += (word >> FLOAT16_BIT) & 1;
+    ofBfloat16[exponent] = (ofBfloat16[exponent] as number) + ((word >> BFLOAT16_BIT) & 1);
+    ofFloat16[exponent] = (ofFloat16[exponent] as number) + ((word >> FLOAT16_BIT) & 1);
   }
-  return { bits, users: [ofBfloat16, ofFloat16], areWhole: areWhole && numbers.every(Number.isInteger) };
+  const isQuarter = (number: number): boolean => Number.isInteger(4 * number);
+  return { bits, users: [ofBfloat16, ofFloat16], areQuarters: areQuarters && numbers.every(isQuarter) };
 }
 
 const endsAt = (bits: number, last: number): boolean => (bits & ((1 << last) - 1)) === 0;
 
-/** Code sends all tensors as float32, so their bits must tell the type. Whole numbers may be counts, which have to stay exact. */
+/** Exact figures have one step at all sizes, so they use the last bit of a type only between two powers of two. Those do not count. */
+function roundedIn(users: readonly number[] = [], share: number): number {
+  const lowest = users.findIndex((count) => count > 0);
+  return sum(users.slice(share * 2 ** (lowest - EXPONENT_OF_ONE) >= FINEST_EXACT_STEP ? lowest + 1 : 0));
+}
+
+/**
+ * The bits must tell the type, since much code widens its tensors to float32 itself. Figures that fit a narrow type without having been
+ * rounded to it, such as counts and medians, have to stay exact.
+ */
 export function gridsOf(surveys: readonly Survey[]): Grid[] {
-  const fits = ({ bits, areWhole }: Survey, last: number): boolean => !areWhole && endsAt(bits, last);
+  const fits = ({ bits, areQuarters }: Survey, last: number): boolean => !areQuarters && endsAt(bits, last);
   const used = NARROW_TYPES.filter(
-    ({ last }, type) => sum(surveys.map((one) => (fits(one, last) ? (one.users[type] ?? 0) : 0))) >= MIN_USERS,
+    ({ last, share }, type) =>
+      sum(surveys.map((one) => (fits(one, last) ? roundedIn(one.users[type], share) : 0))) >= MIN_ROUNDED,
   );
   return surveys.map((one) => used.find(({ last }) => fits(one, last)) ?? FLOAT32);
 }

@@ -7,6 +7,7 @@ import {
   Dither,
   gridsOf,
   NOTHING_SURVEYED,
+  type Survey,
   surveyed,
 } from '../../../../../../src/validator/learn/loops/common-rounds/masked/dither.ts';
 import {
@@ -104,9 +105,30 @@ describe.each<[string, Case]>([
   });
 });
 
-it('takes whole numbers, and a few round ones, for float32', () => {
-  const surveyOf = (length: number, value: number) => surveyed(NOTHING_SURVEYED, new Float32Array(length).fill(value));
-  const [counts, few, narrow] = [surveyOf(100, 201), surveyOf(8, 100.5), surveyOf(100, 100.5)];
-  expect(gridsOf([counts, few]).map(({ share }) => share)).toEqual([2 ** -23, 2 ** -23]);
-  expect(gridsOf([counts, few, narrow]).map(({ share }) => share)).toEqual([2 ** -23, 2 ** -7, 2 ** -7]);
+describe('the type of a tensor', () => {
+  const random = seeded(2);
+  const surveyOf = (length: number, draw: () => number) =>
+    surveyed(NOTHING_SURVEYED, Float32Array.from({ length }, draw));
+  const bitsOf = (...surveys: Survey[]) => gridsOf(surveys).map(({ share }) => 1 - Math.log2(share));
+  const multiples = (step: number, count: number) => surveyOf(500, () => step * Math.floor(count * random()));
+  const roundedTo = (bits: number, size: number) => surveyOf(100, () => rounded(size * normal(random), bits));
+
+  it('is float32 for counts, medians and shares, though they fit a narrow one', () => {
+    const exact = [multiples(1, 256), multiples(1 / 2, 256), multiples(1 / 8, 2048), multiples(1 / 256, 256)];
+    expect(
+      bitsOf(
+        ...exact,
+        surveyOf(100, () => 100.5),
+      ),
+    ).toEqual([24, 24, 24, 24, 24]);
+  });
+
+  it.each([8, 11])('has %i bits for weights of any size that were rounded to them', (bits) => {
+    for (const size of [0.001, 0.1, 1, 10]) expect(bitsOf(roundedTo(bits, size))).toEqual([bits]);
+  });
+
+  it('is narrow for the gains of a narrow model, and not for its medians', () => {
+    const gains = surveyOf(8, () => rounded(1.2 + 0.5 * random(), 8));
+    expect(bitsOf(roundedTo(8, 0.1), gains, multiples(1 / 2, 256), roundedTo(24, 0.1))).toEqual([8, 8, 24, 24]);
+  });
 });
