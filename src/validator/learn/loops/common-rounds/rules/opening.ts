@@ -16,7 +16,7 @@ export interface Start {
 }
 
 /**
- * Takes the most advanced decision of this run, or weights of the age that more members claim than are distrusted. Weights that nothing vouches
+ * Takes the most advanced decision, or weights of the age that more members claim than are distrusted. Weights that nothing vouches
  * for come last, and bring nothing else with them. Of several starts with one age, it is the one that most have. In a tie, one that has gone
  * back wins: one of two owners is enough to undo a run that its gate has held back. First weights that differ are not averaged, since that
  * would shrink them.
@@ -37,12 +37,14 @@ export function openingState(all: readonly Start[], rules: RunRules): State | un
   const ageOf = ({ state }: Start): number => state.result.age;
   const proven = starts.filter((start) => provesWeights(start) && ageOf(start) >= claimed);
   const atClaimed = starts.filter((start) => ageOf(start) === claimed);
-  const vouched = [
-    ...proven.filter(({ decided }) => decided?.isSameRun),
-    ...atClaimed.filter((start) => isShared(start, starts)),
-  ];
-  const best = [vouched, proven, atClaimed].find(({ length }) => length > 0) ?? [];
-  const candidates = starts.filter((start) => best.includes(start) && ageOf(start) === Math.max(...best.map(ageOf)));
+  const shared = atClaimed.filter((start) => isShared(start, atClaimed));
+  const vouched = proven.length + shared.length > 0 ? [...proven, ...shared] : atClaimed;
+  const latest = starts.filter((start) => vouched.includes(start) && ageOf(start) === Math.max(...vouched.map(ageOf)));
+  // Several runs may have reached one age, and those who share weights know which goes on.
+  const present = latest.filter(
+    (start) => shared.includes(start) || (proven.includes(start) && start.decided?.isSameRun),
+  );
+  const candidates = present.length > 0 ? present : latest;
   const alike = mostCommon(candidates, (state) => ({ ...state, result: { ...state.result, digest: '' } }), distrusted);
   const [chosen] = mostCommon(alike, (state) => state, distrusted);
   if (chosen === undefined) return undefined;

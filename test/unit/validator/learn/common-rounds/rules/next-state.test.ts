@@ -190,14 +190,24 @@ describe('the opening', () => {
     expect(openingState([start('a', over, over, false), ...starts.slice(2)], JOINT)?.isOver).toBeUndefined();
   });
 
+  test.each([0, 3, 15, 99])(
+    'does not go back to the weights of a new owner that a liar copies at the age %i',
+    (age) => {
+      const starts = [
+        start('c', counted(age, 7)),
+        start('b', counted(0, 7)),
+        start('a', counted(15), counted(15), false),
+      ];
+      expect(openingState(starts, JOINT)).toEqual({ ...counted(15), round: 1 });
+    },
+  );
+
   test.each([
     [[40, 45], 45, true],
     [[45, 45, 45], 46, true],
     [[40, 45], 45, false],
   ])('goes back with owners of the ages %j, and not to a decision of the age %i', (ages, age, isSameRun) => {
-    const back = ages.map((one, at) =>
-      start('abd'[at]!, { ...counted(one, 7), ...(isSameRun && { hasGoneBack: true }) }),
-    );
+    const back = ages.map((one, at) => start('abd'[at]!, { ...counted(one, 7), hasGoneBack: true }));
     expect(weightOf(openingState([start('c', counted(age), counted(age), isSameRun), ...back], JOINT)!.result)).toBe(7);
   });
 
