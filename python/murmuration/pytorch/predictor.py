@@ -27,7 +27,7 @@ def serve_if_asked(model: Any, predict: Callable[..., Any] | None) -> dict[str, 
 
 def scores_of(model: Any, predict: Any, rows: Validation) -> Weights:
     """The rows are on the device of the model only meanwhile."""
-    first = next(one for one in tensors_of(model).values() if one.is_floating_point())
+    first = _first_floats(model)
 
     def moved(given: Any) -> Any:
         if not isinstance(given, np.ndarray | torch.Tensor):
@@ -38,11 +38,16 @@ def scores_of(model: Any, predict: Any, rows: Validation) -> Weights:
     return rows.result_of(call_with(predict, {name: moved(one) for name, one in rows.inputs.items()}))
 
 
+def _first_floats(model: Any) -> Any:
+    """Inputs get the device and the type of this tensor."""
+    return next(one for one in tensors_of(model).values() if one.is_floating_point())
+
+
 class _Predictor:
     def __init__(self, model: Any, predict: Callable[..., Any]) -> None:
         self._model = model
         self._predict = predict
-        first = next(one for one in tensors_of(model).values() if one.is_floating_point())
+        first = _first_floats(model)
         self._device, self._dtype = first.device, first.dtype
         self.float_bits = 1 - round(math.log2(torch.finfo(first.dtype).eps))
 
