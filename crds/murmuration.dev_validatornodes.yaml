@@ -1443,7 +1443,7 @@ spec:
                     reason:
                       type: string
                       maxLength: 64
-                      description: FalseClaim or ForgedAnswer.
+                      description: FalseClaim, ForgedAnswer, DoubleNote or FalseSum.
                     id:
                       type: string
                       maxLength: 64

@@ -43,6 +43,7 @@ export function commonLoopOf(options: CommonRoundsOptions): CommonLoop {
       onSettled: nothing,
       onFinal: nothing,
       onCollectorsFailed: nothing,
+      onLie: nothing,
       warn: nothing,
     },
     newest: () => certifiedOf(voter.newest?.manifest, run),

@@ -55,7 +55,7 @@ export const NODE_CONDITIONS = {
   OwnDataFit: 'OwnDataFit',
   /** The validator is cordoned or being deleted, and others hold copies of all its chunks. */
   Drained: 'Drained',
-  /** There is no evidence that the validator has voted twice, claimed training falsely, or forged an answer. */
+  /** There is no evidence that the validator has voted twice, lied in a round, claimed training falsely, or forged an answer. */
   Trusted: 'Trusted',
 } as const;
 export type NodeConditionType = (typeof NODE_CONDITIONS)[keyof typeof NODE_CONDITIONS];
@@ -221,6 +221,10 @@ export const REASONS = {
   FalseClaim: 'FalseClaim',
   /** The validator has signed an answer that the certified version does not give. */
   ForgedAnswer: 'ForgedAnswer',
+  /** The validator has signed two different offers or votes for one turn of a common round. */
+  DoubleNote: 'DoubleNote',
+  /** The validator has signed a sum of a common round that does not follow from its terms. */
+  FalseSum: 'FalseSum',
   /** Doppelganger detected: another signer votes with this stake key, perhaps in another cluster. The validator has stopped voting. */
   KeyUsedElsewhere: 'KeyUsedElsewhere',
   /** The stake key has a deposit, and its signer may not know all of its votes. It votes again after `murmur key confirm`. */
@@ -543,3 +547,11 @@ export const statusBase = {
 };
 /** `status.ready`, for the READY column. */
 export const ready = z.string().max(128).optional().describe('"yes", or "no: " and the reason of condition Ready.');
+
+/** The offences that validators check, and that the operator believes once enough of them have. */
+export const ACCUSATION_REASONS = [
+  REASONS.FalseClaim,
+  REASONS.ForgedAnswer,
+  REASONS.DoubleNote,
+  REASONS.FalseSum,
+] as const;

@@ -492,7 +492,7 @@ const nodeStatus = z.object({
     .describe('Evidence that its stake key cast a double vote. Absent if there is none.'),
   conviction: z
     .object({
-      reason: z.string().max(64).describe('FalseClaim or ForgedAnswer.'),
+      reason: z.string().max(64).describe('FalseClaim, ForgedAnswer, DoubleNote or FalseSum.'),
       id: z.string().max(64).describe('`murmur evidence get ID` shows the proof.'),
       publicKey: z.string().max(132).describe('The stake key, in hex.'),
       model: z.string().max(253).describe('Name of the Model.'),

@@ -1,4 +1,5 @@
 import {
+  ACCUSATION_REASONS,
   type FleetConditionType,
   type ModelConditionType,
   type NetworkConditionType,
@@ -112,7 +113,7 @@ const node: Readonly<Record<NodeConditionType, ConditionReasons>> = {
       REASONS.CapacityExceeded,
     ],
   },
-  Trusted: { reasons: [REASONS.DoubleVote, REASONS.FalseClaim, REASONS.ForgedAnswer] },
+  Trusted: { reasons: [REASONS.DoubleVote, ...ACCUSATION_REASONS] },
 };
 
 const fleet: Readonly<Record<FleetConditionType, ConditionReasons>> = {

@@ -1,7 +1,7 @@
 /** Collects evidence from the validators of a namespace. Double votes are verified here, so one honest validator is enough. */
 import { z } from 'zod';
+import { ACCUSATION_REASONS } from '../../api/index.ts';
 import { unlessMalformed } from '../../lib/codec/index.ts';
-import { ACCUSATION_REASONS } from '../../network/audit/index.ts';
 import { count, peerIdText, stakeKeyText, uidText, wireNameText } from '../../network/membership/index.ts';
 import { type Evidence, evidenceId, readEvidence } from '../../network/trust/index.ts';
 import { withSource } from '../errors.ts';

@@ -1,3 +1,4 @@
+import { isLie } from '../../network/audit/index.ts';
 import { CommandError, reasonOf } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import type { ClaimFiles } from './claim-files.ts';
@@ -14,6 +15,10 @@ export async function computeAgain(
   options: ClaimFiles & VersionSource,
   io: ClientIo,
 ): Promise<Verdict> {
+  if ('seat' in accusation)
+    return isLie(accusation)
+      ? { finding: 'proven', why: 'what it has signed contradicts itself' }
+      : { finding: 'refuted', why: 'an honest validator may sign this' };
   try {
     if (accusation.reason === 'FalseClaim')
       return await (await import('./verify-claim.ts')).verifyClaim(accusation, options, io);

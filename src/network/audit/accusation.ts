@@ -1,9 +1,10 @@
 import { z } from 'zod';
-import { SplitRecord } from '../../api/index.ts';
+import { type ACCUSATION_REASONS, SplitRecord } from '../../api/index.ts';
 import { bytesUpTo, decodeChecked, encode } from '../../lib/codec/index.ts';
 import { count, nameText } from '../membership/index.ts';
 import { type Opening, openingSchema, verifyOpening } from './commitment.ts';
 import { bodyDigest, type SignedReceipt, signedReceiptSchema, verifyReceipt } from './receipt.ts';
+import { doubleNoteSchema, falseSumSchema, isSignedBySeat, type RoundLie, stakeKeyOf } from './round-lies.ts';
 
 /** Room for the state of five million weights with Adam. */
 export const MAX_ACCUSATION_BYTES = 64 * 1024 * 1024;
@@ -12,7 +13,6 @@ export const MAX_ACCUSED_INPUT_BYTES = 4 * 1024 * 1024;
 /** What an accusation may have besides a state or an input. Most of it is for the spec. */
 export const MAX_ACCUSATION_OVERHEAD_BYTES = 1024 * 1024;
 
-export const ACCUSATION_REASONS = ['FalseClaim', 'ForgedAnswer'] as const;
 export type AccusationReason = (typeof ACCUSATION_REASONS)[number];
 
 /** A signed claim, and the start state from which the update gives another result. */
@@ -41,8 +41,8 @@ export interface ForgedAnswer {
   readonly input: Uint8Array;
 }
 
-/** Evidence that can be checked only by computing again. */
-export type Accusation = FalseClaim | ForgedAnswer;
+/** Evidence that an identity key has signed. No contract can check it. */
+export type Accusation = FalseClaim | ForgedAnswer | RoundLie;
 
 /** `refuted` costs the sender reputation. What cannot be compared here is `undecided`. */
 export type Finding = 'proven' | 'refuted' | 'undecided';
@@ -82,11 +82,13 @@ const accusationSchema = z.discriminatedUnion('reason', [
     receipt: signedReceiptSchema,
     input: bytesUpTo(MAX_ACCUSED_INPUT_BYTES),
   }),
+  doubleNoteSchema,
+  falseSumSchema,
 ]);
 
 /** The size is not checked: a validator convicts also if its proof is too large to be sent. */
 export function encodeAccusation(accusation: Accusation): Uint8Array {
-  if (accusation.reason === 'ForgedAnswer') return encode(accusation);
+  if (accusation.reason !== 'FalseClaim') return encode(accusation);
   const { name, spec, probeSeed, split, commit } = accusation.model;
   // DAG-CBOR has no `undefined`.
   return encode({ ...accusation, model: JSON.parse(JSON.stringify({ name, spec, probeSeed, split, commit })) });
@@ -100,13 +102,18 @@ export const decodeAccusation = (bytes: Uint8Array): Accusation =>
 export const accusationId = (bytes: Uint8Array): string => bodyDigest(bytes).slice(0, 32);
 
 export function accusedBy(accusation: Accusation): Accused {
+  if ('seat' in accusation) {
+    const { author, network, uid } = accusation.seat;
+    return { peerId: author, stakeKey: stakeKeyOf(accusation), network, model: uid };
+  }
   const { validator, stakeKey, network, model } =
     accusation.reason === 'FalseClaim' ? accusation.opening.signed.commitment : accusation.receipt.receipt;
   return { peerId: validator, stakeKey, network, model };
 }
 
-/** The cheap part of the check: whether the accused has signed the claim, or an answer to this input. */
+/** The cheap part of the check: whether the accused has signed all that it contains. */
 export function isSignedByAccused(accusation: Accusation): boolean {
+  if ('seat' in accusation) return isSignedBySeat(accusation);
   if (accusation.reason === 'FalseClaim') return verifyOpening(accusation.opening);
   const { receipt, input } = accusation;
   return verifyReceipt(receipt, { input });

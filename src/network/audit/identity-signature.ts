@@ -38,12 +38,16 @@ export function signAsIdentity(domain: string, bytes: Uint8Array, { privateKey }
 }
 
 /** Whether the peer has signed these bytes in this domain. It never throws. */
-export function verifyAsIdentity(domain: string, bytes: Uint8Array, signature: Uint8Array, peerId: string): boolean {
+export const verifyAsIdentity = (domain: string, bytes: Uint8Array, signature: Uint8Array, peerId: string): boolean =>
+  isSignatureOf(peerId, signedBytes(domain, bytes), signature);
+
+/** The same for bytes that begin with their domain. */
+export function isSignatureOf(peerId: string, signed: Uint8Array, signature: Uint8Array): boolean {
   try {
     const { publicKey } = peerIdFromString(peerId);
     if (publicKey?.type !== 'Ed25519') return false;
     const key = createPublicKey({ key: publicJwk(publicKey.raw), format: 'jwk' });
-    return verify(null, signedBytes(domain, bytes), key, signature);
+    return verify(null, signed, key, signature);
   } catch {
     return false; // not a peer id
   }

@@ -1,4 +1,4 @@
-import { NODE_CONDITIONS, REASONS, shortCid, type ValidatorNodeStatus } from '../../api/index.ts';
+import { ACCUSATION_REASONS, NODE_CONDITIONS, REASONS, shortCid, type ValidatorNodeStatus } from '../../api/index.ts';
 import { isProof } from '../objects/stake.ts';
 import { type DesiredCondition, falseCondition, trueCondition } from '../reconcile/conditions.ts';
 import type { Conviction } from '../reports/confirmed-convictions.ts';
@@ -20,7 +20,7 @@ export function evidenceOf({ node, evidence }: NodeWorld, publicKey: string | un
     : { ...evidence, versions: [...evidence.versions] };
 }
 
-/** The same for a false claim or a forged answer. It has a field of its own, since older releases take `evidence` for a double vote. */
+/** The same for an accusation. It has a field of its own, since older releases take `evidence` for a double vote. */
 export function convictionOf({ node, conviction }: NodeWorld, publicKey: string | undefined): Conviction | undefined {
   return [node.status?.conviction, conviction].find((one) => one !== undefined && one.publicKey === publicKey);
 }
@@ -58,16 +58,13 @@ function offenceOf(evidence: RecordedEvidence | Conviction) {
       causes: 'the key may also be in use elsewhere, or an old copy of its volume was restored',
     };
   }
+  const reason = ACCUSATION_REASONS.find((one) => one === evidence.reason) ?? REASONS.FalseClaim;
+  const signed = {
+    FalseClaim: `an update of model ${model} that gives another result when it is repeated`,
+    ForgedAnswer: `an answer of model ${model} that the certified version does not give`,
+    DoubleNote: `two different offers or votes for one turn of a round of model ${model}`,
+    FalseSum: `a sum in a round of model ${model} that does not follow from its terms`,
+  };
   const causes = 'it may run a changed image, or somebody else may have its identity key';
-  return evidence.reason === REASONS.FalseClaim
-    ? {
-        reason: REASONS.FalseClaim,
-        what: `It has signed an update of model ${model} that gives another result when it is repeated.`,
-        causes,
-      }
-    : {
-        reason: REASONS.ForgedAnswer,
-        what: `It has signed an answer of model ${model} that the certified version does not give.`,
-        causes,
-      };
+  return { reason, what: `It has signed ${signed[reason]}.`, causes };
 }

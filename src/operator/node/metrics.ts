@@ -59,7 +59,7 @@ export function nodeMetrics(gauges: Gauges) {
   const convicted = gauges.facts(
     {
       name: 'murmuration_validator_convicted_bool',
-      help: 'Present, with the value 1, if the validator is convicted of a FalseClaim or a ForgedAnswer.',
+      help: 'Present, with the value 1, if the validator is convicted of anything but a DoubleVote.',
     },
     OF_NODE,
     ['reason'],

@@ -40,7 +40,9 @@ const WHY: Readonly<Record<Finding, string>> = {
   undecided: 'It cannot be computed again here: the spec, the data or the version differ, or are not loaded yet.',
 };
 
-/** Decides about accusations of false claims and forged answers, and convicts. A validator believes only what it has checked itself. */
+const WHY_OF_ROUND = 'What the seat has signed contradicts itself.';
+
+/** Decides about accusations, and convicts. A validator believes only what it has checked itself. */
 export class Accusations {
   readonly #options: AccusationsOptions;
   readonly #checks = new Map<AccusationReason, Check<Accusation>>();
@@ -119,7 +121,7 @@ export class Accusations {
     if (accusation.reason === 'FalseClaim') accusation = { ...accusation, model: { name, spec, probeSeed } };
     const finding = await check(accusation, signal);
     if (finding === 'proven') await this.add(accusation);
-    return { finding, why: WHY[finding] };
+    return { finding, why: 'seat' in accusation && finding === 'proven' ? WHY_OF_ROUND : WHY[finding] };
   }
 
   #keyOf(member: Member): Pick<Conviction, 'stakeKey' | 'owner'> {

@@ -24,7 +24,7 @@ export function convictionsFor(
 function isShared({ network, model, reason }: Conviction, { joint, models }: Charter): boolean {
   const spec = models.find(({ uid }) => uid === model)?.spec;
   if (network !== joint?.id || spec === undefined) return false;
-  return reason === 'FalseClaim' || spec.data === undefined || !hasOwnProbe(spec.data);
+  return reason !== 'ForgedAnswer' || spec.data === undefined || !hasOwnProbe(spec.data);
 }
 
 /** The part of a conviction that is reported. */

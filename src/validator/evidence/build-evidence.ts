@@ -1,8 +1,10 @@
 import path from 'node:path';
 import {
+  isLie,
   MAX_ACCUSATION_BYTES,
   MAX_ACCUSATION_OVERHEAD_BYTES,
   MAX_ACCUSED_INPUT_BYTES,
+  MAX_ROUND_LIE_BYTES,
 } from '../../network/audit/index.ts';
 import type { ConvictionReport, Report } from '../../network/overlay/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
@@ -50,6 +52,9 @@ export async function buildEvidence(components: EvidenceComponents): Promise<Evi
   );
   const splitOf = (uid: string) => tasks.get(uid)?.learner?.split?.record;
   const accusations = new Accusations({ store: convictions, charter, splitOf, problems, log });
+  for (const reason of ['DoubleNote', 'FalseSum'] as const)
+    accusations.checkWith(reason, async (lie) => (isLie(lie) ? 'proven' : 'refuted'));
+  events.on('lie', (lie) => void accusations.add(lie));
   const exchange = new EvidenceExchange({
     store: state.evidence,
     reputation,
@@ -65,7 +70,13 @@ export async function buildEvidence(components: EvidenceComponents): Promise<Evi
     bytes === 0 ? 0 : Math.min(MAX_ACCUSATION_BYTES, bytes + MAX_ACCUSATION_OVERHEAD_BYTES);
   const stateBytes = (uid: string): number => tasks.get(uid)?.learner?.maxStateBytes ?? 0;
   const maxBytes = ({ reason, model }: ConvictionReport): number =>
-    withOverhead(reason === 'FalseClaim' ? stateBytes(model) : MAX_ACCUSED_INPUT_BYTES);
+    withOverhead(
+      reason === 'FalseClaim'
+        ? stateBytes(model)
+        : reason === 'ForgedAnswer'
+          ? MAX_ACCUSED_INPUT_BYTES
+          : MAX_ROUND_LIE_BYTES,
+    );
   const isValidator = (peer: string): boolean =>
     roster.withServers.isValidator(peer) || topology().ownerOf(peer) !== undefined;
   const inbox = new AccusationInbox({
@@ -98,7 +109,12 @@ export async function buildEvidence(components: EvidenceComponents): Promise<Evi
     return { ...(evidence.length > 0 && { evidence }), ...(announced.length > 0 && { convictions: announced }) };
   };
   const largest = (): number =>
-    withOverhead(Math.max(MAX_ACCUSED_INPUT_BYTES, ...tasks.list().map(({ model }) => stateBytes(model.uid))));
+    withOverhead(
+      Math.max(
+        charter()?.joint ? MAX_ROUND_LIE_BYTES : MAX_ACCUSED_INPUT_BYTES,
+        ...tasks.list().map(({ model }) => stateBytes(model.uid)),
+      ),
+    );
   return {
     accusations,
     reported,

@@ -1,9 +1,10 @@
 import { join } from 'node:path';
 import { z } from 'zod';
+import { ACCUSATION_REASONS } from '../../api/index.ts';
 import { oneAtATime } from '../../lib/base/index.ts';
 import { decodeChecked, encode, MalformedError } from '../../lib/codec/index.ts';
 import { type Disk, namesIn, readIfThere, removeIfThere, replaceFile } from '../../lib/disk/index.ts';
-import { ACCUSATION_REASONS, accusationId, MAX_ACCUSATION_BYTES } from '../../network/audit/index.ts';
+import { accusationId, MAX_ACCUSATION_BYTES } from '../../network/audit/index.ts';
 import type { ConvictionReport } from '../../network/overlay/index.ts';
 
 /** More than a charter has members. */

@@ -33,6 +33,8 @@ export function serveEvidence(http: FastifyInstance, options: EvidenceRoutesOpti
   }));
   http.get<{ Params: { id: string } }>('/v1/evidence/:id', async ({ params, headers }, reply) => {
     const conviction = convictions.list().find(({ id }) => id === params.id);
+    if (conviction?.reason === 'FalseSum')
+      return refuse(reply, 403, 'This evidence has weights of single owners, so only validators get it.');
     if (conviction?.reason === 'ForgedAnswer') {
       // It contains somebody's request, so it is protected like the model.
       const model = charter()?.models.find(({ uid }) => uid === conviction.model);

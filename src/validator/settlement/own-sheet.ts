@@ -36,10 +36,11 @@ export function ownSheet(components: SettlementComponents, options: OwnSheetOpti
   const sheet: Sheet = {
     rows: ledger.rows(0, period).filter((row) => row.period >= (since.get(row.job) ?? Number.POSITIVE_INFINITY)),
     rules: { newest: NEWEST_RULES, inForce: rules },
-    convicted: voters.flatMap((voter) => {
-      const offence =
-        components.accusations.against(voter)?.reason ?? (state.evidence.has(voter.stakeKey) && 'DoubleVote');
-      return offence === false ? [] : [{ key: voter.key, offence }];
+    convicted: voters.flatMap((voter): Sheet['convicted'][number] | [] => {
+      const { reason } = components.accusations.against(voter) ?? {};
+      // The contracts count a lie in a round as a false claim.
+      if (reason !== undefined) return { key: voter.key, offence: reason === 'ForgedAnswer' ? reason : 'FalseClaim' };
+      return state.evidence.has(voter.stakeKey) ? { key: voter.key, offence: 'DoubleVote' } : [];
     }),
     forgers: components.forgeries.convicted(),
     members: chain.keys

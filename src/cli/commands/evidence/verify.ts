@@ -36,6 +36,8 @@ export async function evidenceVerify(flags: EvidenceVerifyFlags, io: Io): Promis
 const SIGNED: Readonly<Record<AccusationReason, string>> = {
   FalseClaim: 'a false claim',
   ForgedAnswer: 'a forged answer',
+  DoubleNote: 'two notes for one turn of a round',
+  FalseSum: 'a false sum',
 };
 
 const sentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;

@@ -1,11 +1,12 @@
 import { z } from 'zod';
+import { ACCUSATION_REASONS } from '../../../api/index.ts';
 import { count, peerIdText, stakeKeyText, uidText } from '../../membership/index.ts';
 
 /** A stake key that the sender has found guilty by checking an accusation itself. */
 export interface ConvictionReport {
   /** Of the accusation: 32 hex digits. */
   readonly id: string;
-  readonly reason: 'FalseClaim' | 'ForgedAnswer';
+  readonly reason: (typeof ACCUSATION_REASONS)[number];
   readonly peerId: string;
   readonly stakeKey: string;
   /** uid of the model. */
@@ -27,7 +28,7 @@ const conviction = z.object({
 });
 
 const isKnown = (one: z.output<typeof conviction>): one is ConvictionReport =>
-  one.reason === 'FalseClaim' || one.reason === 'ForgedAnswer';
+  ACCUSATION_REASONS.some((reason) => reason === one.reason);
 
 /** Reasons of later releases are left out. */
 export const convictionsSchema = z

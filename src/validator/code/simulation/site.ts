@@ -197,6 +197,7 @@ const WITHOUT_FLEET_LIFE = {
   isPaused: () => false,
   isFailing: () => false,
   isConvicted: () => false,
+  onLie: () => undefined,
   onTrained: () => undefined,
   onCollectorsFailed: () => undefined,
 } satisfies Partial<CommonLoopOptions>;

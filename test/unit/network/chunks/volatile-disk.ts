@@ -61,6 +61,15 @@ export class VolatileDisk implements Disk {
     this.openFiles = 0;
   }
 
+  /** A snapshot of what is on the platter. */
+  copy(): VolatileDisk {
+    const copy = new VolatileDisk();
+    for (const folder of this.#folders) copy.#folders.add(folder);
+    for (const [path, { durable }] of this.#durableNames) if (durable !== undefined) copy.rot(path, durable);
+    for (const [path, file] of copy.#names) copy.#durableNames.set(path, file);
+    return copy;
+  }
+
   count(step: Step, under = '/'): number {
     return this.done.filter((one) => one.step === step && one.path.startsWith(under)).length;
   }

@@ -82,6 +82,7 @@ export function buildCommonLoops(components: CommonLoopComponents): (task: Commo
       isSpent: () => gate.isSpent(uid),
       spentSteps: () => (charter()?.joint === undefined ? 0 : gate.spentSteps(uid)),
       isConvicted: (peer) => state.reputation.isConvicted(peer),
+      onLie: (lie) => events.emit('lie', lie),
       onTrained(trained) {
         metrics.updateSeconds.observe({ model: name }, trained.milliseconds / 1000);
         task.onTrained(trained);

@@ -12,9 +12,10 @@ import {
 } from '../../../../api/index.ts';
 import { ModelError, type PartitionSlot } from '../../../../ml/data/index.ts';
 import { sha256OfJson } from '../../../../ml/learning/index.ts';
+import { idOfGroup, nameOfGroup } from '../../../../network/audit/index.ts';
 import type { Member } from '../../../../network/membership/index.ts';
 import { weightOf } from '../../../../network/trust/index.ts';
-import { type Group, idOfGroup } from './agreement/group.ts';
+import type { Group } from './agreement/group.ts';
 import type { Patience } from './agreement/presence.ts';
 import { EDITION } from './protocols.ts';
 import { MIN_FOR_MAJORITY } from './rules/figures.ts';
@@ -23,7 +24,7 @@ import type { RunRules } from './rules/state.ts';
 /** Long enough for a pod to start again. */
 const ABSENT_MS = 120_000;
 
-type Validator = Pick<Member, 'peerId' | 'name' | 'weight' | 'owner'>;
+type Validator = Pick<Member, 'peerId' | 'name' | 'weight' | 'owner'> & Partial<Pick<Member, 'stakeKey'>>;
 
 export interface Fleet {
   /** The name in votes. */
@@ -45,7 +46,8 @@ export interface Subject {
 }
 
 /** In one fleet each validator has one vote, so that a change of stake does not end the group. @throws ModelError */
-export function groupOf({ network, own, seats, agreement = 0 }: Fleet, { uid, run }: Subject, quorum: string): Group {
+export function groupOf(fleet: Fleet, { uid, run }: Subject, quorum: string): Group {
+  const { network, own, seats, agreement = 0 } = fleet;
   const voters = (seats ?? own)
     .map(({ peerId, name, owner, weight }) => ({ peerId, name: owner ?? name, weight: seats ? weight : 1 }))
     .sort((a, b) => (a.peerId < b.peerId ? -1 : 1));
@@ -54,8 +56,13 @@ export function groupOf({ network, own, seats, agreement = 0 }: Fleet, { uid, ru
       `learning.commonRounds is for up to ${MAX_ROUND_VOTERS} validators, but there are ${voters.length}. Choose fewer with learning.validatorSelector.`,
     );
   const votes = ({ peerId }: Validator): boolean => voters.some((voter) => voter.peerId === peerId);
-  const name = { model: sha256OfJson([network, uid]), run, circle: sha256OfJson([EDITION, agreement, quorum, voters]) };
+  const stakeKeyOf = (peer: string): string => seats?.find(({ peerId }) => peerId === peer)?.stakeKey ?? '';
+  const liable = ownersOf(fleet) < MIN_FOR_MAJORITY ? [] : voters;
+  const stakes = liable.map(({ peerId }) => ({ peerId, stakeKey: stakeKeyOf(peerId) }));
+  const facts = { network, uid, run, terms: sha256OfJson([EDITION, agreement, quorum, voters]), stakes };
+  const name = nameOfGroup(facts);
   return {
+    ...(stakes.length > 0 && { facts }),
     ...{ ...name, id: idOfGroup(name), storedId: sha256OfJson([network, run, quorum, voters]), voters, quorum },
     ownSeats: seats === undefined ? [] : own.filter(votes).map(({ peerId }) => peerId),
     followers: own.filter((one) => !votes(one)).map(({ peerId, name }) => ({ peerId, name })),

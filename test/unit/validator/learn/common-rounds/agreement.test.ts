@@ -93,7 +93,14 @@ describe('a voter', () => {
 
 describe('a voter without a record', () => {
   function answered(...answers: readonly Partial<Note<'presence'>>[]): Newcomer {
-    const newcomer = new Newcomer({ group, self: '0', nonce: 'new', absentMs: 1000 });
+    const newcomer = new Newcomer({
+      group,
+      self: '0',
+      nonce: 'new',
+      absentMs: 1000,
+      knowsLocks: false,
+      own: { round: 0 },
+    });
     for (const [at, answer] of answers.entries())
       newcomer.hear({ author: `${at + 1}`, round: 5, answers: ['new'], ...answer } as Signed<'presence'>, 0);
     return newcomer;
@@ -102,14 +109,14 @@ describe('a voter without a record', () => {
   it('votes once all have answered, but in no round that one of them has left', () => {
     expect(answered({}, {}, {}).isSure(5, 0)).toBe(true);
     expect(answered({}, {}, { answers: ['old'] }).isSure(5, 0)).toBe(false);
-    expect(answered({}, {}, { round: 6 }).mayPrepare(5, 9, () => true)).toBe(false);
+    expect(answered({}, {}, { round: 6 }).mayPrepare(5, 9, 0, () => true)).toBe(false);
   });
 
   it('only follows all others in a round that has votes', () => {
     const newcomer = answered({}, { votedIn: 1 }, {});
     expect([newcomer.isSure(5, 0), newcomer.isSure(6, 0)]).toEqual([false, true]);
-    expect([0, 1].map((turn) => newcomer.mayPrepare(5, turn, () => true))).toEqual([false, true]);
-    expect(newcomer.mayPrepare(5, 1, (peer) => peer !== '3')).toBe(false);
+    expect([0, 1].map((turn) => newcomer.mayPrepare(5, turn, 0, () => true))).toEqual([false, true]);
+    expect(newcomer.mayPrepare(5, 1, 0, (peer) => peer !== '3')).toBe(false);
   });
 
   it('stops waiting for a silent voter only if a quorum has answered', () => {

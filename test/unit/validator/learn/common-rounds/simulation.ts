@@ -6,6 +6,7 @@ import { completeSpec, TrainingSpec, WrittenSpec } from '../../../../../src/api/
 import { seeded } from '../../../../../src/lib/base/index.ts';
 import type { Disk } from '../../../../../src/lib/disk/index.ts';
 import type { Snapshot } from '../../../../../src/ml/learning/index.ts';
+import type { RoundLie } from '../../../../../src/network/audit/index.ts';
 import type { Envelope, Keys } from '../../../../../src/validator/learn/loops/common-rounds/agreement/notes.ts';
 import type { Wanted } from '../../../../../src/validator/learn/loops/common-rounds/collectors/collection.ts';
 import {
@@ -23,7 +24,7 @@ const REQUEST_MS = 5_000;
 const DIGEST = '0'.repeat(64);
 
 const signatureOf = (author: string, bytes: Uint8Array): Buffer =>
-  createHash('sha256').update(author).update(bytes).digest();
+  createHash('sha512').update(author).update(bytes).digest();
 
 /** Far quicker than Ed25519. No simulated liar signs for another. */
 export const keysOf = (self: string): Keys => ({
@@ -101,6 +102,7 @@ export class Simulation {
   maxBytesToAll = Number.POSITIVE_INFINITY;
   /** Why members have given up collectors or a turn, and their other warnings. */
   readonly failures: string[] = [];
+  readonly lies: { readonly lie: RoundLie; readonly finder: string }[] = [];
 
   constructor(size: number, { seed = 1, rounds = 4, learning = {}, versions = {} } = {}) {
     const code = { runtime: 'local', rounds, timeoutSeconds: ABSENT_MS / 1000 };
@@ -155,6 +157,7 @@ export class Simulation {
       ...{ onTaken: nothing, onTrained: nothing, onFinal: nothing },
       maxBytesToAll: this.maxBytesToAll,
       onCollectorsFailed: (why) => void this.failures.push(why),
+      onLie: (lie) => void this.lies.push({ lie, finder: node.peerId }),
       warn: (sentence) => void this.failures.push(sentence),
       onSettled: (state) => {
         const { group, turn } = loop.common!.claim!;

@@ -1,7 +1,6 @@
 /** Who takes part in the rounds of a run. Pure. */
-import { encode } from '../../../../../lib/codec/index.ts';
+import type { GroupFacts, GroupName } from '../../../../../network/audit/index.ts';
 import { isQuorum, weightOf } from '../../../../../network/trust/index.ts';
-import { sha256 } from '../rules/state.ts';
 
 export interface Peer {
   readonly peerId: string;
@@ -13,26 +12,16 @@ export interface Voter extends Peer {
   readonly weight: number;
 }
 
-/** Three digests that tell a group from all others. */
-export interface GroupName {
-  /** Of the network and the Model. */
-  readonly model: string;
-  /** Of the spec, the data and the tensors. */
-  readonly run: string;
-  /** Of the voters, their quorum, and the number of their agreement. */
-  readonly circle: string;
-}
-
 /** Stands for the circle of a stored decision that names none. See Group.storedId. */
 export const NO_CIRCLE = '0'.repeat(64);
-
-export const idOfGroup = ({ model, run, circle }: GroupName): string => sha256(encode([model, run, circle]));
 
 export interface Group extends GroupName {
   /** Every signature covers it, so another group begins again with round 0. */
   readonly id: string;
   /** The id under which these voters have signed the decisions that release 0.6.0 has stored. */
   readonly storedId: string;
+  /** Present among three owners or more, where a seat is convicted for a lie. Between two, nobody could tell a restored seat the truth. */
+  readonly facts?: GroupFacts;
   /** Sorted by peer id. */
   readonly voters: readonly Voter[];
   readonly quorum: string;

@@ -8,6 +8,7 @@ import { type Changes, type Contribution, digestsInChanges } from '../rules/part
 import { digestsOf, idOf, latestRowsAge, type RunRules, type State, sha256 } from '../rules/state.ts';
 import { distanceOf } from '../weights/arithmetic.ts';
 import { type DownloadsOptions, download } from '../weights/downloads.ts';
+import { doubleNotesIn } from './double-notes.ts';
 import { type Group, haveQuorum, isFollower, voterOf } from './group.ts';
 import { isAfter, type Letter, Links, placeOf, startIn, type Transport } from './links.ts';
 import { Newcomer } from './newcomer.ts';
@@ -36,7 +37,7 @@ export interface MemberOptions
   extends Transport,
     Patience,
     Pick<DownloadsOptions, 'store' | 'fetchPart'>,
-    Pick<RoundOptions, 'askCollector' | 'onCollectorsFailed'>,
+    Pick<RoundOptions, 'askCollector' | 'onCollectorsFailed' | 'onLie'>,
     Pick<MaskedRoundOptions, 'shapes' | 'warn'>,
     Pick<World, 'sleep' | 'monotonic' | 'now'> {
   readonly group: Group;
@@ -77,6 +78,7 @@ interface OwnPart {
  * Guarantees
  * - It takes a state only with the commits of a quorum, and only once it has all weights that the state names.
  * - A vote, and the weights that it is for, are on the volume before the vote is sent.
+ * - Where that would convict it, it signs no two notes of one kind for a turn, whatever volume it starts with. See newcomer.ts.
  */
 export class Member {
   readonly notary: Notary;
@@ -118,8 +120,10 @@ export class Member {
     this.#presence = new Presence(options, options.monotonic());
     this.#wakeup = new Wakeup(options.rest);
     // With masks, the others would all have to forget a lock too.
-    this.#newcomer =
-      record.isSure || !this.#votes || options.rules.masks ? undefined : new Newcomer({ ...options, self });
+    const knowsLocks = record.isSure || options.rules.masks !== undefined;
+    const asks = this.#votes && (!knowsLocks || group.facts !== undefined);
+    const own = { round: record.decided ? record.state.round : 0, wish: record.promises?.wish ?? 0 };
+    this.#newcomer = asks ? new Newcomer({ ...options, self, knowsLocks, own }) : undefined;
     this.#round = this.#newRound(undefined);
     this.#attempt = { name: this.attempt, since: options.monotonic() };
     this.#links = new Links({
@@ -205,9 +209,7 @@ export class Member {
     const silent = voters.filter(
       (peer) => this.#masked && peer !== keys.self && this.#presence.isSilent(peer, monotonic()),
     );
-    const reasons = this.#votes
-      ? [this.#newcomer?.unheard ?? [], this.#awaitedFollowers(), silent, this.#round.missing]
-      : [];
+    const reasons = this.#votes ? [this.#unheard, this.#awaitedFollowers(), silent, this.#round.missing] : [];
     const peers = (reasons.find((some) => some.length > 0) ?? absent).filter((peer) => peer !== keys.self);
     return { since, peers, lacksQuorum: !haveQuorum(group, isPresent) };
   }
@@ -252,12 +254,16 @@ export class Member {
     const round = this.#round;
     if (this.decision === undefined && this.attempt !== undefined)
       this.#own ??= { contribution: {}, attempt: this.attempt, since: now };
-    if (this.#newcomer?.isSure(round.number, now)) this.#newcomer = undefined;
+    if (this.#newcomer?.hasArrived(round.number, now)) this.#newcomer = undefined;
+    const used = this.#newcomer?.lastUsed(round.number, round.voting.promises.turn);
+    if (used !== undefined) round.voting.giveUp(used);
     this.#announce(now);
     this.#links.sync();
     this.#catchUp();
     this.#offer(now);
-    const note = this.#votes ? round.next(now, this.#newcomer) : undefined;
+    // With masks, an earlier wish would be in the answers, and cost a further turn.
+    const isAsking = this.#masked !== undefined && this.#unheard.length > 0;
+    const note = this.#votes && !isAsking ? round.next(now, this.#newcomer) : undefined;
     if (note !== undefined) {
       this.#record = await this.#save({ ...this.#record, promises: round.voting.promises });
       this.#take(this.notary.sign(note));
@@ -288,6 +294,7 @@ export class Member {
     const { store, onSettled } = this.#options;
     const { state, ...decided } = decision;
     const before = this.state;
+    this.#showDissent(state);
     this.#record = await this.#save({ state, decided });
     void this.#round.close();
     // A member that is catching up may still be fetching the last result.
@@ -304,9 +311,20 @@ export class Member {
     onSettled(decision);
   }
 
+  /** Votes for another result, and the offers that have led to one, may be the second notes of a seat. The others would never see them. */
+  #showDissent(decided: State): void {
+    if (this.#options.group.facts === undefined) return;
+    const [{ offers, voting }, id] = [this.#round, idOf(decided)];
+    const { prepared } = voting.promises;
+    const votes = voting.notes.filter((note) => 'id' in note && note.id !== id);
+    const isOutvoted = prepared !== undefined && idOf(prepared.state) !== id;
+    for (const note of [...votes, ...((isOutvoted && offers?.notes) || [])]) this.#links.spread(note);
+  }
+
   async #save(content: Omit<MemberRecord, 'isSure'>): Promise<MemberRecord> {
     const rows = this.#masked?.rows;
-    const record = { ...content, ...(rows !== undefined && { rows }), isSure: this.#newcomer === undefined };
+    const isSure = this.#newcomer?.isSure(this.#round.number, this.#options.monotonic()) ?? true;
+    const record = { ...content, ...(rows !== undefined && { rows }), isSure };
     await this.#options.store.persist(digestsInRecord(record));
     await this.#options.save(record);
     return record;
@@ -317,6 +335,7 @@ export class Member {
     const options = {
       ...{ ...this.#downloads, group, rules, self: keys.self, notary: this.notary, last: this.decision?.state },
       ...{ askCollector, onCollectorsFailed, overdueMs, shapes: this.#options.shapes, coin: this.#coin },
+      onLie: this.#options.onLie,
       awaits: (peer: string, since: number) => !isConvicted(peer) && this.#presence.awaits(peer, since, monotonic()),
       onDelivered: (peer: string) => this.#presence.delivered(peer),
       onChange: () => this.#wakeup.wake(),
@@ -343,7 +362,9 @@ export class Member {
 
   /** @param from undefined for a note that this member has just signed */
   #take(note: Signed, from?: string): void {
-    const { rules, monotonic, isConvicted } = this.#options;
+    const { group, rules, monotonic, isConvicted, onLie } = this.#options;
+    const known = (): Signed[] => [...this.#round.notes, ...(this.#lastRound?.notes ?? [])];
+    if (from !== undefined) for (const lie of doubleNotesIn(note, known, group, this.notary)) onLie(lie);
     // A follower too must drop its own earlier offer, which would keep out the new one.
     if (note.kind === 'offer' && rules.masks !== undefined && note.attempt !== this.attempt) return;
     if ((note.kind === 'offer' || note.kind === 'masked') && from !== undefined && isConvicted(note.author)) return;
@@ -394,13 +415,18 @@ export class Member {
     const takes = (seat: string): boolean => rules.masks !== undefined || this.#presence.isPresent(seat, now);
     const to = this.#votes ? keys.self : group.ownSeats.find(takes);
     if (own === undefined || to === undefined || own.givenTo === to) return;
-    if ((this.#newcomer?.unheard.length ?? 0) + this.#awaitedFollowers().length > 0) return;
+    if (this.#unheard.length + this.#awaitedFollowers().length > 0) return;
+    // Only a newcomer may have signed an offer in this round before.
+    const turn = this.#newcomer && group.facts ? round.voting.promises.turn : 0;
+    const isSaved = round.voting.promises.turn <= (this.#record.promises?.wish ?? 0);
+    if (group.facts !== undefined && this.#votes && !isSaved) return;
+    if (this.#newcomer?.isFresh(round.number, turn, now) === false) return;
     own.givenTo = to;
     if (round instanceof MaskedRound) round.bring(own.contribution, this.#told);
-    else this.#signOffer(round, own, to);
+    else this.#signOffer(round, own, to, turn);
   }
 
-  #signOffer(round: Round, own: OwnPart, to: string): void {
+  #signOffer(round: Round, own: OwnPart, to: string, turn: number): void {
     const { store } = this.#options;
     round.spawn(async (signal) => {
       const { after } = round.offers;
@@ -417,6 +443,7 @@ export class Member {
         kind: 'offer',
         round: round.number,
         at: this.#nextTime(),
+        ...(turn > 0 && { turn }),
         ...(own.attempt && { attempt: own.attempt }),
       } as const;
       this.#take(this.notary.sign({ ...head, ...content, ...(!this.#votes && { via: to }) }, attached));
@@ -435,6 +462,10 @@ export class Member {
     if (weights === undefined) return { coin };
     const changed = await distanceOf(store, weights, this.state.result.digest);
     return Number.isFinite(changed) ? { coin, changed } : {};
+  }
+
+  get #unheard(): readonly string[] {
+    return this.#newcomer?.awaited(this.#options.monotonic()) ?? [];
   }
 
   get #told(): Told {
@@ -479,7 +510,11 @@ export class Member {
     if (isFresh && last.at === this.#presence.noteOf(keys.self)?.at && deepEqual(said, last.said)) return;
     const at = this.#nextTime();
     const { prepared } = this.#round.voting.promises;
-    const place = { round: this.#round.number, ...(prepared && { votedIn: prepared.turn }) };
+    const { wish = 0, lock } = this.#record.promises ?? {};
+    const place = {
+      ...{ round: this.#round.number, ...(prepared && { votedIn: prepared.turn }) },
+      ...{ ...(wish > 0 && { wish }), ...(lock && ({ isLocked: true } as const)) },
+    };
     this.#announced = { said, at, when: now };
     this.#take(this.notary.sign({ kind: 'presence', at, ...place, ...said }));
   }

@@ -2,16 +2,15 @@
 import { z } from 'zod';
 import { MAX_ROUND_VOTERS } from '../../../../../api/index.ts';
 import { bytesUpTo, decodeChecked, encode, unlessMalformed } from '../../../../../lib/codec/index.ts';
+import { idOfGroup, MAX_NOTE_BYTES, signedInGroup } from '../../../../../network/audit/index.ts';
 import { MAX_SCALE } from '../rules/calibration.ts';
 import { MAX_HARM } from '../rules/harm.ts';
 import type { Start } from '../rules/opening.ts';
 import { MAX_ROWS } from '../rules/parts.ts';
 import { amount, digest, idOf, loss, stateSchema } from '../rules/state.ts';
 import { TOTAL_NAMES, totalsSchema } from '../rules/test-totals.ts';
-import { type Group, haveQuorum, idOfGroup, isFollower, NO_CIRCLE, voterOf } from './group.ts';
+import { type Group, haveQuorum, isFollower, NO_CIRCLE, voterOf } from './group.ts';
 
-/** The largest note is a proposal with the starts of all voters. */
-export const MAX_NOTE_BYTES = 2 * 1024 * 1024;
 /** Weights up to this size travel with their offer, which saves a round trip. */
 export const MAX_ATTACHED_BYTES = 256 * 1024;
 
@@ -35,6 +34,8 @@ export const originSchema = proofSchema.extend({ run: digest, circle: digest });
 export type Origin = z.output<typeof originSchema>;
 
 const inTurn = { round: amount, turn: amount };
+/** The id of the state that the round goes on from. Round 0 has none. */
+const after = digest.exactOptional();
 const flag = z.literal(true).exactOptional();
 /** For `spent`, see spent-steps.ts. */
 const told = { rowsAge: amount.exactOptional(), spent: amount.exactOptional() };
@@ -48,6 +49,9 @@ const noteSchema = z.discriminatedUnion('kind', [
     at: amount,
     round: amount,
     votedIn: amount.exactOptional(),
+    /** These two are of what it has saved in that round. */
+    wish: amount.exactOptional(),
+    isLocked: flag,
     asks: nonce.exactOptional(),
     answers: forEachVoter(nonce),
     rowsAge: amount,
@@ -60,8 +64,9 @@ const noteSchema = z.discriminatedUnion('kind', [
     kind: z.literal('offer'),
     round: amount,
     at: amount,
-    /** The id of the state that it goes on from. */
-    after: digest.exactOptional(),
+    after,
+    /** Present if its author may have signed another in an earlier turn. */
+    turn: amount.exactOptional(),
     start: stateSchema.exactOptional(),
     origin: originSchema.exactOptional(),
     weights: digest.exactOptional(),
@@ -94,18 +99,19 @@ const noteSchema = z.discriminatedUnion('kind', [
     lock: proofSchema.exactOptional(),
     start: stateSchema.exactOptional(),
     origin: originSchema.exactOptional(),
-    after: digest.exactOptional(),
+    after,
     ...told,
     ...{ trains: flag, hasRows: flag, measures: flag, calibrates: flag },
     tests: z.array(z.enum(TOTAL_NAMES)).max(TOTAL_NAMES.length).exactOptional(),
   }),
   /** These four are explained in voting.ts. */
-  z.object({ kind: z.literal('prepare'), ...inTurn, id: digest }),
-  z.object({ kind: z.literal('commit'), ...inTurn, id: digest }),
+  z.object({ kind: z.literal('prepare'), ...inTurn, after, id: digest }),
+  z.object({ kind: z.literal('commit'), ...inTurn, after, id: digest }),
   z.object({ kind: z.literal('wish'), ...inTurn, lock: proofSchema.exactOptional() }),
   z.object({
     kind: z.literal('proposal'),
     ...inTurn,
+    after,
     offers: forEachVoter(envelopeSchema),
     lock: proofSchema.exactOptional(),
   }),
@@ -125,31 +131,40 @@ export interface Keys {
 export const tagOf = ({ author, signature }: Envelope): string =>
   `${author.slice(-8)}${Buffer.from(signature.subarray(0, 9)).toString('base64')}`;
 
-const prefixOf = (group: string): Uint8Array => Buffer.from(`murmuration common round 1\n${group}\n`);
+export const voteFor = <Kind extends 'prepare' | 'commit'>(kind: Kind, { state, turn }: Omit<Proof, 'votes'>) => ({
+  ...{ kind, round: state.round - 1, turn, id: idOf(state) },
+  ...(state.after && { after: state.after }),
+});
 
 /** Signs and checks the notes of one group. */
 export class Notary {
   readonly #group: Group;
   readonly #keys: Keys;
-  readonly #prefix: Uint8Array;
 
   constructor(group: Group, keys: Keys) {
     this.#group = group;
     this.#keys = keys;
-    this.#prefix = prefixOf(group.id);
   }
 
   sign(note: Note, attached?: Uint8Array): Signed {
     const [author, body] = [this.#keys.self, encode(note)];
-    const signature = this.#keys.sign(Buffer.concat([this.#prefix, body]));
+    const signature = this.signatureOf(body);
     return { ...note, author, envelope: { author, body, signature, ...(attached && { attached }) } };
+  }
+
+  signatureOf(body: Uint8Array): Uint8Array {
+    return this.#keys.sign(signedInGroup(this.#group.id, body));
+  }
+
+  isSigned({ author, body, signature }: Envelope, group = this.#group.id): boolean {
+    return this.#keys.verify(author, signedInGroup(group, body), signature);
   }
 
   /** Undefined unless it is a valid note that its author may sign. */
   open(envelope: Envelope): Signed | undefined {
     const { author, body } = envelope;
     const isVoter = voterOf(this.#group, author) !== undefined;
-    if (!(isVoter || isFollower(this.#group, author)) || !this.#isSigned(envelope)) return undefined;
+    if (!(isVoter || isFollower(this.#group, author)) || !this.isSigned(envelope)) return undefined;
     const note = unlessMalformed(() => decodeChecked(body, noteSchema, { what: 'a note', maxBytes: MAX_NOTE_BYTES }));
     // Proofs have only the signatures of votes. A vote with a further field would make them invalid.
     if (note === undefined || Buffer.compare(encode(note), body) !== 0) return undefined;
@@ -157,7 +172,7 @@ export class Notary {
   }
 
   proves(proof: Proof, kind: 'prepare' | 'commit'): boolean {
-    return haveQuorum(this.#group, this.#hasVoted(proof, kind, this.#prefix));
+    return haveQuorum(this.#group, this.#hasVoted(proof, kind, this.#group.id));
   }
 
   /**
@@ -181,22 +196,18 @@ export class Notary {
     const hasVoted = this.#hasVoted(
       origin,
       'commit',
-      prefixOf(origin.circle === NO_CIRCLE ? storedId : idOfGroup({ ...origin, model })),
+      origin.circle === NO_CIRCLE ? storedId : idOfGroup({ ...origin, model }),
     );
     const signers = new Set(voters.flatMap((voter) => (hasVoted(voter.peerId) ? voter.name : [])));
     const decided = signers.size > distrusted ? { state: origin.state, isSameRun: origin.run === run } : undefined;
     return [{ name, state: start, decided }];
   }
 
-  #hasVoted({ state, turn, votes }: Proof, kind: 'prepare' | 'commit', prefix: Uint8Array): (peer: string) => boolean {
-    const body = encode({ kind, round: state.round - 1, turn, id: idOf(state) } satisfies Note);
+  #hasVoted(proof: Proof, kind: 'prepare' | 'commit', group: string): (peer: string) => boolean {
+    const body = encode(voteFor(kind, proof) satisfies Note);
     return (peer) => {
-      const vote = votes.find(({ author }) => author === peer);
-      return vote !== undefined && this.#isSigned({ ...vote, body }, prefix);
+      const vote = proof.votes.find(({ author }) => author === peer);
+      return vote !== undefined && this.isSigned({ ...vote, body }, group);
     };
-  }
-
-  #isSigned({ author, body, signature }: Envelope, prefix = this.#prefix): boolean {
-    return this.#keys.verify(author, Buffer.concat([prefix, body]), signature);
   }
 }

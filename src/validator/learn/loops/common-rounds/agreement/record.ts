@@ -1,9 +1,10 @@
 /** What a member keeps on its volume besides weights. Format version 1. */
 import { z } from 'zod';
 import { decodeChecked, encode, unlessMalformed } from '../../../../../lib/codec/index.ts';
+import { MAX_NOTE_BYTES } from '../../../../../network/audit/index.ts';
 import { amount, digest, digestsOf, stateSchema } from '../rules/state.ts';
 import { NO_CIRCLE } from './group.ts';
-import { MAX_NOTE_BYTES, type Origin, originSchema, proofSchema } from './notes.ts';
+import { type Origin, originSchema, proofSchema } from './notes.ts';
 
 const recordSchema = z.object({
   v: z.literal(1),

@@ -1,4 +1,5 @@
 import { untilAborted } from '../../../../../lib/base/index.ts';
+import type { RoundLie } from '../../../../../network/audit/index.ts';
 import { type AskCollector, Collection, CollectionError, type Wanted } from '../collectors/collection.ts';
 import { digestsOf, idOf, type State } from '../rules/state.ts';
 import { obtain } from '../weights/downloads.ts';
@@ -20,6 +21,8 @@ export interface RoundOptions extends Omit<OffersOptions, 'spawn'>, SpawnedOptio
   /** How long collectors may take. */
   readonly overdueMs: number;
   readonly onCollectorsFailed: (why: string) => void;
+  /** Gets the proof that a seat has lied. */
+  readonly onLie: (lie: RoundLie) => void;
   /** See Presence.awaits. */
   readonly awaits: (peer: string, since: number) => boolean;
 }
@@ -39,6 +42,8 @@ export class Round {
   /** Resolves with undefined if this member will be no collector. */
   readonly #collection = Promise.withResolvers<Collection | undefined>();
   #collectingSince: number | undefined;
+  /** Collectors that have failed, until their sums are compared with the weights of all. */
+  #suspected: Collection | undefined;
   /** The locks in wishes, by their turns. Undefined until their weights are here, or a liar could make all propose what nobody has. */
   readonly #locks = new Map<number, Proof | undefined>();
 
@@ -67,7 +72,10 @@ export class Round {
   /** @returns whether the note is new, and is kept */
   add(note: Exclude<Signed, { kind: 'presence' }>): boolean {
     if (note.round !== this.number || note.kind === 'masked') return false;
+    if (note.kind !== 'wish' && note.after !== this.offers.after) return false;
     if (note.kind === 'offer') {
+      // Otherwise a liar could name another turn in each offer.
+      if ((note.turn ?? 0) > this.voting.promises.wish) return false;
       if (this.#gathered === undefined && this.offers.needsFetching(note)) this.#fetchAll();
       return this.offers.add(note);
     }
@@ -83,21 +91,24 @@ export class Round {
     if (turn > 0) this.#fetchAll();
     if (now - (this.#collectingSince ?? now) >= this.#options.overdueMs) this.#fetchAll('They have taken too long.');
     this.#gather(now);
+    this.#makeWay();
     const state = this.#checked(turn, now);
     // The time of a turn is not for transfers.
     const hasOffers = this.#gathered !== undefined && this.#collectingSince === undefined;
-    const owesProposal = voting.owesProposal(now);
+    const owesProposal = voting.owesProposal(now) && newcomer?.isFresh(round, turn, now) !== false;
+    const { after } = this.offers;
+    const proposal = { kind: 'proposal', round, turn, ...(after && { after }) } as const;
     const lock = owesProposal ? this.#latestLockBefore(turn) : undefined;
-    if (lock !== undefined) return { kind: 'proposal', round, turn, offers: [], lock };
+    if (lock !== undefined) return { ...proposal, offers: [], lock };
     if (owesProposal && hasOffers) {
       const offers = this.offers.delivered.map(({ envelope: { attached: _, ...signed } }) => signed);
-      return { kind: 'proposal', round, turn, offers };
+      return { ...proposal, offers };
     }
     const agrees = (peer: string): boolean => voting.voteOf(peer, 'prepare') === (state && idOf(state));
     return voting.next({
       now,
       hasOffers,
-      checked: newcomer?.mayPrepare(round, turn, agrees) === false ? undefined : state,
+      checked: newcomer?.mayPrepare(round, turn, now, agrees) === false ? undefined : state,
     });
   }
 
@@ -158,11 +169,25 @@ export class Round {
       return state;
     } catch (error) {
       if (signal.aborted || !(error instanceof CollectionError)) throw error;
+      this.#suspected = collection;
       this.#fetchAll(error.message);
       return undefined;
     } finally {
       collection.close();
     }
+  }
+
+  /** A seat that has restarted can offer only in a fresh turn. Nothing is lost by beginning that while it is waited for. */
+  #makeWay(): void {
+    const { voting } = this;
+    if (this.#options.group.facts === undefined || this.#gathered !== undefined) return;
+    if (this.missing.some((peer) => voting.wishOf(peer) > voting.promises.turn)) voting.giveUp();
+  }
+
+  async #examineCollectors(): Promise<void> {
+    const suspected = this.#suspected;
+    this.#suspected = undefined;
+    for (const lie of (await suspected?.falseSums()) ?? []) this.#options.onLie(lie);
   }
 
   #gather(now: number): void {
@@ -185,6 +210,7 @@ export class Round {
     const base = this.offers.areDeferred ? this.#options.last?.result.digest : undefined;
     if (base !== undefined) this.#collectingSince = now;
     check.cancel = this.spawn(async (signal) => {
+      if (this.#suspected !== undefined) await this.#examineCollectors();
       if (proposal !== undefined) check.state = await this.#stateOf(proposal, signal);
       else if (base !== undefined) check.state = await this.#collect(gathered ?? [], base, signal);
       else check.state = await this.offers.resultOf(gathered ?? []);

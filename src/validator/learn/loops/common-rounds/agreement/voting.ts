@@ -13,7 +13,7 @@
  */
 import { idOf, type State } from '../rules/state.ts';
 import { type Group, haveQuorum, proposerOf } from './group.ts';
-import type { Note, Proof, Signed } from './notes.ts';
+import { type Note, type Proof, type Signed, voteFor } from './notes.ts';
 
 /** Notes of turns that are further from the present one are dropped, so that nobody can fill the memory. */
 const NEAR_TURNS = 2;
@@ -111,10 +111,9 @@ export class Voting {
     return this.#notes.get(`${peer} wish`)?.turn ?? 0;
   }
 
-  /** Wishes for the next turn. */
-  giveUp(): void {
-    const { turn, wish } = this.#promises;
-    this.#promises = { ...this.#promises, wish: Math.max(wish, turn + 1) };
+  /** Wishes for the turn after this one. */
+  giveUp(turn = this.#promises.turn): void {
+    this.#promises = { ...this.#promises, wish: Math.max(this.#promises.wish, turn + 1) };
   }
 
   /** The next own note, if there is one. */
@@ -128,7 +127,7 @@ export class Voting {
     ] as const) {
       if (vote === undefined || vote.turn <= this.#said[kind]) continue;
       this.#said[kind] = vote.turn;
-      return { kind, round, turn: vote.turn, id: idOf(vote.state) };
+      return voteFor(kind, vote);
     }
     const carried = lock !== undefined && lock.turn < wish ? lock : undefined;
     if (wish <= this.#said.wish && (carried?.turn ?? -1) <= this.#said.lock) return undefined;

@@ -5,12 +5,19 @@
  *    them up, and gives the *sum* to all.
  * 2. Once a member has all sums, it shows the *coin* whose digest is in its offer. All coins together are a seed that nobody knew before.
  * 3. Each member shows a *sketch* of its change, and checks that these add up to the sketch of the result.
+ *
+ * Among owners, a collector signs each sum together with its terms. Nobody reads those signatures unless the check fails.
  */
 import { createHash } from 'node:crypto';
+import { setImmediate } from 'node:timers/promises';
 import { z } from 'zod';
 import { free } from '../../../../../lib/base/index.ts';
+import type { StoredFile } from '../../../../../lib/disk/index.ts';
+import { bodyOfSum, isLie, type RoundLie, type SliceSum } from '../../../../../network/audit/index.ts';
 import { ROUND_PART_BYTES } from '../../../../member-protocols.ts';
 import { openFrame } from '../../round-files.ts';
+import type { Group } from '../agreement/group.ts';
+import type { Notary } from '../agreement/notes.ts';
 import type { Part, Term } from '../rules/parts.ts';
 import { amount, digest, sha256 } from '../rules/state.ts';
 import { addInto } from '../weights/arithmetic.ts';
@@ -22,6 +29,7 @@ const STRIPE_BYTES = 2 * ROUND_PART_BYTES;
 /** So many stripes are under way at once, which fills a link with a long delay. Each has one open request to a peer. */
 const STRIPES_AHEAD = 3;
 const COIN_BYTES = 32;
+const SIGNATURE_BYTES = 64;
 const MIN_FREED_BYTES = 128 * 1024;
 const MAX_HEADER_BYTES = 16;
 
@@ -60,6 +68,8 @@ export interface Collector extends Pick<Part, 'name' | 'weights' | 'length'> {
 
 export interface CollectionOptions {
   readonly store: WeightStore;
+  readonly group: Pick<Group, 'facts'>;
+  readonly notary: Pick<Notary, 'signatureOf' | 'isSigned'>;
   readonly self: string;
   readonly round: number;
   /** The digest of the last result. */
@@ -79,6 +89,9 @@ export class Collection {
   readonly #sliceBytes: number;
   readonly #board = new Board();
   readonly #sums: { readonly digest: string; readonly terms: readonly Term[] }[] = [];
+
+  /** By collector and item. */
+  readonly #signatures = new Map<string, Uint8Array>();
 
   constructor(options: CollectionOptions) {
     const { store, self, members } = options;
@@ -126,6 +139,39 @@ export class Collection {
     }
   }
 
+  /** A proof against each collector that has signed a false sum of the weights that were offered. Those must be here. */
+  async falseSums(): Promise<RoundLie[]> {
+    const { store, group, notary, base } = this.#options;
+    const lies = new Map<string, RoundLie>();
+    for (const [of, { digest: sum, terms }] of this.#sums.entries()) {
+      const offered = terms.map(({ digest: author, factor }) => ({
+        factor,
+        weights: this.#member(author)?.weights ?? '',
+      }));
+      if (group.facts === undefined || ![sum, ...offered.map(({ weights }) => weights)].every((one) => store.has(one)))
+        break;
+      using opened = new DisposableStack();
+      const [baseFile, sumFile] = [opened.use(store.open(base)), opened.use(store.open(sum))];
+      const files = offered.map(({ factor, weights }) => ({ factor, file: opened.use(store.open(weights)) }));
+      for (let stripe = 0; stripe < this.#stripes; stripe++) {
+        if (stripe > 0) await setImmediate();
+        for (const author of this.#others) {
+          const signature = this.#signatures.get(`${author} ${nameOf({ kind: 'sum', of, stripe })}`);
+          if (signature === undefined || lies.has(author)) continue;
+          const { offset, bytes } = this.#sliceOf(author, stripe);
+          const read = (file: StoredFile): Uint8Array => partOf(file, offset, bytes);
+          const slices = files.map(({ factor, file }) => ({ factor, slice: read(file) }));
+          const signed = { base: read(baseFile), terms: slices, result: read(sumFile), signature };
+          const lie: RoundLie = { v: 1, reason: 'FalseSum', seat: { ...group.facts, author }, sum: signed };
+          const isOdd = Buffer.compare(sumOf(signed), signed.result) !== 0;
+          if (isOdd && notary.isSigned({ author, body: bodyOfSum(signed), signature }) && isLie(lie))
+            lies.set(author, lie);
+        }
+      }
+    }
+    return [...lies.values()];
+  }
+
   /** Lets the requests of peers fail for what is not there yet. */
   close(): void {
     this.#board.close();
@@ -144,13 +190,21 @@ export class Collection {
   }
 
   async *#pieces(of: number, terms: readonly Term[], own: string, signal: AbortSignal): AsyncIterable<Uint8Array> {
-    const { store, self, base, members } = this.#options;
+    const { store, group, notary, self, base, members } = this.#options;
     using baseFile = store.open(base);
     using ownFile = store.open(own);
     const ended = new AbortController();
     const end = AbortSignal.any([signal, ended.signal]);
     const ask = async (peer: string, item: Item, bytes: number): Promise<Uint8Array> =>
       bytes === 0 ? new Uint8Array() : this.#ask(peer, item, bytes, end);
+    const trailer = group.facts === undefined ? 0 : SIGNATURE_BYTES;
+    const sumFrom = async (author: string, item: Item & { kind: 'sum' }): Promise<Uint8Array> => {
+      const { bytes } = this.#sliceOf(author, item.stripe);
+      const reply = await ask(author, item, bytes && bytes + trailer);
+      if (reply.length > bytes)
+        this.#signatures.set(`${author} ${nameOf(item)}`, Uint8Array.from(reply.subarray(bytes)));
+      return reply;
+    };
     const stripeAt = async (stripe: number): Promise<readonly Uint8Array[]> => {
       const { offset, bytes } = this.#sliceOf(self, stripe);
       const slices = await Promise.all(
@@ -160,17 +214,17 @@ export class Collection {
       );
       // The files are closed once the sum has failed.
       end.throwIfAborted();
-      const changes = terms.map(({ factor }, at) => {
-        const slice = slices[at];
-        return { factor, ...(slice === undefined ? { file: ownFile, offset } : { file: openFrame(slice), offset: 0 }) };
-      });
-      const sum = addInto(new Uint8Array(bytes), { file: baseFile, offset }, changes);
-      for (const slice of slices) if (slice !== undefined) release(slice);
+      const given = {
+        base: partOf(baseFile, offset, bytes),
+        terms: terms.map(({ factor }, at) => ({ factor, slice: slices[at] ?? partOf(ownFile, offset, bytes) })),
+      };
+      const reply = new Uint8Array(bytes && bytes + trailer);
+      const result = sumOf(given, reply.subarray(0, bytes));
+      if (reply.length > bytes) reply.set(notary.signatureOf(bodyOfSum({ ...given, result })), bytes);
+      for (const slice of [given.base, ...given.terms.map((term) => term.slice)]) release(slice);
       const item = { kind: 'sum', of, stripe } as const;
-      if (bytes > 0) this.#board.post(nameOf(item), sum, this.#others);
-      return Promise.all(
-        members.map(({ author }) => (author === self ? sum : ask(author, item, this.#sliceOf(author, stripe).bytes))),
-      );
+      if (bytes > 0) this.#board.post(nameOf(item), reply, this.#others);
+      return Promise.all(members.map(({ author }) => (author === self ? reply : sumFrom(author, item))));
     };
     const underWay: Promise<readonly Uint8Array[]>[] = [];
     try {
@@ -181,7 +235,7 @@ export class Collection {
           underWay.at(-1)?.catch(() => undefined);
         }
         for (const [at, sum] of ((await underWay.shift()) ?? []).entries()) {
-          yield sum;
+          yield sum.subarray(0, Math.max(0, sum.length - trailer));
           if (members[at]?.author !== self) release(sum);
         }
       }
@@ -231,6 +285,11 @@ export class Collection {
 /** Frees a large reply at once. A small one may share its memory with other messages. */
 export function release(reply: Uint8Array): void {
   if (reply.length >= MIN_FREED_BYTES && reply.buffer.byteLength - reply.length < MAX_HEADER_BYTES) free(reply);
+}
+
+function sumOf({ base, terms }: Omit<SliceSum, 'result'>, into = new Uint8Array(base.length)): Uint8Array {
+  const changes = terms.map(({ factor, slice }) => ({ factor, file: openFrame(slice), offset: 0 }));
+  return addInto(into, { file: openFrame(base), offset: 0 }, changes);
 }
 
 const nameOf = (item: Item): string => (item.kind === 'sum' ? `sum ${item.of} ${item.stripe}` : item.kind);

@@ -112,6 +112,7 @@ export class MaskedRound {
     if (note.kind === 'offer')
       return last !== undefined && isFollower(group, note.author) && this.#turn?.offers.add(note) === true;
     if (!notary.provesLock(note, last && idOf(last))) return false;
+    if (note.kind !== 'wish' && note.after !== (last && idOf(last))) return false;
     if (note.kind === 'masked') return this.#turn?.add(note) === true;
     // All follow a single wish. One for the highest number would leave no further turn, so the limit rises with the time.
     if (note.kind === 'wish' && note.author !== self && note.turn > now()) return false;

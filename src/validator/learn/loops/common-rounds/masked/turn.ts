@@ -24,7 +24,7 @@ import { Sums, type SumsOptions } from './sums.ts';
 import { TurnSums, type TurnSumsOptions, type Work } from './turn-sums.ts';
 
 export interface TurnOptions
-  extends Omit<RoundOptions, 'coin' | 'overdueMs' | 'onCollectorsFailed' | 'awaits'>,
+  extends Omit<RoundOptions, 'coin' | 'overdueMs' | 'onCollectorsFailed' | 'onLie' | 'awaits'>,
     Pick<SumsOptions, 'monotonic' | 'absentMs'> {
   /** Where this member would begin, and whether its weights have never been settled. Only round 0 uses it. */
   readonly start: { readonly state: State; readonly isOwn: boolean; readonly origin?: Origin };

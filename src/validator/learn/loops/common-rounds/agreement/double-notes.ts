@@ -1,0 +1,25 @@
+/** Finds the seats that have signed two notes for one turn. Pure. */
+import { type RoundLie, slotOf } from '../../../../../network/audit/index.ts';
+import { type Group, voterOf } from './group.ts';
+import type { Notary, Signed } from './notes.ts';
+
+const signedOf = ({ envelope: { body, signature } }: Signed) => ({ body, signature });
+
+/** The proofs that a note gives together with known ones. A proposal also shows the offers that its author has got. */
+export function doubleNotesIn(note: Signed, known: () => readonly Signed[], group: Group, notary: Notary): RoundLie[] {
+  const { facts } = group;
+  if (facts === undefined) return [];
+  const offers = note.kind === 'proposal' ? note.offers.flatMap((envelope) => notary.open(envelope) ?? []) : [];
+  return [note, ...offers].flatMap((one): RoundLie[] => {
+    const { author, kind, envelope } = one;
+    const slot = voterOf(group, author) && slotOf(one);
+    const contradicts = (other: Signed): boolean =>
+      other.author === author &&
+      other.kind === kind &&
+      slotOf(other) === slot &&
+      Buffer.compare(other.envelope.body, envelope.body) !== 0;
+    const other = slot === undefined ? undefined : known().find(contradicts);
+    if (other === undefined) return [];
+    return [{ v: 1, reason: 'DoubleNote', seat: { ...facts, author }, notes: [signedOf(other), signedOf(one)] }];
+  });
+}
