@@ -53,8 +53,9 @@ export async function verdictsOn(
 }
 
 /** Adds the verdicts of a round to the debts. Only present members judge and are judged, and an owner with several seats has one voice. */
-export function withVerdicts(state: State, parts: readonly Part[]): State {
+export function withVerdicts(last: State, parts: readonly Part[]): State {
   const names = [...new Set(parts.map(({ name }) => name))];
+  const state = withInherited(last, names);
   const judged = names.flatMap((judge) => {
     const verdicts = parts.find((part) => part.name === judge && part.verdicts !== undefined)?.verdicts ?? [];
     return names.flatMap((name): Debt[] => {
@@ -79,15 +80,34 @@ export function withVerdicts(state: State, parts: readonly Part[]): State {
   return debts.length === 0 ? rest : { ...rest, debts };
 }
 
+/** An owner that joins begins with the debts on which the others have agreed. Otherwise it would give a lowered share back. */
+function withInherited(state: State, present: readonly string[]): State {
+  const isKnown = (judge: string): boolean =>
+    state.members.some(({ name }) => name === judge) || state.debts?.some((debt) => debt.judge === judge) === true;
+  const inherited = present
+    .filter((judge) => !isKnown(judge))
+    .flatMap((judge) =>
+      present.map((name) => ({
+        name,
+        judge,
+        amount: agreedDebt(state, name, [...new Set([name, ...state.result.members])]),
+      })),
+    )
+    .filter(({ name, judge, amount }) => name !== judge && amount > 0);
+  return inherited.length === 0 ? state : { ...state, debts: [...(state.debts ?? []), ...inherited] };
+}
+
 /**
  * The factor for the share of an owner, from 0 to 1. Up to four owners, all others must hold a debt against it, and two thirds of them among
  * more. A liar and one unlucky honest owner could otherwise exclude another.
  * @param present all members of the round
  */
-export function trustIn(state: State, name: string, present: readonly string[]): number {
+export const trustIn = (state: State, name: string, present: readonly string[]): number =>
+  Math.max(0, Math.min(1, 2 - agreedDebt(state, name, present) / TOLERATED));
+
+function agreedDebt(state: State, name: string, present: readonly string[]): number {
   const debts = present.flatMap((judge) => (judge === name ? [] : debtOf(state, name, judge))).sort((a, b) => a - b);
-  const agreed = present.length < MIN_FOR_MAJORITY ? 0 : (debts[Math.floor((debts.length - 1) / 3)] ?? 0);
-  return Math.max(0, Math.min(1, 2 - agreed / TOLERATED));
+  return present.length < MIN_FOR_MAJORITY ? 0 : (debts[Math.floor((debts.length - 1) / 3)] ?? 0);
 }
 
 /** A change does so many times the harm that it would do with the share of an average other member. */

@@ -69,6 +69,12 @@ describe('harm', () => {
     expect(later[2]!.members.at(-1)).not.toHaveProperty('trust');
   });
 
+  test.each(['abnd', 'and'])('stays when an owner joins, among %s', async (owners) => {
+    const state = await judged(6, 70, 'ab', { owners: 'abd' });
+    const { members } = await judged(3, 0, '', { state, owners });
+    expect(members.find(({ name }) => name === 'd')).toMatchObject({ share: 0, trust: 0 });
+  });
+
   test.each([
     ['abc', 'a', false],
     ['abc', 'ab', true],
