@@ -17,7 +17,7 @@ from .loop import Loop
 from .pytorch.model import TorchModel
 from .pytorch.optimizers import plain_optimizer, refuse_own_weights
 from .pytorch.optimizing import TorchOptimizing
-from .pytorch.predictor import serve_if_asked
+from .pytorch.predictor import scoring, serve_if_asked
 from .pytorch.steps import follow_steps
 from .script import settings
 
@@ -31,8 +31,8 @@ class Join(transformers.TrainerCallback):  # type: ignore[misc]
     """Exchanges weights after `local_epochs` epochs, or else after every `learning.localSteps` steps.
 
     Add it with `trainer.add_callback(Join(trainer))`. Without `evaluate`, it measures the Trainer's `eval_dataset`.
-    When `trainer.train` returns, the model has the best weights of the run. `local`, `shared` and `predict` are those
-    of `murmuration.join`.
+    When `trainer.train` returns, the model has the best weights of the run. `local`, `shared`, `predict` and
+    `validation` are those of `murmuration.join`.
     """
 
     def __init__(
@@ -44,6 +44,7 @@ class Join(transformers.TrainerCallback):  # type: ignore[misc]
         local: Sequence[Any] = (),
         shared: Sequence[Any] = (),
         predict: Callable[..., Any] | None = None,
+        validation: tuple[Any, Any] | None = None,
     ) -> None:
         # The Trainer has put the model on its device by now.
         self._facts = serve_if_asked(trainer.model, predict)
@@ -60,6 +61,8 @@ class Join(transformers.TrainerCallback):  # type: ignore[misc]
         self._local_epochs = local_epochs
         self._local = local
         self._shared = shared
+        self._predict = predict
+        self._validation = validation
         self._loop: Loop | None = None
         self._batches: Any = None
 
@@ -103,7 +106,8 @@ class Join(transformers.TrainerCallback):  # type: ignore[misc]
         model = TorchModel(trainer.model, self._evaluate, self._local, is_common, self._shared, self._facts)
         optimizing = _OfTrainer(trainer.model, model.parameters(), [plain_optimizer(trainer.optimizer)])
         follow_steps(optimizing)
-        loop = Loop(model, optimizing, self._rounds, rows)
+        score = scoring(trainer.model, model, self._predict, self._validation)
+        loop = Loop(model, optimizing, self._rounds, rows, score=score)
         if self._local_epochs is not None:
             loop.count_epochs(self._local_epochs, trainer.args.num_train_epochs)
         loop.resume()

@@ -11,6 +11,7 @@ import numpy as np
 
 from .connection import is_in_pod
 from .errors import CodeError
+from .judging import Validation
 from .layout import adopt, choose_layout, known_tensors
 from .loop import Loop
 from .merging import Merging, from_floats
@@ -28,6 +29,7 @@ class Join(keras.callbacks.Callback):  # type: ignore[misc]
     number of this validator's training rows. `local` has the layers, or classes of layers, that stay at this site.
     `shared` has frozen ones that will change. When `fit` returns, the model has the best weights of the run.
     With `predict`, the Model answers requests. It is the model itself, or a function of a batch that calls it.
+    `validation` has inputs for it and their classes, on which this site judges the changes of other owners.
     """
 
     def __init__(
@@ -39,6 +41,7 @@ class Join(keras.callbacks.Callback):  # type: ignore[misc]
         local: Sequence[Any] = (),
         shared: Sequence[Any] = (),
         predict: Callable[..., Any] | None = None,
+        validation: tuple[Any, Any] | None = None,
     ) -> None:
         super().__init__()
         self._evaluate = evaluate
@@ -48,6 +51,7 @@ class Join(keras.callbacks.Callback):  # type: ignore[misc]
         self._local = local
         self._shared = shared
         self._predict = predict
+        self._validation = None if validation is None else Validation(validation, predict)
 
     def on_train_begin(self, logs: object = None) -> None:
         facts = check_predict(self._predict)
@@ -64,7 +68,7 @@ class Join(keras.callbacks.Callback):  # type: ignore[misc]
         model = _KerasModel(lambda: self.model, self._evaluate, self._local, settings().common_rounds, self._shared)
         model.more_facts = facts
         self._optimizing = _KerasOptimizing(lambda: self.model, model, self.params.get("steps"), self._local_epochs)
-        loop = self._loop = Loop(model, self._optimizing, self._rounds, self._rows)
+        loop = self._loop = Loop(model, self._optimizing, self._rounds, self._rows, score=self._scoring())
         batches, epochs = self.params.get("steps"), self.params["epochs"]
         if self._local_epochs is not None:
             loop.count_epochs(self._local_epochs, epochs)
@@ -78,6 +82,12 @@ class Join(keras.callbacks.Callback):  # type: ignore[misc]
         self.model._initial_epoch = epochs if loop.is_over else first_epoch or self.model._initial_epoch
         self._missed_epochs = 0
         self._is_epoch_open = False
+
+    def _scoring(self) -> Callable[[], Weights] | None:
+        rows, predict = self._validation, self._predict
+        if rows is None or predict is None:
+            return None
+        return lambda: rows.result_of(_Predictor(self.model, predict).predict(rows.inputs))
 
     def on_train_batch_begin(self, batch: int, logs: object = None) -> None:
         self._loop.reseed()

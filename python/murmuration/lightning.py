@@ -15,7 +15,7 @@ from .loop import Loop
 from .pytorch.model import TorchModel
 from .pytorch.optimizers import plain_optimizer
 from .pytorch.optimizing import TorchOptimizing
-from .pytorch.predictor import serve_if_asked
+from .pytorch.predictor import scoring, serve_if_asked
 from .pytorch.steps import follow_steps
 from .script import settings
 
@@ -31,8 +31,8 @@ class Join(*_CALLBACKS):  # type: ignore[misc]
     """Exchanges weights after `local_epochs` epochs, or else after every `learning.localSteps` steps.
 
     Without `evaluate`, it reports what the module logs in its validation. `rows` defaults to those that the loaders
-    draw. `local`, `shared` and `predict` are those of `murmuration.join`. When `fit` returns, the module has the best
-    weights.
+    draw. `local`, `shared`, `predict` and `validation` are those of `murmuration.join`. When `fit` returns, the module
+    has the best weights.
     """
 
     def __init__(
@@ -44,6 +44,7 @@ class Join(*_CALLBACKS):  # type: ignore[misc]
         local: Sequence[Any] = (),
         shared: Sequence[Any] = (),
         predict: Callable[..., Any] | None = None,
+        validation: tuple[Any, Any] | None = None,
     ) -> None:
         super().__init__()
         self._evaluate = evaluate
@@ -53,6 +54,7 @@ class Join(*_CALLBACKS):  # type: ignore[misc]
         self._local = local
         self._shared = shared
         self._predict = predict
+        self._validation = validation
 
     def on_fit_start(self, trainer: Any, module: Any) -> None:
         self._facts = serve_if_asked(module, self._predict)
@@ -70,7 +72,9 @@ class Join(*_CALLBACKS):  # type: ignore[misc]
         optimizers = [plain_optimizer(one) for one in trainer.optimizers]
         optimizing = TorchOptimizing(module, model.parameters(), optimizers)
         follow_steps(optimizing)
-        loop = self._loop = Loop(model, optimizing, self._rounds, self._rows or _rows_of(trainer.train_dataloader))
+        rows = self._rows or _rows_of(trainer.train_dataloader)
+        score = scoring(module, model, self._predict, self._validation)
+        loop = self._loop = Loop(model, optimizing, self._rounds, rows, score=score)
         batches = trainer.num_training_batches
         self._epoch_steps = math.ceil(batches / trainer.accumulate_grad_batches) if math.isfinite(batches) else None
         if self._local_epochs is not None:

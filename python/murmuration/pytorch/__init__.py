@@ -2,11 +2,9 @@
 
 import os
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence, Sized
-from functools import partial
 from typing import Any
 
 from ..errors import CodeError
-from ..judging import Validation
 from ..loop import Loop
 from ..privacy import take_loader
 from ..script import settings
@@ -135,7 +133,7 @@ def join(
     """
     from .model import TorchModel, without_opacus
     from .optimizing import TorchOptimizing
-    from .predictor import scores_of, serve_if_asked
+    from .predictor import scoring, serve_if_asked
     from .steps import count_steps
 
     given = [] if optimizer is None else optimizer if isinstance(optimizer, list | tuple) else [optimizer]
@@ -148,8 +146,7 @@ def join(
     optimizing = TorchOptimizing(model, exchanged.parameters(), optimizers, keep)
     loader = take_loader()
     guarded = exchanged if loader is None else loader._guard(exchanged, model, optimizers)
-    judged = None if validation is None else partial(scores_of, model, predict, Validation(validation, predict))
-    loop = Loop(guarded, optimizing, rounds, rows, score=judged and partial(exchanged.measuring, judged))
+    loop = Loop(guarded, optimizing, rounds, rows, score=scoring(model, exchanged, predict, validation))
     if loader is not None:
         loader._follow(loop, optimizing.schedulers_of)
     run = Run(loop, None if loader is None else len(loader))

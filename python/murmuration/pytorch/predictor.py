@@ -12,7 +12,7 @@ from ..pulled import SERVED
 from ..seeding import end_of_building
 from ..serving import Batch, call_with, check_predict, is_serving, serve_requests
 from ..tensors import Weights
-from .model import check_and_copy, copy_pulled, tensors_of, to_numpy, without_opacus
+from .model import TorchModel, check_and_copy, copy_pulled, tensors_of, to_numpy, without_opacus
 
 
 def serve_if_asked(model: Any, predict: Callable[..., Any] | None) -> dict[str, bool]:
@@ -25,17 +25,22 @@ def serve_if_asked(model: Any, predict: Callable[..., Any] | None) -> dict[str, 
     return facts
 
 
-def scores_of(model: Any, predict: Any, rows: Validation) -> Weights:
-    """The rows are on the device of the model only meanwhile."""
-    first = _first_floats(model)
+def scoring(model: Any, exchanged: TorchModel, predict: Any, validation: Any) -> Callable[[], Weights] | None:
+    """Returns what answers the task `score`, if there are rows. They are on the device of the model only meanwhile."""
+    if validation is None:
+        return None
+    rows = Validation(validation, predict)
 
     def moved(given: Any) -> Any:
         if not isinstance(given, np.ndarray | torch.Tensor):
             return given
-        tensor = torch.as_tensor(given)
+        tensor, first = torch.as_tensor(given), _first_floats(model)
         return tensor.to(first.device, first.dtype if tensor.is_floating_point() else None)
 
-    return rows.result_of(call_with(predict, {name: moved(one) for name, one in rows.inputs.items()}))
+    def scores() -> Weights:
+        return rows.result_of(call_with(predict, {name: moved(one) for name, one in rows.inputs.items()}))
+
+    return lambda: exchanged.measuring(scores)
 
 
 def _first_floats(model: Any) -> Any:

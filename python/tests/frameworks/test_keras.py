@@ -158,3 +158,11 @@ model.fit(np.ones((8, 3)), np.ones((8, 2)), epochs=2, callbacks=[join])
 def test_the_model_serves_each_version(validator: ScriptedValidator) -> None:
     use_keras(validator)
     assert_serves_linear_layer(validator, SERVED, "outputs", lambda kernel: kernel)
+
+
+def test_it_scores_the_weights_of_others(validator: ScriptedValidator) -> None:
+    use_keras(validator)
+    first = begin(validator, MODEL + FIT.replace("rows=40", "predict=model, validation=(x, y > 0)"))
+    for bias in (5, -3):
+        weights = {**first.weights, "6.kernel": np.zeros((4, 1)), "7.bias": np.array([float(bias)])}
+        assert validator.ask({"do": "score"}, weights).weights["scores"].tolist() == [[0, bias]] * 40

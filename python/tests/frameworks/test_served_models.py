@@ -69,6 +69,17 @@ def test_a_callback_serves_each_version(validator: ScriptedValidator, package: s
     assert_serves_linear_layer(validator, script, output, lambda kernel: kernel.T)
 
 
+@pytest.mark.parametrize(
+    ("package", "script"), [("lightning", LIGHTNING), ("transformers", TRAINER)], ids=["Lightning", "Trainer"]
+)
+def test_a_callback_scores_the_weights_of_others(validator: ScriptedValidator, package: str, script: str) -> None:
+    pytest.importorskip(package)
+    first = begin(validator, script.replace(" predict=", " validation=(torch.eye(3), [0, 1, 0]), predict="))
+    assert first.fields["scores"] is True
+    weights = {name: np.full_like(one, 2) for name, one in first.weights.items()}
+    assert validator.ask({"do": "score"}, weights).weights["scores"].tolist() == [[4, 4]] * 3
+
+
 def test_a_module_answers_in_evaluation_mode_with_the_frozen_tensors_of_its_training(
     validator: ScriptedValidator,
 ) -> None:
