@@ -187,6 +187,7 @@ describe('a private Model', { timeout: patient(600_000) }, () => {
     await areLeft();
     await home.apply(object('Model', 'mail', spec));
     await hasReason('mail', 'Ready', 'PrivacyBudgetExceeded');
+    await shell('kubectl delete mdl mail');
   });
 
   test('answers without the files that were sent to it, and spends nothing when they are sent again', async () => {
