@@ -3434,6 +3434,12 @@ spec:
                 - rule: "!((has(self.learning) && has(self.learning.secureSum)) && self.learning.secureSum) || !(has(self.learning) && has(self.learning.commonRounds) && has(self.learning.commonRounds.maxShare))"
                   message: "learning.commonRounds.maxShare cannot be used with learning.secureSum, which hides the share of each owner: remove it. For equal shares, set learning.weighByRows: false."
                   fieldPath: .learning.commonRounds.maxShare
+                - rule: "!((has(self.learning) && has(self.learning.skipAbsentOwners)) && self.learning.skipAbsentOwners) || ((has(self.learning) && has(self.learning.secureSum)) && self.learning.secureSum)"
+                  message: "learning.skipAbsentOwners needs learning.secureSum, since other common rounds go on with a quorum anyway: remove it."
+                  fieldPath: .learning.skipAbsentOwners
+                - rule: "!((has(self.learning) && has(self.learning.skipAbsentOwners)) && self.learning.skipAbsentOwners) || (has(self.learning) && has(self.learning.privacy))"
+                  message: "learning.skipAbsentOwners needs learning.privacy, since sums with and without an owner show its change: set that, or remove it."
+                  fieldPath: .learning.skipAbsentOwners
                 - rule: "!has(self.learning) || !has(self.learning.audit) || (has(self.data) || has(self.code))"
                   message: "learning.audit needs data, since it audits training: set data, or remove learning.audit."
                   fieldPath: .learning.audit
@@ -5026,7 +5032,10 @@ spec:
                             - rule: self.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.matches(r'^[0-9.]+$')
                               message: learning.commonRounds.maxShare must be from "0" to "1" such as "0.4".
                     secureSum:
-                      description: "true: in the common rounds of three owners or more, each learns only the sum of all changes, rows and figures. All owners must take part in each round, and a poisoning one cannot be found. Experimental. Default: false."
+                      description: "true: in the common rounds of three owners or more, each learns only the sum of all changes, rows and figures. All owners must take part in each round, unless skipAbsentOwners is set. A poisoning one cannot be found. Experimental. Default: false."
+                      type: boolean
+                    skipAbsentOwners:
+                      description: "true: with secureSum and privacy, more than two thirds of the owners go on without those that are away. Sums with and without an owner show its change, which then only its noise protects. It needs four owners or more. Default: false."
                       type: boolean
                     localSteps:
                       description: "Training steps between two exchanges. Default: 10; 2 with LoRA, or 1 for generation with inRounds; 50 with code, where they are the optimizer steps in a round of a training loop."
@@ -6430,6 +6439,25 @@ spec:
                           items:
                             type: string
                             maxLength: 253
+                        leftOut:
+                          description: "With learning.skipAbsentOwners: the owners without which the others have gone on."
+                          maxItems: 16
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                type: string
+                                maxLength: 253
+                                description: The owner.
+                              rounds:
+                                type: integer
+                                minimum: 0
+                                description: Number of rounds that were trained without it.
+                                format: int64
+                            required:
+                              - name
+                              - rounds
                         tested:
                           description: The best weights on the test rows of all, once the run has ended. Absent with code, and where all have the same test rows.
                           type: object

@@ -62,6 +62,7 @@ export {
   commonFigureName,
   commonRoundsText,
   endedByText,
+  leftOutLines,
   memberRows,
   STOPPED_FOR_HARM,
   summedLines,
@@ -155,11 +156,14 @@ export { weighsByRows } from './model/row-weights.ts';
 export type { DataSchema } from './model/schema.ts';
 export {
   hasSecureSum,
+  leastOwnersOf,
   MAX_HARMFUL_ROUNDS,
   MIN_SUMMED_OWNERS,
   SUMMED_METRICS,
   type SummedMetric,
   secureSumProblem,
+  skippingProblem,
+  skipsAbsentOwners,
   type TestedTogether,
 } from './model/secure-sum.ts';
 export * from './model/selectors.ts';

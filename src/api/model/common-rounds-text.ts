@@ -17,7 +17,7 @@ function waitText(rounds: Omit<ShownRounds, 'members'> | undefined): string | un
   const { round = 0, waitingFor = [], lacksQuorum, summed } = rounds ?? {};
   if (waitingFor.length === 0 && !lacksQuorum) return undefined;
   const waits = `Round ${round + 1} waits for ${waitingFor.join(', ') || 'other members'}.`;
-  if (summed !== undefined) return `${waits} A secure sum needs all owners, so nobody trains on meanwhile.`;
+  if (summed !== undefined) return `${waits} The secure sum needs them, so nobody trains on meanwhile.`;
   return lacksQuorum ? `${waits} Too many members are away to go on without them.` : waits;
 }
 
@@ -36,7 +36,7 @@ const memberRemarks = ({ limited, lowered, shortened, refused }: ShownRounds['me
   ...(refused ? [`refused in ${roundsText(refused)}`] : []),
 ];
 
-/** The cells of a table of members. There are none with a secure sum, in which all count in each round, with hidden shares. */
+/** The cells of a table of members. There are none with a secure sum, which hides the shares. */
 export const memberRows = ({ round, members, summed }: ShownRounds) =>
   (summed === undefined ? members : []).map((one) => ({
     name: one.name,
@@ -72,13 +72,21 @@ export const endedByText = ({ summed }: Pick<ShownRounds, 'summed'>): string | u
     ? `The run has ended for all, since ${summed.endedBy.join(' and ')} had nothing left to train, or told no number of rows while others did. A secure sum needs the same of all owners.`
     : undefined;
 
+/** The owners without which a secure sum has gone on. */
+export const leftOutLines = ({ summed }: Pick<ShownRounds, 'summed'>): readonly string[] =>
+  (summed?.leftOut ?? []).map(
+    ({ name, rounds }) => `The others went on without ${name} in ${roundsText(rounds)}, since it was away.`,
+  );
+
 /** What has gone otherwise than planned in rounds with a secure sum. They quote other owners. */
 export function summedWarnings(rounds: Pick<ShownRounds, 'summed'>): readonly string[] {
   const { harmful = 0, stoppedForHarm } = rounds.summed ?? {};
   const undone = `The result of ${roundsText(harmful)} was undone, since it did harm at a majority of the owners. The secure sum hides whose change caused that.`;
-  return [stoppedForHarm ? STOPPED_FOR_HARM : harmful > 0 && undone, endedByText(rounds)].filter(
-    (one) => typeof one === 'string',
-  );
+  return [
+    stoppedForHarm ? STOPPED_FOR_HARM : harmful > 0 && undone,
+    ...leftOutLines(rounds),
+    endedByText(rounds),
+  ].filter((one) => typeof one === 'string');
 }
 
 /** What the sums have told, for an overview. A stop for harm is left to the condition that reports it. */

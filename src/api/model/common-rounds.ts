@@ -122,6 +122,16 @@ export const CommonRoundsStatus = z.object({
         .describe(
           'The owners that have ended the run: they had nothing left to train, or told no number of rows while others did.',
         ),
+      leftOut: z
+        .array(
+          z.object({
+            name: name.describe('The owner.'),
+            rounds: count.describe('Number of rounds that were trained without it.'),
+          }),
+        )
+        .max(MAX_LISTED_MEMBERS)
+        .optional()
+        .describe('With learning.skipAbsentOwners: the owners without which the others have gone on.'),
       tested: TestedTogether.optional().describe(
         'The best weights on the test rows of all, once the run has ended. Absent with code, and where all have the same test rows.',
       ),

@@ -202,6 +202,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'learning.inRounds': agreed('0.5.0', { views: [], olderReaders: 'ignore' }),
   'learning.commonRounds': agreed('0.6.0', { fields: ['maxShare'] }),
   'learning.secureSum': agreed('0.6.0'),
+  'learning.skipAbsentOwners': agreed('0.7.0'),
   // The last step follows from the size of one fleet.
   'learning.epochs': { since: '0.4.0', instead: 'use learning.target' },
   'learning.gradientAccumulationSteps': agreed('0.4.0'),

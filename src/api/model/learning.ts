@@ -196,7 +196,14 @@ const fields = z.object({
     .optional()
     .describe(
       'true: in the common rounds of three owners or more, each learns only the sum of all changes, rows and figures. All owners must ' +
-        'take part in each round, and a poisoning one cannot be found. Experimental. Default: false.',
+        'take part in each round, unless skipAbsentOwners is set. A poisoning one cannot be found. Experimental. Default: false.',
+    ),
+  skipAbsentOwners: z
+    .boolean()
+    .optional()
+    .describe(
+      'true: with secureSum and privacy, more than two thirds of the owners go on without those that are away. Sums with and without ' +
+        'an owner show its change, which then only its noise protects. It needs four owners or more. Default: false.',
     ),
   localSteps: integer(1, 10_000)
     .optional()

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { has, type Rule, type Transition } from '../rules.ts';
 
 const FIELD = 'learning.secureSum';
+const SKIP_FIELD = 'learning.skipAbsentOwners';
 
 /** Either of two owners could subtract its own change from the sum. */
 export const MIN_SUMMED_OWNERS = 3;
@@ -21,7 +22,20 @@ export function secureSumProblem(owners: number | undefined): string | undefined
     : undefined;
 }
 
-const isOn = (of = 'self'): string => `(${has(FIELD, of)} && ${of}.${FIELD})`;
+export const skipsAbsentOwners = (spec: {
+  readonly learning: { readonly skipAbsentOwners?: boolean | undefined };
+}): boolean => spec.learning.skipAbsentOwners === true;
+
+/** So many owners go on with `learning.skipAbsentOwners`. Any two such sets share more than a third of all. */
+export const leastOwnersOf = (owners: number): number => Math.floor((2 * owners) / 3) + 1;
+
+/** Why so many owners cannot have `learning.skipAbsentOwners`. */
+export const skippingProblem = (owners: number): string | undefined =>
+  owners > MIN_SUMMED_OWNERS
+    ? undefined
+    : `${SKIP_FIELD} needs at least ${MIN_SUMMED_OWNERS + 1} owners, since ${MIN_SUMMED_OWNERS} must remain in each sum: add an owner, or agree on the Model without it.`;
+
+const isOn = (of = 'self', field = FIELD): string => `(${has(field, of)} && ${of}.${field})`;
 
 export const secureSumRules: readonly Rule[] = [
   {
@@ -33,6 +47,16 @@ export const secureSumRules: readonly Rule[] = [
     cel: `!${isOn()} || !${has('learning.commonRounds.maxShare')}`,
     says: `learning.commonRounds.maxShare cannot be used with ${FIELD}, which hides the share of each owner: remove it. For equal shares, set learning.weighByRows: false.`,
     at: '.learning.commonRounds.maxShare',
+  },
+  {
+    cel: `!${isOn('self', SKIP_FIELD)} || ${isOn()}`,
+    says: `${SKIP_FIELD} needs ${FIELD}, since other common rounds go on with a quorum anyway: remove it.`,
+    at: `.${SKIP_FIELD}`,
+  },
+  {
+    cel: `!${isOn('self', SKIP_FIELD)} || ${has('learning.privacy')}`,
+    says: `${SKIP_FIELD} needs learning.privacy, since sums with and without an owner show its change: set that, or remove it.`,
+    at: `.${SKIP_FIELD}`,
   },
 ];
 

@@ -6,6 +6,9 @@ import type { ManifestObject } from '../up/manifest.ts';
 
 const FIELD = 'learning.commonRounds';
 const SUM_FIELD = 'learning.secureSum';
+const SKIP_FIELD = 'learning.skipAbsentOwners';
+
+type Spec = Readonly<Record<string, unknown>>;
 
 export interface RoundsFlags {
   /** False with --no-common-rounds. */
@@ -14,6 +17,7 @@ export interface RoundsFlags {
 
 export interface SumFlags extends RoundsFlags {
   readonly secureSum?: boolean;
+  readonly skipAbsentOwners?: boolean;
 }
 
 /** For a new Model with code in one fleet. The notes say why it does not get the default. */
@@ -41,10 +45,11 @@ export function checkRoundsFlag(model: Model, flags: RoundsFlags): void {
  * @throws CommandError if a flag contradicts the manifest
  */
 export function withRoundsFlags(manifest: ManifestObject, flags: SumFlags): ManifestObject {
-  const { spec: given } = manifest;
-  if (!isRecord(given)) return manifest;
+  if (!isRecord(manifest.spec)) return manifest;
+  const given =
+    flags.skipAbsentOwners === true ? withFlag(manifest.spec, SKIP_FIELD, '--skip-absent-owners') : manifest.spec;
   if (flags.secureSum === true) return { ...manifest, spec: withSum(given) };
-  if (flags.commonRounds !== false) return manifest;
+  if (flags.commonRounds !== false) return { ...manifest, spec: given };
   if (fieldAt(given, FIELD) !== undefined)
     throw usageError(`The Model sets ${FIELD}.`, 'Remove that, or leave out --no-common-rounds.');
   return { ...manifest, spec: withValue(given, 'learning.strategy', fieldAt(given, 'learning.strategy') ?? 'gossip') };
@@ -60,8 +65,11 @@ export function checkSumFlag({ secureSum, commonRounds }: SumFlags): void {
 }
 
 /** What does not go with the field is said when the Model becomes a part of the agreement. */
-function withSum(given: Readonly<Record<string, unknown>>): object {
-  if (fieldAt(given, SUM_FIELD) === false)
-    throw usageError(`The Model sets ${SUM_FIELD}: false.`, 'Remove that, or leave out --secure-sum.');
-  return withValue(withValue(given, FIELD, fieldAt(given, FIELD) ?? {}), SUM_FIELD, true);
+const withSum = (given: Spec): Spec =>
+  withFlag(withValue(given, FIELD, fieldAt(given, FIELD) ?? {}), SUM_FIELD, '--secure-sum');
+
+function withFlag(given: Spec, field: string, flag: string): Spec {
+  if (fieldAt(given, field) === false)
+    throw usageError(`The Model sets ${field}: false.`, `Remove that, or leave out ${flag}.`);
+  return withValue(given, field, true);
 }

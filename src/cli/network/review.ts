@@ -6,6 +6,7 @@ import {
   loraSettingsOf,
   ModelSpec,
   settingsOf,
+  skipsAbsentOwners,
   splitWayOf,
   weighsByRows,
 } from '../../api/index.ts';
@@ -167,7 +168,9 @@ export function modelLines({ name, spec: given }: AgreedModel, cost: ModelCost |
   };
   const aligned = (cells: object): string[] =>
     Object.entries(cells).map(([head, text]) => `  ${head.padEnd(10)} ${text}`);
-  const ofSum = hasSecureSum(spec) ? sumSentences(owners).map((sentence) => `  ${sentence}`) : [];
+  const ofSum = hasSecureSum(spec)
+    ? sumSentences(owners, skipsAbsentOwners(spec)).map((sentence) => `  ${sentence}`)
+    : [];
   if (spec.code !== undefined)
     return [`Model ${name}: each owner's own code`, ...aligned({ ...rows, ...codeRows(spec) }), ...ofSum];
   return [

@@ -1,13 +1,17 @@
 /** What an owner has to know about a secure sum before it signs. See docs/guides/who-learns-what.md. Pure. */
-import { fieldAt, MIN_SUMMED_OWNERS } from '../../api/index.ts';
-import { type AgreedModel, type Agreement, isSummed, sumsByRows } from '../../network/joint/index.ts';
+import { fieldAt, leastOwnersOf, MIN_SUMMED_OWNERS } from '../../api/index.ts';
+import { type AgreedModel, type Agreement, isSummed, skipsAbsent, sumsByRows } from '../../network/joint/index.ts';
 
 /** For a Model with the field. What the others see is said among its other settings. */
-export const sumSentences = (owners: number): readonly string[] => [
+export const sumSentences = (owners: number, goesOn: boolean): readonly string[] => [
   'The secure sum is experimental: no cryptographer has reviewed it.',
-  `To see your change, ${owners === MIN_SUMMED_OWNERS ? 'both' : `all ${owners - 1}`} other owners would have to collude. If one of them stays out, the rest learn only the sum of its change and yours.`,
+  goesOn
+    ? `Any ${leastOwnersOf(owners)} of the ${owners} owners go on while the rest are away (learning.skipAbsentOwners). Sums with and without you show your change, and ${leastOwnersOf(owners) - 1} owners that collude can see it. Then only your noise protects your rows, and your epsilon still holds.`
+    : `To see your change, ${owners === MIN_SUMMED_OWNERS ? 'both' : `all ${owners - 1}`} other owners would have to collude. If one of them stays out, the rest learn only the sum of its change and yours.`,
   'A sum hides whose row it is, but not that the row was used. It hardly hides an owner that has most rows, or a category that only one has.',
-  'All owners must be present. While one is away, nobody trains.',
+  goesOn
+    ? 'All owners must be present at the start. Later, one that has been away takes part again when it is back.'
+    : 'All owners must be present. While one is away, nobody trains.',
   'An owner that poisons the model or overstates its rows can no longer be found or limited.',
 ];
 
@@ -17,7 +21,7 @@ const namesOf = (models: readonly AgreedModel[]): string => models.map(({ name }
 export function presenceText({ models }: Agreement, canRemove: boolean): string | undefined {
   const summed = namesOf(models.filter(isSummed));
   if (summed === '') return undefined;
-  const stop = `Each owner can stop the training of ${summed}, since a secure sum needs every seat.`;
+  const stop = `Each owner can stop the training of ${summed}, since a secure sum needs every seat${models.some(skipsAbsent) ? ' that is there' : ''}.`;
   return canRemove ? `${stop} The others can remove any one owner.` : stop;
 }
 

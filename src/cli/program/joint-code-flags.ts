@@ -17,6 +17,7 @@ const OF_OWNERS = [
   '--model',
   '--no-common-rounds',
   '--secure-sum',
+  '--skip-absent-owners',
   '--min-rows',
 ];
 

@@ -53,10 +53,12 @@ const withStatistics = (command: Command): Command =>
     .option('--no-statistics', 'give them none');
 
 export const withSecureSum = (command: Command): Command =>
-  command.option(
-    '--secure-sum',
-    'owners learn only the sum of all changes; needs three, and all in each round (experimental)',
-  );
+  command
+    .option(
+      '--secure-sum',
+      'owners learn only the sum of all changes; needs three, and all in each round (experimental)',
+    )
+    .option('--skip-absent-owners', 'with --secure-sum and privacy, go on while an owner is away; needs four');
 
 export function addStudy(network: Command, io: Io): void {
   addInvitation(network, io);

@@ -159,7 +159,8 @@ function modelText(model: ModelLine): string {
   return `${model.name}   ${headlineText(model)}  ${drawn}${versionText(model)}   ${progressText(model)}`;
 }
 
-const ONLY_VOTES = ', for certificates only. A secure sum needs every owner, and finds no poisoning';
+const ONLY_VOTES =
+  ', for certificates only. A secure sum needs every owner unless it skips absent ones, and finds no poisoning';
 
 /** `Fault tolerance of digits: 1 validator offline, 1 dishonest`. Models with the same tolerance share a line. */
 function toleranceText(models: readonly ModelLine[]): readonly string[] {

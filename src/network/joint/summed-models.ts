@@ -1,11 +1,14 @@
 /** What `learning.secureSum` demands of an agreement. Pure. */
-import { fieldAt, secureSumProblem } from '../../api/index.ts';
+import { fieldAt, secureSumProblem, skippingProblem } from '../../api/index.ts';
 import type { AgreedModel, Agreement } from './agreement.ts';
 
 const FIELD = 'learning.secureSum';
 
 /** Also for a spec that this release cannot read. */
 export const isSummed = ({ spec }: Pick<AgreedModel, 'spec'>): boolean => fieldAt(spec, FIELD) === true;
+
+export const skipsAbsent = ({ spec }: Pick<AgreedModel, 'spec'>): boolean =>
+  fieldAt(spec, 'learning.skipAbsentOwners') === true;
 
 /** Whether the parts of a secure sum count by their rows. */
 export const sumsByRows = ({ spec }: Pick<AgreedModel, 'spec'>): boolean =>
@@ -29,5 +32,6 @@ export function summedProblem(
     return `${FIELD} cannot be switched on or off once the Model exists: give the Model another name.`;
   if (isSummed(model) && sumsByRows(namesake(model, predecessor) ?? model) !== sumsByRows(model))
     return `learning.weighByRows cannot be changed with ${FIELD}, since sums with two kinds of shares can be solved for the changes of single owners: keep it as it was.`;
+  if (skipsAbsent(model)) return skippingProblem(owners.length);
   return isSummed(model) ? secureSumProblem(owners.length) : undefined;
 }

@@ -55,7 +55,7 @@ export function commonRoundsStatus(
     members: shown,
     ...(best && { best }),
     ...(optimizerBeganAgain && { optimizerBeganAgain }),
-    // Readers of the status tell by it that all owners are needed, also before the first sum.
+    // Readers of the status tell by it that there is a secure sum, also before the first one.
     ...(hasSecureSum(model.spec) && { summed: summed ?? {} }),
     ...waits,
     ...(says('plateau') && { plateau: true }),

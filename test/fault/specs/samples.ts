@@ -499,6 +499,10 @@ const LISTED: Readonly<Record<string, Sample>> = {
   'Model.data.missingValues': { valid: [['-999'], []], nonsense: [['x'.repeat(65)], [-999]] },
   'Model.learning.commonRounds.maxShare': { valid: ['0.4', '1'], nonsense: ['2', ''] },
   'Model.learning.secureSum': { valid: [true, false], alongside: { 'learning.commonRounds': {} } },
+  'Model.learning.skipAbsentOwners': {
+    valid: [true, false],
+    alongside: { ...withPrivacy, 'learning.commonRounds': {}, 'learning.secureSum': true },
+  },
   'Model.learning.earlyStopping.minDelta': { valid: ['0', '0.001'], nonsense: ['-1', ''] },
   'Model.learning.optimizer.weightDecay': { valid: ['0', '0.001'], nonsense: ['-1', '1e', ''] },
   'Model.learning.classWeights.byClass': {

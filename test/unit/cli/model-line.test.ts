@@ -32,6 +32,6 @@ it('shows the fault tolerance of a Model as JSON and as text', () => {
 
 it('does not promise that fault tolerance for the rounds of a secure sum', () => {
   expect(fleetText(stateAt(1, { commonRounds: {}, secureSum: true }), 200)).toContain(
-    'Fault tolerance of digits: 1 validator offline, 0 dishonest, for certificates only. A secure sum needs every owner, and finds no poisoning',
+    'Fault tolerance of digits: 1 validator offline, 0 dishonest, for certificates only. A secure sum needs every owner unless it skips absent ones, and finds no poisoning',
   );
 });

@@ -1,6 +1,6 @@
 /** Checks the names of the owners of an invitation. Pure. */
 
-import { MIN_SUMMED_OWNERS, secureSumProblem } from '../../../api/index.ts';
+import { MIN_SUMMED_OWNERS, secureSumProblem, skippingProblem } from '../../../api/index.ts';
 import { usageError } from '../../../client/errors.ts';
 import { ownerNameSchema } from '../../../network/joint/index.ts';
 import { MAX_OWNERS } from '../../../network/membership/index.ts';
@@ -39,8 +39,9 @@ export function checkInvited({ card, partners }: Invitation, owner: string): voi
 }
 
 /** For a Model with a secure sum. @throws CommandError */
-export function checkEnoughPartners(partners: readonly string[] | undefined): void {
-  const problem = secureSumProblem(1 + (partners?.length ?? 1));
+export function checkEnoughPartners(partners: readonly string[] | undefined, skipsAbsent = false): void {
+  const problem = (skipsAbsent ? skippingProblem : secureSumProblem)(1 + (partners?.length ?? 1));
+  const least = skipsAbsent ? MIN_SUMMED_OWNERS : MIN_SUMMED_OWNERS - 1;
   if (problem !== undefined)
-    throw usageError(problem, `The inviter names at least ${MIN_SUMMED_OWNERS - 1} other owners with --partners.`);
+    throw usageError(problem, `The inviter names at least ${least} other owners with --partners.`);
 }

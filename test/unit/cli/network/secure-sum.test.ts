@@ -1,17 +1,31 @@
 import { describe, expect, it } from 'vitest';
 import { API_VERSION, completeSpec, Model, specWarnings, WrittenSpec } from '../../../../src/api/index.ts';
+import { withRoundsFlags } from '../../../../src/cli/common-rounds/choice.ts';
 import { memberLines } from '../../../../src/cli/common-rounds/lines.ts';
 import { commonResultLines, commonRoundsWarnings } from '../../../../src/cli/common-rounds/result.ts';
 import { checkedCosts } from '../../../../src/cli/network/approval.ts';
 import { firstAgreement, successorOf } from '../../../../src/cli/network/proposal.ts';
 import { reviewLines } from '../../../../src/cli/network/review.ts';
+import { nextModel } from '../../../../src/cli/network/study/next-model.ts';
 import { hasStopped } from '../../../../src/cli/train/ending.ts';
-import { type Agreement, agreedSpecOf, agreementDigest, maySign } from '../../../../src/network/joint/index.ts';
+import {
+  type Agreement,
+  agreedSpecOf,
+  agreementDigest,
+  manifestProblems,
+  maySign,
+} from '../../../../src/network/joint/index.ts';
 import { a, b, c, d, first, MODEL, next, ownersOf, SPEC, signed } from '../../network/joint/owners.ts';
 import { convergedModel } from '../fleet/objects.ts';
 
 const PLAIN = { ...SPEC, learning: { commonRounds: {} } };
 const SUMMED = { ...SPEC, learning: { commonRounds: {}, secureSum: true } };
+const PRIVATE = { ...SUMMED.learning, privacy: { epsilon: '1' } };
+const SKIPPING = {
+  code: { rounds: 5, tensors: { shapes: { w: [2] } } },
+  learning: { ...PRIVATE, skipAbsentOwners: true },
+};
+const skipping = { ...MODEL, spec: agreedSpecOf(SKIPPING).spec };
 const masked = { ...MODEL, spec: agreedSpecOf(SUMMED).spec };
 const plain = { ...MODEL, spec: agreedSpecOf(PLAIN).spec };
 const three = { ...first(a, b, c), models: [masked] };
@@ -56,6 +70,23 @@ describe('an agreement with a secure sum', () => {
     expect(await refusalOf(agreement, three)).toBeUndefined();
   });
 
+  it('skips absent owners only with privacy, and if three remain', async () => {
+    const problemsWith = (more: object) =>
+      manifestProblems({ spec: { ...SKIPPING, learning: { ...SKIPPING.learning, ...more } } }).join();
+    expect(problemsWith({})).toBe('');
+    expect(problemsWith({ privacy: undefined })).toContain('learning.skipAbsentOwners needs learning.privacy');
+    expect(problemsWith({ secureSum: false })).toContain('learning.skipAbsentOwners needs learning.secureSum');
+    expect(await refusalOf({ ...three, models: [skipping] })).toContain('skipAbsentOwners needs at least 4 owners');
+    expect(await refusalOf({ ...first(a, b, c, d), models: [skipping] })).toBeUndefined();
+  });
+
+  it('gets that field from a flag, or from an experiment', () => {
+    const [without, field] = [{ ...SKIPPING, learning: PRIVATE }, { learning: { skipAbsentOwners: true } }];
+    expect(withRoundsFlags(manifestOf(without), { skipAbsentOwners: true }).spec).toMatchObject(field);
+    const current = { ...first(a, b, c, d), models: [{ ...MODEL, spec: agreedSpecOf(without).spec }] };
+    expect(nextModel(current, { set: new Map([['learning.skipAbsentOwners', 'true']]) }).spec).toMatchObject(field);
+  });
+
   it('warns that learning.clip has no effect', () => {
     const warningsOf = ({ learning }: typeof PLAIN) => {
       const written = WrittenSpec.parse({ ...SPEC, learning: { ...learning, clip: 'ball' } });
@@ -85,6 +116,12 @@ describe('the review of a secure sum', () => {
     for (const untrue of ['learn their number', 'go on without any one', 'maxShare', 'your weights after each round'])
       expect([without.includes(untrue), text.includes(untrue)], untrue).toEqual([true, false]);
     expect(await reviewOf(three)).toContain('both other owners would have to collude');
+  });
+
+  it('says what skipping absent owners gives up', async () => {
+    const text = await reviewOf({ ...four, models: [skipping] });
+    expect(text).toMatch(/Any 3 of the 4 owners go on.*only your noise protects your rows/);
+    expect(text).not.toMatch(/nobody trains|would have to collude/);
   });
 
   it('warns if an owner comes or goes, and only then', async () => {
@@ -147,10 +184,11 @@ describe('the end of rounds with a secure sum', () => {
   });
 
   it('names undone results and who has ended the run, and has no table of members', () => {
-    const model = modelWith({ harmful: 2, endedBy: ['b'] });
+    const model = modelWith({ harmful: 2, endedBy: ['b'], leftOut: [{ name: 'c', rounds: 3 }] });
     expect(hasStopped(model)).toBe(true);
     expect(commonRoundsWarnings(model, { own: 'a', all: ['a', 'b', 'c'] })).toEqual([
       expect.stringContaining('The result of 2 rounds was undone'),
+      expect.stringContaining('went on without c in 3 rounds'),
       expect.stringContaining('since b had nothing left to train'),
     ]);
     expect(memberLines(model, ['a', 'b', 'c']).join('\n')).not.toMatch(/MEMBER|%/);

@@ -129,7 +129,7 @@ describe('the conditions of a secure sum', () => {
 
   test('say that all owners are needed, also before the first sum', () => {
     const waiting = judged(masked, four(saying({ waitingFor: ['west'], lacksQuorum: true })));
-    expect(messageOf(waiting, 'Learning')).toContain('waits for west. A secure sum needs all owners');
+    expect(messageOf(waiting, 'Learning')).toContain('waits for west. The secure sum needs them');
   });
 
   test('make a stop for harm a problem, and no early stop', () => {

@@ -8,6 +8,7 @@ import {
   type ModelSpec,
   maxShareOf,
   settingsOf as realSettingsOf,
+  skipsAbsentOwners,
   splitWayOf,
   weighsByRows,
 } from '../../../../api/index.ts';
@@ -39,6 +40,7 @@ export function agreedPart(model: StudiedModel, { chain }: Study): Content {
       ['Training', trainingText(spec, termsOfRun(model, chain))],
       ['Privacy', privacyText(spec)],
       ['Secure sum', hasSecureSum(spec) && SUM_TEXT],
+      ['Absent sites', skipsAbsentOwners(spec) && SKIPPING_TEXT],
       ['Other owners see', seenText(spec)],
       [
         'Outside workers',
@@ -157,6 +159,9 @@ const SUM_TEXT =
   'Each site masks what it sends, so that the masks cancel only in the sum of all sites. All other sites together could still work out the part of one. ' +
   'The sum hardly hides a site that has most rows, or a category that only one site has. ' +
   'A site that poisons the model cannot be found. The method is experimental, and no cryptographer has reviewed it.';
+
+const SKIPPING_TEXT =
+  'More than two thirds of the sites go on while the rest are away. Sums with and without a site show its change, which then only its noise protects.';
 
 function seenText(spec: ModelSpec): string {
   if (hasSecureSum(spec))

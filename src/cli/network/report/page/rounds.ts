@@ -1,6 +1,6 @@
 /** Who has counted in which rounds. Pure. */
 
-import { endedByText } from '../../../../api/index.ts';
+import { endedByText, leftOutLines } from '../../../../api/index.ts';
 import { count, plural } from '../../../../client/numbers.ts';
 import { px } from '../../../../ui/index.ts';
 import type { DecidedRounds, Stretch } from '../../../../validator/index.ts';
@@ -66,6 +66,7 @@ function summedRemarks(rounds: DecidedRounds, isOfAll: boolean): readonly string
         : `The sites of the last round have stated ${plural(rows, 'training row')}. Those of owners that had left before are not among them.`),
     harmful &&
       `The result of ${plural(harmful, 'round')} was undone, since it did harm at a majority of the sites. Nobody can tell whose change caused that.`,
+    ...leftOutLines(rounds),
     endedByText(rounds),
   ].filter((remark) => typeof remark === 'string');
 }

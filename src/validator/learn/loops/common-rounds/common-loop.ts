@@ -10,7 +10,13 @@
  */
 import { randomBytes } from 'node:crypto';
 import path from 'node:path';
-import { hasAdaptivePace, hasClassScores, hasSecureSum, isOverconfident } from '../../../../api/index.ts';
+import {
+  hasAdaptivePace,
+  hasClassScores,
+  hasSecureSum,
+  isOverconfident,
+  skipsAbsentOwners,
+} from '../../../../api/index.ts';
 import { deepEqual, defined } from '../../../../lib/base/index.ts';
 import { type Disk, readIfThere, replaceFile } from '../../../../lib/disk/index.ts';
 import { sha256OfJson } from '../../../../ml/learning/index.ts';
@@ -116,7 +122,9 @@ export class CommonLoop implements TrainingLoop {
     const run = sha256OfJson([model.uid, trains]);
     const subject = { uid: model.uid, run };
     const groupNow = (): Group =>
-      hasSecureSum(spec) ? maskedGroupOf(fleet(), subject) : groupOf(fleet(), subject, spec.versions.quorum);
+      hasSecureSum(spec)
+        ? maskedGroupOf(fleet(), subject, skipsAbsentOwners(spec))
+        : groupOf(fleet(), subject, spec.versions.quorum);
     await this.#restore(run, store);
     while (!signal.aborted) {
       const group = groupNow();

@@ -4,10 +4,12 @@ import {
   everyAgeOf,
   hasOwnProbe,
   hasSecureSum,
+  leastOwnersOf,
   MAX_ROUND_VOTERS,
   maxShareOf,
   secureSumProblem,
   settingsOf,
+  skippingProblem,
   type TrainingSpec,
 } from '../../../../api/index.ts';
 import { ModelError, type PartitionSlot } from '../../../../ml/data/index.ts';
@@ -69,11 +71,13 @@ export function groupOf(fleet: Fleet, { uid, run }: Subject, quorum: string): Gr
   };
 }
 
-/** The group of a Model with `learning.secureSum`, in which nothing is decided without any one seat. @throws ModelError */
-export function maskedGroupOf(fleet: Fleet, subject: Subject): Group {
-  const problem = secureSumProblem(fleet.seats && ownersOf(fleet));
+/** The group of a Model with `learning.secureSum`. Unless it skips absent owners, nothing is decided without any one seat. @throws ModelError */
+export function maskedGroupOf(fleet: Fleet, subject: Subject, skipsAbsent: boolean): Group {
+  const owners = ownersOf(fleet);
+  const problem = secureSumProblem(fleet.seats && owners) ?? (skipsAbsent ? skippingProblem(owners) : undefined);
   if (problem !== undefined) throw new ModelError(problem);
-  return groupOf({ ...fleet, seats: fleet.seats?.map((seat) => ({ ...seat, weight: 1 })) }, subject, '1/1');
+  const group = groupOf({ ...fleet, seats: fleet.seats?.map((seat) => ({ ...seat, weight: 1 })) }, subject, '1/1');
+  return skipsAbsent ? { ...group, leastOwners: leastOwnersOf(owners) } : group;
 }
 
 const ownersOf = ({ seats }: Fleet): number => new Set(seats?.map(({ owner }) => owner)).size;

@@ -54,13 +54,14 @@ export function progressOf(
 }
 
 export function summedOf(state: State): NonNullable<CommonRoundsStatus['summed']> {
-  const { rows, harmful, endedBy, totals } = state.summed ?? {};
+  const { rows, harmful, endedBy, leftOut, totals } = state.summed ?? {};
   const tested = totals && testedOf(totals);
   return {
     ...(rows && { rows }),
     ...(harmful && { harmful }),
     ...(isStoppedForHarm(state) && { stoppedForHarm: true }),
     ...(endedBy && { endedBy: endedBy.slice(0, MAX_LISTED_MEMBERS) }),
+    ...(leftOut && { leftOut: leftOut.slice(0, MAX_LISTED_MEMBERS) }),
     ...(tested && { tested }),
   };
 }

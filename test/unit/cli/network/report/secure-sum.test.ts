@@ -32,6 +32,11 @@ it('is not valid with other figures of all, or with those of another site', asyn
   );
 });
 
+it('names an owner that was left out', async () => {
+  const page = pageOf(await madeUpStudy({ summed: { leftOut: [{ name: 'west', rounds: 2 }] } }));
+  expect(page).toContain('The others went on without west in 2 rounds');
+});
+
 it('does not call a run finished that was stopped for harm', async () => {
   const { models } = await madeUpStudy({ summed: { harmful: 3, harmfulInRow: 3 } });
   expect(standingText(models[0]!)).toMatch(/^The run was stopped .* did harm/);

@@ -235,6 +235,8 @@ it('refuses what does not go with a secure sum, and --statistics where nobody is
   expect(ofThird.err).toContain('--statistics has no effect, since the invitation asks for none');
   const refusalOf = async (flags: string) => (await inviter.murmur(`${INVITE} ${flags} --secure-sum`)).err;
   expect(await refusalOf('b')).toContain('learning.secureSum needs at least 3 owners');
+  expect(await refusalOf('b,c --skip-absent-owners')).toContain('learning.skipAbsentOwners needs at least 4 owners');
+  expect(await refusalOf('b,c,d --skip-absent-owners')).toContain('learning.skipAbsentOwners needs learning.privacy');
   expect(await refusalOf('b,c --no-common-rounds')).toContain('cannot be used with --no-common-rounds');
   const spec = { ...SPEC, learning: { commonRounds: { maxShare: '0.5' } } };
   await write(

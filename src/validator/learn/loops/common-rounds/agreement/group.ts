@@ -25,6 +25,8 @@ export interface Group extends GroupName {
   /** Sorted by peer id. */
   readonly voters: readonly Voter[];
   readonly quorum: string;
+  /** With `learning.skipAbsentOwners`, so many owners with all their seats are a quorum instead. */
+  readonly leastOwners?: number;
   /** In a joint network, the seats of the own owner, and its other validators. Those give their weights to a seat, and do not vote. */
   readonly ownSeats: readonly string[];
   readonly followers: readonly Peer[];
@@ -36,8 +38,16 @@ export const voterOf = ({ voters }: Group, peer: string): Voter | undefined =>
 export const isFollower = ({ followers }: Group, peer: string): boolean =>
   followers.some(({ peerId }) => peerId === peer);
 
+/** The voters of the members for all of whose voters this holds. */
+export function wholeMembers({ voters }: Group, holds: (peer: string) => boolean): readonly Voter[] {
+  const lacking = new Set(voters.flatMap(({ peerId, name }) => (holds(peerId) ? [] : name)));
+  return voters.filter(({ name }) => !lacking.has(name));
+}
+
 /** Whether the voters for which this holds have the quorum. */
-export function haveQuorum({ voters, quorum }: Group, holds: (peer: string) => boolean): boolean {
+export function haveQuorum(group: Group, holds: (peer: string) => boolean): boolean {
+  const { voters, quorum, leastOwners } = group;
+  if (leastOwners !== undefined) return new Set(wholeMembers(group, holds).map(({ name }) => name)).size >= leastOwners;
   const some = voters.filter(({ peerId }) => holds(peerId));
   return isQuorum({ weight: weightOf(some), voters: some.length }, weightOf(voters), { quorum, minimumVoters: 1 });
 }

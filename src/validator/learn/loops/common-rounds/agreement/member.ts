@@ -119,7 +119,7 @@ export class Member {
     this.notary = new Notary(group, keys);
     this.#presence = new Presence(options, options.monotonic());
     this.#wakeup = new Wakeup(options.rest);
-    // With masks, the others would all have to forget a lock too.
+    // With masks, the others would all have to forget a lock too. See MaskedRound.isSure.
     const knowsLocks = record.isSure || options.rules.masks !== undefined;
     const asks = this.#votes && (!knowsLocks || group.facts !== undefined);
     const own = { round: record.decided ? record.state.round : 0, wish: record.promises?.wish ?? 0 };
@@ -205,12 +205,15 @@ export class Member {
     const isPresent = (peer: string): boolean => this.isPresent(peer);
     const voters = group.voters.map(({ peerId }) => peerId);
     const absent = voters.filter((peer) => !isPresent(peer));
+    const skipped = this.#masked?.skipped;
     // A seat that stops in the middle of a sum holds up the votes of others too, who are not to blame.
     const silent = voters.filter(
-      (peer) => this.#masked && peer !== keys.self && this.#presence.isSilent(peer, monotonic()),
+      (peer) => skipped?.includes(peer) === false && peer !== keys.self && this.#presence.isSilent(peer, monotonic()),
     );
     const reasons = this.#votes ? [this.#unheard, this.#awaitedFollowers(), silent, this.#round.missing] : [];
-    const peers = (reasons.find((some) => some.length > 0) ?? absent).filter((peer) => peer !== keys.self);
+    const peers = (reasons.find((some) => some.length > 0) ?? absent).filter(
+      (peer) => peer !== keys.self && !skipped?.includes(peer),
+    );
     return { since, peers, lacksQuorum: !haveQuorum(group, isPresent) };
   }
 
@@ -323,7 +326,8 @@ export class Member {
 
   async #save(content: Omit<MemberRecord, 'isSure'>): Promise<MemberRecord> {
     const rows = this.#masked?.rows;
-    const isSure = this.#newcomer?.isSure(this.#round.number, this.#options.monotonic()) ?? true;
+    const isSure =
+      this.#masked?.isSure ?? this.#newcomer?.isSure(this.#round.number, this.#options.monotonic()) ?? true;
     const record = { ...content, ...(rows !== undefined && { rows }), isSure };
     await this.#options.store.persist(digestsInRecord(record));
     await this.#options.save(record);
@@ -343,9 +347,10 @@ export class Member {
         this.#failure ??= { error };
       },
     };
-    const { state, promises, rows, isOwn = false } = this.#record;
+    const { state, promises, rows, isSure, isOwn = false } = this.#record;
     if (rules.masks === undefined || !this.#votes) return new Round(options, promises);
-    const masked = { ...this.#options, ...options, rows, start: { state, isOwn, ...this.#origin } };
+    const isAway = (peer: string): boolean => isConvicted(peer) || !this.isPresent(peer);
+    const masked = { ...this.#options, ...options, rows, isSure, isAway, start: { state, isOwn, ...this.#origin } };
     return new MaskedRound(masked, promises, before instanceof MaskedRound ? before : undefined);
   }
 
@@ -502,7 +507,8 @@ export class Member {
         ({ peerId }) => (peerId !== keys.self && this.#presence.noteOf(peerId)?.asks) || [],
       ),
       rowsAge: this.rowsAge,
-      isFailing: isFailing(),
+      // With masks, a seat has no note without its followers, so the others need not wait for one.
+      isFailing: isFailing() || (this.#skipsAbsent && group.followers.some(({ peerId }) => !this.isPresent(peerId))),
       ...(this.#votes && group.followers.length > 0 && this.attempt && { attempt: this.attempt }),
     };
     const last = this.#announced;
@@ -532,6 +538,10 @@ export class Member {
 
   get #masked(): MaskedRound | undefined {
     return this.#round instanceof MaskedRound ? this.#round : undefined;
+  }
+
+  get #skipsAbsent(): boolean {
+    return this.#votes && this.#options.group.leastOwners !== undefined;
   }
 
   get #votes(): boolean {

@@ -96,6 +96,8 @@ const noteSchema = z.discriminatedUnion('kind', [
     key: bytesUpTo(32),
     /** The number of voters to which it has no connection. Those with the lowest are the collectors. */
     unreached: amount,
+    /** No owner may be left out of this turn. See MaskedRound.isSure. */
+    needsAll: flag,
     lock: proofSchema.exactOptional(),
     start: stateSchema.exactOptional(),
     origin: originSchema.exactOptional(),

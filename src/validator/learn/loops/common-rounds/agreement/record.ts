@@ -30,7 +30,7 @@ const recordSchema = z.object({
   isOwn: z.literal(true).exactOptional(),
   /** See MaskedRound.rows. */
   rows: amount.exactOptional(),
-  /** See newcomer.ts. */
+  /** See newcomer.ts, and with masks MaskedRound.isSure. */
   isSure: z.boolean(),
 });
 export type StoredRecord = Omit<z.output<typeof recordSchema>, 'v'>;

@@ -46,6 +46,8 @@ export interface VotingFacts {
   readonly checked: State | undefined;
   /** The turn of a lock on that state, where no proposal brings it. */
   readonly lockTurn?: number | undefined;
+  /** Whether to lock only later, even if a quorum has prepared. */
+  readonly awaitsPrepares?: boolean;
 }
 
 const lockTurnOf = (note: VotingNote): number => ('lock' in note ? note.lock?.turn : undefined) ?? -1;
@@ -141,12 +143,13 @@ export class Voting {
     return prepared && this.#proofOf('commit', prepared);
   }
 
-  #promise({ now, hasOffers, checked, lockTurn }: VotingFacts): void {
+  #promise({ now, hasOffers, checked, lockTurn, awaitsPrepares }: VotingFacts): void {
     const { turn } = this.#promises;
     let { prepared, lock, wish } = this.#promises;
     if (prepared?.turn !== turn && checked !== undefined && this.#isFreeFor(checked, lockTurn))
       prepared = { turn, state: checked };
-    if (prepared?.turn === turn && lock?.turn !== turn) lock = this.#proofOf('prepare', prepared) ?? lock;
+    if (prepared?.turn === turn && lock?.turn !== turn && !awaitsPrepares)
+      lock = this.#proofOf('prepare', prepared) ?? lock;
     if (hasOffers || lock !== undefined) this.#turnBegan ??= now;
     const isLate = now - (this.#turnBegan ?? now) >= this.#turnMs;
     if (isLate) wish = Math.max(wish, turn + 1);

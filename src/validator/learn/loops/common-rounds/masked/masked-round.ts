@@ -1,12 +1,13 @@
 /**
  * One round of `learning.secureSum` as a seat sees it. docs/reference/secure-sum.md specifies the protocol.
  *
- * It votes as plain rounds do, but needs all seats, and no time ends a turn. A turn ends when a sum fails, or when a seat has lost its key.
+ * It votes as plain rounds do, but needs all seats, or with `learning.skipAbsentOwners` those of all owners that are not away.
+ * No time ends a turn. A turn ends when a sum fails, or when a seat has lost its key.
  * Each further turn needs new work of all: with the old work of some, two sums would show the change of the others.
  */
 import { backoffMs } from '../../../../../lib/base/index.ts';
 import type { World } from '../../../../world.ts';
-import { isFollower } from '../agreement/group.ts';
+import { isFollower, wholeMembers } from '../agreement/group.ts';
 import type { Note, Signed, Told } from '../agreement/notes.ts';
 import type { Offers } from '../agreement/offers.ts';
 import { Spawned } from '../agreement/spawned.ts';
@@ -27,6 +28,8 @@ export interface MaskedRoundOptions extends Omit<TurnOptions, 'onFailed'>, Pick<
   readonly nonce: string;
   /** MaskedRound.rows of the earlier process. */
   readonly rows: number | undefined;
+  /** MaskedRound.isSure of the earlier process. */
+  readonly isSure: boolean;
 }
 
 /** What a seat keeps from round to round, in memory. */
@@ -35,6 +38,8 @@ interface Memory {
   rows: number | undefined;
   /** Whether this process has reached the end of a turn together with all others. */
   hasJoined: boolean;
+  /** The first round for which it can have forgotten no vote. */
+  sureFrom: number;
   readonly warned: Set<string>;
 }
 
@@ -51,9 +56,11 @@ export class MaskedRound {
 
   /** @param before the last round of this process */
   constructor(options: MaskedRoundOptions, promises: Promises | undefined, before: MaskedRound | undefined) {
-    const { group, self, last, rows } = options;
+    const { group, self, last, rows, isSure } = options;
+    const sureFrom = isSure || group.leastOwners === undefined ? 0 : Number.POSITIVE_INFINITY;
     this.#options = options;
-    this.#memory = before === undefined ? { failures: 0, rows, hasJoined: false, warned: new Set() } : before.#memory;
+    this.#memory =
+      before === undefined ? { failures: 0, rows, hasJoined: false, sureFrom, warned: new Set() } : before.#memory;
     this.#spawned = new Spawned(options);
     this.number = last?.round ?? 0;
     this.voting = new Voting({ group, self, round: this.number, turnMs: Number.POSITIVE_INFINITY }, promises);
@@ -70,6 +77,19 @@ export class MaskedRound {
   /** Of the last training. They weigh the own losses in a round without training. */
   get rows(): number | undefined {
     return this.#memory.rows;
+  }
+
+  /**
+   * False in a new group or with a new volume, up to the end of a round in which this seat has summed with all owners. Until then it lets none be
+   * left out. That one may have the only lock for a vote that this seat has forgotten, and no noise protects first weights.
+   */
+  get isSure(): boolean {
+    return this.number >= this.#memory.sureFrom;
+  }
+
+  /** The voters without which this turn goes on. */
+  get skipped(): readonly string[] {
+    return this.#turn?.skipped ?? [];
   }
 
   /** A state that all have prepared, or the chosen start. A seat that lacks its weights may reach only this one, which need not have settled them. */
@@ -89,12 +109,14 @@ export class MaskedRound {
 
   /** The voters whose wishes, notes or votes are missing. None while the sums are under way. */
   get missing(): readonly string[] {
-    const [turn, { voting }] = [this.#turn, this];
+    const [turn, { voting, skipped }] = [this.#turn, this];
     if (turn !== undefined && turn.checked === undefined) return turn.missing;
     const kind = voting.promises.lock?.turn === turn?.number ? 'commit' : 'prepare';
     const hasSaid = (peer: string): boolean =>
       turn === undefined ? voting.wishOf(peer) >= voting.promises.wish : voting.voteOf(peer, kind) !== undefined;
-    return this.#options.group.voters.flatMap(({ peerId }) => (hasSaid(peerId) ? [] : peerId));
+    return this.#options.group.voters.flatMap(({ peerId }) =>
+      hasSaid(peerId) || skipped.includes(peerId) ? [] : peerId,
+    );
   }
 
   /** @param own it must have been made for the present attempt */
@@ -125,10 +147,16 @@ export class MaskedRound {
   next(now: number): Note | undefined {
     this.#compareVotes();
     this.#follow();
-    const { state: checked, lockTurn } = this.#turn?.checked ?? {};
-    this.#memory.hasJoined ||= checked !== undefined;
-    const vote = this.voting.next({ now, hasOffers: false, checked, lockTurn });
-    return vote ?? this.#turn?.next(this.voting.promises.lock);
+    const [turn, memory, { voting }] = [this.#turn, this.#memory, this];
+    turn?.gather();
+    const { state: checked, lockTurn } = turn?.checked ?? {};
+    memory.hasJoined ||= checked !== undefined;
+    if (checked !== undefined) memory.sureFrom = Math.min(memory.sureFrom, this.number + 1);
+    // A slower seat still needs the totals, which end with the round.
+    const isAwaited = (peer: string): boolean => !voting.voteOf(peer, 'prepare') && !this.#options.isAway(peer);
+    const awaitsPrepares = turn?.seats.some(isAwaited) === true;
+    const vote = voting.next({ now, hasOffers: false, checked, lockTurn, awaitsPrepares });
+    return vote ?? turn?.next(voting.promises.lock, !this.isSure);
   }
 
   /** Undefined if this member will not have the item. */
@@ -166,10 +194,12 @@ export class MaskedRound {
     this.#options.onChange();
   }
 
-  /** Ends a turn as soon as anybody wishes for another, and begins that once all do. */
+  /** Ends a turn as soon as an owner that is there wishes for another, and begins that once a quorum does. */
   #follow(): void {
+    const { group, isAway, monotonic, warn } = this.#options;
+    for (const { peerId } of wholeMembers(group, (peer) => !isAway(peer)))
+      this.voting.giveUp(this.voting.wishOf(peerId) - 1);
     const { turn, wish } = this.voting.promises;
-    const { monotonic, warn } = this.#options;
     const ending = this.#turn;
     if (ending !== undefined && wish > ending.number) {
       this.#turn = undefined;

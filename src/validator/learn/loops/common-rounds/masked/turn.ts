@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { untilAborted } from '../../../../../lib/base/index.ts';
-import { voterOf } from '../agreement/group.ts';
+import { haveQuorum, voterOf, wholeMembers } from '../agreement/group.ts';
 import type { Note, Origin, Proof, Signed, Told } from '../agreement/notes.ts';
 import { Offers } from '../agreement/offers.ts';
 import type { RoundOptions } from '../agreement/round.ts';
@@ -8,7 +8,7 @@ import { Spawned } from '../agreement/spawned.ts';
 import type { Wanted } from '../collectors/collection.ts';
 import { ditheredScale } from '../rules/calibration.ts';
 import { isMeasured } from '../rules/figures.ts';
-import { HIDDEN, hidden, nextMaskedState, withAverage } from '../rules/masked-state.ts';
+import { HIDDEN, hidden, nextMaskedState, withAverage, withLeftOut } from '../rules/masked-state.ts';
 import { openingState } from '../rules/opening.ts';
 import type { Contribution } from '../rules/parts.ts';
 import { withSpent } from '../rules/spent-steps.ts';
@@ -28,6 +28,8 @@ export interface TurnOptions
     Pick<SumsOptions, 'monotonic' | 'absentMs'> {
   /** Where this member would begin, and whether its weights have never been settled. Only round 0 uses it. */
   readonly start: { readonly state: State; readonly isOwn: boolean; readonly origin?: Origin };
+  /** By what this member has seen itself: it has no sign of life of that peer, or the proof of a lie. */
+  readonly isAway: (peer: string) => boolean;
   readonly warn: (sentence: string) => void;
   readonly onFailed: (why: string) => void;
 }
@@ -38,6 +40,7 @@ type Exchanges = Pick<TurnSumsOptions, 'sums' | 'vote'>;
 
 /**
  * One attempt at the result of a round. Each seat signs one note with a new key, and the notes of all are the *view*.
+ * If the group allows it, a view lacks the owners that are away. Each seat judges that alone, and masks cancel only if all judge alike.
  * The key serves one piece of work and one view, and ends with this object.
  */
 export class Turn {
@@ -46,6 +49,8 @@ export class Turn {
   readonly offers: Offers;
   /** The state that this member may prepare, and the turn of the lock that it is from. */
   checked: { readonly state: State; readonly lockTurn?: number } | undefined;
+  /** The authors of the view, once there is one. */
+  seats: readonly string[] = [];
   readonly #options: TurnOptions;
   readonly #spawned: Spawned;
   readonly #ended = new AbortController();
@@ -70,9 +75,20 @@ export class Turn {
     return [...this.offers.notes, ...this.#notes.values()];
   }
 
-  /** The voters whose notes are not here. */
+  /** The voters whose notes are needed, and are not here. */
   get missing(): readonly string[] {
-    return this.#options.group.voters.flatMap(({ peerId }) => (this.#notes.has(peerId) ? [] : peerId));
+    const { skipped } = this;
+    return this.#voters.filter((peer) => !this.#notes.has(peer) && !skipped.includes(peer));
+  }
+
+  /** The voters that the view lacks, or would lack now: all seats of the owners that are away and have not sent all their notes. */
+  get skipped(): readonly string[] {
+    const { group, self, isAway } = this.#options;
+    if (this.seats.length > 0) return this.#voters.filter((peer) => !this.seats.includes(peer));
+    const kept = [wholeMembers(group, (peer) => !isAway(peer)), wholeMembers(group, (peer) => this.#notes.has(peer))];
+    const stays = (peer: string): boolean => kept.some((voters) => voters.some(({ peerId }) => peerId === peer));
+    const needsAll = this.#voters.some((peer) => stays(peer) && this.#notes.get(peer)?.needsAll);
+    return !needsAll && stays(self) && haveQuorum(group, stays) ? this.#voters.filter((peer) => !stays(peer)) : [];
   }
 
   /** Takes the own work, once. @param rowsOf gives the rows by which it counts */
@@ -106,12 +122,12 @@ export class Turn {
   }
 
   /** The own note, once, as soon as there is one. */
-  next(lock: Proof | undefined): Note<'masked'> | undefined {
+  next(lock: Proof | undefined, needsAll = false): Note<'masked'> | undefined {
     if (this.#stage !== 'bounding' || this.#own === undefined) return undefined;
     const { group, self, isConnected } = this.#options;
     this.#stage = 'gathering';
     const unreached = group.voters.filter(({ peerId }) => peerId !== self && !isConnected(peerId)).length;
-    return { ...this.#own.note, unreached, ...(lock && { lock }) };
+    return { ...this.#own.note, unreached, ...(lock && { lock }), ...(needsAll && { needsAll }) };
   }
 
   /** Its lock must have been checked. @returns whether the note is new, and is kept */
@@ -127,12 +143,21 @@ export class Turn {
       onFailed(`${name} has signed two notes for one turn, as it does after a restart.`);
     if (isLost || known !== undefined) return false;
     this.#notes.set(author, { ...note, name });
-    const work = this.#own?.work;
-    if (work !== undefined && this.#stage === 'gathering' && this.missing.length === 0) {
-      this.#stage = 'summing';
-      this.#spawned.add((signal) => this.#check(work, signal));
-    }
+    // Others may have these notes in their views.
+    const isBack = wholeMembers(group, (peer) => this.#notes.has(peer)).some((voter) => voter.name === name);
+    if (isBack && this.#stage === 'summing' && this.checked === undefined) onFailed(`${name} is back.`);
+    this.gather();
     return true;
+  }
+
+  /** Begins the sums if no note is missing. Call it regularly, since time alone can make an owner absent. */
+  gather(): void {
+    const work = this.#own?.work;
+    if (work === undefined || this.#stage !== 'gathering' || this.missing.length > 0) return;
+    const { skipped } = this;
+    this.#stage = 'summing';
+    this.seats = this.#voters.filter((peer) => !skipped.includes(peer));
+    this.#spawned.add((signal) => this.#check(work, signal));
   }
 
   /** See Sums.answer and HarmVote.answer. Undefined too once the turn has ended. */
@@ -151,6 +176,10 @@ export class Turn {
   close(): Promise<void> {
     this.#ended.abort('closed');
     return this.#spawned.close();
+  }
+
+  get #voters(): readonly string[] {
+    return this.#options.group.voters.map(({ peerId }) => peerId);
   }
 
   #noteOf({ rows, losses, totals }: Work, trains: boolean, told: Told): Note<'masked'> {
@@ -172,7 +201,8 @@ export class Turn {
 
   async #check(work: Work, signal: AbortSignal): Promise<void> {
     const { group, rules, last } = this.#options;
-    const seats = group.voters.flatMap(({ peerId }) => this.#notes.get(peerId) ?? []);
+    const seats = this.seats.flatMap((peer) => this.#notes.get(peer) ?? []);
+    const leftOut = [...new Set(this.skipped.flatMap((peer) => voterOf(group, peer)?.name ?? []))];
     const [lock] = seats.flatMap((seat) => seat.lock ?? []).sort((a, b) => b.turn - a.turn);
     if (lock !== undefined) {
       // All have prepared it, and one may have settled it.
@@ -182,7 +212,10 @@ export class Turn {
     }
     const sums = new TurnSums({ ...this.#options, work, ...this.#exchangesOf(seats, work) });
     const state = last
-      ? { ...withSpent(await nextMaskedState(last, seats, rules, sums), seats), after: idOf(last) }
+      ? {
+          ...withSpent(withLeftOut(await nextMaskedState(last, seats, rules, sums), last, leftOut), seats),
+          after: idOf(last),
+        }
       : await this.#open(seats, sums, signal);
     // Liars can choose a start whose counts are at their limits.
     if (!stateSchema.safeParse(state).success) throw new TurnError('The result has a count that is impossible.');

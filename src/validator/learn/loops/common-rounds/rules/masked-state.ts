@@ -1,6 +1,6 @@
 /**
  * The result of a round under masks. It depends only on the last state, on what members have declared, and on sums. Pure.
- * Nothing is summed unless every owner adds to it, since an owner that adds zeros has dropped out.
+ * Nothing is summed unless every owner of the turn adds to it, since an owner that adds zeros has dropped out.
  * No seat can change how much another counts, since two sums with other shares can be solved for the changes of two owners.
  */
 import { MAX_HARMFUL_ROUNDS, MAX_ROUND_VOTERS } from '../../../../../api/index.ts';
@@ -117,6 +117,15 @@ export async function nextMaskedState<Seat extends Declared>(
   );
   const counted = { ...passed, rowsAge, members };
   return recalled(last, resumed(last, counted, rules) ?? (await averaged(last, counted, seats, rules, sums)), rules);
+}
+
+/** Counts a round against the owners without which it has trained. */
+export function withLeftOut(state: State, last: State, owners: readonly string[]): State {
+  if (owners.length === 0 || state.result.age <= last.result.age) return state;
+  const counts = new Map(state.summed?.leftOut?.map(({ name, rounds }) => [name, rounds]));
+  for (const name of owners) counts.set(name, (counts.get(name) ?? 0) + 1);
+  const leftOut = [...counts].slice(-MAX_ROUND_VOTERS).map(([name, rounds]) => ({ name, rounds }));
+  return { ...state, summed: { ...state.summed, leftOut } };
 }
 
 /** For a round that only compares weights. */

@@ -69,6 +69,10 @@ const summed = z.object({
   harmful: amount.exactOptional(),
   harmfulInRow: amount.exactOptional(),
   endedBy: names.exactOptional(),
+  leftOut: z
+    .array(z.object({ name, rounds: amount }))
+    .max(MAX_ROUND_VOTERS)
+    .exactOptional(),
   /** Of the best weights, once the run has ended. */
   totals: totalsSchema.exactOptional(),
 });

@@ -15,6 +15,8 @@ import { type Node, ownersOf, Simulation } from '../simulation.ts';
 const OWNERS = ['north', 'south', 'east', 'west'];
 /** It votes on the result of round 1. */
 const ROUND = 2;
+/** Keys and nonces differ from run to run. */
+const RANDOM_FIELDS = { key: undefined, asks: undefined, answers: undefined };
 
 /** The first seat collects. Its first change raises the loss of the victims, and of nobody else. */
 function poisoned(victims: readonly number[], owners = OWNERS): readonly [Simulation, Node, Node] {
@@ -55,7 +57,7 @@ async function seenWith(victim: number): Promise<{ said: unknown[]; ballots: Int
   const said: unknown[] = [];
   const hear = (...what: readonly unknown[]): number => said.push([simulation.clock.now, ...what]);
   simulation.drops = (envelope, to) => {
-    if (to === curious.peerId) hear(envelope.author, { ...noteIn(envelope), key: undefined });
+    if (to === curious.peerId) hear(envelope.author, { ...noteIn(envelope), ...RANDOM_FIELDS });
     return false;
   };
   for (const node of simulation.nodes.slice(1)) {

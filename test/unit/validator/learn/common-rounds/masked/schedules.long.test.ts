@@ -19,4 +19,14 @@ describe('rounds with masks, with lost messages, restarts, lost volumes, other o
     }
     for (const count of Object.values(seen)) expect(count).toBeGreaterThan(BATCH / 4);
   });
+
+  it.each([1, 101])('do so too if they skip absent owners, and leave out no other, from seed %i', async (first) => {
+    let withLeftOut = 0;
+    for (let seed = first; seed < first + BATCH; seed++) {
+      const { violations, hasLeftOut } = await runMaskedSchedule(seed, true);
+      expect({ seed, violations }).toEqual({ seed, violations: [] });
+      withLeftOut += Number(hasLeftOut);
+    }
+    expect(withLeftOut).toBeGreaterThan(BATCH / 4);
+  });
 });

@@ -67,9 +67,9 @@ export class Trainings {
 
   /** Each result must be the average of trainings of all, from the same weights. @returns how many there are */
   judgeResults(agreements: readonly (readonly string[])[]): number {
-    const { nodes, follower, observer } = this.#options;
+    const { nodes, observer } = this.#options;
     const fits = (result: Float32Array, base: Float32Array, seats: readonly string[]): boolean => {
-      const members = nodes.filter((node) => seats.includes(node.peerId) || node === follower);
+      const members = nodes.filter(({ peerId }) => seats.includes(peerId)).flatMap((seat) => this.#pooledBy(seat));
       const total = members.reduce((sum, node) => sum + this.#weightOf(node), 0);
       return nodes.every((node, at) => {
         const own = this.#all.filter((one) => one.node === node && `${one.base}` === `${base}`);

@@ -94,6 +94,7 @@ describe('the test vectors of the secure sum', () => {
         shapes,
         askCollector,
         isConnected: () => true,
+        isAway: () => false,
         monotonic: () => 0,
         absentMs: 1,
       };
