@@ -1,5 +1,5 @@
 import type { EventEmitter } from 'node:events';
-import type { RoundLie } from '../network/audit/index.ts';
+import type { RoundLie } from '../network/membership/index.ts';
 
 /** What services tell each other, with the arguments of each event. Listeners are called at once, and subscribe when they are built. */
 export interface ValidatorEventMap {

@@ -1,4 +1,4 @@
-import { isLie } from '../../network/audit/index.ts';
+import { isLie } from '../../network/membership/index.ts';
 import { CommandError, reasonOf } from '../errors.ts';
 import type { ClientIo } from '../io.ts';
 import type { ClaimFiles } from './claim-files.ts';

@@ -1,8 +1,14 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { bytesUpTo, decodeChecked, encode, MalformedError } from '../../lib/codec/index.ts';
-import { identitySignature, signAsIdentity, verifyAsIdentity } from '../../network/audit/index.ts';
-import { count, type Identity, peerIdText } from '../../network/membership/index.ts';
+import {
+  count,
+  type Identity,
+  identitySignature,
+  peerIdText,
+  signAsIdentity,
+  verifyAsIdentity,
+} from '../../network/membership/index.ts';
 import { sheetSchema } from './sheet.ts';
 import {
   accountsForWire,

@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import { decodeChecked, encode } from '../../lib/codec/index.ts';
-import { identitySignature } from '../../network/audit/index.ts';
 import {
   chainAddressText,
   count,
+  identitySignature,
   MAX_CHARTER_JOBS,
   MAX_CHARTER_KEYS,
   stakeKeyText,

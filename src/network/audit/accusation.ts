@@ -1,10 +1,17 @@
 import { z } from 'zod';
 import { type ACCUSATION_REASONS, SplitRecord } from '../../api/index.ts';
 import { bytesUpTo, decodeChecked, encode } from '../../lib/codec/index.ts';
-import { count, nameText } from '../membership/index.ts';
+import {
+  count,
+  doubleNoteSchema,
+  falseSumSchema,
+  isSignedBySeat,
+  nameText,
+  type RoundLie,
+  stakeKeyOf,
+} from '../membership/index.ts';
 import { type Opening, openingSchema, verifyOpening } from './commitment.ts';
 import { bodyDigest, type SignedReceipt, signedReceiptSchema, verifyReceipt } from './receipt.ts';
-import { doubleNoteSchema, falseSumSchema, isSignedBySeat, type RoundLie, stakeKeyOf } from './round-lies.ts';
 
 /** Room for the state of five million weights with Adam. */
 export const MAX_ACCUSATION_BYTES = 64 * 1024 * 1024;

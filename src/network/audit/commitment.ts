@@ -8,9 +8,19 @@ import {
   merkleTree,
   verifyMerkleProof,
 } from '../../lib/codec/index.ts';
-import { count, digestText, type Identity, peerIdText, uidText, wireNameText } from '../membership/index.ts';
+import {
+  count,
+  digestText,
+  type Identity,
+  identitySignature,
+  namedStakeKey,
+  peerIdText,
+  signAsIdentity,
+  uidText,
+  verifyAsIdentity,
+  wireNameText,
+} from '../membership/index.ts';
 import { type AuditTerms, auditTermsSchema, type Claim, claimSchema } from './claim.ts';
-import { identitySignature, signAsIdentity, stakeKeyText, verifyAsIdentity } from './identity-signature.ts';
 
 const DOMAIN = 'murmuration/commitment/1';
 
@@ -63,7 +73,7 @@ export const signedCommitmentSchema = z.strictObject({
     model: uidText,
     generation: count,
     validator: peerIdText,
-    stakeKey: stakeKeyText,
+    stakeKey: namedStakeKey,
     run: count,
     terms: auditTermsSchema,
     first: count.max(2 ** 48),

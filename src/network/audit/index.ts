@@ -6,7 +6,5 @@ export * from './commitment.ts';
 export * from './credit.ts';
 export * from './draw.ts';
 export * from './findings.ts';
-export * from './identity-signature.ts';
 export * from './receipt.ts';
-export * from './round-lies.ts';
 export * from './suspicion.ts';

@@ -1,8 +1,19 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { ARITHMETIC, type Tokenization } from '../../lib/base/index.ts';
-import { cidText, count, digestText, type Identity, peerIdText, uidText, wireNameText } from '../membership/index.ts';
-import { identitySignature, signAsIdentity, stakeKeyText, verifyAsIdentity } from './identity-signature.ts';
+import {
+  cidText,
+  count,
+  digestText,
+  type Identity,
+  identitySignature,
+  namedStakeKey,
+  peerIdText,
+  signAsIdentity,
+  uidText,
+  verifyAsIdentity,
+  wireNameText,
+} from '../membership/index.ts';
 
 const DOMAIN = 'murmuration/receipt/1';
 /** In a request it asks for a receipt, with the value `required`. In the response it has the receipt. */
@@ -27,7 +38,7 @@ const receiptSchema = z
     arithmetic: count,
     /** Peer id of the signer. */
     validator: peerIdText,
-    stakeKey: stakeKeyText,
+    stakeKey: namedStakeKey,
     verb: z.enum(RECEIPT_VERBS),
     /** SHA-256 of the body of the request. */
     input: digestText,

@@ -35,6 +35,8 @@ export const wireNameText = z.union([networkText, digestText]);
 
 /** A compressed secp256k1 public key in hex. */
 export const stakeKeyText = z.string().regex(/^0[23][0-9a-f]{64}$/, 'is not a compressed secp256k1 public key in hex');
+/** The stake key that a signed statement names. It is empty for a member without one. */
+export const namedStakeKey = stakeKeyText.or(z.literal(''));
 
 /** The name of an owner of a joint network: a DNS label. */
 export const ownerText = z

@@ -1,11 +1,10 @@
 import path from 'node:path';
 import {
-  isLie,
   MAX_ACCUSATION_BYTES,
   MAX_ACCUSATION_OVERHEAD_BYTES,
   MAX_ACCUSED_INPUT_BYTES,
-  MAX_ROUND_LIE_BYTES,
 } from '../../network/audit/index.ts';
+import { isLie, MAX_ROUND_LIE_BYTES } from '../../network/membership/index.ts';
 import type { ConvictionReport, Report } from '../../network/overlay/index.ts';
 import type { ValidatorContext } from '../context/context.ts';
 import { step, VOLUME_FIX } from '../context/start-error.ts';

@@ -5,9 +5,15 @@ import { yamux } from '@libp2p/yamux';
 import { z } from 'zod';
 import { BaseVersion, PretrainedPin } from '../../../api/index.ts';
 import { bytesUpTo, encode } from '../../../lib/codec/index.ts';
-import { identitySignature, signAsIdentity, verifyAsIdentity } from '../../audit/index.ts';
 import { BLOCK_PROTOCOL, MAX_BASE_CHUNK_BYTES } from '../../chunks/index.ts';
-import { count, type Identity, nameText } from '../../membership/index.ts';
+import {
+  count,
+  type Identity,
+  identitySignature,
+  nameText,
+  signAsIdentity,
+  verifyAsIdentity,
+} from '../../membership/index.ts';
 import { bytesCodec, cborCodec, declareProtocol, MAX_FRAME_BYTES, only, type Protocol } from '../../protocol/index.ts';
 
 const second = 1000;

@@ -9,12 +9,12 @@ import {
   type TaskSetup,
   type WorkerTask,
 } from '../../../ml/learning/index.ts';
-import { identitySignature } from '../../../network/audit/index.ts';
 import {
   type CharterWorker,
   chainAddressText,
   cidText,
   count,
+  identitySignature,
   peerIdText,
   uidText,
 } from '../../../network/membership/index.ts';

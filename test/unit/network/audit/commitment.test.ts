@@ -6,11 +6,14 @@ import {
   decodeCommitment,
   encodeCommitment,
   type Opening,
-  signAsIdentity,
-  verifyAsIdentity,
   verifyOpening,
 } from '../../../../src/network/audit/index.ts';
-import { generateIdentity, parseIdentity } from '../../../../src/network/membership/index.ts';
+import {
+  generateIdentity,
+  parseIdentity,
+  signAsIdentity,
+  verifyAsIdentity,
+} from '../../../../src/network/membership/index.ts';
 
 const identity = parseIdentity((await generateIdentity()).key);
 const digest = 'a'.repeat(64);

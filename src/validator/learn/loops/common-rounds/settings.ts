@@ -14,8 +14,8 @@ import {
 } from '../../../../api/index.ts';
 import { ModelError, type PartitionSlot } from '../../../../ml/data/index.ts';
 import { sha256OfJson } from '../../../../ml/learning/index.ts';
-import { idOfGroup, nameOfGroup } from '../../../../network/audit/index.ts';
 import type { Member } from '../../../../network/membership/index.ts';
+import { idOfGroup, nameOfGroup } from '../../../../network/membership/index.ts';
 import { weightOf } from '../../../../network/trust/index.ts';
 import type { Group } from './agreement/group.ts';
 import type { Patience } from './agreement/presence.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { isLie } from '../../../../../src/network/audit/index.ts';
+import { isLie } from '../../../../../src/network/membership/index.ts';
 import { Newcomer } from '../../../../../src/validator/learn/loops/common-rounds/agreement/newcomer.ts';
 import type { Note } from '../../../../../src/validator/learn/loops/common-rounds/agreement/notes.ts';
 import { kernels } from '../../../../../src/validator/learn/loops/common-rounds/weights/kernels.ts';

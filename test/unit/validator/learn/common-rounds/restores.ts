@@ -1,5 +1,5 @@
 /** Draws a study from a seed, in which one owner keeps crashing and coming back with old copies of its volume. Another tries to get it convicted. */
-import { slotOf } from '../../../../../src/network/audit/index.ts';
+import { slotOf } from '../../../../../src/network/membership/index.ts';
 import type { Envelope } from '../../../../../src/validator/learn/loops/common-rounds/agreement/notes.ts';
 import { VolatileDisk } from '../../../network/chunks/volatile-disk.ts';
 import { forging, noteIn } from './schedules.ts';

@@ -6,7 +6,7 @@ import { completeSpec, TrainingSpec, WrittenSpec } from '../../../../../src/api/
 import { seeded } from '../../../../../src/lib/base/index.ts';
 import type { Disk } from '../../../../../src/lib/disk/index.ts';
 import type { Snapshot } from '../../../../../src/ml/learning/index.ts';
-import type { RoundLie } from '../../../../../src/network/audit/index.ts';
+import type { RoundLie } from '../../../../../src/network/membership/index.ts';
 import type { Envelope, Keys } from '../../../../../src/validator/learn/loops/common-rounds/agreement/notes.ts';
 import type { Wanted } from '../../../../../src/validator/learn/loops/common-rounds/collectors/collection.ts';
 import {

@@ -1,5 +1,5 @@
 /** Finds the seats that have signed two notes for one turn. Pure. */
-import { type RoundLie, slotOf } from '../../../../../network/audit/index.ts';
+import { type RoundLie, slotOf } from '../../../../../network/membership/index.ts';
 import { type Group, voterOf } from './group.ts';
 import type { Notary, Signed } from './notes.ts';
 

@@ -1,5 +1,5 @@
 /** Who takes part in the rounds of a run. Pure. */
-import type { GroupFacts, GroupName } from '../../../../../network/audit/index.ts';
+import type { GroupFacts, GroupName } from '../../../../../network/membership/index.ts';
 import { isQuorum, weightOf } from '../../../../../network/trust/index.ts';
 
 export interface Peer {

@@ -7,7 +7,7 @@
 import { z } from 'zod';
 import { MAX_ROUND_VOTERS } from '../../../../../api/index.ts';
 import { backoffMs } from '../../../../../lib/base/index.ts';
-import { MAX_NOTE_BYTES } from '../../../../../network/audit/index.ts';
+import { MAX_NOTE_BYTES } from '../../../../../network/membership/index.ts';
 import type { World } from '../../../../world.ts';
 import { amount, type State } from '../rules/state.ts';
 import { type Group, isFollower, voterOf } from './group.ts';

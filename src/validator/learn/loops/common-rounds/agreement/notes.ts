@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { MAX_ROUND_VOTERS } from '../../../../../api/index.ts';
 import { bytesUpTo, decodeChecked, encode, unlessMalformed } from '../../../../../lib/codec/index.ts';
-import { idOfGroup, MAX_NOTE_BYTES, signedInGroup } from '../../../../../network/audit/index.ts';
+import { idOfGroup, MAX_NOTE_BYTES, signedInGroup } from '../../../../../network/membership/index.ts';
 import { MAX_SCALE } from '../rules/calibration.ts';
 import { MAX_HARM } from '../rules/harm.ts';
 import type { Start } from '../rules/opening.ts';

@@ -1,7 +1,7 @@
 /** What a member keeps on its volume besides weights. Format version 1. */
 import { z } from 'zod';
 import { decodeChecked, encode, unlessMalformed } from '../../../../../lib/codec/index.ts';
-import { MAX_NOTE_BYTES } from '../../../../../network/audit/index.ts';
+import { MAX_NOTE_BYTES } from '../../../../../network/membership/index.ts';
 import { amount, digest, digestsOf, stateSchema } from '../rules/state.ts';
 import { NO_CIRCLE } from './group.ts';
 import { type Origin, originSchema, proofSchema } from './notes.ts';

@@ -1,5 +1,5 @@
 import { untilAborted } from '../../../../../lib/base/index.ts';
-import type { RoundLie } from '../../../../../network/audit/index.ts';
+import type { RoundLie } from '../../../../../network/membership/index.ts';
 import { type AskCollector, Collection, CollectionError, type Wanted } from '../collectors/collection.ts';
 import { digestsOf, idOf, type State } from '../rules/state.ts';
 import { obtain } from '../weights/downloads.ts';

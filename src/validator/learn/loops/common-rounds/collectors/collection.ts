@@ -13,7 +13,7 @@ import { setImmediate } from 'node:timers/promises';
 import { z } from 'zod';
 import { free } from '../../../../../lib/base/index.ts';
 import type { StoredFile } from '../../../../../lib/disk/index.ts';
-import { bodyOfSum, isLie, type RoundLie, type SliceSum } from '../../../../../network/audit/index.ts';
+import { bodyOfSum, isLie, type RoundLie, type SliceSum } from '../../../../../network/membership/index.ts';
 import { ROUND_PART_BYTES } from '../../../../member-protocols.ts';
 import { openFrame } from '../../round-files.ts';
 import type { Group } from '../agreement/group.ts';

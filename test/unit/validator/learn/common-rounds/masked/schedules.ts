@@ -1,7 +1,7 @@
 /** Draws a run with masks from a seed, and says which promises it has broken. Faults and lies end after a while. */
 import { hash } from 'node:crypto';
 import { completeSpec, TrainingSpec, WrittenSpec } from '../../../../../../src/api/index.ts';
-import { slotOf } from '../../../../../../src/network/audit/index.ts';
+import { slotOf } from '../../../../../../src/network/membership/index.ts';
 import type { Envelope } from '../../../../../../src/validator/learn/loops/common-rounds/agreement/notes.ts';
 import { VolatileDisk } from '../../../../network/chunks/volatile-disk.ts';
 import { noteIn } from '../schedules.ts';

@@ -2,18 +2,13 @@ import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 
 import { peerIdFromString } from '@libp2p/peer-id';
 import { z } from 'zod';
 import { plain } from '../../lib/codec/index.ts';
-import type { Identity } from '../membership/index.ts';
+import type { Identity } from './identity.ts';
 
 /** An Ed25519 signature. */
 export const identitySignature = z.custom<Uint8Array>(
   (value) => value instanceof Uint8Array && value.byteLength === 64,
   'must be 64 bytes',
 );
-
-/** The stake key that a signed statement names: a compressed secp256k1 public key in hex, or empty for a member without one. */
-export const stakeKeyText = z
-  .string()
-  .regex(/^(0[23][0-9a-f]{64})?$/, 'is not a compressed secp256k1 public key in hex');
 
 const signedBytes = (domain: string, bytes: Uint8Array): Uint8Array =>
   Buffer.concat([Buffer.from(`${domain}\0`), bytes]);

@@ -3,16 +3,18 @@ import { describe, expect, it } from 'vitest';
 import { encode } from '../../../../src/lib/codec/index.ts';
 import {
   accusedBy,
-  bodyOfSum,
   decodeAccusation,
   encodeAccusation,
+  isSignedByAccused,
+} from '../../../../src/network/audit/index.ts';
+import {
+  bodyOfSum,
   idOfGroup,
   isLie,
-  isSignedByAccused,
   nameOfGroup,
   type RoundLie,
   signedInGroup,
-} from '../../../../src/network/audit/index.ts';
+} from '../../../../src/network/membership/index.ts';
 import { identityKeys } from '../../../../src/validator/learn/loops/common-rounds/identity-keys.ts';
 
 const keys = identityKeys(privateKeyToProtobuf(await generateKeyPair('Ed25519')));

@@ -3,7 +3,8 @@ import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { MAX_ROUND_VOTERS } from '../../api/index.ts';
 import { bytesUpTo, decodeChecked, encode, unlessMalformed } from '../../lib/codec/index.ts';
-import { identitySignature, isSignatureOf, stakeKeyText } from './identity-signature.ts';
+import { identitySignature, isSignatureOf } from './identity-signature.ts';
+import { namedStakeKey } from './schemas.ts';
 
 /** The largest note is a proposal with the starts of all voters. */
 export const MAX_NOTE_BYTES = 2 * 1024 * 1024;
@@ -32,7 +33,7 @@ const groupFacts = z.strictObject({
   /** Of the rest of the circle. */
   terms: digest,
   /** The seats that answer for their notes. */
-  stakes: z.array(z.strictObject({ peerId: z.string().max(64), stakeKey: stakeKeyText })).max(MAX_ROUND_VOTERS),
+  stakes: z.array(z.strictObject({ peerId: z.string().max(64), stakeKey: namedStakeKey })).max(MAX_ROUND_VOTERS),
 });
 export type GroupFacts = z.output<typeof groupFacts>;
 
