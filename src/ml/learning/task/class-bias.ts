@@ -1,22 +1,38 @@
-/** A loss that does not depend on how frequent a model takes each class to be. Pure. */
+/** A loss that does not depend on how frequent a model takes each class to be, nor on its overconfidence. Pure. */
 import type { ScoredRow } from './temperature.ts';
 
 /** Few passes of proportional fitting come close, and cannot overfit a class with one row. */
 const PASSES = 4;
 const MIN_LOG_ODDS = -60;
+/** The logits are multiplied by this while that lowers the loss, at most so often. */
+const [COOLING, MAX_COOLINGS] = [0.8, 12];
+
+type Rows = readonly Pick<ScoredRow, 'logits' | 'label'>[];
 
 /**
  * The cross-entropy after a bias for each class is fitted to these rows. A site with other classes raises the plain loss of the others as much as
  * one with false labels does, but only false labels raise this one. NaN without rows.
+ *
+ * Scores that are too sure are damped first. Otherwise false labels would seem to help a model that overfits, and true ones to harm it.
  */
-export function lossWithClassBias(rows: readonly Pick<ScoredRow, 'logits' | 'label'>[]): number {
+export function lossWithClassBias(rows: Rows): number {
+  let loss = lossAtScale(rows, 1);
+  for (let step = 1; step <= MAX_COOLINGS; step++) {
+    const cooler = lossAtScale(rows, COOLING ** step);
+    if (!(cooler < loss)) break;
+    loss = cooler;
+  }
+  return loss;
+}
+
+function lossAtScale(rows: Rows, scale: number): number {
   const classes = rows[0]?.logits.length ?? 0;
   const [counts, odds] = [new Float64Array(classes), new Float64Array(rows.length * classes)];
   for (const [row, { logits, label }] of rows.entries()) {
     const top = logits.reduce((a, b) => Math.max(a, b));
     counts[label] = (counts[label] as number) + 1;
     for (let at = 0; at < classes; at++)
-      odds[row * classes + at] = Math.exp(Math.max(MIN_LOG_ODDS, (logits[at] as number) - top));
+      odds[row * classes + at] = Math.exp(scale * Math.max(MIN_LOG_ODDS, (logits[at] as number) - top));
   }
   const prior = counts.slice();
   const totalOf = (row: number): number => {

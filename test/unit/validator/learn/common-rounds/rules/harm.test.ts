@@ -122,7 +122,7 @@ test('a small stake bounds a share, whatever rows its owner claims', async () =>
   expect(members.map(({ share }) => share)).toEqual([0.45, 0.45, 0.1].map((share) => expect.closeTo(share, 9)));
 });
 
-test('the loss with a bias for each class ignores other frequencies, and not reversed scores', () => {
+test('the loss with a bias for each class ignores other frequencies and overconfidence, and not reversed scores', () => {
   const lossOf = (slope: number, bias: number): number =>
     lossWithClassBias(
       [-2, -1, 0.5, -0.5, 1, 2].map((x, at) => ({
@@ -132,5 +132,6 @@ test('the loss with a bias for each class ignores other frequencies, and not rev
     );
   const plain = (Math.log1p(Math.exp(-2)) + Math.log1p(Math.exp(-1)) + Math.log1p(Math.exp(0.5))) / 3;
   expect([lossOf(1, 0), lossOf(1, 3)]).toEqual([expect.closeTo(plain, 6), expect.closeTo(plain, 2)]);
-  expect(lossOf(-1, 0)).toBeGreaterThan(2 * plain);
+  expect(lossOf(-1, 0)).toBeGreaterThan(Math.LN2);
+  expect(lossOf(10, 0)).toBeCloseTo(plain, 1);
 });
