@@ -69,7 +69,7 @@ export const STOPPED_FOR_HARM =
 /** Undefined unless some owners have ended a run with a secure sum. */
 export const endedByText = ({ summed }: Pick<ShownRounds, 'summed'>): string | undefined =>
   summed?.endedBy?.length
-    ? `The run has ended for all, since ${summed.endedBy.join(' and ')} had nothing left to train, or told no number of rows while others did. A secure sum needs the same of all owners.`
+    ? `The run has ended for all, since ${summed.endedBy.join(' and ')} had nothing left to train, as at the end of a privacy budget, or told no number of rows while others did. A secure sum needs the same of all owners.`
     : undefined;
 
 /** The owners without which a secure sum has gone on. */

@@ -84,7 +84,7 @@ export function commonRoundsWarnings(model: Model, owners: Owners | undefined): 
       memberWarnings(one === own ? { ...one, name: `${one.name} (you)` } : one, rounds.round),
     ),
     ...bestRoundLines({ best: rounds.best && { ...rounds.best, without: lacking } }),
-    ...(own !== undefined && hasMissedMost(own, rounds.round)
+    ...(own !== undefined && own.lowered === undefined && hasMissedMost(own, rounds.round)
       ? [`More rounds are needed for your rows to count. ${moreRoundsAdvice(model)}`]
       : []),
     ...(owners === undefined ? [] : misfitWarnings(model)),

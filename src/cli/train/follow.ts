@@ -79,8 +79,12 @@ function endText(model: Model): string {
   const reason = findCondition(model, MODEL_CONDITIONS.Learning)?.reason;
   const { updates, version, privacy } = model.status ?? {};
   // A short common round adds as many updates as a whole one, so they can exceed the steps.
-  if (reason === REASONS.PrivacyBudgetSpent && privacy !== undefined)
-    return `has spent its privacy budget of ${plural(privacy.spentSteps, 'step')}`;
+  if (reason === REASONS.PrivacyBudgetSpent && privacy !== undefined) {
+    const [spent, { steps = 0 } = {}] = [plural(privacy.spentSteps, 'step'), model.spec.learning.privacy];
+    return privacy.spentSteps < steps
+      ? `has ended with the budgets of the other owners, after ${spent} of its own ${steps}`
+      : `has spent its privacy budget of ${spent}`;
+  }
   const after = `after ${plural(updates || (version?.age ?? 0), 'update')}`;
   if (reason === REASONS.TargetReached) return `has reached its target ${after}`;
   return `${model.spec.learning.epochs === undefined ? 'no longer improves' : 'has ended'} ${after}`;

@@ -123,6 +123,13 @@ describe('the end of common rounds', () => {
     expect(versionsTable(model, { now: 0 }).join('\n')).toContain('COMMON LOSS IF CALIBRATED');
   });
 
+  it('advises no further rounds to an owner whose share was lowered', () => {
+    const members = [{ name: 'harmful', rounds: 2, lowered: 18, share: '0' }];
+    expect(commonRoundsWarnings(modelWith({ members }), { own: 'harmful', all: ['harmful'] }).join()).not.toContain(
+      'More rounds',
+    );
+  });
+
   it('tells a late owner that more rounds are needed, and lists it', () => {
     const all = ['north', 'late'];
     expect(commonRoundsWarnings(modelWith({}), { own: 'late', all }).join()).toMatch(

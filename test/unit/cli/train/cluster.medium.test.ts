@@ -185,6 +185,18 @@ describe('following a Model', () => {
     expect(io.written.err()).toContain('has spent its privacy budget of 210 steps');
   });
 
+  it('does not call a budget spent if the run has ended with those of others', async () => {
+    const privacy = { spentEpsilon: '5.6', spentSteps: 520, noiseMultiplier: '1.2' };
+    const ended = modelWith(
+      {},
+      { version, conditions: [condition('Learning', 'False', 'PrivacyBudgetSpent')], privacy },
+    );
+    const learning = { ...ended.spec.learning, privacy: { steps: 1000 } } as never;
+    const { connected, io } = await clusterWith([{ ...ended, spec: { ...ended.spec, learning } }]);
+    await connected((connection) => followTraining(connection, modelWith({}), { timeout: 5000 }, io));
+    expect(io.written.err()).toContain('after 520 steps of its own 1000');
+  });
+
   it('takes updates for progress, unless versions are overdue', async () => {
     const follow = async (first: number): Promise<unknown> => {
       const slow = [0, 1, 2, 3].map((step) => modelWith({}, { updates: first + step }));
