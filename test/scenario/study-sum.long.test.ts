@@ -58,7 +58,7 @@ test('three unequal sites train with a secure sum, wait for one that is away, an
   try {
     for (const line of ['north$ murmur network status', 'south$ murmur status'])
       await eventually(`${line} to name west`, 120, async () =>
-        /waits for west\. A secure sum needs all/.test(await outputOf(line)),
+        /waits for west\. The secure sum needs them/.test(await outputOf(line)),
       );
   } finally {
     await sites.signalValidator('west', 'SIGKILL');
