@@ -93,6 +93,9 @@ const SPENT_WITHOUT_ROWS =
   'The budget of learning.privacy is spent. Validators serve the versions that they have, but need their data to be ready. ' +
   'Sending these again spends nothing.';
 
+const SPENT_BY_OTHERS =
+  'Training has ended for all, since other members have spent their budgets of learning.privacy. Steps that are left here stay unspent.';
+
 /** As in a Model that was applied again. A validator without rows cannot tell where its rounds stand, so that is no sign that they go on. */
 const lacksOnlyRows = ({ reports, versions }: Findings): boolean =>
   versions.version !== undefined &&
@@ -112,7 +115,8 @@ function commonEnd(
     return isSpentHere ? falseCondition('Learning', REASONS.Pending, message) : undefined;
   }
   const hasOtherEnd = isEarlyStopped(model, improving) || reports.some(({ report }) => report.isAtTarget);
-  return hasOtherEnd && !isSpentHere ? undefined : falseCondition('Learning', REASONS.PrivacyBudgetSpent, BUDGET_SPENT);
+  if (hasOtherEnd && !isSpentHere) return undefined;
+  return falseCondition('Learning', REASONS.PrivacyBudgetSpent, isSpentHere ? BUDGET_SPENT : SPENT_BY_OTHERS);
 }
 
 /** Condition Learning of a model that nobody trains because no steps are leased; undefined if that is not the cause. */

@@ -85,6 +85,8 @@ describe('the conditions of common rounds', () => {
       stateOf(withPart(secret, four(said), privacyPart(secret, { leasedSteps: steps })), 'Learning');
     expect(state(saying(), 10)).toBe('False Pending');
     expect([state(FINAL, 10), state(FINAL, 5)]).toEqual(Array(2).fill('False PrivacyBudgetSpent'));
+    const early = withPart(secret, four(FINAL), privacyPart(secret, { leasedSteps: 5 }));
+    expect(messageOf(early, 'Learning')).toContain('other members have spent their budgets');
   });
 
   test('do not take validators without rows for rounds that go on', () => {
