@@ -21,6 +21,8 @@ const TOLERATED = 100;
 /** See leverOf. Among three owners, one with the share 2/3 counts four times as much as each other one. */
 const MAX_LEVER = 4;
 const MAX_DEBT = 10 * TOLERATED;
+/** Among so many owners, one that cannot judge would block the others, and two judges are still left without it. */
+const WITH_SPARE_JUDGE = MIN_FOR_MAJORITY + 1;
 
 /**
  * What each other owner's change adds to the own loss of the average. All count the same in that average, and none is longer than the usual
@@ -60,23 +62,17 @@ export function withVerdicts(last: State, parts: readonly Part[]): State {
     const verdicts = parts.find((part) => part.name === judge && part.verdicts !== undefined)?.verdicts ?? [];
     return names.flatMap((name): Debt[] => {
       const harm = name === judge ? undefined : verdicts.find((one) => one.name === name)?.harm;
-      if (harm === undefined) return [];
+      // Rows of a single class find no harm and no help in anything.
+      if (harm === undefined || (harm === 0 && debtOf(state, name, judge) === undefined)) return [];
       const slack = trustIn(state, name, names) === 0 ? LAST_SLACK : SLACK;
-      return [
-        {
-          name,
-          judge,
-          amount: Math.min(
-            MAX_DEBT,
-            debtOf(state, name, judge) + Math.round(harm * leverOf(state, name, names.length)) - slack,
-          ),
-        },
-      ];
+      const owed = (debtOf(state, name, judge) ?? 0) + Math.round(harm * leverOf(state, name, names.length)) - slack;
+      return [{ name, judge, amount: Math.max(0, Math.min(MAX_DEBT, owed)) }];
     });
   });
   const { debts: before = [], ...rest } = state;
   const kept = before.filter(({ name, judge }) => !judged.some((one) => one.name === name && one.judge === judge));
-  const debts = [...judged.filter(({ amount }) => amount > 0), ...kept].slice(0, MAX_DEBTS);
+  const isKept = ({ amount }: Debt): boolean => amount > 0 || names.length <= WITH_SPARE_JUDGE;
+  const debts = [...judged, ...kept].filter(isKept).slice(0, MAX_DEBTS);
   return debts.length === 0 ? rest : { ...rest, debts };
 }
 
@@ -99,14 +95,16 @@ function withInherited(state: State, present: readonly string[]): State {
 
 /**
  * The factor for the share of an owner, from 0 to 1. Up to four owners, all others must hold a debt against it, and two thirds of them among
- * more. A liar and one unlucky honest owner could otherwise exclude another.
+ * more. A liar and one unlucky honest owner could otherwise exclude another. Among four, one that has never judged it is left out.
  * @param present all members of the round
  */
 export const trustIn = (state: State, name: string, present: readonly string[]): number =>
   Math.max(0, Math.min(1, 2 - agreedDebt(state, name, present) / TOLERATED));
 
 function agreedDebt(state: State, name: string, present: readonly string[]): number {
-  const debts = present.flatMap((judge) => (judge === name ? [] : debtOf(state, name, judge))).sort((a, b) => a - b);
+  const all = present.filter((judge) => judge !== name).map((judge) => debtOf(state, name, judge));
+  const blind = present.length === WITH_SPARE_JUDGE ? all.indexOf(undefined) : -1;
+  const debts = all.flatMap((debt, at) => (at === blind ? [] : (debt ?? 0))).sort((a, b) => a - b);
   return present.length < MIN_FOR_MAJORITY ? 0 : (debts[Math.floor((debts.length - 1) / 3)] ?? 0);
 }
 
@@ -116,5 +114,6 @@ function leverOf({ members }: State, name: string, present: number): number {
   return Math.min(MAX_LEVER, Math.max(1, (share * (present - 1)) / (1 - share)));
 }
 
-const debtOf = ({ debts }: State, name: string, judge: string): number =>
-  debts?.find((one) => one.name === name && one.judge === judge)?.amount ?? 0;
+/** Up to four owners, it is undefined only if the judge has never told an effect of that owner's changes. */
+const debtOf = ({ debts }: State, name: string, judge: string): number | undefined =>
+  debts?.find((one) => one.name === name && one.judge === judge)?.amount;

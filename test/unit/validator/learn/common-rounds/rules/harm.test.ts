@@ -30,7 +30,7 @@ async function judged(
   rounds: number,
   harm: number,
   judges: string,
-  { owners = 'abcd', state = FIRST, rules = RULES } = {},
+  { owners = 'abcd', state = FIRST, rules = RULES, blind = '' } = {},
 ): Promise<State> {
   const parts = [...owners].map(
     (name): Part => ({
@@ -38,7 +38,7 @@ async function judged(
       weights: DIGEST,
       length: 1,
       rows: 10,
-      verdicts: [{ name: owners.at(-1)!, harm: judges.includes(name) ? harm : 0 }],
+      verdicts: [{ name: owners.at(-1)!, harm: judges.includes(name) ? harm : -Number(!blind.includes(name)) || 0 }],
     }),
   );
   let last = state;
@@ -83,6 +83,14 @@ describe('harm', () => {
     ['abcdefgh', 'abcde', true],
   ])('among %s that %s find counts: %s', async (owners, judges, counts) => {
     expect(lastShare(await judged(5, MAX_HARM, judges, { owners })) === 0).toBe(counts);
+  });
+
+  test.each([
+    ['abcd', 'ab', 'c', true],
+    ['abcd', 'a', 'bc', false],
+    ['abc', 'a', 'b', false],
+  ])('among %s that %s find, while %s can tell nothing, counts: %s', async (owners, judges, blind, counts) => {
+    expect(lastShare(await judged(5, MAX_HARM, judges, { owners, blind })) === 0).toBe(counts);
   });
 
   test.each([{ distrusted: 0 }, { shortens: false }])('does not count with %j', async (other) => {
