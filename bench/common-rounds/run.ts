@@ -1,7 +1,7 @@
 /** A whole run in one process, with the real rules of a round and without the agreement on them. */
 import { MAX_LOSS } from '../../src/api/index.ts';
 import { type Random, seeded } from '../../src/lib/base/index.ts';
-import { lossWithClassBias } from '../../src/ml/learning/task/class-bias.ts';
+import { lossesWithClassBias } from '../../src/ml/learning/task/class-bias.ts';
 import type { Losses } from '../../src/validator/learn/loops/common-rounds/rules/figures.ts';
 import { MAX_HARM, verdictsOn } from '../../src/validator/learn/loops/common-rounds/rules/harm.ts';
 import { nextState } from '../../src/validator/learn/loops/common-rounds/rules/next-state.ts';
@@ -103,7 +103,7 @@ class Run {
       isHostile(name) && attacker?.hasFalseLosses
         ? lies
         : verdictsOn(last.parts, name, async (terms) =>
-            lossWithClassBias(network.scored(this.#sum(last.base, terms), site.validation)),
+            lossesWithClassBias(network.scored(this.#sum(last.base, terms), site.validation)),
           );
     return Promise.all(parts.map(async (part) => ({ ...part, verdicts: await verdictsOf(part) })));
   }

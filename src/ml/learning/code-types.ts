@@ -45,7 +45,7 @@ export interface TrainingCode {
   /** An error of the code is a result here, since the weights of a peer may have caused it. @param round the number of finished rounds */
   evaluate(tensors: readonly NamedTensor[], round: number): Promise<CodeEvaluated | { readonly error: string }>;
   /** See Learner.judge. Undefined too if the code raises an error. */
-  judge(tensors: readonly NamedTensor[]): Promise<number | undefined>;
+  judge(tensors: readonly NamedTensor[]): Promise<readonly number[] | undefined>;
   /**
    * Gives the code the result of the run, and waits until it has saved its files.
    * @param round that of these weights @returns why a fresh model with the pulled file does not give the printed figure, if it does not

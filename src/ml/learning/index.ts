@@ -44,7 +44,7 @@ export { startTaskThread, type TaskThread } from './runner/task-thread.ts';
 export { reportedBackend, webGpuModeOf } from './runtime/gpu-state.ts';
 export { describesPrivateRows, maxLossOf } from './spec.ts';
 export { CONFIDENCE } from './task/bootstrap.ts';
-export { lossWithClassBias } from './task/class-bias.ts';
+export { lossesWithClassBias } from './task/class-bias.ts';
 export { type Estimate, wilsonInterval } from './task/estimates.ts';
 export { BY_ROW, type Resampling, resamplingAt, resamplingBy } from './task/resampling.ts';
 export { CLASS_SCORE_NAMES, isError, SCORE_NAMES, type ScoreName } from './task/row-metrics.ts';

@@ -1,6 +1,6 @@
 /** The result of the task `score`: the tensors `labels` and `scores`. Pure. */
 import { elementsOf, type NamedTensor } from '../../lib/codec/index.ts';
-import { CodeFailedError, lossWithClassBias } from '../../ml/learning/index.ts';
+import { CodeFailedError, lossesWithClassBias } from '../../ml/learning/index.ts';
 import type { Place } from './weights-body.ts';
 
 const MAX_NUMBERS = 2 ** 22;
@@ -16,10 +16,10 @@ export const placeScores: Place = (tensors, numbers) => {
   return tensors.map((one) => ({ ...one, data: new Float32Array(elementsOf(one.shape)) }));
 };
 
-/** NaN if a label is no class. */
-export function lossOfScores([labels, scores]: readonly NamedTensor[]): number {
+/** For each row. NaN if a label is no class. */
+export function lossOfScores([labels, scores]: readonly NamedTensor[]): readonly number[] {
   const [classes = 0, all] = [scores?.shape[1], scores?.data ?? new Float32Array()];
-  return lossWithClassBias(
+  return lossesWithClassBias(
     Array.from(labels?.data ?? [], (label, row) => ({
       label: label < classes && label >= 0 ? label : Number.NaN,
       logits: all.subarray(row * classes, (row + 1) * classes),

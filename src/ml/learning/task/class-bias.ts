@@ -10,22 +10,24 @@ const [COOLING, MAX_COOLINGS] = [0.8, 12];
 type Rows = readonly Pick<ScoredRow, 'logits' | 'label'>[];
 
 /**
- * The cross-entropy after a bias for each class is fitted to these rows. A site with other classes raises the plain loss of the others as much as
- * one with false labels does, but only false labels raise this one. NaN without rows.
+ * The cross-entropy of each row, after a bias for each class is fitted to all. A site with other classes raises the plain loss of the others as much as
+ * one with false labels does, but only false labels raise this one.
  *
  * Scores that are too sure are damped first. Otherwise false labels would seem to help a model that overfits, and true ones to harm it.
  */
-export function lossWithClassBias(rows: Rows): number {
-  let loss = lossAtScale(rows, 1);
+export function lossesWithClassBias(rows: Rows): number[] {
+  let losses = lossesAtScale(rows, 1);
   for (let step = 1; step <= MAX_COOLINGS; step++) {
-    const cooler = lossAtScale(rows, COOLING ** step);
-    if (!(cooler < loss)) break;
-    loss = cooler;
+    const cooler = lossesAtScale(rows, COOLING ** step);
+    if (!(sumOf(cooler) < sumOf(losses))) break;
+    losses = cooler;
   }
-  return loss;
+  return losses;
 }
 
-function lossAtScale(rows: Rows, scale: number): number {
+const sumOf = (losses: readonly number[]): number => losses.reduce((sum, one) => sum + one, 0);
+
+function lossesAtScale(rows: Rows, scale: number): number[] {
   const classes = rows[0]?.logits.length ?? 0;
   const [counts, odds] = [new Float64Array(classes), new Float64Array(rows.length * classes)];
   for (const [row, { logits, label }] of rows.entries()) {
@@ -51,5 +53,5 @@ function lossAtScale(rows: Rows, scale: number): number {
   }
   const lossOf = (label: number, row: number): number =>
     -Math.log(((prior[label] as number) * (odds[row * classes + label] as number)) / totalOf(row));
-  return rows.reduce((sum, { label }, row) => sum + lossOf(label, row), 0) / rows.length;
+  return rows.map(({ label }, row) => lossOf(label, row));
 }

@@ -4,7 +4,7 @@ import type { PartitionSlot, Sample, Tables } from '../../data/index.ts';
 import type { Trainee } from '../exchange/trainee.ts';
 import type { Layout } from '../model/weight-layout.ts';
 import type { Compiled } from '../runtime/compiled-model.ts';
-import { lossWithClassBias } from '../task/class-bias.ts';
+import { lossesWithClassBias } from '../task/class-bias.ts';
 import type { Evaluation, ModelInit, TrainingSlot } from '../types.ts';
 import { calibrationOf, scaleFitOf, scoredRows, validationLossOf } from './calibrate.ts';
 import { BestWeights, type Calibrate } from './core/best-weights.ts';
@@ -121,10 +121,10 @@ export class BuiltInModel implements Trainable {
     return rows && this.#validationLoss(weights, rows);
   }
 
-  judge(weights: Float32Array): number | undefined {
+  judge(weights: Float32Array): readonly number[] | undefined {
     const of = Math.ceil((this.rows.validation?.size ?? 0) / MAX_JUDGED_ROWS);
     this.#judged ??= hasClassScores(this.init.spec) ? this.rows.validationPart({ index: 0, of }) : undefined;
-    return this.#judged && lossWithClassBias(scoredRows(this.compiled, weights, this.#judged));
+    return this.#judged && lossesWithClassBias(scoredRows(this.compiled, weights, this.#judged));
   }
 
   renewOptimizer(): void {

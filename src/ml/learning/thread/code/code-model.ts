@@ -182,7 +182,7 @@ export class CodeModel implements Trainable {
     return evaluation;
   }
 
-  judge(weights: Float32Array): number | undefined {
+  judge(weights: Float32Array): readonly number[] | undefined {
     return this.#call('judge', this.#tensorsOf(weights));
   }
 

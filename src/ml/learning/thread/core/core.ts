@@ -100,7 +100,7 @@ export class Core implements Handlers<typeof coreOperations> {
     return this.#model.fitScale?.(this.weightsOf(snapshot), sites);
   }
 
-  judge(snapshot: Snapshot): number | undefined {
+  judge(snapshot: Snapshot): readonly number[] | undefined {
     return this.#model.judge(this.weightsOf(snapshot));
   }
 

@@ -52,7 +52,10 @@ export const coreOperations = {
     keepsWeights: true,
   }),
   /** The loss of other weights on some validation rows, with a fitted bias for each class; undefined without class scores. */
-  judge: operation<(snapshot: Snapshot) => number | undefined>({ movesFirstArgument: true, keepsWeights: true }),
+  judge: operation<(snapshot: Snapshot) => readonly number[] | undefined>({
+    movesFirstArgument: true,
+    keepsWeights: true,
+  }),
   /** Loss and accuracy of other weights, or of the local ones, on the reference set. The local model does not change. */
   score: operation<(snapshot?: Snapshot) => Evaluation>({ movesFirstArgument: true, keepsWeights: true }),
 

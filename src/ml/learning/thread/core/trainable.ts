@@ -38,7 +38,7 @@ export interface Trainable {
   /** The loss on a part of the validation rows. Absent where the model does not know its rows. */
   validatePart?(weights: Float32Array, part: PartitionSlot): number | undefined;
   /** See Learner.judge. */
-  judge(weights: Float32Array): number | undefined;
+  judge(weights: Float32Array): readonly number[] | undefined;
   /** See Learner.fitScale. Absent unless the model is calibrated. */
   readonly fitScale?: ((weights: Float32Array, sites: number) => number) | undefined;
   /** See Learner.renewOptimizer. */

@@ -6,7 +6,7 @@
  */
 import { MIN_FOR_MAJORITY } from './figures.ts';
 import { type Part, pool, type Term, type Verdict } from './parts.ts';
-import { asEquals, medianOf } from './shares.ts';
+import { asEquals, medianOf, sum } from './shares.ts';
 import { type Debt, MAX_DEBTS, type State } from './state.ts';
 
 /** Harm and debts count in thousandths of a nat. */
@@ -24,21 +24,23 @@ const MAX_DEBT = 10 * TOLERATED;
 /** Among so many owners, one that cannot judge would block the others, and two judges are still left without it. */
 const WITH_SPARE_JUDGE = MIN_FOR_MAJORITY + 1;
 
+type RowLosses = readonly number[];
+
 /**
  * What each other owner's change adds to the own loss of the average. All count the same in that average, and none is longer than the usual
  * one, so that nobody can make the others look harmful.
- * @param lossOf of the weights from which the round began, plus changes. Undefined if this member cannot judge
+ * @param lossOf for each row, of the weights from which the round began, plus changes. Undefined if this member cannot judge
  */
 export async function verdictsOn(
   parts: readonly Part[],
   self: string,
-  lossOf: (terms: readonly Term[]) => Promise<number | undefined>,
+  lossOf: (terms: readonly Term[]) => Promise<RowLosses | undefined>,
 ): Promise<Verdict[]> {
   const changes = [...Map.groupBy(parts, ({ name }) => name)]
     .map(([name, own]) => ({ name, ...pool(own) }))
     .filter(({ terms }) => terms.length > 0);
   const usual = medianOf(asEquals(changes), ({ length }) => length);
-  const lossWithout = (left?: string): Promise<number | undefined> =>
+  const lossWithout = (left?: string): Promise<RowLosses | undefined> =>
     lossOf(
       changes.flatMap(({ name, terms, length }) => {
         const scale = (length > usual ? usual / length : 1) / changes.length;
@@ -48,10 +50,19 @@ export async function verdictsOn(
   const withAll = changes.length < MIN_FOR_MAJORITY ? undefined : await lossWithout();
   const verdicts: Verdict[] = [];
   for (const { name } of withAll === undefined ? [] : changes.filter((one) => one.name !== self)) {
-    const harm = Math.round(UNIT * changes.length * ((withAll ?? 0) - ((await lossWithout(name)) ?? Number.NaN)));
+    const harm = harmOf(withAll ?? [], (await lossWithout(name)) ?? [], changes.length);
     if (!Number.isNaN(harm)) verdicts.push({ name, harm: Math.max(-MAX_HARM, Math.min(MAX_HARM, harm)) || 0 });
   }
   return verdicts;
+}
+
+/** A judge has the same rows in each round, so their chance would never average out. What lies within the standard error hardly moves a debt. */
+function harmOf(withChange: RowLosses, without: RowLosses, changes: number): number {
+  const rises = withChange.map((loss, row) => loss - (without[row] ?? Number.NaN));
+  const mean = sum(rises) / rises.length;
+  const error = Math.sqrt(sum(rises.map((rise) => (rise - mean) ** 2))) / rises.length;
+  const harm = Math.round(UNIT * changes * mean);
+  return Math.abs(mean) > error ? harm : Math.max(-LAST_SLACK, Math.min(LAST_SLACK, harm));
 }
 
 /** Adds the verdicts of a round to the debts. Only present members judge and are judged, and an owner with several seats has one voice. */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { lossWithClassBias } from '../../../../../../src/ml/learning/task/class-bias.ts';
+import { lossesWithClassBias } from '../../../../../../src/ml/learning/task/class-bias.ts';
 import { MAX_HARM, verdictsOn } from '../../../../../../src/validator/learn/loops/common-rounds/rules/harm.ts';
 import { nextState } from '../../../../../../src/validator/learn/loops/common-rounds/rules/next-state.ts';
 import type { Part } from '../../../../../../src/validator/learn/loops/common-rounds/rules/parts.ts';
@@ -97,14 +97,24 @@ describe('harm', () => {
     expect(await judged(5, MAX_HARM, 'abc', { rules: { ...RULES, ...other } })).not.toHaveProperty('debts');
   });
 
+  test.each([
+    [[0.1, 0.1, 0.1, 0.1], 300],
+    [[1, -0.6, 0.4, -0.4], 2],
+  ])('of %j in single rows counts as %i', async (rises, harm) => {
+    const parts = [...'abc'].map((name) => ({ name, weights: name, length: 1 }));
+    const lossOf = async (terms: readonly unknown[]) => (terms.length === 3 ? rises : [0, 0, 0, 0]);
+    expect((await verdictsOn(parts, 'a', lossOf))[0]).toEqual({ name: 'b', harm });
+  });
+
   test('is measured in an average in which a long change counts like the others', async () => {
     const parts = [1, 1, -100].map((change, at) => ({
       name: 'abc'[at]!,
       weights: `${change}`,
       length: Math.abs(change),
     }));
-    const lossOf = async (terms: readonly { digest: string; factor: number }[]) =>
-      -terms.reduce((sum, { digest, factor }) => sum + Number(digest) * factor, 0) / 10;
+    const lossOf = async (terms: readonly { digest: string; factor: number }[]) => [
+      -terms.reduce((sum, { digest, factor }) => sum + Number(digest) * factor, 0) / 10,
+    ];
     expect(await verdictsOn(parts, 'a', lossOf)).toEqual([
       { name: 'b', harm: -100 },
       { name: 'c', harm: 100 },
@@ -132,12 +142,12 @@ test('a small stake bounds a share, whatever rows its owner claims', async () =>
 
 test('the loss with a bias for each class ignores other frequencies and overconfidence, and not reversed scores', () => {
   const lossOf = (slope: number, bias: number): number =>
-    lossWithClassBias(
+    lossesWithClassBias(
       [-2, -1, 0.5, -0.5, 1, 2].map((x, at) => ({
         logits: Float32Array.of(0, slope * x + bias),
         label: Number(at > 2),
       })),
-    );
+    ).reduce((sum, one) => sum + one / 6, 0);
   const plain = (Math.log1p(Math.exp(-2)) + Math.log1p(Math.exp(-1)) + Math.log1p(Math.exp(0.5))) / 3;
   expect([lossOf(1, 0), lossOf(1, 3)]).toEqual([expect.closeTo(plain, 6), expect.closeTo(plain, 2)]);
   expect(lossOf(-1, 0)).toBeGreaterThan(Math.LN2);
