@@ -86,7 +86,19 @@ function modelSummary(model: StudiedModel): Content {
     result && shortMark(measured?.isFinished ? 'proven' : 'measured'),
     figures,
     leftText(model),
+    distrustedText(model),
   ];
+}
+
+function distrustedText({ rounds, pooled: [first] }: StudiedModel): Content {
+  return rounds?.members
+    .filter(({ lowered, share }) => lowered !== undefined && share === 0)
+    .map(({ name }) => {
+      const effect = first?.owners.includes(name)
+        ? ' Its test rows are in that figure, and its labels may be wrong.'
+        : '';
+      return html`<br>${name} has lost its share, since its changes kept doing harm.${effect}`;
+    });
 }
 
 function leftText({ sites, pooled: [first] }: StudiedModel): Content {

@@ -34,6 +34,9 @@ function weightsText({ rounds, spec, result }: StudiedModel): Content {
   return [
     `Those of round ${best.round}, in which these owners counted: ${best.members.join(', ') || 'none'}.`,
     best.figure !== undefined && ` Their common validation ${commonFigureName(spec)} is ${measure(best.figure)}.`,
+    best.figure !== undefined &&
+      rounds.members.some(({ lowered }) => lowered) &&
+      ' Each owner counts in it by its last share.',
   ];
 }
 

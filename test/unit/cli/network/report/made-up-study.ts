@@ -39,6 +39,8 @@ export interface Options {
   readonly later?: object;
   /** An owner of the agreements that the signed counts lack. */
   readonly uncounted?: string;
+  /** An owner that has lost its share. */
+  readonly distrusted?: string;
   /** Changes the results of the owner at this place. */
   readonly result?: (result: SiteResult, at: number) => SiteResult | undefined;
 }
@@ -117,7 +119,9 @@ export async function madeUpReport(options: Options = {}): Promise<Report> {
       ...{ round, firstAge: 0, result: weights(round), comparedAge: 0, rowsAge: options.rowsAge ?? 0 },
       ...{ best: { ...weights(50), loss: 0.43 }, due: { ...weights(round), loss: 0.47 } },
       members: [
-        ...members.filter(({ name }) => name !== options.uncounted),
+        ...members
+          .filter(({ name }) => name !== options.uncounted)
+          .map((one) => (one.name === options.distrusted ? { ...one, share: 0, lowered: 9 } : one)),
         ...(options.text === undefined ? [] : [{ name: text, rounds: 0, share: 0, refused: 1 }]),
       ],
       ...('code' in model.spec && { isOver: true }),

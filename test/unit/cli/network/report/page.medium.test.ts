@@ -174,6 +174,12 @@ describe('the page of a report', () => {
     expect(text).not.toContain('release 0.5.0');
   });
 
+  it('says beside the pooled figure that an owner in it has lost its share', async () => {
+    const text = textOf(await madeUpStudy({ owners: ['north', 'south', 'west'], distrusted: 'west' }));
+    expect(text).toMatch(/test rows of all sites.*west has lost its share, .* Its test rows are in that figure/);
+    expect(text).toContain('Each owner counts in it by its last share.');
+  });
+
   it('has hostile text only as text, in plain ASCII', async () => {
     const study = await madeUpStudy({ owners: ['north', 'constructor'], text: HOSTILE });
     expect(pageOf(study)).not.toMatch(/<script|<img|[^\n -~]/);
