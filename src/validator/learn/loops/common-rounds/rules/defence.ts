@@ -56,11 +56,14 @@ export function isHarmful(loss: number, usual: readonly number[]): boolean {
 
 /**
  * Whether the plain average replaces the shortened one. It does unless it harms most of the others, or none of them has
- * measured it. How large a false figure is makes no difference.
+ * measured it. How large a false figure is makes no difference. If most owners are far, all have a say.
  * @param far the members whose changes were shortened @param doubtsRows whether each has one voice, in place of its share
  */
 export function keepsPlain(figures: readonly Figures[], far: readonly string[], doubtsRows = false): boolean {
-  const others = (doubtsRows ? asEquals(figures) : figures).filter(({ name }) => !far.includes(name));
+  const all = doubtsRows ? asEquals(figures) : figures;
+  const near = all.filter(({ name }) => !far.includes(name));
+  // Among unequal owners, the large ones are far by their shares and the small ones by their lengths.
+  const others = doubtsRows && 2 * near.length < all.length && all.length >= MIN_FOR_MAJORITY ? all : near;
   // A loss below 0, such as a log-likelihood, passes through 0 as it falls, so its size gives no scale there.
   const limitOf = (loss: number): number => (loss < 0 ? loss + TOLERANCE * Math.max(1, -loss) : (1 + TOLERANCE) * loss);
   return others.length > 0 && medianOf(others, ({ result, rival }) => rival - limitOf(result)) <= 0;

@@ -14,7 +14,7 @@ const UNIT = 1000;
 export const MAX_HARM = 1000;
 /** So much harm is forgiven in each round. */
 const SLACK = 20;
-/** An owner that no longer counts gets less, so it mostly has to repay its debt with changes that help. */
+/** An owner that no longer counts gets less, and so does a lowered one from a judge that cannot tell. It mostly has to repay with changes that help. */
 const LAST_SLACK = 2;
 /** An owner counts fully up to this debt, and not at all from twice of it. */
 const TOLERATED = 100;
@@ -75,7 +75,8 @@ export function withVerdicts(last: State, parts: readonly Part[]): State {
       const harm = name === judge ? undefined : verdicts.find((one) => one.name === name)?.harm;
       // Rows of a single class find no harm and no help in anything.
       if (harm === undefined || (harm === 0 && debtOf(state, name, judge) === undefined)) return [];
-      const slack = trustIn(state, name, names) === 0 ? LAST_SLACK : SLACK;
+      const trust = trustIn(state, name, names);
+      const slack = trust === 0 || (trust < 1 && Math.abs(harm) <= LAST_SLACK) ? LAST_SLACK : SLACK;
       const owed = (debtOf(state, name, judge) ?? 0) + Math.round(harm * leverOf(state, name, names.length)) - slack;
       return [{ name, judge, amount: Math.max(0, Math.min(MAX_DEBT, owed)) }];
     });

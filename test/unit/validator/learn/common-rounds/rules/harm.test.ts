@@ -69,6 +69,10 @@ describe('harm', () => {
     expect(later[2]!.members.at(-1)).not.toHaveProperty('trust');
   });
 
+  test('is not soon forgiven by judges that cannot tell', async () => {
+    expect(lastShare(await judged(10, 2, 'abc', { state: await judged(3, 70, 'abc') }))).toBeCloseTo(0.25 * 0.5, 1);
+  });
+
   test.each(['abnd', 'and'])('stays when an owner joins, among %s', async (owners) => {
     const state = await judged(6, 70, 'ab', { owners: 'abd' });
     const { members } = await judged(3, 0, '', { state, owners });

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { MAX_LOSS } from '../../../../../../src/api/index.ts';
+import { keepsPlain } from '../../../../../../src/validator/learn/loops/common-rounds/rules/defence.ts';
 import { nextState } from '../../../../../../src/validator/learn/loops/common-rounds/rules/next-state.ts';
 import { openingState } from '../../../../../../src/validator/learn/loops/common-rounds/rules/opening.ts';
 import { MAX_ROWS, type Part } from '../../../../../../src/validator/learn/loops/common-rounds/rules/parts.ts';
@@ -102,6 +103,15 @@ describe('a far change', () => {
     const state = await next(await next(FIRST, trained([1, 1, 1, -99])), figures);
     expect(weightOf(state.result)).toBeCloseTo(weight, 12);
     expect([state.result.age, state.contest, state.members[3]!.shortened]).toEqual([1, undefined, shortened]);
+  });
+
+  test.each([
+    ['abcd', [1.05, 1, 1, 1], true],
+    ['abcd', [1.5, 1.5, 1.5, 0.5], false],
+    ['acd', [1, 9, 1, 1], true],
+  ])('of most owners (%s) is judged by all: with the plain losses %j it counts fully: %s', (far, rivals, isKept) => {
+    const figures = rivals.map((rival, at) => ({ name: 'abcd'[at]!, share: 0.25, result: 1, rival }));
+    expect(keepsPlain(figures, [...far], true)).toBe(isKept);
   });
 
   test('counts fully with code that reports no figure, and is still shortened if one shows harm', async () => {
