@@ -35,7 +35,7 @@ function weightsText({ rounds, spec, result }: StudiedModel): Content {
     `Those of round ${best.round}, in which these owners counted: ${best.members.join(', ') || 'none'}.`,
     best.figure !== undefined && ` Their common validation ${commonFigureName(spec)} is ${measure(best.figure)}.`,
     best.figure !== undefined &&
-      rounds.members.some(({ lowered }) => lowered) &&
+      rounds?.members.some(({ lowered }) => lowered) &&
       ' Each owner counts in it by its last share.',
   ];
 }
