@@ -108,6 +108,8 @@ def test_normalization_follows_the_weights_and_lora_sends_only_its_adapter(valid
     use_keras(validator)
     numbers = {"0.mean": [1000], "1.variance": [10_000], "3.kernel": [[1]], "4.bias": [0]}
     write_pulled(validator.folder, {name: np.array(one, np.float32) for name, one in numbers.items()})
+    # In a pod, it would wait for a session to learn which tensors the Model has.
+    del validator.environment["MURMURATION_URL"]
     validator.python("-c", NORMALIZED)
     assert validator.exit_code() == 0, validator.log
     assert "predicted [-1.0, 1.0]" in validator.log
