@@ -56,7 +56,11 @@ export async function verdictsOn(
   return verdicts;
 }
 
-/** A judge has the same rows in each round, so their chance would never average out. What lies within the standard error hardly moves a debt. */
+/**
+ * The mean rise of the loss over the judge's rows. Those are the same in each round, so a rise that is only their chance would come again and
+ * again, and add up to a debt. A mean within its standard error therefore counts as at most LAST_SLACK. For example, rises of 0.1 in all four
+ * rows count fully, and rises of 1, -0.6, 0.4 and -0.4 do not, although their mean is the same.
+ */
 function harmOf(withChange: RowLosses, without: RowLosses, changes: number): number {
   const rises = withChange.map((loss, row) => loss - (without[row] ?? Number.NaN));
   const mean = sum(rises) / rises.length;
