@@ -17,6 +17,7 @@ export {
   isTabular,
   LAYERS,
   Layers,
+  MAX_ENCODED_FEATURES,
   PRESETS,
 } from './model/architecture.ts';
 export { Unaudited, unauditedBySpec, WorkStatus, whyUnaudited } from './model/audit.ts';

@@ -155,6 +155,9 @@ export const architecture = withRules(
 );
 export type Architecture = z.output<typeof architecture>;
 
+/** For preset tabular. Exports have a matrix of features times ramps, and manifests list all ramps. */
+export const MAX_ENCODED_FEATURES = 2000;
+
 export const isTabular = ({ architecture }: { readonly architecture: Pick<Architecture, 'preset'> }): boolean =>
   architecture.preset === 'tabular';
 export type ArchitectureSource = z.output<typeof from>;

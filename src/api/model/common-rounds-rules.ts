@@ -23,6 +23,11 @@ export const commonRoundsRules: readonly Rule[] = [
     "!has(self.learning.clip) || self.learning.clip != 'curvature'",
     'cannot be used with learning.clip: curvature, by which each validator judges alone: remove one of them.',
   ),
+  {
+    cel: `!(${has('learning.secureSum')} && self.learning.secureSum) || ${withCommonRounds()}`,
+    says: `learning.secureSum needs ${FIELD}: set it to {}.`,
+    at: '.learning.secureSum',
+  },
   ...refuse(['learning.tokens'], WITH_ROUNDS, ', where weights are sent once in each round: remove one of them.'),
   ...refuse(['learning.compression.partitions'], WITH_ROUNDS, ', which averages all weights: remove one of them.'),
   ...refuse(['learning.epochs'], WITH_ROUNDS, ', whose members end together: set learning.earlyStopping instead.'),

@@ -243,7 +243,7 @@ const fields = z.object({
     .describe(
       'How rows of a table with empty cells are handled. refuse: no validator trains until the table is fixed. drop: the rows are left ' +
         'out. fill: the cells get the mean of the column, or its most frequent category; with columnEncoding extended, being empty ' +
-        'is a value, and rows without a label are left out. Default: fill with columnEncoding extended, drop with text, and refuse otherwise or with a schema.',
+        'is a value, and rows without a label are left out. Default: fill with columnEncoding extended, drop with text and no schema, and refuse otherwise.',
     ),
   columnEncoding: z
     .enum(COLUMN_ENCODINGS)
@@ -251,7 +251,7 @@ const fields = z.object({
     .describe(
       'How the columns of a table become features. basic: one for each number, date and category. extended: a date also gives hour, ' +
         'weekday and month, a column can have thousands of codes, being empty is a value with missing: fill, and labels that are never ' +
-        'negative get no negative predictions. Default: extended for a table that gets or has preset: tabular, unless it has a schema; that of architecture.from; else basic.',
+        'negative get no negative predictions. Default: extended for a table that gets or has preset: tabular, unless its schema has fill values; that of architecture.from; else basic.',
     ),
   classLabels: z
     .enum(['numbers', 'names'])

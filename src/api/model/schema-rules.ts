@@ -51,7 +51,7 @@ export const schemaRules: readonly Rule[] = [
   },
   {
     cel: `!${WITH_COLUMNS.cel} || ${IS_TABULAR} || ${has('architecture.from')} || self.data.schema.columns.all(c, !has(c.bins))`,
-    says: 'data.schema.columns.bins has no effect without architecture.preset: tabular: set that, or remove the bins.',
+    says: 'data.schema.columns.bins requires architecture.preset: tabular: set that, or remove the bins.',
     at: '.data.schema',
   },
   {

@@ -39,11 +39,6 @@ const isOn = (of = 'self', field = FIELD): string => `(${has(field, of)} && ${of
 
 export const secureSumRules: readonly Rule[] = [
   {
-    cel: `!${isOn()} || ${has('learning.commonRounds')}`,
-    says: `${FIELD} needs learning.commonRounds: set it to {}.`,
-    at: `.${FIELD}`,
-  },
-  {
     cel: `!${isOn()} || !${has('learning.commonRounds.maxShare')}`,
     says: `learning.commonRounds.maxShare cannot be used with ${FIELD}, which hides the share of each owner: remove it. For equal shares, set learning.weighByRows: false.`,
     at: '.learning.commonRounds.maxShare',

@@ -308,7 +308,8 @@ async function readEncoded(
     table.close();
     return read({ ...spec, classLabels: 'names' });
   };
-  if (columnEncoding === 'basic' || basic.text !== undefined) return read(basic);
+  if (basic.text !== undefined) return read(basic);
+  if (columnEncoding === 'basic') return read(given);
   const { spec, table } = await read({ ...basic, columnEncoding: 'extended' });
   const isExtendedTable = table.schema?.columns.some(isExtended) === true;
   if (isExtendedTable && !('digests' in table) && suggestArchitecture(table).architecture) return { spec, table };

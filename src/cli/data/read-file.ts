@@ -2,13 +2,12 @@
 import { type FileHandle, open, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, resolve } from 'node:path';
-import { OwnReading, TrainingSpec } from '../../api/index.ts';
+import { MAX_ENCODED_FEATURES, OwnReading, TrainingSpec } from '../../api/index.ts';
 import { failed, fileReason, usageError } from '../../client/errors.ts';
 import {
   DataError,
   type DataFile,
   DEFAULT_DATA_LIMITS,
-  MAX_ENCODED_FEATURES,
   notData,
   type ReadContext,
   Refusal,

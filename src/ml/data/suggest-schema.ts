@@ -1,9 +1,8 @@
 /** Suggests `data.schema` for a table. Others will read it, so it has no name of few people, and its numbers are rounded. Pure. */
 
-import type { DataSchema } from '../../api/index.ts';
+import { type DataSchema, MAX_ENCODED_FEATURES } from '../../api/index.ts';
 import { cut } from '../../lib/base/index.ts';
 import { coarseTargetScaling, columnsOf, sampledRows } from './bins/column-statistics.ts';
-import { MAX_ENCODED_FEATURES } from './bins/encoding.ts';
 import { suggestArchitecture, suggestBins } from './bins/suggest-bins.ts';
 import { featureOf } from './codes/fit-codes.ts';
 import type { Dataset } from './dataset.ts';

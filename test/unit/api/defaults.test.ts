@@ -23,6 +23,7 @@ import {
 import { withCommonRounds } from '../../../src/api/model/common-rounds.ts';
 import { applyDefaults, mergePatch } from '../../../src/embedded/fields/index.ts';
 import type { Schema } from '../../../src/embedded/resource.ts';
+import { declaredFeatures } from '../../../src/ml/data/index.ts';
 import { headSettings } from '../../../src/ml/learning/head/head-settings.ts';
 import { agreedSpecOf, manifestProblems } from '../../../src/network/joint/index.ts';
 import { withLocalFields } from '../network/joint/signed-spec.ts';
@@ -36,8 +37,9 @@ const HEAD = { architecture: { pretrained }, data: { ...data, text: ['text'] } }
 const LORA = { ...HEAD, architecture: { pretrained: { ...pretrained, lora: { rank: 8 } } } };
 const CHAT = { task: 'generation', architecture: LORA.architecture, data };
 const OWN = { data: { partition: 'own', schema: { columns: [{ name: 'x' }], classes: ['a', 'b'] } } };
+const SCALED = { data: { ...OWN.data, schema: { ...OWN.data.schema, columns: [{ name: 'x', factor: '2' }] } } };
 const CODE = { code: { runtime: 'torch' } };
-const KINDS_OF_MODEL = { PLAIN, TABLE, HEAD, LORA, CHAT, OWN, CODE };
+const KINDS_OF_MODEL = { PLAIN, TABLE, HEAD, LORA, CHAT, OWN, SCALED, CODE };
 
 /** A Model as the API server stores it. */
 const created = (spec: object): Model =>
@@ -87,6 +89,23 @@ describe('a Model that writes nothing but its data', () => {
   });
 
   test.each([
+    ['a scaled number', [{ factor: '2' }], true],
+    ['a number without a scale', [{ factor: '2' }, {}], false],
+    ['a fill value', [{ factor: '2', fill: '1' }], false],
+    ['2000 features', Array(400).fill({ kind: 'date', factor: '2' }), true],
+    ['2002 features', [...Array(400).fill({ kind: 'date', factor: '2' }), { kind: 'boolean' }], false],
+  ])('with a schema of %s', (_, some, isTable) => {
+    const columns = some.map((column, at) => ({ name: `x${at}`, ...column }));
+    const { architecture, data } = inEffect(OWN, { data: { schema: { columns } } });
+    expect([architecture.preset, data?.columnEncoding, data?.missing]).toEqual(
+      isTable ? ['tabular', 'extended', 'fill'] : [undefined, undefined, undefined],
+    );
+    expect(declaredFeatures({ ...data, columnEncoding: 'extended', missing: 'fill' }).length > 2000).toBe(
+      columns.length > 400,
+    );
+  });
+
+  test.each([
     [{ serving: { gate: { enabled: false } } }, 'serving.gate'],
     [{ serving: { version: 'latest' } }, 'serving.gate'],
     [{ learning: { earlyStopping: { enabled: false } } }, 'learning.earlyStopping'],
@@ -108,7 +127,7 @@ describe('a Model that writes nothing but its data', () => {
 describe('common rounds', () => {
   test('are the default where rows differ between validators', () => {
     const kinds = Object.entries(KINDS_OF_MODEL).filter(([, spec]) => hasCommonRounds(inEffect(spec)));
-    expect(kinds.map(([name]) => name)).toEqual(['OWN', 'CODE']);
+    expect(kinds.map(([name]) => name)).toEqual(['OWN', 'SCALED', 'CODE']);
   });
 
   test.each([{ strategy: 'gossip' }, { strategy: 'outer' }, { fanout: 2 }, { audit: {} }, { clip: 'curvature' }])(
@@ -118,6 +137,13 @@ describe('common rounds', () => {
       expect(KINDS.Model.violatedTransitions(edited(created(OWN), { learning }), created(OWN))).toHaveLength(1);
     },
   );
+
+  test('need not be named for a secure sum, which never gets gossip', () => {
+    const summed = (learning: object) => ({ ...OWN, learning: { secureSum: true, ...learning } });
+    expect(hasCommonRounds(completeSpec(WrittenSpec.parse(summed({})), 'agreement'))).toBe(true);
+    expect(WrittenSpec.safeParse(summed({ fanout: 2 })).error?.message).toContain('needs learning.commonRounds');
+    expect(ModelSpec.safeParse(summed({})).success).toBe(false);
+  });
 
   test('need not be named for privacy or code.best', () => {
     const spec = { code: { ...CODE.code, best: { mode: 'last' } }, learning: { privacy: { epsilon: '3' } } };

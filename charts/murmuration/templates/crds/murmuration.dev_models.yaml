@@ -424,7 +424,7 @@ spec:
                   message: "data.schema.columns.fill has no effect without data.missing: fill: set that, or remove the fill values."
                   fieldPath: .data.missing
                 - rule: "!(has(self.data) && has(self.data.schema) && has(self.data.schema.columns)) || ((has(self.architecture) && has(self.architecture.preset)) && self.architecture.preset == 'tabular') || (has(self.architecture) && has(self.architecture.from)) || self.data.schema.columns.all(c, !has(c.bins))"
-                  message: "data.schema.columns.bins has no effect without architecture.preset: tabular: set that, or remove the bins."
+                  message: "data.schema.columns.bins requires architecture.preset: tabular: set that, or remove the bins."
                   fieldPath: .data.schema
                 - rule: "!(has(self.data) && has(self.data.schema)) || !((has(self.architecture) && has(self.architecture.preset)) && self.architecture.preset == 'tabular') || (has(self.data.schema.columns) && self.data.schema.columns.all(c, has(c.bins) || has(c.factor) || has(c.categories) || (has(c.kind) && c.kind == 'boolean')))"
                   message: "data.schema.columns needs bins or a factor for each number and date with preset: tabular: murmur data FILE --schema suggests them."
@@ -564,6 +564,9 @@ spec:
                 - rule: "!(has(self.learning) && has(self.learning.commonRounds)) || !has(self.learning.clip) || self.learning.clip != 'curvature'"
                   message: "learning.commonRounds cannot be used with learning.clip: curvature, by which each validator judges alone: remove one of them."
                   fieldPath: .learning.commonRounds
+                - rule: "!((has(self.learning) && has(self.learning.secureSum)) && self.learning.secureSum) || ((has(self.learning) && has(self.learning.commonRounds)) || ((has(self.code) || ((has(self.data) && has(self.data.partition)) && self.data.partition == 'own')) && !((has(self.learning) && has(self.learning.strategy)) || (has(self.learning) && has(self.learning.merge)) || (has(self.learning) && has(self.learning.peers)) || (has(self.learning) && has(self.learning.fanout)) || (has(self.learning) && has(self.learning.tokens)) || (has(self.learning) && has(self.learning.compression) && has(self.learning.compression.partitions)) || (has(self.learning) && has(self.learning.epochs)) || (has(self.learning) && has(self.learning.audit)) || (has(self.learning) && has(self.learning.workers)) || ((has(self.learning) && has(self.learning.clip)) && self.learning.clip == \"curvature\") || ((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true) || (has(self.pipeline)) || (has(self.data) && has(self.data.users)) || (has(self.code) && has(self.code.completeRounds)))))"
+                  message: "learning.secureSum needs learning.commonRounds: set it to {}."
+                  fieldPath: .learning.secureSum
                 - rule: "!(has(self.learning) && has(self.learning.commonRounds)) || !(has(self.learning) && has(self.learning.tokens))"
                   message: "learning.tokens cannot be used with learning.commonRounds, where weights are sent once in each round: remove one of them."
                   fieldPath: .learning.tokens
@@ -576,9 +579,6 @@ spec:
                 - rule: "!(has(self.learning) && has(self.learning.commonRounds)) || !(has(self.data) && has(self.data.users))"
                   message: "data.users cannot be used with learning.commonRounds, whose members are only validators: remove one of them."
                   fieldPath: .data.users
-                - rule: "!((has(self.learning) && has(self.learning.secureSum)) && self.learning.secureSum) || (has(self.learning) && has(self.learning.commonRounds))"
-                  message: "learning.secureSum needs learning.commonRounds: set it to {}."
-                  fieldPath: .learning.secureSum
                 - rule: "!((has(self.learning) && has(self.learning.secureSum)) && self.learning.secureSum) || !(has(self.learning) && has(self.learning.commonRounds) && has(self.learning.commonRounds.maxShare))"
                   message: "learning.commonRounds.maxShare cannot be used with learning.secureSum, which hides the share of each owner: remove it. For equal shares, set learning.weighByRows: false."
                   fieldPath: .learning.commonRounds.maxShare
@@ -1663,14 +1663,14 @@ spec:
                         minLength: 1
                         maxLength: 253
                     missing:
-                      description: "How rows of a table with empty cells are handled. refuse: no validator trains until the table is fixed. drop: the rows are left out. fill: the cells get the mean of the column, or its most frequent category; with columnEncoding extended, being empty is a value, and rows without a label are left out. Default: fill with columnEncoding extended, drop with text, and refuse otherwise or with a schema."
+                      description: "How rows of a table with empty cells are handled. refuse: no validator trains until the table is fixed. drop: the rows are left out. fill: the cells get the mean of the column, or its most frequent category; with columnEncoding extended, being empty is a value, and rows without a label are left out. Default: fill with columnEncoding extended, drop with text and no schema, and refuse otherwise."
                       type: string
                       enum:
                         - refuse
                         - drop
                         - fill
                     columnEncoding:
-                      description: "How the columns of a table become features. basic: one for each number, date and category. extended: a date also gives hour, weekday and month, a column can have thousands of codes, being empty is a value with missing: fill, and labels that are never negative get no negative predictions. Default: extended for a table that gets or has preset: tabular, unless it has a schema; that of architecture.from; else basic."
+                      description: "How the columns of a table become features. basic: one for each number, date and category. extended: a date also gives hour, weekday and month, a column can have thousands of codes, being empty is a value with missing: fill, and labels that are never negative get no negative predictions. Default: extended for a table that gets or has preset: tabular, unless its schema has fill values; that of architecture.from; else basic."
                       type: string
                       enum:
                         - basic

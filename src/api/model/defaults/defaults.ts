@@ -1,7 +1,7 @@
 /** What a Model gets for the fields that it does not write, whether kubectl or a command has created it. Pure. See ADR 42. */
 import { defined, TOKENIZATION } from '../../../lib/base/index.ts';
 import { fieldAt, withValue } from '../../rules.ts';
-import { isTabular } from '../architecture.ts';
+import { isTabular, MAX_ENCODED_FEATURES } from '../architecture.ts';
 import { isChosenByLoss } from '../code-best.ts';
 import { getsCommonRounds } from '../common-rounds.ts';
 import { isTrained } from '../data.ts';
@@ -42,10 +42,24 @@ function isPlainTable({ data }: WrittenSpec): boolean {
   return TABLE_FILE.test(file) || (data.ignore ?? data.categories) !== undefined;
 }
 
+/** Whether preset tabular can take the columns of the schema in the extended encoding. A fill value asks for the basic one. */
+function isScaledTable({ data, code }: WrittenSpec): boolean {
+  const columns = data?.schema?.columns;
+  if (columns === undefined || (code ?? data?.shape ?? data?.users) !== undefined) return false;
+  const fits = columns.every(
+    ({ kind, categories, factor, bins, fill }) =>
+      fill === undefined && (kind === 'boolean' || (categories ?? factor ?? bins) !== undefined),
+  );
+  // Each column has a feature for being empty, and a date also has hour, weekday and month.
+  const widths = columns.map(({ kind, categories }) => 1 + (categories?.length ?? (kind === 'date' ? 4 : 1)));
+  return fits && widths.reduce((sum, width) => sum + width) <= MAX_ENCODED_FEATURES;
+}
+
 const encoding: Step = (spec, place) => {
   const { architecture, learning } = spec;
+  if (!isPlainTable(spec) && !isScaledTable(spec)) return {};
   // Audits and jobs need exact arithmetic, and with privacy each further weight adds noise.
-  if (!isPlainTable(spec) || place === 'job' || (learning.audit ?? learning.privacy) !== undefined) return {};
+  if (place === 'job' || (learning.audit ?? learning.privacy) !== undefined) return {};
   const isOpen = Object.keys(architecture).length === 0;
   const isExtended = (isOpen || isTabular(spec)) && spec.data?.columnEncoding !== 'basic';
   return isExtended ? { 'data.columnEncoding': 'extended', 'architecture.preset': 'tabular' } : {};
@@ -57,8 +71,11 @@ const reading: Step = ({ task, architecture, data, code }) => {
   // A saved version reads its rows as it did before.
   if (architecture.from !== undefined) return { 'data.missing': ofTexts };
   if (task === 'generation') return { 'data.tokenization': TOKENIZATION };
-  if ((data.schema ?? data.source.builtin) !== undefined) return {};
-  return { 'data.missing': data.columnEncoding === 'extended' ? 'fill' : ofTexts, 'data.classLabels': 'names' };
+  if (data.source.builtin !== undefined) return {};
+  return {
+    'data.missing': data.columnEncoding === 'extended' ? 'fill' : ofTexts,
+    'data.classLabels': data.schema === undefined ? 'names' : undefined,
+  };
 };
 
 const split: Step = (spec) => {

@@ -1,8 +1,7 @@
 /** The piecewise linear encoding of preset tabular (Gorishniy, Rubachev and Babenko 2022). Pure. See ADR 63. */
 import { z } from 'zod';
+import { MAX_ENCODED_FEATURES } from '../../../api/index.ts';
 
-/** Exports have a matrix of features times ramps, and manifests list all ramps. */
-export const MAX_ENCODED_FEATURES = 2000;
 export const MAX_RAMPS = 8192;
 
 /** An input of the first layer: `(clamp(x, low, high) - offset) * factor` of a scaled feature x. */

@@ -1,7 +1,8 @@
 /** What `murmur data` suggests for a table. Pure. */
+
+import { MAX_ENCODED_FEATURES } from '../../../api/index.ts';
 import type { Dataset } from '../dataset.ts';
 import { momentsOf, quantileEdges, winsorized } from './column-statistics.ts';
-import { MAX_ENCODED_FEATURES } from './encoding.ts';
 
 const MAX_BINS = { feature: 24, table: 256 } as const;
 /** Neither a bin nor an end of the range should describe a few people. */

@@ -1,9 +1,8 @@
-import { isTabular, settingsOf } from '../../../api/index.ts';
+import { isTabular, MAX_ENCODED_FEATURES, settingsOf } from '../../../api/index.ts';
 import {
   declaredEncoding,
   declaredFeatures,
   fitEncoding,
-  MAX_ENCODED_FEATURES,
   MAX_RAMPS,
   ModelError,
   type Rows,

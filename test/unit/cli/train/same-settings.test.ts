@@ -3,6 +3,8 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { completeSpec, WrittenSpec } from '../../../../src/api/index.ts';
+import { suggestSpec } from '../../../../src/cli/network/own-table.ts';
+import { run } from '../../../../src/cli/run.ts';
 import { newCodeModel } from '../../../../src/cli/train/code/new-model.ts';
 import { png } from '../../ml/data/data-files.ts';
 import { AGE, CHURN, csv, homeWith, train } from './files.ts';
@@ -46,6 +48,21 @@ it.each([
 ])('%s', async (_, files, words, manifest) => {
   const spec = await printed(files, ...words);
   expect(settingsOf(spec)).toEqual(settingsOf({ ...manifest, data: { ...manifest.data, source: spec.data?.source } }));
+});
+
+const VISITS = { ...CHURN, day: (row: number) => new Date(((row * 37) % 400) * 86_400_000).toISOString().slice(0, 10) };
+
+it('the table of a study', async () => {
+  const spec = await suggestSpec({ file: 'rows.csv', label: 'churn' }, await homeWith({ 'rows.csv': csv(VISITS) }));
+  const data = { partition: 'own', label: 'churn', schema: spec.data.schema };
+  expect(settingsOf(spec)).toEqual(settingsOf({ task: 'classification', data }));
+  expect(settingsOf(spec)).toMatchObject({ architecture: { preset: 'tabular' }, data: { missing: 'fill' } });
+});
+
+it('a schema that was printed for the basic encoding keeps it', async () => {
+  const io = await homeWith({ 'rows.csv': csv(VISITS) });
+  expect(await run(['data', 'rows.csv', '--label', 'churn', '--schema', '--column-encoding', 'basic'], io)).toBe(0);
+  expect(settingsOf(parse(io.written.out())).data?.columnEncoding).toBe('basic');
 });
 
 it('own code', () => {

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { MAX_ENCODED_FEATURES } from '../../../../../src/api/index.ts';
 import { seeded } from '../../../../../src/lib/base/index.ts';
 import {
   declaredEncoding,
   declaredFeatures,
   fitCodes,
-  MAX_ENCODED_FEATURES,
   readTable,
   stableSplit,
   suggestSchema,
