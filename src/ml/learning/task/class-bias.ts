@@ -1,4 +1,4 @@
-/** A loss that does not depend on how frequent a model takes each class to be, nor on its overconfidence. Pure. */
+/** The loss by which owners judge each other. It does not depend on how frequent a model takes each class to be. Pure. */
 import type { ScoredRow } from './temperature.ts';
 
 /** Few passes of proportional fitting come close, and cannot overfit a class with one row. */
@@ -10,19 +10,21 @@ const [COOLING, MAX_COOLINGS] = [0.8, 12];
 type Rows = readonly Pick<ScoredRow, 'logits' | 'label'>[];
 
 /**
- * The cross-entropy of each row, after a bias for each class is fitted to all. A site with other classes raises the plain loss of the others as much as
- * one with false labels does, but only false labels raise this one.
+ * For each row, half of its cross-entropy plus the probability of the wrong classes. A bias for each class is first fitted to all rows. A site
+ * with other classes raises the plain loss of the others as much as one with false labels does, but only false labels raise this one.
  *
- * Scores that are too sure are damped first. Otherwise false labels would seem to help a model that overfits, and true ones to harm it.
+ * For the cross-entropy, scores that are too sure are damped. Otherwise false labels would seem to help a model that overfits, and true ones
+ * to harm it. With noisy labels it is flat near the best weights, while reversed labels still raise the probability of the wrong classes.
  */
 export function lossesWithClassBias(rows: Rows): number[] {
-  let losses = lossesAtScale(rows, 1);
+  const plain = lossesAtScale(rows, 1);
+  let damped = plain;
   for (let step = 1; step <= MAX_COOLINGS; step++) {
     const cooler = lossesAtScale(rows, COOLING ** step);
-    if (!(sumOf(cooler) < sumOf(losses))) break;
-    losses = cooler;
+    if (!(sumOf(cooler) < sumOf(damped))) break;
+    damped = cooler;
   }
-  return losses;
+  return plain.map((loss, row) => (damped[row] as number) / 2 - Math.expm1(-loss));
 }
 
 const sumOf = (losses: readonly number[]): number => losses.reduce((sum, one) => sum + one, 0);

@@ -9,12 +9,12 @@ import { type Part, pool, type Term, type Verdict } from './parts.ts';
 import { asEquals, medianOf, sum } from './shares.ts';
 import { type Debt, MAX_DEBTS, type State } from './state.ts';
 
-/** Harm and debts count in thousandths of a nat. */
+/** Harm and debts count in thousandths of the judge's loss. */
 const UNIT = 1000;
 export const MAX_HARM = 1000;
 /** So much harm is forgiven in each round. */
 const SLACK = 20;
-/** An owner that no longer counts gets less, and so does a lowered one from a judge that cannot tell. It mostly has to repay with changes that help. */
+/** A lowered owner gets less, or it would keep just the share whose harm is forgiven. It mostly has to repay with changes that help. */
 const LAST_SLACK = 2;
 /** An owner counts fully up to this debt, and not at all from twice of it. */
 const TOLERATED = 100;
@@ -23,6 +23,8 @@ const MAX_LEVER = 4;
 const MAX_DEBT = 10 * TOLERATED;
 /** Among so many owners, one that cannot judge would block the others, and two judges are still left without it. */
 const WITH_SPARE_JUDGE = MIN_FOR_MAJORITY + 1;
+/** A judge with less than this part of the usual share has too few rows to see what the others see, and would block them. */
+const SMALL_JUDGE = 1 / 3;
 
 type RowLosses = readonly number[];
 
@@ -58,15 +60,16 @@ export async function verdictsOn(
 
 /**
  * The mean rise of the loss over the judge's rows. Those are the same in each round, so a rise that is only their chance would come again and
- * again, and add up to a debt. A mean within its standard error therefore counts as at most LAST_SLACK. For example, rises of 0.1 in all four
- * rows count fully, and rises of 1, -0.6, 0.4 and -0.4 do not, although their mean is the same.
+ * again, and add up to a debt. So its standard error is subtracted, and a mean within that counts as at most LAST_SLACK. For example, rises of
+ * 0.1 in all four rows count fully, and rises of 1, -0.6, 0.4 and -0.4 do not, although their mean is the same.
  */
 function harmOf(withChange: RowLosses, without: RowLosses, changes: number): number {
   const rises = withChange.map((loss, row) => loss - (without[row] ?? Number.NaN));
   const mean = sum(rises) / rises.length;
   const error = Math.sqrt(sum(rises.map((rise) => (rise - mean) ** 2))) / rises.length;
   const harm = Math.round(UNIT * changes * mean);
-  return Math.abs(mean) > error ? harm : Math.max(-LAST_SLACK, Math.min(LAST_SLACK, harm));
+  if (mean < -error) return harm;
+  return Math.max(-LAST_SLACK, Math.min(LAST_SLACK, harm), Math.round(UNIT * changes * (mean - error)));
 }
 
 /** Adds the verdicts of a round to the debts. Only present members judge and are judged, and an owner with several seats has one voice. */
@@ -80,7 +83,7 @@ export function withVerdicts(last: State, parts: readonly Part[]): State {
       // Rows of a single class find no harm and no help in anything.
       if (harm === undefined || (harm === 0 && debtOf(state, name, judge) === undefined)) return [];
       const trust = trustIn(state, name, names);
-      const slack = trust === 0 || (trust < 1 && Math.abs(harm) <= LAST_SLACK) ? LAST_SLACK : SLACK;
+      const slack = trust === 0 || (trust < 1 && harm >= -LAST_SLACK) ? LAST_SLACK : SLACK;
       const owed = (debtOf(state, name, judge) ?? 0) + Math.round(harm * leverOf(state, name, names.length)) - slack;
       return [{ name, judge, amount: Math.max(0, Math.min(MAX_DEBT, owed)) }];
     });
@@ -112,21 +115,37 @@ function withInherited(state: State, present: readonly string[]): State {
 /**
  * The factor for the share of an owner, from 0 to 1. Up to four owners, all others must hold a debt against it, and two thirds of them among
  * more. A liar and one unlucky honest owner could otherwise exclude another. Among four, one that has never judged it is left out.
+ * Small judges need not agree if the others hold twice the debt.
  * @param present all members of the round
  */
 export const trustIn = (state: State, name: string, present: readonly string[]): number =>
   Math.max(0, Math.min(1, 2 - agreedDebt(state, name, present) / TOLERATED));
 
 function agreedDebt(state: State, name: string, present: readonly string[]): number {
-  const all = present.filter((judge) => judge !== name).map((judge) => debtOf(state, name, judge));
+  const judges = present.filter((judge) => judge !== name);
+  const debtsAt = (some: readonly string[]) => some.map((judge) => debtOf(state, name, judge));
+  const all = debtsAt(judges);
   const blind = present.length === WITH_SPARE_JUDGE ? all.indexOf(undefined) : -1;
-  const debts = all.flatMap((debt, at) => (at === blind ? [] : (debt ?? 0))).sort((a, b) => a - b);
-  return present.length < MIN_FOR_MAJORITY ? 0 : (debts[Math.floor((debts.length - 1) / 3)] ?? 0);
+  const ofAll = reachedByMost(all.filter((_, at) => at !== blind));
+  const ofLarge = reachedByMost(debtsAt(withoutSmall(state, judges)));
+  return present.length < MIN_FOR_MAJORITY ? 0 : Math.max(ofAll, Math.floor(ofLarge / 2));
 }
 
+const reachedByMost = (debts: readonly (number | undefined)[]): number =>
+  debts.map((debt) => debt ?? 0).sort((a, b) => a - b)[Math.floor((debts.length - 1) / 3)] ?? 0;
+
+/** More than half always stay, so liars cannot become the only judges by false rows. Of the shares .47, .14 and .04, the last is small. */
+function withoutSmall(state: State, judges: readonly string[]): readonly string[] {
+  const shares = judges.map((judge) => shareOf(state, judge)).sort((a, b) => a - b);
+  const usual = shares[Math.floor((shares.length - 1) / 2)] ?? 0;
+  return judges.filter((judge) => shareOf(state, judge) >= SMALL_JUDGE * usual);
+}
+
+const shareOf = ({ members }: State, name: string): number => members.find((one) => one.name === name)?.share ?? 0;
+
 /** A change does so many times the harm that it would do with the share of an average other member. */
-function leverOf({ members }: State, name: string, present: number): number {
-  const share = members.find((one) => one.name === name)?.share ?? 0;
+function leverOf(state: State, name: string, present: number): number {
+  const share = shareOf(state, name);
   return Math.min(MAX_LEVER, Math.max(1, (share * (present - 1)) / (1 - share)));
 }
 

@@ -3,18 +3,24 @@
  *
  * For example, a site sends an export with shuffled labels, and the rounds find new best weights for it. When the site sends the repaired
  * file, the best weights from before that export compete with the spoiled ones on the validation rows of all, and win. Each comparison
- * is a contest: a round that trains nothing and adds no age.
+ * is a contest: a round that trains nothing and adds no age. The same happens when the site loses its share first, since its rows then no longer count.
  */
 import { type Figures, isBetter } from './figures.ts';
 import { MAX_EARLIER, type RunRules, type State } from './state.ts';
 
 export function recalled(last: State, next: State, { recalls }: RunRules): State {
-  if (next.rowsAge <= last.rowsAge || last.best === undefined || !recalls) return next;
+  if (last.best === undefined || !recalls) return next;
   const { digest, members } = last.best;
-  const all = [{ digest, members }, ...(last.earlier ?? []).filter((one) => one.digest !== digest)];
+  const { earlier = [] } = last;
+  const hasNewRows = next.rowsAge > last.rowsAge;
+  if (!hasNewRows && (earlier.length === 0 || !hasExcluded(last, next))) return next;
+  const all = hasNewRows ? [{ digest, members }, ...earlier.filter((one) => one.digest !== digest)] : earlier;
   const untried = all.filter((one) => one.digest !== next.result.digest);
   return withNextContest({ ...next, earlier: all.slice(0, MAX_EARLIER), untried });
 }
+
+const hasExcluded = (last: State, next: State): boolean =>
+  next.members.some(({ name, trust }) => trust === 0 && last.members.find((one) => one.name === name)?.trust !== 0);
 
 /** Begins the contest of the next earlier weights, unless another one comes first. */
 export function withNextContest({ untried = [], ...state }: State): State {

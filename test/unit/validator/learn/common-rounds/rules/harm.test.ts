@@ -30,14 +30,14 @@ async function judged(
   rounds: number,
   harm: number,
   judges: string,
-  { owners = 'abcd', state = FIRST, rules = RULES, blind = '' } = {},
+  { owners = 'abcd', state = FIRST, rules = RULES, blind = '', rows = [] as readonly number[] } = {},
 ): Promise<State> {
   const parts = [...owners].map(
-    (name): Part => ({
+    (name, at): Part => ({
       name,
       weights: DIGEST,
       length: 1,
-      rows: 10,
+      rows: rows[at] ?? 10,
       verdicts: [{ name: owners.at(-1)!, harm: judges.includes(name) ? harm : -Number(!blind.includes(name)) || 0 }],
     }),
   );
@@ -97,12 +97,39 @@ describe('harm', () => {
     expect(lastShare(await judged(5, MAX_HARM, judges, { owners, blind })) === 0).toBe(counts);
   });
 
+  test.each([
+    ['abcd', [20, 10, 3], 'ab', 9, true],
+    ['abcd', [20, 10, 3], 'ab', 2, false],
+    ['abcd', [20, 10, 4], 'ab', 9, false],
+    ['abcd', [1e12, 10, 10], 'a', 9, false],
+    ['abc', [20, 1], 'a', 9, false],
+    ['abcdefg', [1e12, 1e12], 'ab', 9, false],
+  ])(
+    'among %s with the rows %j, that %s find in %i rounds, counts: %s',
+    async (owners, rows, judges, rounds, counts) => {
+      const { members } = await judged(rounds, 100, judges, { owners, rows });
+      expect(members.at(-1)?.trust).toBe(counts ? 0 : undefined);
+    },
+  );
+
+  test('goes on to lower a share that is lowered already, even if it is small', async () => {
+    expect(lastShare(await judged(5, 15, 'abc', { state: await judged(3, 70, 'abc') }))).toBe(0);
+  });
+
+  test('makes the weights from before the last change of rows compete again, once it has ended a share', async () => {
+    const [earlier, rules] = [[{ digest: '1'.repeat(64), members: [] }], { ...RULES, recalls: true }];
+    const state = { ...FIRST, best: { ...FIRST.result, loss: 1 }, earlier };
+    const states = await Promise.all([3, 4, 6].map((rounds) => judged(rounds, 70, 'abc', { state, rules })));
+    expect(states.map(({ contest }) => contest?.digest)).toEqual([undefined, earlier[0]!.digest, undefined]);
+  });
+
   test.each([{ distrusted: 0 }, { shortens: false }])('does not count with %j', async (other) => {
     expect(await judged(5, MAX_HARM, 'abc', { rules: { ...RULES, ...other } })).not.toHaveProperty('debts');
   });
 
   test.each([
     [[0.1, 0.1, 0.1, 0.1], 300],
+    [[0.2, 0, 0.2, 0], 150],
     [[1, -0.6, 0.4, -0.4], 2],
   ])('of %j in single rows counts as %i', async (rises, harm) => {
     const parts = [...'abc'].map((name) => ({ name, weights: name, length: 1 }));
@@ -144,7 +171,7 @@ test('a small stake bounds a share, whatever rows its owner claims', async () =>
   expect(members.map(({ share }) => share)).toEqual([0.45, 0.45, 0.1].map((share) => expect.closeTo(share, 9)));
 });
 
-test('the loss with a bias for each class ignores other frequencies and overconfidence, and not reversed scores', () => {
+test('the loss with a bias for each class ignores other frequencies and damps overconfidence, but not reversed scores', () => {
   const lossOf = (slope: number, bias: number): number =>
     lossesWithClassBias(
       [-2, -1, 0.5, -0.5, 1, 2].map((x, at) => ({
@@ -152,8 +179,11 @@ test('the loss with a bias for each class ignores other frequencies and overconf
         label: Number(at > 2),
       })),
     ).reduce((sum, one) => sum + one / 6, 0);
-  const plain = (Math.log1p(Math.exp(-2)) + Math.log1p(Math.exp(-1)) + Math.log1p(Math.exp(0.5))) / 3;
+  const wrongAt = (slope: number): number[] => [-2, -1, 0.5].map((x) => 1 / (1 + Math.exp(-slope * x)));
+  const meanOf = (values: number[]): number => values.reduce((sum, one) => sum + one / values.length, 0);
+  const entropy = meanOf(wrongAt(1).map((wrong) => -Math.log1p(-wrong)));
+  const plain = entropy / 2 + meanOf(wrongAt(1));
   expect([lossOf(1, 0), lossOf(1, 3)]).toEqual([expect.closeTo(plain, 6), expect.closeTo(plain, 2)]);
-  expect(lossOf(-1, 0)).toBeGreaterThan(Math.LN2);
-  expect(lossOf(10, 0)).toBeCloseTo(plain, 1);
+  expect(lossOf(-1, 0)).toBeGreaterThan(Math.LN2 / 2 + 0.5);
+  expect(lossOf(10, 0)).toBeCloseTo(entropy / 2 + meanOf(wrongAt(10)), 1);
 });

@@ -23,8 +23,34 @@ test('reversed labels do not win their share back once the model overfits, and n
   const sites = [site(1000, 0.3), site(300, 0.75), site(150, 0.15), site(750, 0.5, true)];
   const network = new Network([6, 48, 2]);
   const { state, best } = await simulate({ seed: 4, network, sites, rules: RULES });
-  expect(state.members.map(({ rounds }) => rounds)).toEqual([150, 150, 150, 2]);
+  expect(state.members.map(({ rounds }) => rounds)).toEqual([150, 150, 150, 1]);
   expect(network.score(best, rows(3000, 0.39)).loss).toBeLessThan(0.23);
+});
+
+test('with noisy labels, a large reversed owner loses its share at once, although the smallest judge sees nothing', async () => {
+  const counted: number[] = [];
+  for (let seed = 1; seed <= 10; seed++) {
+    const random = seeded(seed);
+    const rows = (length: number, ill: number, isReversed: boolean): Row[] =>
+      Array.from({ length }, () => {
+        const y = Number(random() < ill);
+        return { x: CENTRE.map((one) => normal(random) + (y - 0.5) * one), y: isReversed ? 1 - y : y };
+      });
+    const site = (size: number, ill: number, isReversed = false) => ({
+      ...{ rows: rows(size * 0.8, ill, isReversed), validation: rows(size / 10, ill, isReversed) },
+      ...{ test: [], rate: 0.05, steps: 60 },
+    });
+    const sites = [site(2000, 0.3), site(600, 0.65), site(150, 0.15), site(1500, 0.5, true)];
+    const { state } = await simulate({
+      seed,
+      network: new Network([6, 32, 2]),
+      sites,
+      rules: { ...RULES, rounds: 40 },
+    });
+    expect(state.members.slice(0, 3).map(({ lowered }) => lowered)).toEqual([undefined, undefined, undefined]);
+    counted.push(state.members[3]!.rounds);
+  }
+  expect(counted.filter((rounds) => rounds > 10).length, counted.join()).toBeLessThanOrEqual(1);
 });
 
 test('three small honest sites rarely lose a share in a long run', async () => {
