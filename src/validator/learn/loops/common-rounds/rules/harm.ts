@@ -84,7 +84,7 @@ export function withVerdicts(last: State, parts: readonly Part[]): State {
       if (harm === undefined || (harm === 0 && debtOf(state, name, judge) === undefined)) return [];
       const trust = trustIn(state, name, names);
       const slack = trust === 0 || (trust < 1 && harm >= -LAST_SLACK) ? LAST_SLACK : SLACK;
-      const owed = (debtOf(state, name, judge) ?? 0) + Math.round(harm * leverOf(state, name, names.length)) - slack;
+      const owed = (debtOf(state, name, judge) ?? 0) + Math.round((harm - slack) * leverOf(state, name, names.length));
       return [{ name, judge, amount: Math.max(0, Math.min(MAX_DEBT, owed)) }];
     });
   });
@@ -143,7 +143,7 @@ function withoutSmall(state: State, judges: readonly string[]): readonly string[
 
 const shareOf = ({ members }: State, name: string): number => members.find((one) => one.name === name)?.share ?? 0;
 
-/** A change does so many times the harm that it would do with the share of an average other member. */
+/** A change does so many times the harm that it would do with the share of an average other member. What is forgiven grows with it. */
 function leverOf(state: State, name: string, present: number): number {
   const share = shareOf(state, name);
   return Math.min(MAX_LEVER, Math.max(1, (share * (present - 1)) / (1 - share)));
