@@ -48,7 +48,7 @@ export async function ownData(flags: OwnDataFlags, io: Io): Promise<void> {
     );
     if (mapping !== undefined) {
       io.out.write(`${printable(`The file is read with ${mappingWords(mapping).join(' ')}`)}\n`);
-      io.out.write('predict, evaluate and pull apply that too. The HTTP API takes the names and units of the Model.\n');
+      io.out.write('predict, evaluate, pull and the HTTP API apply that too.\n');
     }
     io.out.write(`Keep ${flags.file}, since the cluster has no second copy. See how it fits: murmur status ${where}\n`);
   };
