@@ -7,7 +7,7 @@
 import { MIN_FOR_MAJORITY } from './figures.ts';
 import { type Part, pool, type Term, type Verdict } from './parts.ts';
 import { asEquals, medianOf, sum } from './shares.ts';
-import { type Debt, MAX_DEBTS, type State } from './state.ts';
+import { type Debt, MAX_DEBTS, type RunRules, type State } from './state.ts';
 
 /** Harm and debts count in thousandths of the judge's loss. */
 const UNIT = 1000;
@@ -16,6 +16,10 @@ export const MAX_HARM = 1000;
 const SLACK = 20;
 /** A lowered owner gets less, or it would keep just the share whose harm is forgiven. It mostly has to repay with changes that help. */
 const LAST_SLACK = 2;
+/** Long after the best weights, honest changes do harm by overfitting, and reversed labels seem to help. Only harm above this counts then, and no help. */
+const OVERFITTED_SLACK = 300;
+/** That begins when a version is so many rounds after the best weights, and its loss is higher by this share. */
+const [OVERFITTED_ROUNDS, OVERFITTED_LOSS] = [20, 0.1];
 /** An owner counts fully up to this debt, and not at all from twice of it. */
 const TOLERATED = 100;
 /** See leverOf. Among three owners, one with the share 2/3 counts four times as much as each other one. */
@@ -73,7 +77,8 @@ function harmOf(withChange: RowLosses, without: RowLosses, changes: number): num
 }
 
 /** Adds the verdicts of a round to the debts. Only present members judge and are judged, and an owner with several seats has one voice. */
-export function withVerdicts(last: State, parts: readonly Part[]): State {
+export function withVerdicts(last: State, parts: readonly Part[], rules: RunRules): State {
+  const isOverfitted = hasPassedBest(last, rules);
   const names = [...new Set(parts.map(({ name }) => name))];
   const state = withInherited(last, names);
   const judged = names.flatMap((judge) => {
@@ -84,7 +89,9 @@ export function withVerdicts(last: State, parts: readonly Part[]): State {
       if (harm === undefined || (harm === 0 && debtOf(state, name, judge) === undefined)) return [];
       const trust = trustIn(state, name, names);
       const slack = trust === 0 || (trust < 1 && harm >= -LAST_SLACK) ? LAST_SLACK : SLACK;
-      const owed = (debtOf(state, name, judge) ?? 0) + Math.round((harm - slack) * leverOf(state, name, names.length));
+      const lever = leverOf(state, name, names.length);
+      const added = isOverfitted ? Math.max(0, harm - OVERFITTED_SLACK) * lever : harm * lever - slack;
+      const owed = (debtOf(state, name, judge) ?? 0) + Math.round(added);
       return [{ name, judge, amount: Math.max(0, Math.min(MAX_DEBT, owed)) }];
     });
   });
@@ -93,6 +100,12 @@ export function withVerdicts(last: State, parts: readonly Part[]): State {
   const isKept = ({ amount }: Debt): boolean => amount > 0 || names.length <= WITH_SPARE_JUDGE;
   const debts = [...judged, ...kept].filter(isKept).slice(0, MAX_DEBTS);
   return debts.length === 0 ? rest : { ...rest, debts };
+}
+
+function hasPassedBest({ best, due, rowsAge }: State, { steps }: RunRules): boolean {
+  if (best === undefined || due === undefined) return false;
+  const isLater = due.age - Math.max(best.age, rowsAge) >= OVERFITTED_ROUNDS * steps;
+  return isLater && due.loss - best.loss > OVERFITTED_LOSS * Math.abs(best.loss);
 }
 
 /** An owner that joins begins with the debts on which the others have agreed. Otherwise it would give a lowered share back. */
@@ -143,7 +156,7 @@ function withoutSmall(state: State, judges: readonly string[]): readonly string[
 
 const shareOf = ({ members }: State, name: string): number => members.find((one) => one.name === name)?.share ?? 0;
 
-/** A change does so many times the harm that it would do with the share of an average other member. What is forgiven grows with it. */
+/** A change does so many times the harm that it would do with the share of an average other member. */
 function leverOf(state: State, name: string, present: number): number {
   const share = shareOf(state, name);
   return Math.min(MAX_LEVER, Math.max(1, (share * (present - 1)) / (1 - share)));

@@ -41,7 +41,7 @@ export async function nextState(
   scaleLast: ScaleLast = async (digest) => digest,
 ): Promise<State> {
   const members = [...Map.groupBy(parts, ({ name }) => name)].map(([name, own]) => ({ name, ...pool(own) }));
-  const state = { ...(judges(rules) ? withVerdicts(last, parts) : last), round: last.round + 1 };
+  const state = { ...(judges(rules) ? withVerdicts(last, parts, rules) : last), round: last.round + 1 };
   if (isRecalling(state)) return afterRecall(state, figuresOf(state, members), rules);
   if (state.contest !== undefined) return withNextContest(afterContest(state, figuresOf(state, members), rules));
   const trained = members.filter(({ terms }) => terms.length > 0);

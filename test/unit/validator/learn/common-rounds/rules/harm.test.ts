@@ -116,6 +116,20 @@ describe('harm', () => {
     expect(lastShare(await judged(5, 15, 'abc', { state: await judged(3, 70, 'abc') }))).toBe(0);
   });
 
+  test('counts only if it is large, and is not repaid, while the results are far behind the best weights', async () => {
+    const overfitted = (state: State, rowsAge = 0): State => {
+      const result = { ...state.result, age: 30 };
+      return { ...state, result, rowsAge, best: { ...result, age: 5, loss: 1 }, due: { ...result, loss: 1.2 } };
+    };
+    const states = await Promise.all([
+      judged(20, 70, 'abc', { state: overfitted(FIRST) }),
+      judged(20, 320, 'abc', { state: overfitted(FIRST) }),
+      judged(20, 70, 'abc', { state: overfitted(FIRST, 30) }),
+      judged(20, -70, 'abc', { state: overfitted(await judged(6, 70, 'abc')) }),
+    ]);
+    expect(states.map(lastShare)).toEqual([0.25, 0, 0, 0]);
+  });
+
   test('makes the weights from before the last change of rows compete again, once it has ended a share', async () => {
     const [earlier, rules] = [[{ digest: '1'.repeat(64), members: [] }], { ...RULES, recalls: true }];
     const state = { ...FIRST, best: { ...FIRST.result, loss: 1 }, earlier };
