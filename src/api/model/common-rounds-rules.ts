@@ -5,6 +5,8 @@ import { IS_TRAINED } from './data.ts';
 import { refuse } from './pretrained-rules.ts';
 
 const FIELD = 'learning.commonRounds';
+const BITS = 'learning.compression.bits';
+const IS_SUMMED = `(${has('learning.secureSum')} && self.learning.secureSum)`;
 const WITH_ROUNDS = { cel: has(FIELD), words: `with ${FIELD}` };
 
 const needs = (cel: string, says: string): Rule => ({
@@ -24,9 +26,14 @@ export const commonRoundsRules: readonly Rule[] = [
     'cannot be used with learning.clip: curvature, by which each validator judges alone: remove one of them.',
   ),
   {
-    cel: `!(${has('learning.secureSum')} && self.learning.secureSum) || ${withCommonRounds()}`,
+    cel: `!${IS_SUMMED} || ${withCommonRounds()}`,
     says: `learning.secureSum needs ${FIELD}: set it to {}.`,
     at: '.learning.secureSum',
+  },
+  {
+    cel: `!${has(BITS)} || self.${BITS} != 4 || (${withCommonRounds()} && !${IS_SUMMED})`,
+    says: `${BITS} can be 4 only in common rounds without learning.secureSum: remove it.`,
+    at: `.${BITS}`,
   },
   ...refuse(['learning.tokens'], WITH_ROUNDS, ', where weights are sent once in each round: remove one of them.'),
   ...refuse(['learning.compression.partitions'], WITH_ROUNDS, ', which averages all weights: remove one of them.'),

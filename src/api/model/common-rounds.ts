@@ -148,6 +148,10 @@ export const CommonRoundsStatus = z.object({
     .max(MAX_LISTED_MEMBERS)
     .optional()
     .describe('The members that cannot take part until they have upgraded to this release.'),
+  slowExchange: z
+    .boolean()
+    .optional()
+    .describe('true: sending the weights takes most of each round. learning.compression.bits makes that shorter.'),
   lacksQuorum: z.boolean().optional().describe('true: too many members are away for the rounds to go on.'),
   plateau: z.boolean().optional().describe('true: the loss on the validation rows of all has stopped falling.'),
   endedUntrained: z

@@ -336,7 +336,7 @@ export const PAIRS: readonly Pair[] = [
   {
     of: ['compression', 'commonRounds'],
     is: 'limited',
-    says: 'All weights are sent with 32 bits, so that all members compute the same result.',
+    says: 'Only bits can be set, and not with a secure sum. The default is 32.',
   },
   { of: ['compression', 'workers'], is: 'limited', says: GOSSIP_ONLY },
   { of: ['compression', 'code'], is: 'limited', says: 'Only bits can be set, since each round merges all weights.' },

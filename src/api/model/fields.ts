@@ -218,7 +218,9 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   'learning.optimizer.weightDecay': agreed('0.3.0'),
   'learning.classWeights': agreed('0.3.0', { views: ALL, fields: ['balanced', 'byClass'] }),
   'learning.tokens': agreed('0.1.0', { fields: ['capacity', 'reserve'] }),
-  'learning.compression': agreed('0.1.0', { fields: ['bits', 'partitions', 'topK', 'rank'] }),
+  'learning.compression': agreed('0.1.0', { fields: ['partitions', 'topK', 'rank'] }),
+  'learning.compression.bits': agreed('0.1.0', { newValues: { '0.7.0': oneOf([4]) } }),
+  'learning.compression.explicit': agreed('0.7.0'),
   'learning.outer': agreed('0.1.0', { fields: ['learningRate', 'momentum', 'consensus'] }),
   'learning.aggregator': agreed('0.1.0', { fields: ['groups', 'waitSeconds', 'silentSeconds'] }),
   'learning.privacy': agreed('0.3.0', {

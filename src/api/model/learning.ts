@@ -70,10 +70,11 @@ const onlyWith = (field: string, strategies: readonly StrategyName[], instead: s
 
 const compression = z.object({
   bits: z
-    .literal([8, 32])
+    .literal([4, 8, 32])
     .optional()
     .describe(
-      'Bits per weight when a model is sent: 8 (scaled integers) or 32 (floats). Weights for which 8 are too few get 32. With code, 8 rounds only the difference to the round before.',
+      'Bits per weight when a model is sent: 8 (scaled integers) or 32 (floats), and in common rounds also 4. Rounds send the difference to the round before. ' +
+        'With gossip, weights for which 8 are too few get 32. Default: 32 in common rounds, and otherwise 8.',
     ),
   partitions: integer(2, 1024)
     .optional()
@@ -380,7 +381,7 @@ export const learning = withRules(
     peers: shape.peers.default(LEARNING_DEFAULTS.peers),
     clip: shape.clip.default(LEARNING_DEFAULTS.clip),
     compression: withRules(
-      compression.extend({ bits: compression.shape.bits.default(LEARNING_DEFAULTS.compression.bits) }),
+      compression.extend({ bits: compression.shape.bits.default(PLACEHOLDERS.bits), explicit: explicit('bits') }),
       compressionRules,
     ).prefault({}),
     localSteps: shape.localSteps.default(PLACEHOLDERS.localSteps),

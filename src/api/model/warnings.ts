@@ -102,11 +102,12 @@ function inCommonRounds(spec: ModelSpec): readonly Unused[] {
   const { compression, secureSum, clip } = spec.learning;
   return [
     [
-      'in common rounds, where each round averages the exact weights of all',
-      [
-        ...['learning.merge', 'learning.mergeLimit', 'learning.peers', 'learning.fanout', 'code.completeRounds'],
-        compression.bits !== 32 && 'learning.compression.bits',
-      ],
+      'in common rounds, where each round averages the weights of all',
+      ['learning.merge', 'learning.mergeLimit', 'learning.peers', 'learning.fanout', 'code.completeRounds'],
+    ],
+    [
+      'with learning.secureSum, whose masks have 32 bits',
+      [secureSum === true && compression.bits !== 32 && 'learning.compression.bits'],
     ],
     [
       'with learning.secureSum, where nobody sees the change of one owner',

@@ -88,6 +88,7 @@ export function commonRoundsWarnings(model: Model, owners: Owners | undefined): 
       ? [`More rounds are needed for your rows to count. ${moreRoundsAdvice(model)}`]
       : []),
     ...(owners === undefined ? [] : misfitWarnings(model)),
+    ...(rounds.slowExchange ? [`Sending the weights took most of each round. ${fewBitsAdvice(model, owners)}`] : []),
   ].map(printable);
 }
 
@@ -107,6 +108,16 @@ function memberWarnings(member: Member, all: number): readonly string[] {
     limited &&
       `${name} has a share of ${share}. Its rows would give it more, but learning.commonRounds.maxShare limits it, and the rest goes to the others, however small.`,
   ].filter((one) => typeof one === 'string');
+}
+
+function fewBitsAdvice({ metadata, spec }: Model, owners: Owners | undefined): string {
+  const way =
+    owners === undefined
+      ? spec.code?.upload === undefined
+        ? 'set learning.compression.bits: 8'
+        : 'add --bits 8'
+      : `propose: murmur network experiment --from ${metadata.name} --set learning.compression.bits=8`;
+  return `To send about a quarter of the bytes, ${way}`;
 }
 
 function moreRoundsAdvice({ metadata, spec, status }: Model): string {

@@ -72,6 +72,11 @@ function readTracker(text: string, earlier: readonly string[] = []): readonly st
   return [...new Set([...earlier, tracker])];
 }
 
+function readBits(text: string): number {
+  if (!['4', '8', '32'].includes(text)) throw new InvalidArgumentError('Write 32, 8 or 4.');
+  return Number(text);
+}
+
 /** Adds the flags of CodeFlags. */
 export const withCode = (command: Command): Command =>
   withRun(command)
@@ -81,6 +86,7 @@ export const withCode = (command: Command): Command =>
         .conflicts('network'),
     )
     .option('--round-timeout <duration>', 'how long one round or evaluation may take (default: 30 min)', readDuration)
+    .option('--bits <count>', 'bits for each weight that a round sends: 32 (exact, the default), 8 or 4', readBits)
     .option('--no-common-rounds', 'in a new Model, each validator decides alone which weights it merges')
     .option('--runtime <name>', 'runtime of the fleet (default: the only one with allowCode)')
     .option(

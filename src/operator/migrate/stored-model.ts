@@ -63,7 +63,7 @@ export function storedMeaningOf(spec: WrittenSpec, defaulted?: unknown): ModelSp
   const wasFilledIn = (path: string): boolean =>
     isRecord(defaulted) ? defaulted[path] === String(fieldAt(spec, path)) : isFilledIn(spec);
   return encoded(spec, [
-    ...['learning.fanout', 'learning.earlyStopping.patience'],
+    ...['learning.fanout', 'learning.earlyStopping.patience', 'learning.compression.bits'],
     ...(hasStoredRate ? [RATE] : []),
     ...others.filter(wasFilledIn),
   ]);

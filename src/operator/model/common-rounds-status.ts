@@ -38,7 +38,7 @@ export function commonRoundsStatus(
   const kept = isSameRun ? model.status?.commonRounds : undefined;
   if (isCodeFinished && kept?.final) return kept;
   const majority = majorityAmong(world, reports);
-  const says = (flag: 'plateau' | 'final' | 'endedUntrained'): boolean =>
+  const says = (flag: 'plateau' | 'final' | 'endedUntrained' | 'slowExchange'): boolean =>
     majority(({ commonRounds }) => commonRounds && commonRounds[flag] === true)?.claim ?? kept?.[flag] === true;
   const isFinal = model.spec.code === undefined ? says('final') && !mayHaveNewRows(world, kept) : isCodeFinished;
   const waits = isFinal || isSuspended(model) || isScaledToZero(world) ? {} : waitsOf(world, reports);
@@ -58,6 +58,7 @@ export function commonRoundsStatus(
     // Readers of the status tell by it that there is a secure sum, also before the first one.
     ...(hasSecureSum(model.spec) && { summed: summed ?? {} }),
     ...waits,
+    ...(says('slowExchange') && { slowExchange: true }),
     ...(says('plateau') && { plateau: true }),
     ...(says('endedUntrained') && { endedUntrained: true }),
     ...(isFinal && { final: true }),

@@ -59,10 +59,17 @@ describe('learning.commonRounds', () => {
     ['learning.merge', 'mean'],
     ['learning.peers', 'exponential'],
     ['learning.fanout', 3],
-    ['learning.compression.bits', 8],
     ['code.completeRounds', true],
   ])('says that %s has no effect', (path, value) => {
     expect(warningsOf(withValue(CODE, path, value))).toEqual([expect.stringContaining(`${path} has no effect`)]);
+  });
+
+  test('says that 8 bits have no effect, only with a secure sum', () => {
+    const packed = withValue(CODE, 'learning.compression.bits', 8);
+    expect([packed, withValue(packed, 'learning.secureSum', true)].map(warningsOf)).toEqual([
+      [],
+      [expect.stringContaining('bits has no effect')],
+    ]);
   });
 
   test('warns of a maxShare outside a joint network, and below an equal share', () => {

@@ -64,6 +64,7 @@ describe('a Model that writes nothing but its data', () => {
       'data.missing': 'fill',
       'data.split.findGroups': 'true',
       'learning.batchSize': '128',
+      'learning.compression.bits': '8',
       'learning.earlyStopping.minDelta': '0.0005',
       'learning.earlyStopping.patience': '1500',
       'learning.fanout': '1',
@@ -137,6 +138,17 @@ describe('common rounds', () => {
       expect(KINDS.Model.violatedTransitions(edited(created(OWN), { learning }), created(OWN))).toHaveLength(1);
     },
   );
+
+  test.each([undefined, 32, 8, 4])('are exact unless bits are written: %s', (bits) => {
+    const spec = inEffect(CODE, { learning: { compression: { bits } } });
+    expect(settingsOf(spec).bits).toBe(bits ?? 32);
+    expect(specOf(writtenFormOf(spec))).toEqual(spec);
+  });
+
+  test.each([{ strategy: 'gossip' }, { secureSum: true }])('are needed for 4 bits, and not %j', (learning) => {
+    const { error } = WrittenSpec.safeParse({ ...CODE, learning: { ...learning, compression: { bits: 4 } } });
+    expect(error?.message).toContain('can be 4 only in common rounds');
+  });
 
   test('need not be named for a secure sum, which never gets gossip', () => {
     const summed = (learning: object) => ({ ...OWN, learning: { secureSum: true, ...learning } });

@@ -1,13 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { API_VERSION, hasCommonRounds, Model, ModelSpec } from '../../../src/api/index.ts';
+import { API_VERSION, hasCommonRounds, Model, ModelSpec, settingsOf } from '../../../src/api/index.ts';
 import { roundsInFleet, withRoundsFlags } from '../../../src/cli/common-rounds/choice.ts';
 import { memberLines } from '../../../src/cli/common-rounds/lines.ts';
 import { commonResultLines, commonRoundsWarnings, misfitWarnings } from '../../../src/cli/common-rounds/result.ts';
 import { firstAgreement, successorOf } from '../../../src/cli/network/proposal.ts';
+import { nextModel } from '../../../src/cli/network/study/next-model.ts';
 import { hasStopped } from '../../../src/cli/train/ending.ts';
 import { versionsTable } from '../../../src/cli/versions/listing.ts';
 import { agreedSpecOf } from '../../../src/network/joint/index.ts';
-import { a, b, SPEC } from '../network/joint/owners.ts';
+import { a, b, first, MODEL, SPEC } from '../network/joint/owners.ts';
 import { condition, convergedModel } from './fleet/objects.ts';
 
 const manifestWith = (learning: object, name = 'sepsis') => ({
@@ -156,4 +157,23 @@ describe('the end of common rounds', () => {
     const status = { ...model.status, heldOut: { testRows: 28, validationRows: 20 } };
     expect(misfitWarnings({ ...model, status } as Model)).toHaveLength(warnings);
   });
+});
+
+it.each([
+  [{}, undefined, 'set learning.compression.bits: 8'],
+  [{ code: { upload: {} } }, undefined, 'add --bits 8'],
+  [{}, { own: 'a', all: [] }, '--set learning.compression.bits=8'],
+])('a slow exchange of %j, with the owners %j, gets the advice: %s', (spec, owners, advice) => {
+  const model = convergedModel();
+  const status = { commonRounds: { round: 3, members: [], slowExchange: true } };
+  const slow = { ...model, spec: { ...model.spec, ...spec }, status } as Model;
+  expect(commonRoundsWarnings(slow, owners)).toEqual([expect.stringContaining(advice)]);
+});
+
+it('an experiment gives few bits to a Model that was agreed without them', () => {
+  const { spec } = agreedSpecOf({ ...SPEC, learning: { commonRounds: {} } });
+  const set = new Map([['learning.compression.bits', '8']]);
+  const next = nextModel({ ...first(a, b), models: [{ ...MODEL, spec }] }, { set });
+  const both = [spec, agreedSpecOf(next.spec, 'agreement', next.metadata).spec];
+  expect(both.map((one) => settingsOf(ModelSpec.parse(one)).bits)).toEqual([32, 8]);
 });

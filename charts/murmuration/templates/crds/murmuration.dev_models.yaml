@@ -567,6 +567,9 @@ spec:
                 - rule: "!((has(self.learning) && has(self.learning.secureSum)) && self.learning.secureSum) || ((has(self.learning) && has(self.learning.commonRounds)) || ((has(self.code) || ((has(self.data) && has(self.data.partition)) && self.data.partition == 'own')) && !((has(self.learning) && has(self.learning.strategy)) || (has(self.learning) && has(self.learning.merge)) || (has(self.learning) && has(self.learning.peers)) || (has(self.learning) && has(self.learning.fanout)) || (has(self.learning) && has(self.learning.tokens)) || (has(self.learning) && has(self.learning.compression) && has(self.learning.compression.partitions)) || (has(self.learning) && has(self.learning.epochs)) || (has(self.learning) && has(self.learning.audit)) || (has(self.learning) && has(self.learning.workers)) || ((has(self.learning) && has(self.learning.clip)) && self.learning.clip == \"curvature\") || ((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true) || (has(self.pipeline)) || (has(self.data) && has(self.data.users)) || (has(self.code) && has(self.code.completeRounds)))))"
                   message: "learning.secureSum needs learning.commonRounds: set it to {}."
                   fieldPath: .learning.secureSum
+                - rule: "!(has(self.learning) && has(self.learning.compression) && has(self.learning.compression.bits)) || self.learning.compression.bits != 4 || (((has(self.learning) && has(self.learning.commonRounds)) || ((has(self.code) || ((has(self.data) && has(self.data.partition)) && self.data.partition == 'own')) && !((has(self.learning) && has(self.learning.strategy)) || (has(self.learning) && has(self.learning.merge)) || (has(self.learning) && has(self.learning.peers)) || (has(self.learning) && has(self.learning.fanout)) || (has(self.learning) && has(self.learning.tokens)) || (has(self.learning) && has(self.learning.compression) && has(self.learning.compression.partitions)) || (has(self.learning) && has(self.learning.epochs)) || (has(self.learning) && has(self.learning.audit)) || (has(self.learning) && has(self.learning.workers)) || ((has(self.learning) && has(self.learning.clip)) && self.learning.clip == \"curvature\") || ((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true) || (has(self.pipeline)) || (has(self.data) && has(self.data.users)) || (has(self.code) && has(self.code.completeRounds))))) && !((has(self.learning) && has(self.learning.secureSum)) && self.learning.secureSum))"
+                  message: "learning.compression.bits can be 4 only in common rounds without learning.secureSum: remove it."
+                  fieldPath: .learning.compression.bits
                 - rule: "!(has(self.learning) && has(self.learning.commonRounds)) || !(has(self.learning) && has(self.learning.tokens))"
                   message: "learning.tokens cannot be used with learning.commonRounds, where weights are sent once in each round: remove one of them."
                   fieldPath: .learning.tokens
@@ -2104,6 +2107,54 @@ spec:
                             type: string
                             maxLength: 16
                           description: No longer used. The operator removes it from stored Models.
+                versions:
+                  description: When versions are proposed and certified.
+                  default: {}
+                  type: object
+                  properties:
+                    everyAge:
+                      description: "A new version is proposed after this many training updates. Default: 500; 100 with LoRA; 5 rounds with code."
+                      type: integer
+                      minimum: 1
+                      maximum: 1000000000
+                      format: int32
+                    keep:
+                      default: 3
+                      description: Number of certified versions to keep.
+                      type: integer
+                      minimum: 1
+                      maximum: 100
+                      format: int32
+                    history:
+                      description: "Number of versions to keep that answered before a change of data or spec, besides those of keep. Default: 3."
+                      type: integer
+                      minimum: 0
+                      maximum: 10
+                      format: int32
+                    quorum:
+                      default: 2/3
+                      description: Share of the stake that must vote for a version to certify it.
+                      type: string
+                      maxLength: 7
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[1-9][0-9]{0,2}\/[1-9][0-9]{0,2}$')
+                          message: versions.quorum must be a fraction in quotes such as "2/3".
+                        - rule: "!self.matches(r'^[1-9][0-9]{0,2}\\/[1-9][0-9]{0,2}$') || (int(self.split('/')[0]) * 2 > int(self.split('/')[1]) && int(self.split('/')[0]) <= int(self.split('/')[1]))"
+                          message: 'versions.quorum must be more than 1/2 and at most 1/1, or two versions could be certified at once: use "2/3".'
+                    minimumVoters:
+                      default: 1
+                      description: Minimum number of validators needed to certify a version.
+                      type: integer
+                      minimum: 1
+                      maximum: 1000
+                      format: int32
+                    explicit:
+                      type: array
+                      maxItems: 4
+                      items:
+                        type: string
+                        maxLength: 16
+                      description: No longer used. The operator removes it from stored Models.
                 learning:
                   description: How validators train the model together.
                   default: {}
@@ -2299,43 +2350,6 @@ spec:
                         - ball
                         - none
                         - curvature
-                    compression:
-                      description: How models are compressed when they are sent.
-                      type: object
-                      properties:
-                        bits:
-                          description: "Bits per weight when a model is sent: 8 (scaled integers) or 32 (floats). Weights for which 8 are too few get 32. With code, 8 rounds only the difference to the round before."
-                          type: integer
-                          enum:
-                            - 8
-                            - 32
-                          format: int32
-                        partitions:
-                          description: "For strategy: gossip. Divide the weights into this many parts, and send one part at a time."
-                          type: integer
-                          minimum: 2
-                          maximum: 1024
-                          format: int32
-                        topK:
-                          description: Send only this share of each change, the largest values, with 2 bits each. The rest is added to the next change.
-                          type: string
-                          maxLength: 25
-                          x-kubernetes-validations:
-                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
-                              message: learning.compression.topK must be a decimal number in quotes such as "0.03".
-                            - rule: self.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.matches(r'^[0-9.]+$')
-                              message: learning.compression.topK must be from "0" to "1" such as "0.03".
-                            - rule: "!self.matches(r'^0([.]0*)?$')"
-                              message: learning.compression.topK must be more than zero such as "0.03".
-                        rank:
-                          description: Send changes of large matrices as a low-rank approximation of this rank.
-                          type: integer
-                          minimum: 1
-                          maximum: 64
-                          format: int32
-                      x-kubernetes-validations:
-                        - rule: "(has(self.topK) ? 1 : 0) + (has(self.rank) ? 1 : 0) <= 1"
-                          message: "learning.compression takes topK or rank, not both: remove one."
                     outer:
                       description: "For strategy: outer. Parameters of the outer step."
                       type: object
@@ -2698,54 +2712,51 @@ spec:
                             type: string
                             maxLength: 16
                           description: No longer used. The operator removes it from stored Models.
-                versions:
-                  description: When versions are proposed and certified.
-                  default: {}
-                  type: object
-                  properties:
-                    everyAge:
-                      description: "A new version is proposed after this many training updates. Default: 500; 100 with LoRA; 5 rounds with code."
-                      type: integer
-                      minimum: 1
-                      maximum: 1000000000
-                      format: int32
-                    keep:
-                      default: 3
-                      description: Number of certified versions to keep.
-                      type: integer
-                      minimum: 1
-                      maximum: 100
-                      format: int32
-                    history:
-                      description: "Number of versions to keep that answered before a change of data or spec, besides those of keep. Default: 3."
-                      type: integer
-                      minimum: 0
-                      maximum: 10
-                      format: int32
-                    quorum:
-                      default: 2/3
-                      description: Share of the stake that must vote for a version to certify it.
-                      type: string
-                      maxLength: 7
+                    compression:
+                      description: How models are compressed when they are sent.
+                      type: object
                       x-kubernetes-validations:
-                        - rule: self.matches(r'^[1-9][0-9]{0,2}\/[1-9][0-9]{0,2}$')
-                          message: versions.quorum must be a fraction in quotes such as "2/3".
-                        - rule: "!self.matches(r'^[1-9][0-9]{0,2}\\/[1-9][0-9]{0,2}$') || (int(self.split('/')[0]) * 2 > int(self.split('/')[1]) && int(self.split('/')[0]) <= int(self.split('/')[1]))"
-                          message: 'versions.quorum must be more than 1/2 and at most 1/1, or two versions could be certified at once: use "2/3".'
-                    minimumVoters:
-                      default: 1
-                      description: Minimum number of validators needed to certify a version.
-                      type: integer
-                      minimum: 1
-                      maximum: 1000
-                      format: int32
-                    explicit:
-                      type: array
-                      maxItems: 4
-                      items:
-                        type: string
-                        maxLength: 16
-                      description: No longer used. The operator removes it from stored Models.
+                        - rule: "(has(self.topK) ? 1 : 0) + (has(self.rank) ? 1 : 0) <= 1"
+                          message: "learning.compression takes topK or rank, not both: remove one."
+                      properties:
+                        bits:
+                          description: "Bits per weight when a model is sent: 8 (scaled integers) or 32 (floats), and in common rounds also 4. Rounds send the difference to the round before. With gossip, weights for which 8 are too few get 32. Default: 32 in common rounds, and otherwise 8."
+                          type: integer
+                          enum:
+                            - 4
+                            - 8
+                            - 32
+                          format: int32
+                        partitions:
+                          description: "For strategy: gossip. Divide the weights into this many parts, and send one part at a time."
+                          type: integer
+                          minimum: 2
+                          maximum: 1024
+                          format: int32
+                        topK:
+                          description: Send only this share of each change, the largest values, with 2 bits each. The rest is added to the next change.
+                          type: string
+                          maxLength: 25
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^(0|[1-9][0-9]{0,11})(\.[0-9]{1,12})?$')
+                              message: learning.compression.topK must be a decimal number in quotes such as "0.03".
+                            - rule: self.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.matches(r'^[0-9.]+$')
+                              message: learning.compression.topK must be from "0" to "1" such as "0.03".
+                            - rule: "!self.matches(r'^0([.]0*)?$')"
+                              message: learning.compression.topK must be more than zero such as "0.03".
+                        rank:
+                          description: Send changes of large matrices as a low-rank approximation of this rank.
+                          type: integer
+                          minimum: 1
+                          maximum: 64
+                          format: int32
+                        explicit:
+                          type: array
+                          maxItems: 4
+                          items:
+                            type: string
+                            maxLength: 16
+                          description: No longer used. The operator removes it from stored Models.
             status:
               type: object
               properties:
@@ -3664,6 +3675,9 @@ spec:
                       items:
                         type: string
                         maxLength: 253
+                    slowExchange:
+                      description: "true: sending the weights takes most of each round. learning.compression.bits makes that shorter."
+                      type: boolean
                     lacksQuorum:
                       description: "true: too many members are away for the rounds to go on."
                       type: boolean

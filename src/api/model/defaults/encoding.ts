@@ -14,6 +14,7 @@ export const PLACEHOLDERS = {
   merge: 'ageWeighted',
   fanout: 1,
   patience: 5000,
+  bits: 8,
 } as const;
 export type Placeheld = keyof typeof PLACEHOLDERS;
 
@@ -27,6 +28,7 @@ export const SETTING_PATHS: Readonly<Record<Placeheld, string>> = {
   fanout: 'learning.fanout',
   patience: 'learning.earlyStopping.patience',
   everyAge: 'versions.everyAge',
+  bits: 'learning.compression.bits',
 };
 
 export const explicitPathOf = (path: string): string => path.replace(/\w+$/, 'explicit');

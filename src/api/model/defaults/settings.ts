@@ -25,13 +25,17 @@ export interface Settings extends Pick<Learning, 'batchSize' | 'localSteps' | 'm
   readonly everyAge: number;
   /** After this many updates without a better version, training has stopped helping. */
   readonly patience: number;
+  /** For each weight that is sent. Common rounds are exact by default. */
+  readonly bits: Learning['compression']['bits'];
   /** Undefined if it follows from the number of rows. */
   readonly testRows: number | undefined;
   /** That of `optimizer`; undefined if it follows from the size of the fleet, as it does for LoRA. */
   readonly learningRate: string | undefined;
 }
 
-type KindDefaults = Omit<Settings, 'optimizer' | 'testRows' | 'learningRate'> & { readonly weightDecay?: string };
+type KindDefaults = Omit<Settings, 'optimizer' | 'testRows' | 'learningRate' | 'bits'> & {
+  readonly weightDecay?: string;
+};
 
 /**
  * A round is far more work than a step of a built-in model, so versions come after few of them, and sending its result to several
@@ -68,6 +72,7 @@ export function settingsOf(spec: SettingsSpec): Settings {
     fanout: chosen(learning, 'fanout') ?? usual.fanout,
     everyAge: chosen(versions, 'everyAge') ?? usual.everyAge,
     patience: chosen(learning.earlyStopping, 'patience') ?? usual.patience,
+    bits: chosen(learning.compression, 'bits') ?? (learning.commonRounds === undefined ? PLACEHOLDERS.bits : 32),
     testRows: testRowsOf(spec),
     optimizer,
     learningRate: isLora(spec) ? loraRateOf(learning) : optimizer.learningRate,

@@ -1,7 +1,9 @@
 /** What `train` does differently with the Model of an agreement: it gives it the owner's code, and changes nothing that was agreed. Pure. */
-import { agreedUidOf, type CodeBest, type Model, specOf } from '../../../api/index.ts';
+import { agreedUidOf, type Model, settingsOf, specOf } from '../../../api/index.ts';
 import { usageError } from '../../../client/errors.ts';
 import { deepEqual, defined } from '../../../lib/base/index.ts';
+import { NO_GATE } from '../new-model.ts';
+import type { CodeFlags } from './new-model.ts';
 
 export const AGREED_NOTE =
   'Your code stays in your cluster. Rounds go on while enough owners run theirs, and a secure sum needs all.';
@@ -9,12 +11,10 @@ export const AGREED_NOTE =
 export const isAgreedCode = (model: Model | undefined): boolean =>
   model?.spec.code?.tensors !== undefined && agreedUidOf(model) !== undefined;
 
-import { NO_GATE } from '../new-model.ts';
-
 /** @throws CommandError if the Model takes no uploaded code, or for a flag that the operator would undo */
 export function checkAgreedFlags(
   model: Model,
-  { rounds, localSteps, best }: { readonly rounds?: number; readonly localSteps?: number; readonly best?: CodeBest },
+  { rounds, localSteps, bits, best }: Pick<CodeFlags, 'rounds' | 'localSteps' | 'bits' | 'best'>,
 ): void {
   const [spec, { metadata }] = [specOf(model), model];
   if (spec.code?.imageDigest !== undefined)
@@ -25,6 +25,7 @@ export function checkAgreedFlags(
   const given = [
     { flag: '--rounds', field: 'code.rounds', value: rounds, agreed: spec.code?.rounds },
     { flag: '--local-steps', field: 'learning.localSteps', value: localSteps, agreed: spec.learning.localSteps },
+    { flag: '--bits', field: 'learning.compression.bits', value: bits, agreed: settingsOf(spec).bits },
     { flag: '--best', field: 'code.best', value: best, agreed: spec.code?.best },
   ];
   const other = given.find(({ value, agreed }) => value !== undefined && !deepEqual(value, agreed));

@@ -31,6 +31,7 @@ export interface CodeFlags extends RoundsFlags, PrivacyFlags {
   readonly root?: string;
   readonly runtime?: string;
   readonly localSteps?: number;
+  readonly bits?: number;
   readonly processes?: number;
   /** Milliseconds. */
   readonly roundTimeout?: number;
@@ -77,8 +78,12 @@ export function withScoreAsBest<Flags extends CodeFlags>(flags: Flags): Flags {
 export const bestText = ({ mode, metric }: CodeBest): string => (metric === undefined ? mode : `${mode}:${metric}`);
 
 /** The fields of `learning` that the flags set. @throws CommandError */
-export const learningOf = (flags: Pick<CodeFlags, 'localSteps' | 'privacy'>): object =>
-  defined({ localSteps: flags.localSteps, privacy: privacyOfFlags(flags) });
+export const learningOf = (flags: Pick<CodeFlags, 'localSteps' | 'bits' | 'privacy'>): object =>
+  defined({
+    localSteps: flags.localSteps,
+    compression: flags.bits && { bits: flags.bits },
+    privacy: privacyOfFlags(flags),
+  });
 
 /** It has only the fields that differ from the defaults. @throws CommandError if the API server would refuse it */
 export function newCodeModel(options: CodeModelOptions) {

@@ -71,6 +71,12 @@ it('own code', () => {
   expect(settingsOf(newCodeModel({ name: 'mine', ...code }).spec)).toEqual(settingsOf({ code }));
 });
 
+it('--bits gives few bits to own code', () => {
+  const upload = { cid: 'bafyreidru3m5mcpqsk4obnimkt3pnjm6soasmgiicouvlp27ftjo5o2rsm', file: 'train.py' };
+  const { spec } = newCodeModel({ name: 'mine', runtime: 'torch', command: ['python', 'train.py'], upload, bits: 8 });
+  expect(settingsOf(spec).learning.compression).toEqual({ bits: 8, explicit: ['bits'] });
+});
+
 it.each([
   [['--column-encoding', 'basic'], 'data.columnEncoding', 'basic'],
   [['--missing', 'refuse'], 'data.missing', 'refuse'],

@@ -71,6 +71,15 @@ describe('a Model that 0.6.0 has stored', () => {
     ]);
   });
 
+  test('stays exact in common rounds, although it has 8 bits', () => {
+    const common = STORED.filter(({ model }) => model.spec.learning.commonRounds !== undefined);
+    expect(common.some(({ model }) => model.spec.learning.compression?.bits === 8)).toBe(true);
+    const bits = common
+      .flatMap(({ model }) => [model, written(model)])
+      .map((one) => settingsOf(effectiveSpec(one)).bits);
+    expect(new Set(bits)).toEqual(new Set([32]));
+  });
+
   test('gets a gate', () => {
     expect(effectiveSpec(stored('a table')).serving).toEqual({ version: 'best', gate: {} });
   });

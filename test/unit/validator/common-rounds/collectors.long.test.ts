@@ -13,8 +13,8 @@ import { Consortium } from '../joint/consortium.ts';
 import { Fleet } from './fleet.ts';
 import { untilFinal, type Validators } from './members.ts';
 
-/** Two stripes, whose slices cannot be equal. */
-const SIZE = 1_100_003;
+/** Three stripes, whose slices cannot be equal. With 8 bits, it is still large enough. */
+const SIZE = 2_100_003;
 const ROUNDS = 3;
 const code = { tokenDigest: createHash('sha256').update(TOKEN).digest('hex') };
 const learning = { commonRounds: {}, waitMilliseconds: 10, clip: 'none' };
@@ -59,6 +59,19 @@ test('four validators get the result of FedAvg, and each sends its weights one a
   const { error, sent } = await train([fleet]);
   expect(error).toBeLessThan(1e-5);
   expect(sent).toBeCloseTo(1.5, 1);
+});
+
+test.each([
+  [8, 1.5 * (8.25 / 32), 0.14],
+  // That is too little for collectors.
+  [4, 3 * (4.25 / 32), 0.4],
+])('with %i bits, they send %f times their weights', async (bits, share, limit) => {
+  const spec = { data: { partition: 'own' }, code: { runtime: 'local', rounds: ROUNDS }, serving: { version: 'best' } };
+  const compression = { bits, explicit: ['bits'] };
+  await using fleet = await Fleet.of(4, { ...digits({ ...spec, learning: { ...learning, compression } }), code });
+  const { error, sent } = await train([fleet]);
+  expect(error).toBeLessThan(limit);
+  expect(sent).toBeCloseTo(share, 1.5);
 });
 
 test.each([

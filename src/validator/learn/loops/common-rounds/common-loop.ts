@@ -15,6 +15,7 @@ import {
   hasClassScores,
   hasSecureSum,
   isOverconfident,
+  settingsOf,
   skipsAbsentOwners,
 } from '../../../../api/index.ts';
 import { deepEqual, defined } from '../../../../lib/base/index.ts';
@@ -42,13 +43,14 @@ import { type Fleet, groupOf, maskedGroupOf, rulesOf, validationPartOf, waitsOf 
 import { Site, type SiteOptions } from './site.ts';
 import { type StartOptions, startOf } from './start.ts';
 import type { CommonRounds } from './types.ts';
+import { FewBits } from './weights/few-bits.ts';
 import { WeightStore } from './weights/store.ts';
 import { bytesOfShapes, shapesOf } from './weights/tensors.ts';
 
 /** The options of a session that the loop works out itself. */
 type Derived =
   | ('group' | 'rules' | 'heading' | 'nonce' | 'secret' | 'save' | 'isOutdated' | 'site' | 'store' | 'shapes')
-  | ('absentMs' | 'overdueMs' | 'waitMilliseconds' | 'isAdaptive' | 'hasOwnRows');
+  | ('absentMs' | 'overdueMs' | 'waitMilliseconds' | 'isAdaptive' | 'hasOwnRows' | 'fewBits');
 
 export interface CommonLoopOptions
   extends Omit<SessionOptions, Derived>,
@@ -110,6 +112,8 @@ export class CommonLoop implements TrainingLoop {
     const { spec } = model;
     const shapes = await withSnapshot(learner, ({ tensors }) => shapesOf(tensors));
     const store = new WeightStore(path.join(folder, 'weights'), disk, bytesOfShapes(shapes));
+    const { bits } = settingsOf(spec);
+    const fewBits = bits === 32 || hasSecureSum(spec) ? undefined : new FewBits(store, shapes, bits);
     const trains = {
       spec: sha256OfJson(options.run.sha256),
       tensors: sha256OfJson([shapes, learner.code?.frozen ?? '', learner.code?.method ?? {}]),
@@ -137,7 +141,7 @@ export class CommonLoop implements TrainingLoop {
       const site = new Site({ ...options, store, shapes, part, ranksOnly, name, hasScores });
       const record = await this.#recordFor(group, { site, store, steps: rules.steps }, signal);
       const ofSession: SessionOptions = {
-        ...{ ...options, ...waitsOf(spec), group, rules, site, store, shapes },
+        ...{ ...options, ...waitsOf(spec), group, rules, site, store, shapes, fewBits },
         heading: { ...trains, ...ofCode, group: group.id, edition: EDITION },
         // A judge needs the change of each owner, which collectors would spare it.
         ...(hasScores && judges(rules) && { maxBytesToAll: Number.POSITIVE_INFINITY }),

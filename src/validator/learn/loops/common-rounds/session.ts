@@ -80,11 +80,13 @@ export class Session implements CommonRounds {
   }
 
   get status(): CommonRoundsStatus {
-    const { rules, group, monotonic } = this.#options;
+    const { rules, group, fewBits, monotonic } = this.#options;
+    const canPack = fewBits === undefined && rules.masks === undefined;
     const outdated = namesOf([...this.#outdated], group);
     return {
       ...progressOf(this.#member.state, rules, group),
       ...(outdated.length > 0 && !this.isFinal && { outdated }),
+      ...(this.#member.exchangeTime.isSlow && canPack && { slowExchange: true }),
       ...(this.isAtPlateau && { plateau: true }),
       ...(this.isFinal ? { final: true } : waitOf(this.#member.waiting, group, monotonic())),
     };
@@ -144,8 +146,9 @@ export class Session implements CommonRounds {
   }
 
   part(peer: string, digest: string, offset: number): Uint8Array | undefined {
-    const { group } = this.#options;
-    using file = this.#open(digest, group.ownSeats.includes(peer) || isFollower(group, peer));
+    const { group, fewBits } = this.#options;
+    const isOfFleet = group.ownSeats.includes(peer) || isFollower(group, peer);
+    using file = fewBits?.changes.has(digest) ? fewBits.changes.open(digest) : this.#open(digest, isOfFleet);
     return file && partOf(file, offset);
   }
 

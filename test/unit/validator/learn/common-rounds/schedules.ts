@@ -9,7 +9,7 @@ import {
 } from '../../../../../src/validator/learn/loops/common-rounds/agreement/notes.ts';
 import type { Mail } from '../../../../../src/validator/learn/loops/common-rounds/protocols.ts';
 import { VolatileDisk } from '../../../network/chunks/volatile-disk.ts';
-import { ABSENT_MS, keysOf, Node, Simulation } from './simulation.ts';
+import { ABSENT_MS, keysOf, Node, SITES, Simulation } from './simulation.ts';
 
 const FAULTS_MS = 12_000;
 const FALSE_DIGEST = 'f'.repeat(64);
@@ -99,7 +99,8 @@ export async function runSchedule(
   seed: number,
 ): Promise<{ readonly simulation: Simulation; readonly hasEnded: boolean }> {
   const size = [2, 3, 4, 4, 4, 4, 4, 4, 5, 7][seed % 10]!;
-  const simulation = new Simulation(size, { seed, rounds: 3 });
+  const bits = Math.floor(seed / 20) % 3 === 2 ? 4 : 32;
+  const simulation = new Simulation(size, { seed, rounds: 3, learning: { compression: { bits } } });
   const { clock, random, nodes } = simulation;
   if (Math.floor(seed / 10) % 2 === 0) simulation.maxBytesToAll = 0;
   const below = (limit: number): number => Math.floor(random() * limit);
@@ -108,6 +109,7 @@ export async function runSchedule(
     .slice(below(size - 1))
     .slice(0, Math.floor((size - 1) / 3));
   for (const liar of liars) LIES[below(LIES.length)]!(Object.assign(liar, { isHonest: false }), simulation);
+  for (const node of nodes) node.shape = [2, SITES / 2];
   const honest = nodes.filter(({ isHonest }) => isHonest);
 
   const [lossRate, lateRate, isStar] = [0.5 * random(), 0.3 * random(), random() < 0.25];

@@ -53,6 +53,8 @@ export class Node {
   disk = new VolatileDisk();
   loop: CommonLoop | undefined;
   weights = new Float32Array(SITES);
+  /** Default: a vector, which few bits leave exact. */
+  shape: readonly number[] | undefined;
   rows = 100;
   step = 1;
   /** Where its learner begins. */
@@ -184,7 +186,7 @@ export class Simulation {
         maxMessageBytes: 0,
         snapshot: async () => ({
           age: 0,
-          tensors: [{ name: 'w', shape: [node.weights.length], data: node.weights.slice() }],
+          tensors: [{ name: 'w', shape: node.shape ?? [node.weights.length], data: node.weights.slice() }],
         }),
         load: async ({ tensors }) => node.weights.set(tensors[0]!.data),
         validate: async (given) => lossOf(given),

@@ -9,6 +9,7 @@ import { digestsOf, idOf, latestRowsAge, type RunRules, type State, sha256 } fro
 import { distanceOf } from '../weights/arithmetic.ts';
 import { type DownloadsOptions, download } from '../weights/downloads.ts';
 import { doubleNotesIn } from './double-notes.ts';
+import { ExchangeTime } from './exchange-time.ts';
 import { type Group, haveQuorum, isFollower, voterOf } from './group.ts';
 import { isAfter, type Letter, Links, placeOf, startIn, type Transport } from './links.ts';
 import { Newcomer } from './newcomer.ts';
@@ -37,7 +38,7 @@ export interface MemberOptions
   extends Transport,
     Patience,
     Pick<DownloadsOptions, 'store' | 'fetchPart'>,
-    Pick<RoundOptions, 'askCollector' | 'onCollectorsFailed' | 'onLie'>,
+    Pick<RoundOptions, 'askCollector' | 'onCollectorsFailed' | 'onLie' | 'fewBits'>,
     Pick<MaskedRoundOptions, 'shapes' | 'warn'>,
     Pick<World, 'sleep' | 'monotonic' | 'now'> {
   readonly group: Group;
@@ -82,6 +83,7 @@ interface OwnPart {
  */
 export class Member {
   readonly notary: Notary;
+  readonly exchangeTime: ExchangeTime;
   readonly #options: MemberOptions;
   readonly #downloads: DownloadsOptions;
   readonly #presence: Presence;
@@ -117,6 +119,7 @@ export class Member {
     this.#downloads = { ...options, peers };
     this.#record = record;
     this.notary = new Notary(group, keys);
+    this.exchangeTime = new ExchangeTime(options.store.bytes, options.monotonic());
     this.#presence = new Presence(options, options.monotonic());
     this.#wakeup = new Wakeup(options.rest);
     // With masks, the others would all have to forget a lock too. See MaskedRound.isSure.
@@ -294,7 +297,7 @@ export class Member {
   }
 
   async #settle(decision: Proof): Promise<void> {
-    const { store, onSettled } = this.#options;
+    const { store, fewBits, monotonic, onSettled } = this.#options;
     const { state, ...decided } = decision;
     const before = this.state;
     this.#showDissent(state);
@@ -303,7 +306,11 @@ export class Member {
     // A member that is catching up may still be fetching the last result.
     const parts = this.#round.offers?.countedIn(state) ?? [];
     this.#changes = { base: before.result.digest, parts };
-    void store.keepOnly([...digestsOf(state), ...digestsInChanges(this.#changes)]);
+    void store.keepOnly([...digestsOf(state), ...digestsInChanges(this.#changes), ...(fewBits?.carried ?? [])]);
+    // A slower member may still need them.
+    void fewBits?.changes.keepOnly(this.#round.offers?.named ?? []);
+    // A follower does not see the offers of the others.
+    if (this.#votes) this.exchangeTime.settled(monotonic(), state.result.age > before.result.age);
     [this.#lastRound, this.#round] = [this.#round, this.#newRound(this.#round)];
     [this.#own, this.#caughtUp, this.#isCatchingUp] = [undefined, undefined, false];
     const early = [...this.#early.values()];
@@ -381,6 +388,7 @@ export class Member {
       this.#early.set(`${note.author} ${note.kind}`, { note, from });
     const isNew = note.kind === 'presence' ? this.#presence.add(note, monotonic()) : this.#round.add(note);
     if (!isNew) return;
+    if (note.kind === 'offer') this.exchangeTime.offered(monotonic());
     this.#links.spread(note, from);
     this.#wakeup.wake();
   }
@@ -432,13 +440,16 @@ export class Member {
   }
 
   #signOffer(round: Round, own: OwnPart, to: string, turn: number): void {
-    const { store } = this.#options;
+    const { store, fewBits } = this.#options;
+    const [offered, base] = [fewBits?.changes ?? store, this.state.result.digest];
     round.spawn(async (signal) => {
       const { after } = round.offers;
-      const whole = await round.offers.withFollowers(own.contribution);
-      const isSmall = whole.weights !== undefined && store.bytes <= MAX_ATTACHED_BYTES;
-      const attached = isSmall ? await store.read(whole.weights ?? '') : undefined;
-      const forCollectors = after === undefined ? {} : await this.#forCollectors(whole.weights);
+      const pooled = await round.offers.withFollowers(own.contribution);
+      const packed = pooled.weights && (await fewBits?.pack(pooled.weights, base));
+      const whole = { ...pooled, ...(packed && { weights: packed }) };
+      const isSmall = whole.weights !== undefined && offered.bytes <= MAX_ATTACHED_BYTES;
+      const attached = isSmall ? await offered.read(whole.weights ?? '') : undefined;
+      const forCollectors = after === undefined ? {} : await this.#forCollectors(whole.weights, base);
       signal.throwIfAborted();
       const content =
         after === undefined
@@ -456,16 +467,16 @@ export class Member {
   }
 
   /** Empty unless this member can be a collector. For that it must reach all voters that are present. */
-  async #forCollectors(weights: string | undefined): Promise<Pick<Note<'offer'>, 'coin' | 'changed'>> {
-    const { group, keys, store, maxBytesToAll, isConnected, monotonic } = this.#options;
+  async #forCollectors(weights: string | undefined, base: string): Promise<Pick<Note<'offer'>, 'coin' | 'changed'>> {
+    const { group, keys, store, fewBits, maxBytesToAll, isConnected, monotonic } = this.#options;
     const others = group.voters
       .map(({ peerId }) => peerId)
       .filter((peer) => peer !== keys.self && this.#presence.isPresent(peer, monotonic()));
-    const isWorthIt = store.bytes > maxBytesToAll && others.length + 1 >= MIN_COLLECTORS;
+    const isWorthIt = (fewBits?.changes ?? store).bytes > maxBytesToAll && others.length + 1 >= MIN_COLLECTORS;
     if (!this.#votes || !isWorthIt || !others.every(isConnected)) return {};
     const coin = sha256(this.#coin);
     if (weights === undefined) return { coin };
-    const changed = await distanceOf(store, weights, this.state.result.digest);
+    const changed = await distanceOf(store, (await fewBits?.unpack(weights, base)) ?? weights, base);
     return Number.isFinite(changed) ? { coin, changed } : {};
   }
 

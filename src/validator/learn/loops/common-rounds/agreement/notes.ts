@@ -69,6 +69,7 @@ const noteSchema = z.discriminatedUnion('kind', [
     turn: amount.exactOptional(),
     start: stateSchema.exactOptional(),
     origin: originSchema.exactOptional(),
+    /** With few bits, that of the packed change. */
     weights: digest.exactOptional(),
     rows: z.int().min(0).max(MAX_ROWS).exactOptional(),
     losses: z

@@ -7,13 +7,14 @@ import { digestsOf, idOf, judges, type RunRules, type State } from '../rules/sta
 import { addTotals } from '../rules/test-totals.ts';
 import { addChanges, distanceOf } from '../weights/arithmetic.ts';
 import { type DownloadsOptions, obtain } from '../weights/downloads.ts';
+import type { FewBits } from '../weights/few-bits.ts';
 import { serverStep } from '../weights/server-step.ts';
 import { type Shapes, scaleLastLayer } from '../weights/tensors.ts';
 import { type Group, voterOf } from './group.ts';
 import type { Notary, Signed } from './notes.ts';
 
 export type Offer = Signed<'offer'>;
-/** An offer whose weights are here, or are left to collectors. */
+/** An offer whose weights are here, or are left to collectors. Only in the second case can `weights` name a packed change. */
 export type Delivered = Offer & Part;
 
 export interface OffersOptions extends DownloadsOptions {
@@ -22,6 +23,8 @@ export interface OffersOptions extends DownloadsOptions {
   readonly notary: Notary;
   readonly rules: RunRules;
   readonly shapes: Shapes;
+  /** Absent if changes travel exactly. */
+  readonly fewBits?: FewBits | undefined;
   /** The result of the last round; undefined in round 0. */
   readonly last: State | undefined;
   /** Runs work in the background, until the round ends or the returned function is called. */
@@ -36,6 +39,7 @@ export class Offers {
   readonly #options: OffersOptions;
   readonly #pending = new Map<string, { readonly offer: Offer; readonly cancel: () => void }>();
   readonly #delivered = new Map<string, Delivered>();
+  readonly #named = new Set<string>();
   /** By the id of the state that they gave. */
   readonly #counted = new Map<string, readonly Delivered[]>();
   /** The offers that count without their weights. Undefined once each member adds up all weights itself. */
@@ -67,6 +71,11 @@ export class Offers {
     return [...this.#delivered.values(), ...[...this.#pending.values()].map(({ offer }) => offer)];
   }
 
+  /** The digests that the offers name. */
+  get named(): readonly string[] {
+    return [...this.#named];
+  }
+
   of(peer: string): Delivered | undefined {
     return this.#delivered.get(peer);
   }
@@ -94,6 +103,7 @@ export class Offers {
     const hasTurned = voterOf(group, author) === undefined && via !== known?.via && known?.via !== self;
     if (!this.fits(offer) || at <= ((pending?.offer ?? known)?.at ?? -1) || (known && !hasTurned)) return false;
     pending?.cancel();
+    if (offer.weights !== undefined) this.#named.add(offer.weights);
     const name = voterOf(group, author)?.name;
     if (this.#deferred === undefined || offer.coin === undefined || name === undefined) {
       this.#beginFetch(offer);
@@ -120,9 +130,9 @@ export class Offers {
     const known = this.of(author);
     if (known !== undefined && Buffer.compare(known.envelope.body, envelope.body) === 0) return known;
     const name = voterOf(group, author)?.name;
-    const length = await this.#lengthOf(name === undefined && offer.via !== self ? {} : offer, source, signal);
+    const got = await this.#obtain(name === undefined && offer.via !== self ? {} : offer, source, signal);
     signal.throwIfAborted();
-    const delivered = { ...offer, name: name ?? author, length };
+    const delivered = { ...offer, name: name ?? author, ...got };
     if (this.of(author) === undefined) this.#delivered.set(author, delivered);
     this.#pending.delete(author);
     onDelivered(author);
@@ -138,11 +148,16 @@ export class Offers {
     offers: readonly Delivered[],
     add?: (terms: readonly Term[]) => Promise<string>,
   ): Promise<State | undefined> {
-    const { last, rules, store, notary } = this.#options;
+    const { last, rules, store, notary, fewBits } = this.#options;
     if (last !== undefined) {
+      const addHere = async (terms: readonly Term[]): Promise<string> => {
+        const sum = await addChanges(store, last.result.digest, terms);
+        // Other members may have got this sum from collectors.
+        return fewBits && offers.every(({ coin }) => coin) ? fewBits.roundSum(sum, last.result.digest) : sum;
+      };
       const step: Average = async (terms) => {
         const [base, { moments }] = [last.result.digest, last];
-        const average = await (add?.(terms) ?? addChanges(store, base, terms));
+        const average = await (add ?? addHere)(terms);
         return rules.server ? serverStep(store, rules.server, { base, average, moments }) : { digest: average };
       };
       const scaleLast: ScaleLast = (digest, factor) => scaleLastLayer(this.#options, digest, factor);
@@ -172,15 +187,24 @@ export class Offers {
   }
 
   /** In round 0, weights are measured against themselves. That gives 0 if their numbers are finite. */
-  async #lengthOf({ weights, start, envelope }: Partial<Offer>, source: string, signal: AbortSignal): Promise<number> {
-    const { store, last } = this.#options;
-    if (weights !== undefined && envelope?.attached && !store.has(weights))
-      await store.put([envelope.attached], weights);
-    let length = 0;
-    for (const digest of last === undefined || weights === undefined ? digestsOf(start) : [weights]) {
-      await obtain(digest, source, this.#options, signal);
-      length += await distanceOf(store, digest, last?.result.digest ?? digest);
+  async #obtain(
+    { weights, start, envelope }: Partial<Offer>,
+    source: string,
+    signal: AbortSignal,
+  ): Promise<Pick<Part, 'weights' | 'length'>> {
+    const { store, last, fewBits } = this.#options;
+    if (last === undefined || weights === undefined) {
+      let length = 0;
+      for (const digest of digestsOf(start)) {
+        await obtain(digest, source, this.#options, signal);
+        length += await distanceOf(store, digest, last?.result.digest ?? digest);
+      }
+      return { length };
     }
-    return length;
+    const offered = fewBits?.changes ?? store;
+    if (envelope?.attached && !offered.has(weights)) await offered.put([envelope.attached], weights);
+    await obtain(weights, source, { ...this.#options, store: offered }, signal);
+    const whole = (await fewBits?.unpack(weights, last.result.digest)) ?? weights;
+    return { weights: whole, length: await distanceOf(store, whole, last.result.digest) };
   }
 }

@@ -6,7 +6,8 @@
  * 2. Once a member has all sums, it shows the *coin* whose digest is in its offer. All coins together are a seed that nobody knew before.
  * 3. Each member shows a *sketch* of its change, and checks that these add up to the sketch of the result.
  *
- * Among owners, a collector signs each sum together with its terms. Nobody reads those signatures unless the check fails.
+ * Among owners, a collector signs each sum together with its terms. Nobody reads those signatures unless the check fails. With few
+ * bits, slices and sums travel packed, and are not signed.
  */
 import { createHash } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
@@ -21,6 +22,8 @@ import type { Notary } from '../agreement/notes.ts';
 import type { Part, Term } from '../rules/parts.ts';
 import { amount, digest, sha256 } from '../rules/state.ts';
 import { addInto } from '../weights/arithmetic.ts';
+import { type FewBits, SUM_ROUNDING } from '../weights/few-bits.ts';
+import { type Packing, RUN_BYTES } from '../weights/packing.ts';
 import { partOf, type WeightStore } from '../weights/store.ts';
 import { Board } from './board.ts';
 import { decodeSketch, encodeSketch, isSumOf, plus, SKETCH_BYTES, type Sketch, sketchOf } from './sketch.ts';
@@ -66,8 +69,15 @@ export interface Collector extends Pick<Part, 'name' | 'weights' | 'length'> {
   readonly envelope: { readonly signature: Uint8Array };
 }
 
+/** In bytes of the weights. */
+interface Slice {
+  readonly offset: number;
+  readonly bytes: number;
+}
+
 export interface CollectionOptions {
   readonly store: WeightStore;
+  readonly fewBits?: FewBits | undefined;
   readonly group: Pick<Group, 'facts'>;
   readonly notary: Pick<Notary, 'signatureOf' | 'isSigned'>;
   readonly self: string;
@@ -87,6 +97,8 @@ export class Collection {
   readonly #others: readonly string[];
   readonly #stripes: number;
   readonly #sliceBytes: number;
+  /** Has what the offers name. */
+  readonly #offered: WeightStore;
   readonly #board = new Board();
   readonly #sums: { readonly digest: string; readonly terms: readonly Term[] }[] = [];
 
@@ -94,21 +106,23 @@ export class Collection {
   readonly #signatures = new Map<string, Uint8Array>();
 
   constructor(options: CollectionOptions) {
-    const { store, self, members } = options;
+    const { store, fewBits, self, members } = options;
     this.#options = options;
     this.#id = sha256(Buffer.concat(members.map(({ envelope }) => envelope.signature)));
     this.#others = members.map(({ author }) => author).filter((peer) => peer !== self);
     this.#stripes = Math.ceil(store.bytes / STRIPE_BYTES);
-    this.#sliceBytes = 4 * Math.ceil(store.bytes / 4 / this.#stripes / members.length);
+    const unit = fewBits ? RUN_BYTES : 4;
+    this.#sliceBytes = unit * Math.ceil(store.bytes / unit / this.#stripes / members.length);
+    this.#offered = fewBits?.changes ?? store;
   }
 
   /** Adds changes to the base. The result must not be used before `verify`. @param terms named by their authors @returns its digest */
   async add(terms: readonly Term[], signal: AbortSignal): Promise<string> {
-    const { store, base, coin } = this.#options;
+    const { store, coin } = this.#options;
     const own = this.#member(this.#options.self);
-    if (own?.coin !== sha256(coin) || !store.has(own.weights ?? base))
+    if (own?.coin !== sha256(coin) || (own.weights !== undefined && !this.#offered.has(own.weights)))
       throw new CollectionError('The offer of this member is missing, or is from before its restart.');
-    const sum = await store.put(this.#pieces(this.#sums.length, terms, own.weights ?? base, signal));
+    const sum = await store.put(this.#pieces(this.#sums.length, terms, await this.#ownWeights(), signal));
     this.#sums.push({ digest: sum, terms });
     return sum;
   }
@@ -116,7 +130,7 @@ export class Collection {
   /** Checks all sums. No further one may follow, since the seed is known then. */
   async verify(signal: AbortSignal): Promise<void> {
     if (this.#sums.length === 0) return;
-    const { store, self, base } = this.#options;
+    const { store, fewBits, base } = this.#options;
     const seed = await this.#drawSeed(signal);
     const sketch = async (weights: string): Promise<Sketch> => {
       using file = store.open(weights);
@@ -124,7 +138,7 @@ export class Collection {
       return await sketchOf(file, seed);
     };
     const ofBase = await sketch(base);
-    const own = encodeSketch(plus(await sketch(this.#member(self)?.weights ?? base), -1, ofBase));
+    const own = encodeSketch(plus(await sketch(await this.#ownWeights()), -1, ofBase));
     const sketches = this.#exchange({ kind: 'sketch' }, own, SKETCH_BYTES, signal);
     sketches.catch(() => undefined);
     for (const { digest: sum, terms } of this.#sums) {
@@ -134,7 +148,7 @@ export class Collection {
         length: this.#member(author)?.length ?? 0,
         factor,
       }));
-      if (!isSumOf(ofSum, ofBase, sketched))
+      if (!isSumOf(ofSum, ofBase, sketched, fewBits && SUM_ROUNDING))
         throw new CollectionError('The sums do not fit the changes of the members.');
     }
   }
@@ -179,40 +193,56 @@ export class Collection {
 
   /** Undefined if this member will not have the item. */
   async answer(peer: string, { offers, item }: Wanted, signal: AbortSignal): Promise<Uint8Array | undefined> {
-    const { store, self } = this.#options;
+    const { fewBits, self } = this.#options;
     if (offers !== this.#id || !this.#others.includes(peer)) return undefined;
     if (item.kind !== 'slice') return this.#board.take(nameOf(item), peer, signal);
     const weights = this.#member(self)?.weights;
-    if (weights === undefined || !store.has(weights)) return undefined;
-    using file = store.open(weights);
+    if (weights === undefined || !this.#offered.has(weights)) return undefined;
+    using file = this.#offered.open(weights);
     const { offset, bytes } = this.#sliceOf(peer, item.stripe);
-    return bytes === 0 ? undefined : partOf(file, offset, bytes);
+    if (bytes === 0) return undefined;
+    const packing = fewBits?.ofChanges;
+    return partOf(file, packing?.bytesOf(0, offset) ?? offset, packing?.bytesOf(offset, bytes) ?? bytes);
+  }
+
+  async #ownWeights(): Promise<string> {
+    const { fewBits, self, base } = this.#options;
+    const offered = this.#member(self)?.weights;
+    return offered === undefined ? base : (fewBits?.unpack(offered, base) ?? offered);
   }
 
   async *#pieces(of: number, terms: readonly Term[], own: string, signal: AbortSignal): AsyncIterable<Uint8Array> {
-    const { store, group, notary, self, base, members } = this.#options;
+    const { store, fewBits, group, notary, self, base, members } = this.#options;
     using baseFile = store.open(base);
     using ownFile = store.open(own);
     const ended = new AbortController();
     const end = AbortSignal.any([signal, ended.signal]);
-    const ask = async (peer: string, item: Item, bytes: number): Promise<Uint8Array> =>
-      bytes === 0 ? new Uint8Array() : this.#ask(peer, item, bytes, end);
-    const trailer = group.facts === undefined ? 0 : SIGNATURE_BYTES;
+    const trailer = group.facts === undefined || fewBits ? 0 : SIGNATURE_BYTES;
+    const unpacked = (packing: Packing, { offset, bytes }: Slice, packed: Uint8Array): Uint8Array => {
+      // The files are closed once the sum has failed.
+      end.throwIfAborted();
+      return packing.unpack(offset, partOf(baseFile, offset, bytes), packed);
+    };
+    const ask = async (peer: string, item: Item, slice: Slice, packing?: Packing, more = 0): Promise<Uint8Array> => {
+      if (slice.bytes === 0) return new Uint8Array();
+      if (packing === undefined) return this.#ask(peer, item, slice.bytes + more, end);
+      return unpacked(packing, slice, await this.#ask(peer, item, packing.bytesOf(slice.offset, slice.bytes), end));
+    };
     const sumFrom = async (author: string, item: Item & { kind: 'sum' }): Promise<Uint8Array> => {
-      const { bytes } = this.#sliceOf(author, item.stripe);
-      const reply = await ask(author, item, bytes && bytes + trailer);
-      if (reply.length > bytes)
-        this.#signatures.set(`${author} ${nameOf(item)}`, Uint8Array.from(reply.subarray(bytes)));
+      const slice = this.#sliceOf(author, item.stripe);
+      const reply = await ask(author, item, slice, fewBits?.ofSums, trailer);
+      if (reply.length > slice.bytes)
+        this.#signatures.set(`${author} ${nameOf(item)}`, Uint8Array.from(reply.subarray(slice.bytes)));
       return reply;
     };
     const stripeAt = async (stripe: number): Promise<readonly Uint8Array[]> => {
-      const { offset, bytes } = this.#sliceOf(self, stripe);
+      const mine = this.#sliceOf(self, stripe);
+      const { offset, bytes } = mine;
       const slices = await Promise.all(
         terms.map(({ digest: author }) =>
-          author === self ? undefined : ask(author, { kind: 'slice', stripe }, bytes),
+          author === self ? undefined : ask(author, { kind: 'slice', stripe }, mine, fewBits?.ofChanges),
         ),
       );
-      // The files are closed once the sum has failed.
       end.throwIfAborted();
       const given = {
         base: partOf(baseFile, offset, bytes),
@@ -221,10 +251,12 @@ export class Collection {
       const reply = new Uint8Array(bytes && bytes + trailer);
       const result = sumOf(given, reply.subarray(0, bytes));
       if (reply.length > bytes) reply.set(notary.signatureOf(bodyOfSum({ ...given, result })), bytes);
+      const packed = fewBits?.packSum(base, offset, given.base, result);
+      const sum = fewBits && packed ? unpacked(fewBits.ofSums, mine, packed) : reply;
       for (const slice of [given.base, ...given.terms.map((term) => term.slice)]) release(slice);
       const item = { kind: 'sum', of, stripe } as const;
-      if (bytes > 0) this.#board.post(nameOf(item), reply, this.#others);
-      return Promise.all(members.map(({ author }) => (author === self ? reply : sumFrom(author, item))));
+      if (bytes > 0) this.#board.post(nameOf(item), packed ?? reply, this.#others);
+      return Promise.all(members.map(({ author }) => (author === self ? sum : sumFrom(author, item))));
     };
     const underWay: Promise<readonly Uint8Array[]>[] = [];
     try {
@@ -270,7 +302,7 @@ export class Collection {
     throw new CollectionError(`${this.#member(peer)?.name} has not sent its ${item.kind}.`);
   }
 
-  #sliceOf(peer: string, stripe: number): { readonly offset: number; readonly bytes: number } {
+  #sliceOf(peer: string, stripe: number): Slice {
     const { store, members } = this.#options;
     const index = stripe * members.length + members.findIndex(({ author }) => author === peer);
     const offset = Math.min(store.bytes, index * this.#sliceBytes);

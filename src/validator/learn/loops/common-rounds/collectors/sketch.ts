@@ -74,10 +74,11 @@ export interface SketchedTerm {
 /**
  * Whether weights are a base plus these changes. A collector can hide an error in the sketch of its own change, which then is a part of that
  * change. So no sketch may be longer than its member has said, since the defence has judged that length.
+ * @param rounding the most that the sum may differ from the exact one, as a share of the changes
  */
-export function isSumOf(sum: Sketch, base: Sketch, terms: readonly SketchedTerm[]): boolean {
+export function isSumOf(sum: Sketch, base: Sketch, terms: readonly SketchedTerm[], rounding = ROUNDING): boolean {
   const ofBase = ROUNDING * lengthOf(base);
-  const tolerance = terms.reduce((all, { length, factor }) => all + ROUNDING * factor * length, ofBase);
+  const tolerance = terms.reduce((all, { length, factor }) => all + rounding * factor * length, ofBase);
   const error = terms.reduce((rest, { sketch, factor }) => plus(rest, -factor, sketch), plus(sum, -1, base));
   return (
     lengthOf(error) <= tolerance && terms.every((one) => lengthOf(one.sketch) <= MAX_STRETCH * one.length + ofBase)

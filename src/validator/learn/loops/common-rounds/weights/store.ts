@@ -35,6 +35,11 @@ export class WeightStore {
     this.#files = new RoundFiles(folder, disk);
   }
 
+  /** A store for frames of another size, in the same folder. They do not outlast `restore` of this one. */
+  ofSize(bytes: number): WeightStore {
+    return new WeightStore(this.#folder, this.#disk, bytes);
+  }
+
   get isSmall(): boolean {
     return this.bytes <= ROUND_PART_BYTES;
   }
