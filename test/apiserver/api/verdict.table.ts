@@ -719,10 +719,11 @@ const MODELS: readonly Case[] = [
   learning('with a limit that is not used', { mergeLimit: 5 }, 'learning.mergeLimit is required with merge: limited'),
   learning('limited without a limit', { merge: 'limited' }, 'learning.mergeLimit is required with merge: limited'),
   learning(
-    'with weights of 4 bits',
-    { compression: { bits: 4 } },
-    'compression.bits: Unsupported value: 4: supported values: "8", "32"',
+    'with weights of 16 bits',
+    { compression: { bits: 16 } },
+    'compression.bits: Unsupported value: 16: supported values: "4", "8", "32"',
   ),
+  learning('with weights of 4 bits', { compression: { bits: 4 } }, 'bits can be 4 only in common rounds'),
   learning(
     'with a target accuracy above one',
     { target: { value: '95' } },

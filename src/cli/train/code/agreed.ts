@@ -1,9 +1,8 @@
 /** What `train` does differently with the Model of an agreement: it gives it the owner's code, and changes nothing that was agreed. Pure. */
-import { agreedUidOf, type Model, settingsOf, specOf } from '../../../api/index.ts';
+import { agreedUidOf, type CodeBest, type Model, settingsOf, specOf } from '../../../api/index.ts';
 import { usageError } from '../../../client/errors.ts';
 import { deepEqual, defined } from '../../../lib/base/index.ts';
 import { NO_GATE } from '../new-model.ts';
-import type { CodeFlags } from './new-model.ts';
 
 export const AGREED_NOTE =
   'Your code stays in your cluster. Rounds go on while enough owners run theirs, and a secure sum needs all.';
@@ -14,7 +13,12 @@ export const isAgreedCode = (model: Model | undefined): boolean =>
 /** @throws CommandError if the Model takes no uploaded code, or for a flag that the operator would undo */
 export function checkAgreedFlags(
   model: Model,
-  { rounds, localSteps, bits, best }: Pick<CodeFlags, 'rounds' | 'localSteps' | 'bits' | 'best'>,
+  {
+    rounds,
+    localSteps,
+    bits,
+    best,
+  }: Partial<Readonly<Record<'rounds' | 'localSteps' | 'bits', number>>> & { readonly best?: CodeBest },
 ): void {
   const [spec, { metadata }] = [specOf(model), model];
   if (spec.code?.imageDigest !== undefined)

@@ -216,7 +216,7 @@ export function settingsOf({ agreed, spec }: StudiedModel): Content {
       spec?.architecture.pretrained && 'A pretrained model has defaults of its own for the optimizer and the batches. ',
       spec &&
         hasCommonRounds(spec) &&
-        `Common rounds use no setting for peers or merges${hasSecureSum(spec) ? ', and a secure sum uses no learning.clip or compression' : ''}.`,
+        `Common rounds use no setting for ${realSettingsOf(spec).bits === 32 || hasSecureSum(spec) ? 'compression, ' : ''}peers or merges${hasSecureSum(spec) ? ', and a secure sum uses no learning.clip' : ''}.`,
     ),
   ];
 }
