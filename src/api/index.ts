@@ -51,6 +51,8 @@ export {
   CommonRoundsStatus,
   hasClassScores,
   hasCommonRounds,
+  isAsynchronous,
+  MAX_LATE_ROUNDS,
   MAX_LISTED_MEMBERS,
   MAX_LOSS,
   MAX_ROUND_VOTERS,

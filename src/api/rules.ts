@@ -103,6 +103,9 @@ export const has = (path: string, of = 'self'): string =>
     .map((_, at, steps) => `has(${of}.${steps.slice(0, at + 1).join('.')})`)
     .join(' && ')})`;
 
+/** CEL expression for whether a field is set, and true. */
+export const isOn = (path: string, of = 'self'): string => `(${has(path, of)} && ${of}.${path})`;
+
 type Json = Readonly<Record<string, unknown>>;
 
 /** A copy with one field set, or removed if the value is undefined. */

@@ -1,12 +1,13 @@
 /** What `learning.commonRounds` needs of the other fields. Its pairs with other features are in features.ts. */
-import { has, type Rule, type Transition } from '../rules.ts';
+import { has, isOn, type Rule, type Transition } from '../rules.ts';
 import { withCommonRounds } from './common-rounds.ts';
 import { IS_TRAINED } from './data.ts';
 import { refuse } from './pretrained-rules.ts';
 
 const FIELD = 'learning.commonRounds';
 const BITS = 'learning.compression.bits';
-const IS_SUMMED = `(${has('learning.secureSum')} && self.learning.secureSum)`;
+const ASYNCHRONOUS = `${FIELD}.asynchronous`;
+const IS_SUMMED = isOn('learning.secureSum');
 const WITH_ROUNDS = { cel: has(FIELD), words: `with ${FIELD}` };
 
 const needs = (cel: string, says: string): Rule => ({
@@ -34,6 +35,16 @@ export const commonRoundsRules: readonly Rule[] = [
     cel: `!${has(BITS)} || self.${BITS} != 4 || (${withCommonRounds()} && !${IS_SUMMED})`,
     says: `${BITS} can be 4 only in common rounds without learning.secureSum: remove it.`,
     at: `.${BITS}`,
+  },
+  {
+    cel: `!${isOn(ASYNCHRONOUS)} || !${IS_SUMMED}`,
+    says: `${ASYNCHRONOUS} cannot be used with learning.secureSum, since a repeated change could be told from the sums: remove one of them.`,
+    at: `.${ASYNCHRONOUS}`,
+  },
+  {
+    cel: `!${isOn(ASYNCHRONOUS)} || !${has('learning.privacy')}`,
+    says: `${ASYNCHRONOUS} cannot be used with learning.privacy, since being late would reveal the number of rows: remove one of them.`,
+    at: `.${ASYNCHRONOUS}`,
   },
   ...refuse(['learning.tokens'], WITH_ROUNDS, ', where weights are sent once in each round: remove one of them.'),
   ...refuse(['learning.compression.partitions'], WITH_ROUNDS, ', which averages all weights: remove one of them.'),

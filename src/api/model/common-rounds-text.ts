@@ -29,10 +29,17 @@ export const commonFigureName = (
 const roundsText = (count: number): string => `${count} ${count === 1 ? 'round' : 'rounds'}`;
 
 /** Why a member has counted less than its rows would in FedAvg, such as `shortened in 2 rounds`. */
-const memberRemarks = ({ limited, lowered, shortened, refused }: ShownRounds['members'][number]): readonly string[] => [
+const memberRemarks = ({
+  limited,
+  lowered,
+  shortened,
+  late,
+  refused,
+}: ShownRounds['members'][number]): readonly string[] => [
   ...(limited ? ['limited by maxShare'] : []),
   ...(lowered ? [`lowered for harm in ${roundsText(lowered)}`] : []),
   ...(shortened ? [`shortened in ${roundsText(shortened)}`] : []),
+  ...(late ? [`late in ${roundsText(late)}`] : []),
   ...(refused ? [`refused in ${roundsText(refused)}`] : []),
 ];
 

@@ -12,11 +12,20 @@ export const MAX_LISTED_MEMBERS = 16;
 /** The greatest loss in the decision of a round and in its manifest. It also stands for one that nobody has measured. */
 export const MAX_LOSS = 1e12;
 
+/** In asynchronous rounds, a change counts for at most so many rounds after the one in which it was begun. */
+export const MAX_LATE_ROUNDS = 10;
+
 export const commonRounds = z.object({
   maxShare: fraction('learning.commonRounds.maxShare', '0.4')
     .optional()
     .describe(
       'In a joint network, the largest share that one owner has in a round, whatever rows it claims. Default: twice an equal share.',
+    ),
+  asynchronous: z
+    .boolean()
+    .optional()
+    .describe(
+      `true: a round does not wait for a member that trains slowly. Its last change stands in for up to ${MAX_LATE_ROUNDS} rounds, so the result is not that of FedAvg. Default: false.`,
     ),
 });
 
@@ -53,6 +62,10 @@ export const hasCommonRounds = (spec: {
   readonly learning: { readonly strategy: string; readonly commonRounds?: object | undefined };
 }): boolean => spec.learning.commonRounds !== undefined;
 
+export const isAsynchronous = (spec: {
+  readonly learning: { readonly commonRounds?: z.output<typeof commonRounds> | undefined };
+}): boolean => spec.learning.commonRounds?.asynchronous === true;
+
 /** Whether owners can judge each other's changes of a built-in model. A pass over the rows of an adapter would take too long. */
 export const hasClassScores = (spec: {
   readonly task?: string | undefined;
@@ -83,6 +96,7 @@ const member = z.object({
   trust: z.number().min(0).max(1).optional().describe(TRUST),
   lowered: count.optional().describe('Number of rounds in which its share was lowered for such harm.'),
   shortened: count.optional().describe('Number of rounds in which its change was shortened.'),
+  late: count.optional().describe('Number of asynchronous rounds in which an earlier change of it stood in.'),
   refused: count.optional().describe('Number of rounds in which its weights had numbers that are not finite.'),
 });
 

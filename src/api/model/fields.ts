@@ -201,6 +201,7 @@ const TABLE: Readonly<Record<string, SpecField>> = {
   // It decides only when weights are merged. Validators that ignore it gossip with the others.
   'learning.inRounds': agreed('0.5.0', { views: [], olderReaders: 'ignore' }),
   'learning.commonRounds': agreed('0.6.0', { fields: ['maxShare'] }),
+  'learning.commonRounds.asynchronous': agreed('0.7.0'),
   'learning.secureSum': agreed('0.6.0'),
   'learning.skipAbsentOwners': agreed('0.7.0'),
   // The last step follows from the size of one fleet.

@@ -1,6 +1,6 @@
 /** `learning.secureSum`: the owners of a joint network learn only the sum of their changes. See docs/reference/secure-sum.md. */
 import { z } from 'zod';
-import { has, type Rule, type Transition } from '../rules.ts';
+import { has, isOn, type Rule, type Transition } from '../rules.ts';
 
 const FIELD = 'learning.secureSum';
 const SKIP_FIELD = 'learning.skipAbsentOwners';
@@ -35,21 +35,19 @@ export const skippingProblem = (owners: number): string | undefined =>
     ? undefined
     : `${SKIP_FIELD} needs at least ${MIN_SUMMED_OWNERS + 1} owners, since ${MIN_SUMMED_OWNERS} must remain in each sum: add an owner, or agree on the Model without it.`;
 
-const isOn = (of = 'self', field = FIELD): string => `(${has(field, of)} && ${of}.${field})`;
-
 export const secureSumRules: readonly Rule[] = [
   {
-    cel: `!${isOn()} || !${has('learning.commonRounds.maxShare')}`,
+    cel: `!${isOn(FIELD)} || !${has('learning.commonRounds.maxShare')}`,
     says: `learning.commonRounds.maxShare cannot be used with ${FIELD}, which hides the share of each owner: remove it. For equal shares, set learning.weighByRows: false.`,
     at: '.learning.commonRounds.maxShare',
   },
   {
-    cel: `!${isOn('self', SKIP_FIELD)} || ${isOn()}`,
+    cel: `!${isOn(SKIP_FIELD)} || ${isOn(FIELD)}`,
     says: `${SKIP_FIELD} needs ${FIELD}, since other common rounds go on with a quorum anyway: remove it.`,
     at: `.${SKIP_FIELD}`,
   },
   {
-    cel: `!${isOn('self', SKIP_FIELD)} || ${has('learning.privacy')}`,
+    cel: `!${isOn(SKIP_FIELD)} || ${has('learning.privacy')}`,
     says: `${SKIP_FIELD} needs learning.privacy, since sums with and without an owner show its change: set that, or remove it.`,
     at: `.${SKIP_FIELD}`,
   },
@@ -57,7 +55,7 @@ export const secureSumRules: readonly Rule[] = [
 
 /** Plain rounds from the same weights would show what the sums have hidden. */
 export const secureSumTransition: Transition = {
-  cel: `${isOn()} == ${isOn('oldSelf')}`,
+  cel: `${isOn(FIELD)} == ${isOn(FIELD, 'oldSelf')}`,
   says: `${FIELD} cannot be switched on or off once the Model exists: create a new Model.`,
   at: `.${FIELD}`,
 };

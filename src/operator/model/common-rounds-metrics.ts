@@ -19,7 +19,7 @@ export function commonRoundsMetrics(gauges: Gauges): ModelSeries {
   );
   const memberRounds = gauges.add({
     name: 'murmuration_model_member_rounds',
-    help: "Number of common rounds of the run, by the state of a member's weights in them: counted, lowered, shortened, or refused.",
+    help: "Number of common rounds of the run, by the state of a member's weights in them: counted, lowered, shortened, late, or refused.",
     labels: [...OF_MODEL, 'member', 'state'],
   });
   const awaited = ofMember(
@@ -29,10 +29,18 @@ export function commonRoundsMetrics(gauges: Gauges): ModelSeries {
   return (show, labels, { status }) => {
     const { round, members = [], waitingFor = [] } = status?.commonRounds ?? {};
     show(rounds, labels, round);
-    for (const { name: member, rounds: counted, lowered = 0, shortened = 0, refused = 0, ...last } of members) {
+    for (const {
+      name: member,
+      rounds: counted,
+      lowered = 0,
+      shortened = 0,
+      late = 0,
+      refused = 0,
+      ...last
+    } of members) {
       show(share, { ...labels, member }, last.share === undefined ? undefined : Number(last.share));
       show(trust, { ...labels, member }, Number(last.trust ?? 1));
-      for (const [state, count] of Object.entries({ counted, lowered, shortened, refused }))
+      for (const [state, count] of Object.entries({ counted, lowered, shortened, late, refused }))
         show(memberRounds, { ...labels, member, state }, count);
     }
     for (const member of new Set([...members.map(({ name }) => name), ...waitingFor]))

@@ -2,6 +2,7 @@ import {
   DEFAULT_CODE_TIMEOUT_SECONDS,
   hasCommonRounds,
   hasSecureSum,
+  isAsynchronous,
   type ModelCode,
   nodeConfigOf,
 } from '../../api/index.ts';
@@ -86,7 +87,7 @@ export function codeOverLink(
       if (answer.tensors === undefined && result.weights) checkFit(result.weights);
       const tensors = weightsOf(answer, 'at its start');
       const { server, adapter, hasLocal, adopted } = result;
-      refuse(refusalOfMethod(result, code, isCommon) ?? refusalOfPrivacy(result, spec));
+      refuse(refusalOfMethod(result, code, isCommon, isAsynchronous(spec)) ?? refusalOfPrivacy(result, spec));
       mayEvaluate ||= result.privacy?.publicEvaluation === true;
       if (server !== undefined)
         refuse(

@@ -123,7 +123,10 @@ export function refusalOfMethod(
   { hasLocal, server, predicts }: Result,
   code: ModelCode,
   isCommon: boolean,
+  isAsynchronous = false,
 ): string | undefined {
+  if (server && isAsynchronous)
+    return 'A server optimizer would diverge with late changes. Use plain FedAvg, or train without --asynchronous (learning.commonRounds.asynchronous) under a new name.';
   if (hasLocal && predicts)
     return 'With local tensors each site has a model of its own, and a request could reach any of them. Remove predict, and load the model of a site from murmur pull.';
   if (!isCommon && (hasLocal || server))

@@ -570,6 +570,12 @@ spec:
                 - rule: "!(has(self.learning) && has(self.learning.compression) && has(self.learning.compression.bits)) || self.learning.compression.bits != 4 || (((has(self.learning) && has(self.learning.commonRounds)) || ((has(self.code) || ((has(self.data) && has(self.data.partition)) && self.data.partition == 'own')) && !((has(self.learning) && has(self.learning.strategy)) || (has(self.learning) && has(self.learning.merge)) || (has(self.learning) && has(self.learning.peers)) || (has(self.learning) && has(self.learning.fanout)) || (has(self.learning) && has(self.learning.tokens)) || (has(self.learning) && has(self.learning.compression) && has(self.learning.compression.partitions)) || (has(self.learning) && has(self.learning.epochs)) || (has(self.learning) && has(self.learning.audit)) || (has(self.learning) && has(self.learning.workers)) || ((has(self.learning) && has(self.learning.clip)) && self.learning.clip == \"curvature\") || ((has(self.learning) && has(self.learning.inRounds)) && self.learning.inRounds == true) || (has(self.pipeline)) || (has(self.data) && has(self.data.users)) || (has(self.code) && has(self.code.completeRounds))))) && !((has(self.learning) && has(self.learning.secureSum)) && self.learning.secureSum))"
                   message: "learning.compression.bits can be 4 only in common rounds without learning.secureSum: remove it."
                   fieldPath: .learning.compression.bits
+                - rule: "!((has(self.learning) && has(self.learning.commonRounds) && has(self.learning.commonRounds.asynchronous)) && self.learning.commonRounds.asynchronous) || !((has(self.learning) && has(self.learning.secureSum)) && self.learning.secureSum)"
+                  message: "learning.commonRounds.asynchronous cannot be used with learning.secureSum, since a repeated change could be told from the sums: remove one of them."
+                  fieldPath: .learning.commonRounds.asynchronous
+                - rule: "!((has(self.learning) && has(self.learning.commonRounds) && has(self.learning.commonRounds.asynchronous)) && self.learning.commonRounds.asynchronous) || !(has(self.learning) && has(self.learning.privacy))"
+                  message: "learning.commonRounds.asynchronous cannot be used with learning.privacy, since being late would reveal the number of rows: remove one of them."
+                  fieldPath: .learning.commonRounds.asynchronous
                 - rule: "!(has(self.learning) && has(self.learning.commonRounds)) || !(has(self.learning) && has(self.learning.tokens))"
                   message: "learning.tokens cannot be used with learning.commonRounds, where weights are sent once in each round: remove one of them."
                   fieldPath: .learning.tokens
@@ -2230,6 +2236,9 @@ spec:
                               message: learning.commonRounds.maxShare must be a decimal number in quotes such as "0.4".
                             - rule: self.matches(r'^(0([.][0-9]*)?|1([.]0*)?)$') || !self.matches(r'^[0-9.]+$')
                               message: learning.commonRounds.maxShare must be from "0" to "1" such as "0.4".
+                        asynchronous:
+                          description: "true: a round does not wait for a member that trains slowly. Its last change stands in for up to 10 rounds, so the result is not that of FedAvg. Default: false."
+                          type: boolean
                     secureSum:
                       description: "true: in the common rounds of three owners or more, each learns only the sum of all changes, rows and figures. All owners must take part in each round, unless skipAbsentOwners is set. A poisoning one cannot be found. Experimental. Default: false."
                       type: boolean
@@ -3534,6 +3543,11 @@ spec:
                             format: int64
                           shortened:
                             description: Number of rounds in which its change was shortened.
+                            type: integer
+                            minimum: 0
+                            format: int64
+                          late:
+                            description: Number of asynchronous rounds in which an earlier change of it stood in.
                             type: integer
                             minimum: 0
                             format: int64

@@ -25,7 +25,7 @@ export interface Settings extends Pick<Learning, 'batchSize' | 'localSteps' | 'm
   readonly everyAge: number;
   /** After this many updates without a better version, training has stopped helping. */
   readonly patience: number;
-  /** For each weight that is sent. Common rounds are exact by default. */
+  /** For each weight that is sent. Common rounds are exact by default, and a secure sum always is. */
   readonly bits: Learning['compression']['bits'];
   /** Undefined if it follows from the number of rows. */
   readonly testRows: number | undefined;
@@ -72,7 +72,7 @@ export function settingsOf(spec: SettingsSpec): Settings {
     fanout: chosen(learning, 'fanout') ?? usual.fanout,
     everyAge: chosen(versions, 'everyAge') ?? usual.everyAge,
     patience: chosen(learning.earlyStopping, 'patience') ?? usual.patience,
-    bits: chosen(learning.compression, 'bits') ?? (learning.commonRounds === undefined ? PLACEHOLDERS.bits : 32),
+    bits: bitsOf(spec),
     testRows: testRowsOf(spec),
     optimizer,
     learningRate: isLora(spec) ? loraRateOf(learning) : optimizer.learningRate,
@@ -81,6 +81,11 @@ export function settingsOf(spec: SettingsSpec): Settings {
 
 export const everyAgeOf = (spec: SettingsSpec): number =>
   chosen(spec.versions, 'everyAge') ?? kindDefaultsOf(spec).everyAge;
+
+function bitsOf({ learning }: SettingsSpec): Settings['bits'] {
+  if (learning.secureSum === true) return 32;
+  return chosen(learning.compression, 'bits') ?? (learning.commonRounds === undefined ? PLACEHOLDERS.bits : 32);
+}
 
 function optimizerOf(spec: SettingsSpec, { weightDecay }: KindDefaults): Learning['optimizer'] {
   const { optimizer } = spec.learning;

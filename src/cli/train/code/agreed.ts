@@ -1,5 +1,5 @@
 /** What `train` does differently with the Model of an agreement: it gives it the owner's code, and changes nothing that was agreed. Pure. */
-import { agreedUidOf, type CodeBest, type Model, settingsOf, specOf } from '../../../api/index.ts';
+import { agreedUidOf, type CodeBest, isAsynchronous, type Model, settingsOf, specOf } from '../../../api/index.ts';
 import { usageError } from '../../../client/errors.ts';
 import { deepEqual, defined } from '../../../lib/base/index.ts';
 import { NO_GATE } from '../new-model.ts';
@@ -10,16 +10,13 @@ export const AGREED_NOTE =
 export const isAgreedCode = (model: Model | undefined): boolean =>
   model?.spec.code?.tensors !== undefined && agreedUidOf(model) !== undefined;
 
+interface AgreedFlags extends Partial<Readonly<Record<'rounds' | 'localSteps' | 'bits', number>>> {
+  readonly asynchronous?: boolean;
+  readonly best?: CodeBest;
+}
+
 /** @throws CommandError if the Model takes no uploaded code, or for a flag that the operator would undo */
-export function checkAgreedFlags(
-  model: Model,
-  {
-    rounds,
-    localSteps,
-    bits,
-    best,
-  }: Partial<Readonly<Record<'rounds' | 'localSteps' | 'bits', number>>> & { readonly best?: CodeBest },
-): void {
+export function checkAgreedFlags(model: Model, { rounds, localSteps, bits, asynchronous, best }: AgreedFlags): void {
   const [spec, { metadata }] = [specOf(model), model];
   if (spec.code?.imageDigest !== undefined)
     throw usageError(
@@ -30,6 +27,12 @@ export function checkAgreedFlags(
     { flag: '--rounds', field: 'code.rounds', value: rounds, agreed: spec.code?.rounds },
     { flag: '--local-steps', field: 'learning.localSteps', value: localSteps, agreed: spec.learning.localSteps },
     { flag: '--bits', field: 'learning.compression.bits', value: bits, agreed: settingsOf(spec).bits },
+    {
+      flag: '--asynchronous',
+      field: 'learning.commonRounds.asynchronous',
+      value: asynchronous,
+      agreed: isAsynchronous(spec),
+    },
     { flag: '--best', field: 'code.best', value: best, agreed: spec.code?.best },
   ];
   const other = given.find(({ value, agreed }) => value !== undefined && !deepEqual(value, agreed));

@@ -32,6 +32,7 @@ export interface CodeFlags extends RoundsFlags, PrivacyFlags {
   readonly runtime?: string;
   readonly localSteps?: number;
   readonly bits?: number;
+  readonly asynchronous?: boolean;
   readonly processes?: number;
   /** Milliseconds. */
   readonly roundTimeout?: number;
@@ -78,10 +79,11 @@ export function withScoreAsBest<Flags extends CodeFlags>(flags: Flags): Flags {
 export const bestText = ({ mode, metric }: CodeBest): string => (metric === undefined ? mode : `${mode}:${metric}`);
 
 /** The fields of `learning` that the flags set. @throws CommandError */
-export const learningOf = (flags: Pick<CodeFlags, 'localSteps' | 'bits' | 'privacy'>): object =>
+export const learningOf = (flags: Pick<CodeFlags, 'localSteps' | 'bits' | 'asynchronous' | 'privacy'>): object =>
   defined({
     localSteps: flags.localSteps,
     compression: flags.bits && { bits: flags.bits },
+    commonRounds: flags.asynchronous && { asynchronous: true },
     privacy: privacyOfFlags(flags),
   });
 

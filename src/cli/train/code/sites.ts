@@ -1,5 +1,5 @@
 /** The lines and warnings about each site at the end of `train`. Pure. */
-import { agreedUidOf, type Model, type ShownSite } from '../../../api/index.ts';
+import { agreedUidOf, isAsynchronous, type Model, type ShownSite, specOf } from '../../../api/index.ts';
 import { count } from '../../../client/numbers.ts';
 import { printable } from '../../../client/pod/exchange.ts';
 import { type Column, table } from '../../render/table.ts';
@@ -64,19 +64,18 @@ export function siteWarnings(model: Model): readonly string[] {
   return [...told, ...(early.length > 0 ? [shorter] : []), ...slowSiteWarnings(model)].map(printable);
 }
 
-/** Without common rounds, two validators and the owners of a joint network wait for each other too. */
+/** Private rounds cannot be asynchronous, and an owner sees only its own sites. */
 function slowSiteWarnings(model: Model): readonly string[] {
-  const { commonRounds, code } = model.status ?? {};
-  const timed = (code?.sites ?? []).flatMap(({ name, roundMilliseconds: ms }) =>
+  const timed = (model.status?.code?.sites ?? []).flatMap(({ name, roundMilliseconds: ms }) =>
     ms === undefined ? [] : { name, ms },
   );
-  const [slowest, next, third] = timed.sort((a, b) => b.ms - a.ms);
-  if (commonRounds === undefined || agreedUidOf(model) !== undefined || !slowest || !next || !third) return [];
-  if (slowest.ms < Math.max(SLOW.factor * next.ms, next.ms + SLOW.milliseconds)) return [];
+  const [slowest, next] = timed.sort((a, b) => b.ms - a.ms);
+  const spec = specOf(model);
+  if (isAsynchronous(spec) || (spec.learning.privacy ?? agreedUidOf(model)) !== undefined) return [];
+  if (!slowest || !next || slowest.ms < Math.max(SLOW.factor * next.ms, next.ms + SLOW.milliseconds)) return [];
   const [own, others] = [slowest, next].map(({ ms }) => (ms / 1000).toFixed(1));
   return [
     `Each round has waited for ${slowest.name}, which trains for ${own} s where the others need at most ${others} s. ` +
-      'A new Model with --no-common-rounds stops waiting for a site that has cost it two rounds and ten seconds, except in its last two rounds. ' +
-      'Its result differs from that of FedAvg, and a site with far more rows than the others counts less.',
+      'With --asynchronous, its last change stands in until its next one is ready. The result then differs from that of FedAvg.',
   ];
 }

@@ -22,7 +22,7 @@ const FLOWER_TABLE = /^[ \t]*\[[ \t]*tool\.flwr[ \t]*[.\]]/m;
 const FLAGS_OF_CODE = [
   ...['--rounds', '--config', '--runtime', '--local-steps', '--processes'],
   ...['--round-timeout', '--loss', '--ignore-strategy', '--python', '--no-common-rounds'],
-  ...['--best', '--node-config', '--root', '--validators', '--privacy', '--bits'],
+  ...['--best', '--node-config', '--root', '--validators', '--privacy', '--bits', '--asynchronous'],
 ];
 const COMMON_FLAGS = [
   ...['--name', '--dry-run', '--yes', '--no-gate', '--network', '--embedded', '--timeout'],

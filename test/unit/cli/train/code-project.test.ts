@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { join, relative } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { isNameOfScore, Model, specOf, ValidatorFleet } from '../../../../src/api/index.ts';
+import { isNameOfScore, Model, specOf, ValidatorFleet, WrittenSpec } from '../../../../src/api/index.ts';
 import { readBest } from '../../../../src/cli/program/code-flags.ts';
 import { commandOf, earlierArguments } from '../../../../src/cli/train/code/command.ts';
 import { buildCommands, dependenciesIn, imageOf } from '../../../../src/cli/train/code/image.ts';
@@ -169,14 +169,16 @@ describe('the sites', () => {
     expect(chooseFleet({ fleets, nodes: [] } as never, options)).toMatchObject({ network: 'trainers', validators: 2 });
   });
 
+  const spec = WrittenSpec.parse({ code: { runtime: 'local' } });
+
   it.each([
     [[900, 1200, 4000], ['waited for s2, which trains for 4.0 s where the others need at most 1.2 s']],
     [[900, 3000, 4000], []],
     [[10, 12, 400], []],
-    [[900, 4000], []],
+    [[900, 4000], ['With --asynchronous']],
   ])('name one that holds up the rest, with rounds of %j ms', (times, said) => {
     const sites = times.map((roundMilliseconds, at) => ({ name: `s${at}`, roundMilliseconds }));
-    const model = { metadata: {}, status: { commonRounds: {}, code: { sites } } } as unknown as Model;
+    const model = { metadata: {}, spec, status: { commonRounds: {}, code: { sites } } } as unknown as Model;
     expect(siteWarnings(model)).toEqual(said.map((words) => expect.stringContaining(words)));
   });
 
@@ -185,7 +187,7 @@ describe('the sites', () => {
       { name: 'north', rows: 4000, metrics: { train_loss: '0.2', dice: '0.812345' }, warnings: ['Both.'] },
       { name: 'south', endedAfter: 6, warnings: ['Both.', 'Only\u001b here.'] },
     ];
-    const model = { metadata: {}, status: { code: { round: 21, sites } } } as unknown as Model;
+    const model = { metadata: {}, spec, status: { code: { round: 21, sites } } } as unknown as Model;
     expect(sitesTable(model).slice(1)).toEqual([
       expect.stringMatching(/^north +4\D000 +21 +dice 0.8123, train_loss 0.2$/),
       expect.stringMatching(/^south +- +6 +-$/),

@@ -46,13 +46,14 @@ function timeline(ranges: readonly Range[], all: number): Content {
   return html`<svg viewBox="0 0 ${WIDTH} 10" aria-hidden="true"><rect class="absent" width="${WIDTH}" height="10"/>${bars}</svg>`;
 }
 
-const remarksOf = ({ name, limited, lowered, shortened, refused }: Member): readonly string[] =>
+const remarksOf = ({ name, limited, lowered, shortened, late, refused }: Member): readonly string[] =>
   [
     limited && `The rows that ${name} states would have given it a larger share than the agreement allows.`,
     lowered &&
       `The share of ${name} was lowered in ${plural(lowered, 'round')}, since the other owners found that its changes kept doing harm on their rows.`,
     shortened &&
       `The change of ${name} was shortened in ${plural(shortened, 'round')}, since it was far larger than the others and raised their losses.`,
+    late && `${name} trained too slowly for ${plural(late, 'round')}, in which an earlier change of it stood in.`,
     refused &&
       `The weights of ${name} were left out in ${plural(refused, 'round')}, since they had numbers that are not finite.`,
   ].filter((remark) => typeof remark === 'string');

@@ -14,6 +14,7 @@ import {
   hasAdaptivePace,
   hasClassScores,
   hasSecureSum,
+  isAsynchronous,
   isOverconfident,
   settingsOf,
   skipsAbsentOwners,
@@ -50,7 +51,7 @@ import { bytesOfShapes, shapesOf } from './weights/tensors.ts';
 /** The options of a session that the loop works out itself. */
 type Derived =
   | ('group' | 'rules' | 'heading' | 'nonce' | 'secret' | 'save' | 'isOutdated' | 'site' | 'store' | 'shapes')
-  | ('absentMs' | 'overdueMs' | 'waitMilliseconds' | 'isAdaptive' | 'hasOwnRows' | 'fewBits');
+  | ('absentMs' | 'overdueMs' | 'waitMilliseconds' | 'isAdaptive' | 'isAsynchronous' | 'hasOwnRows' | 'fewBits');
 
 export interface CommonLoopOptions
   extends Omit<SessionOptions, Derived>,
@@ -113,7 +114,7 @@ export class CommonLoop implements TrainingLoop {
     const shapes = await withSnapshot(learner, ({ tensors }) => shapesOf(tensors));
     const store = new WeightStore(path.join(folder, 'weights'), disk, bytesOfShapes(shapes));
     const { bits } = settingsOf(spec);
-    const fewBits = bits === 32 || hasSecureSum(spec) ? undefined : new FewBits(store, shapes, bits);
+    const fewBits = bits === 32 ? undefined : new FewBits(store, shapes, bits);
     const trains = {
       spec: sha256OfJson(options.run.sha256),
       tensors: sha256OfJson([shapes, learner.code?.frozen ?? '', learner.code?.method ?? {}]),
@@ -149,6 +150,7 @@ export class CommonLoop implements TrainingLoop {
         secret: randomBytes(32),
         waitMilliseconds: spec.learning.waitMilliseconds,
         isAdaptive: hasAdaptivePace(spec.learning),
+        isAsynchronous: isAsynchronous(spec),
         hasOwnRows: spec.data.partition === 'own',
         save: (next) => this.#save({ ...next, run, group: group.id, circle: group.circle }),
         isOutdated: (state) => this.#hasMissedEnd(state) || !deepEqual(groupNow(), group),

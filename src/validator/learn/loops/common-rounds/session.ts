@@ -22,7 +22,7 @@ import type { Shapes } from './weights/tensors.ts';
 const WATCH_MS = 500;
 
 export interface SessionOptions
-  extends Omit<MemberOptions, 'exchange' | 'onSettled' | 'onAttempt'>,
+  extends Omit<MemberOptions, 'exchange' | 'onSettled' | 'onAttempt' | 'onOffer'>,
     Omit<TrainerOptions, 'member' | 'site' | 'store'> {
   readonly site: Site;
   readonly heading: Heading;
@@ -67,9 +67,11 @@ export class Session implements CommonRounds {
         rowsAge: () => this.#ownRowsAge(),
         exchange: async (peer, letter, signal) => this.#letterIn(peer, await send(peer, { heading, letter }, signal)),
         onAttempt: () => this.#trainer.wakeup.wake(),
+        onOffer: () => this.#trainer.standIn?.wakeup.wake(),
         onSettled: ({ state }) => {
           options.onSettled(state, before);
           this.#trainer.wakeup.wake();
+          this.#trainer.standIn?.wakeup.wake();
           if (state.due?.age !== before.due?.age || state.isOver || state.summed?.totals) this.#wakeup.wake();
           before = state;
         },
@@ -157,11 +159,12 @@ export class Session implements CommonRounds {
     const ended = new AbortController();
     const end = AbortSignal.any([signal, ended.signal]);
     const [voting, training] = [this.#member.run(end), this.#trainer.run(end)];
+    const standingIn = this.#trainer.standIn?.run(end);
     try {
-      await Promise.race([voting, training, this.#watch(end)]);
+      await Promise.race([voting, training, this.#watch(end), ...(standingIn ? [standingIn] : [])]);
     } finally {
       ended.abort();
-      await voting;
+      await Promise.all([voting, standingIn]);
     }
     // The next session needs the learner. After a stop or an error it is closed instead, which ends a long round at once.
     if (!signal.aborted) await training;

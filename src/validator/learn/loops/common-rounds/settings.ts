@@ -4,6 +4,7 @@ import {
   everyAgeOf,
   hasOwnProbe,
   hasSecureSum,
+  isAsynchronous,
   leastOwnersOf,
   MAX_ROUND_VOTERS,
   maxShareOf,
@@ -105,7 +106,8 @@ export function rulesOf(spec: TrainingSpec, fleet: Fleet, pinsFirst = false): Ru
     steps: stepsOf(spec),
     everyAge: everyAgeOf(spec),
     rounds: code?.rounds ?? Number.POSITIVE_INFINITY,
-    comparesOften: code === undefined && !isAdapter,
+    // A comparison waits for all members.
+    comparesOften: code === undefined && !isAdapter && !isAsynchronous(spec),
     keepsBest: pinsFirst && seats === undefined,
     patience: settingsOf(spec).patience,
     minDelta: learning.earlyStopping?.minDelta,

@@ -16,6 +16,7 @@ import {
   type State,
 } from './rules/state.ts';
 import type { Site } from './site.ts';
+import { StandIn } from './stand-in.ts';
 import type { WeightStore } from './weights/store.ts';
 
 /** How soon an open gate or a new version is noticed. */
@@ -27,16 +28,17 @@ const CERTIFICATE_MS = 15_000;
 export interface TrainerOptions extends Pick<World, 'sleep' | 'monotonic'> {
   readonly member: Pick<
     Member,
-    'decision' | 'state' | 'changes' | 'rowsAge' | 'attempt' | 'wantsContribution' | 'contribute'
+    'decision' | 'state' | 'changes' | 'rowsAge' | 'attempt' | 'wantsContribution' | 'holdsUpRound' | 'contribute'
   >;
   readonly site: Pick<Site, 'take' | 'train' | 'measure' | 'judge' | 'isHarmed' | 'totalsOf' | 'renewOptimizer'>;
-  readonly store: Pick<WeightStore, 'holding'>;
+  readonly store: WeightStore;
   readonly rules: RunRules;
   /** See MemberOptions. */
   readonly rest: World['sleep'];
   /** The shortest time from one round to the next. With an adaptive pace, it counts only at a plateau. */
   readonly waitMilliseconds: number;
   readonly isAdaptive: boolean;
+  readonly isAsynchronous: boolean;
   readonly isPaused: () => boolean;
   /** Whether the privacy budget has no step left. */
   readonly isSpent: () => boolean;
@@ -52,6 +54,8 @@ export interface TrainerOptions extends Pick<World, 'sleep' | 'monotonic'> {
 /** Does the own work of each round, while the member goes on voting: takes the result, measures it, and trains from it. */
 export class Trainer {
   readonly wakeup: Wakeup;
+  /** Present in asynchronous rounds. The caller must run it. */
+  readonly standIn: StandIn | undefined;
   readonly #options: TrainerOptions;
   #taken: State | undefined;
   /** Whether the learner has trained since it took a result. */
@@ -63,6 +67,8 @@ export class Trainer {
   constructor(options: TrainerOptions) {
     this.#options = options;
     this.wakeup = new Wakeup(options.rest);
+    const mayTrain = (state: State): boolean => this.#canTrain(state) && !options.isPaused();
+    this.standIn = options.isAsynchronous ? new StandIn({ ...options, mayTrain }) : undefined;
   }
 
   /** Whether the learner has the last result. */
@@ -84,26 +90,34 @@ export class Trainer {
 
   /** @returns when to look again, unless the round ends */
   async #work(state: State, changes: Changes | undefined, signal: AbortSignal): Promise<number> {
-    const { member, site, rules, isPaused, isSpent } = this.#options;
+    const { member, site, rules, isPaused } = this.#options;
     const { attempt } = member;
     const isEnd = hasEnded(state, rules, member.rowsAge);
     if (attempt !== undefined && attempt !== this.#attempt) await this.#beginAgain(attempt);
     // New rows get the age of the learner. If that were still the age of a colleague's new rows, they would not be compared again.
     const needsResult = state.contest === undefined || isRecalling(state) || isEnd;
+    const isWanted = (): boolean => member.decision?.state === state && member.wantsContribution;
+    // A late change is of use too. Otherwise a site that takes a whole round to evaluate would never get to train.
+    const mayBeLate = this.standIn !== undefined && isWanted();
     if (state !== this.#taken && needsResult) await this.#take(state);
-    if (attempt === undefined || member.decision?.state !== state || !member.wantsContribution)
-      return RECHECK_AT_REST_MS;
+    if (attempt === undefined || !(isWanted() || mayBeLate)) return RECHECK_AT_REST_MS;
     const give = (contribution: Contribution): void => member.contribute(state, attempt, contribution);
     if (isEnd && state.best && lacksTotals(state, rules)) give({ totals: await site.totalsOf(state.best) });
     if (isEnd) return RECHECK_AT_REST_MS;
     if (this.#awaitsCertificate(state)) return RECHECK_MS;
-    const canTrain = this.#hasRoundsLeft && !isSpent() && !isClosing(state, rules) && state.contest === undefined;
+    const canTrain = this.#canTrain(state);
     if (canTrain && isPaused()) return RECHECK_AT_REST_MS;
     const harm = (await site.isHarmed(state)) && ({ isHarmed: true } as const);
     const verdicts = changes === undefined ? [] : await site.judge(changes, state.result.age);
-    const trained = canTrain ? await this.#train(state, signal) : undefined;
-    give({ ...(trained ?? { losses: await site.measure(state) }), ...harm, ...(verdicts.length > 0 && { verdicts }) });
+    const told = { ...harm, ...(verdicts.length > 0 && { verdicts }) };
+    const trained = canTrain ? await this.#train(state, told, signal) : undefined;
+    give(trained ?? { ...told, losses: await site.measure(state) });
     return RECHECK_AT_REST_MS;
+  }
+
+  #canTrain(state: State): boolean {
+    const { rules, isSpent } = this.#options;
+    return this.#hasRoundsLeft && !isSpent() && !isClosing(state, rules) && state.contest === undefined;
   }
 
   /** A turn with masks has failed. One that alone had lost its optimizer would stand out in the next sum. */
@@ -123,18 +137,18 @@ export class Trainer {
   }
 
   /** Undefined if the code turns out to have nothing left. */
-  async #train(state: State, signal: AbortSignal): Promise<Contribution | undefined> {
+  async #train(state: State, judged: Contribution, signal: AbortSignal): Promise<Contribution | undefined> {
     const { site, rules, monotonic, sleep, waitMilliseconds, isAdaptive, onTrained } = this.#options;
     const began = monotonic();
-    const figures = isCompared(state, rules) && { losses: await site.measure(state) };
+    const told = { ...judged, ...(isCompared(state, rules) && { losses: await site.measure(state) }) };
     this.#hasTrained = true;
-    const trained = await site.train();
+    const trained = await (this.standIn?.during(state, told, () => site.train()) ?? site.train());
     if (trained.weights === undefined) return undefined;
     onTrained({ age: state.result.age + rules.steps, milliseconds: monotonic() - began });
     // The pause comes before the offer, whose time would otherwise tell how many private rows were drawn.
     const pause = began + waitMilliseconds - monotonic();
     if (pause > 0 && (!isAdaptive || isAtPlateau(state, rules))) await sleep(pause, signal).catch(() => undefined);
-    return { ...trained, ...figures };
+    return { ...trained, ...told };
   }
 
   /** Otherwise fast rounds would put later weights into a version than its number says. */

@@ -100,7 +100,8 @@ export async function runSchedule(
 ): Promise<{ readonly simulation: Simulation; readonly hasEnded: boolean }> {
   const size = [2, 3, 4, 4, 4, 4, 4, 4, 5, 7][seed % 10]!;
   const bits = Math.floor(seed / 20) % 3 === 2 ? 4 : 32;
-  const simulation = new Simulation(size, { seed, rounds: 3, learning: { compression: { bits } } });
+  const commonRounds = { asynchronous: Math.floor(seed / 60) % 3 === 1 };
+  const simulation = new Simulation(size, { seed, rounds: 3, learning: { commonRounds, compression: { bits } } });
   const { clock, random, nodes } = simulation;
   if (Math.floor(seed / 10) % 2 === 0) simulation.maxBytesToAll = 0;
   const below = (limit: number): number => Math.floor(random() * limit);

@@ -62,6 +62,7 @@ export interface MemberOptions
   readonly onSettled: (decision: Proof) => void;
   /** Member.attempt has changed. */
   readonly onAttempt: () => void;
+  readonly onOffer: () => void;
 }
 
 /** What this member has to offer in the present round. */
@@ -189,6 +190,13 @@ export class Member {
 
   get wantsContribution(): boolean {
     return this.#own === undefined || this.#own.attempt !== this.attempt;
+  }
+
+  /** Whether the own part is missing, although half of the voters have trained in this round. */
+  get holdsUpRound(): boolean {
+    const { group } = this.#options;
+    const trained = this.#round.offers?.notes.filter(({ weights, late, via }) => weights && !late && !via) ?? [];
+    return this.wantsContribution && 2 * new Set(trained.map(({ author }) => author)).size >= group.voters.length;
   }
 
   /** The digests of the weights that all have computed. */
@@ -388,7 +396,10 @@ export class Member {
       this.#early.set(`${note.author} ${note.kind}`, { note, from });
     const isNew = note.kind === 'presence' ? this.#presence.add(note, monotonic()) : this.#round.add(note);
     if (!isNew) return;
-    if (note.kind === 'offer') this.exchangeTime.offered(monotonic());
+    if (note.kind === 'offer') {
+      this.exchangeTime.offered(monotonic());
+      this.#options.onOffer();
+    }
     this.#links.spread(note, from);
     this.#wakeup.wake();
   }

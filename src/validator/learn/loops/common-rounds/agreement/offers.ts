@@ -180,6 +180,7 @@ export class Offers {
       ...(terms.length > 0 && { weights: await addChanges(store, last.result.digest, terms) }),
       ...(rows !== undefined && { rows }),
       ...(losses && { losses }),
+      ...(own.late && { late: own.late }),
       ...(own.verdicts && { verdicts: own.verdicts }),
       ...(all.some(({ isHarmed }) => isHarmed) && { isHarmed: true }),
       ...(all.some(({ totals }) => totals) && { totals: addTotals(all.map(({ totals }) => totals)) }),

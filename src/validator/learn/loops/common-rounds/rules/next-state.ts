@@ -157,7 +157,7 @@ export function closed(state: State, figures: readonly Figures[], rules: RunRule
 }
 
 function participationAfter(state: State, members: readonly Member[], trainers: readonly Trainer[]): Participation[] {
-  const present = members.map(({ name, isRefused }): Participation => {
+  const present = members.map(({ name, isRefused, isLate }): Participation => {
     const { trust: lastTrust = 1, ...before }: Participation = state.members.find((one) => one.name === name) ?? {
       name,
       rounds: 0,
@@ -171,6 +171,7 @@ function participationAfter(state: State, members: readonly Member[], trainers: 
       ...(trust < 1 && { trust }),
       ...(trainer && trust < 1 && { lowered: (before.lowered ?? 0) + 1 }),
       ...(trainer?.isLimited && { limited: true }),
+      ...(isLate && { late: (before.late ?? 0) + 1 }),
       ...(isRefused && { refused: (before.refused ?? 0) + 1 }),
     };
   });

@@ -152,6 +152,7 @@ function reachedCounts(starts: readonly Start[], distrusted: number): Participat
     return {
       ...{ name, rounds: countOf('rounds'), ...(share > 0 && { share }) },
       ...(countOf('limited') > 0 && { limited: true }),
+      ...(countOf('late') > 0 && { late: countOf('late') }),
       ...{ ...(shortened > 0 && { shortened }), ...(refused > 0 && { refused }), ...(lowered > 0 && { lowered }) },
     };
   });

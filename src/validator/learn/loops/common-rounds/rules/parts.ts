@@ -17,6 +17,8 @@ export interface Contribution {
   /** The digest of its trained weights. Absent if it has not trained. */
   readonly weights?: string;
   readonly rows?: number;
+  /** Present if the weights repeat its change from so many rounds before. See stand-in.ts. */
+  readonly late?: number;
   readonly losses?: Losses;
   /** On the changes of the last round. */
   readonly verdicts?: Verdict[];
@@ -60,6 +62,7 @@ export interface Pooled {
   readonly rows: number | undefined;
   readonly losses: Losses | undefined;
   readonly isRefused: boolean;
+  readonly isLate: boolean;
 }
 
 function byRows<T extends Part>(parts: readonly T[]): readonly (T & { readonly share: number })[] {
@@ -82,5 +85,6 @@ export function pool(parts: readonly Part[]): Pooled {
     rows: rows.length === 0 ? undefined : Math.min(MAX_ROWS, sum(rows)),
     losses: measured.length === 0 ? undefined : { result: lossOf('result'), rival: lossOf('rival'), ...scale },
     isRefused: parts.some(({ length }) => !Number.isFinite(length)),
+    isLate: trained.some(({ late }) => late !== undefined),
   };
 }

@@ -52,6 +52,7 @@ const participation = z.object({
   lowered: amount.exactOptional(),
   shortened: amount.exactOptional(),
   refused: amount.exactOptional(),
+  late: amount.exactOptional(),
 });
 export type Participation = z.output<typeof participation>;
 

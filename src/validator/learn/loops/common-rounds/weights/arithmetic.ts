@@ -2,7 +2,7 @@
 import { ROUND_PART_BYTES } from '../../../../member-protocols.ts';
 import type { Term } from '../rules/parts.ts';
 import { blocksOf, kernels, type Readable } from './kernels.ts';
-import { offsetsOf, partBytesAt, type WeightStore } from './store.ts';
+import { offsetsOf, partBytesAt, partOf, type WeightStore } from './store.ts';
 
 /** The Euclidean distance. It is finite if all numbers are. */
 export async function distanceOf(store: WeightStore, a: string, b: string): Promise<number> {
@@ -38,7 +38,39 @@ export async function addChanges(store: WeightStore, base: string, terms: readon
   return await store.put(pieces());
 }
 
-/** The same in memory. */
+/**
+ * Adds an earlier change to a later base. No weight moves beyond the value that the change gave it, or rounds with late changes would swing
+ * and diverge. For example, after a change from 0 to 3, the bases -1, 2 and 4 become 2, 3 and 4.
+ * @returns the digest
+ */
+export async function repeatChange(
+  store: WeightStore,
+  change: { readonly from: string; readonly to: string },
+  base: string,
+): Promise<string> {
+  using opened = new DisposableStack();
+  const reader = (digest: string): ((offset: number) => Float32Array) => {
+    const file = opened.use(store.open(digest));
+    return (offset) => new Float32Array(partOf(file, offset).buffer);
+  };
+  const [readFrom, readTo, readBase] = [reader(change.from), reader(change.to), reader(base)];
+  async function* pieces(): AsyncIterable<Uint8Array> {
+    for await (const offset of offsetsOf(store.bytes))
+      yield new Uint8Array(repeatInto(readBase(offset), readFrom(offset), readTo(offset)).buffer);
+  }
+  return await store.put(pieces());
+}
+
+function repeatInto(base: Float32Array, from: Float32Array, to: Float32Array): Float32Array {
+  for (let i = 0; i < base.length; i++) {
+    const [now, goal] = [base[i] as number, to[i] as number];
+    const moved = now + (goal - (from[i] as number));
+    base[i] = Math.max(Math.min(now, moved), Math.min(Math.max(now, moved), goal));
+  }
+  return base;
+}
+
+/** `addChanges` in memory. */
 export function sumOfChanges(store: WeightStore, base: string, terms: readonly Term[]): Uint8Array {
   using opened = new DisposableStack();
   const stretchOf = (digest: string): Stretch => ({ file: opened.use(store.open(digest)), offset: 0 });

@@ -107,15 +107,17 @@ export class WeightStore {
     return this.holding([digest], () => readFrame(this.#frameOf(digest)));
   }
 
-  /** Keeps weights while `use` runs. */
-  async holding<T>(digests: readonly string[], use: () => Promise<T>): Promise<T> {
+  /** Keeps weights until the result is disposed. */
+  hold(digests: readonly string[]): Disposable {
     const held = [...digests];
     this.#held.add(held);
-    try {
-      return await use();
-    } finally {
-      this.#held.delete(held);
-    }
+    return { [Symbol.dispose]: () => void this.#held.delete(held) };
+  }
+
+  /** Keeps weights while `use` runs. */
+  async holding<T>(digests: readonly string[], use: () => Promise<T>): Promise<T> {
+    using _ = this.hold(digests);
+    return await use();
   }
 
   /** Makes weights outlast a power cut. @throws the disk's error */
